@@ -13,7 +13,7 @@ const EXTERNAL = [/^node:/, "lmdb", "pino", "prom-client", /^@?fastify/];
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;
 
 const bundle = await rolldown({
-  input: ["kvd", "kvcli", "kvadm", "held-guard"].map((name) => join(SOURCE, `${name}.js`)),
+  input: ["kvd", "kvcli", "kvadm", "exec/held-guard"].map((name) => join(SOURCE, `${name}.js`)),
   platform: "node",
   external: EXTERNAL,
 });

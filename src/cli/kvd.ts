@@ -1,17 +1,17 @@
-import type { Run } from "./command.ts";
-import type { ExitCode } from "./exit-codes.ts";
-import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "./first-process.ts";
-import type { Program } from "./program.ts";
-import { runProgram } from "./program.ts";
-import { usageError } from "./program-error.ts";
-import { columnsOf, formatTable } from "./table.ts";
-import { processTerminal } from "./terminal.ts";
-import { configOf, SETTING_OPTIONS } from "./verbs/config-options.ts";
-import { initCommand } from "./verbs/init.ts";
-import { moveCommand } from "./verbs/move.ts";
-import { nodeKeyCommand } from "./verbs/node-key.ts";
-import { startCommand } from "./verbs/start.ts";
+import type { Run } from "./program/command.ts";
+import type { ExitCode } from "./program/exit-codes.ts";
+import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./program/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "./program/first-process.ts";
+import type { Program } from "./program/program.ts";
+import { runProgram } from "./program/program.ts";
+import { usageError } from "./program/program-error.ts";
+import { columnsOf, formatTable } from "./terminal/table.ts";
+import { processTerminal } from "./terminal/terminal.ts";
+import { configOf, SETTING_OPTIONS } from "./verbs/kvd/config-options.ts";
+import { initCommand } from "./verbs/kvd/init.ts";
+import { moveCommand } from "./verbs/kvd/move.ts";
+import { nodeKeyCommand } from "./verbs/kvd/node-key.ts";
+import { startCommand } from "./verbs/kvd/start.ts";
 
 /** The daemon. */
 export const KVD: Program = {

@@ -1,14 +1,14 @@
 import { setFlagsFromString } from "node:v8";
-import { LAB_EXIT_TABLE } from "./exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "./first-process.ts";
 import { labChiCommand } from "./lab/verbs/chi.ts";
 import { labExploreCommand } from "./lab/verbs/explore.ts";
 import { labReplayCommand } from "./lab/verbs/replay.ts";
 import { labRunCommand } from "./lab/verbs/run.ts";
 import { labTraceCommand } from "./lab/verbs/trace.ts";
-import type { Program } from "./program.ts";
-import { runProgram } from "./program.ts";
-import { processTerminal } from "./terminal.ts";
+import { LAB_EXIT_TABLE } from "./program/exit-codes.ts";
+import { obeySignalsAsFirstProcess } from "./program/first-process.ts";
+import type { Program } from "./program/program.ts";
+import { runProgram } from "./program/program.ts";
+import { processTerminal } from "./terminal/terminal.ts";
 
 /** The program for developers and the curious: the same code in a world where everything goes wrong. */
 export const KVLAB: Program = {

@@ -3,7 +3,7 @@ import t, { type Test } from "tap";
 import { KvdError } from "../../src/base/errors.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
-import { runProgram } from "../../src/cli/program.ts";
+import { runProgram } from "../../src/cli/program/program.ts";
 import type { Client } from "../../src/client/client.ts";
 import type { TxnRequest } from "../../src/client/txn.ts";
 import type { Request } from "../../src/wire/client-messages.ts";

@@ -1,6 +1,6 @@
-import type { Entry } from "../entry.ts";
-import { entryOfFields } from "../entry-lines.ts";
-import { usageError } from "../program-error.ts";
+import type { Entry } from "../data/entry.ts";
+import { entryOfFields } from "../data/entry-lines.ts";
+import { usageError } from "../program/program-error.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 /** Enough to tell how the fields are parted. */

@@ -1,7 +1,7 @@
 import { type Json, parseJson } from "../../kv/json-text.ts";
-import type { Entry } from "../entry.ts";
-import { entryOfFields, entryOfJson } from "../entry-lines.ts";
-import { usageError } from "../program-error.ts";
+import type { Entry } from "../data/entry.ts";
+import { entryOfFields, entryOfJson } from "../data/entry-lines.ts";
+import { usageError } from "../program/program-error.ts";
 import type { Origin } from "./foreign-fields.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;

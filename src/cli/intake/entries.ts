@@ -1,9 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
-import { byteLines, utf8Pieces } from "../byte-lines.ts";
-import type { Entry } from "../entry.ts";
-import { entryOfLine } from "../entry-lines.ts";
-import { usageError } from "../program-error.ts";
-import { textIn } from "../text-file.ts";
+import type { Entry } from "../data/entry.ts";
+import { entryOfLine } from "../data/entry-lines.ts";
+import { byteLines, utf8Pieces } from "../files/byte-lines.ts";
+import { textIn } from "../files/text-file.ts";
+import { usageError } from "../program/program-error.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
 import { entriesOfDocument } from "./document-entries.ts";
 import { formatOf, type ImportFormat } from "./format.ts";

@@ -1,5 +1,5 @@
 import { parseJson } from "../../kv/json-text.ts";
-import { usageError } from "../program-error.ts";
+import { usageError } from "../program/program-error.ts";
 
 /** What `import` reads; `jsonl` is what kvd's own exports are. */
 export const IMPORT_FORMATS = ["jsonl", "json", "consul", "etcd", "csv", "redis", "env"] as const;

@@ -1,7 +1,7 @@
 import { parseEnv } from "node:util";
-import type { Entry } from "../entry.ts";
-import { entryOfFields } from "../entry-lines.ts";
-import { usageError } from "../program-error.ts";
+import type { Entry } from "../data/entry.ts";
+import { entryOfFields } from "../data/entry-lines.ts";
+import { usageError } from "../program/program-error.ts";
 
 const SETTING = /^\s*(?:export\s+)?([^\s=#'"]+)\s*=(.*)$/;
 

@@ -1,8 +1,8 @@
 import type { Options } from "yargs";
 import { nearestName } from "../../base/nearest.ts";
 import { FAULTS, type Fault } from "../../lab/world/swarm-plan.ts";
-import type { Run } from "../command.ts";
-import { usageError } from "../program-error.ts";
+import type { Run } from "../program/command.ts";
+import { usageError } from "../program/program-error.ts";
 
 /** Seeds are 32 bits wide. */
 export const SEED_MAX = 2 ** 32 - 1;

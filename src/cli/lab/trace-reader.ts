@@ -2,8 +2,8 @@ import type { ReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/trace/trace-line.ts";
-import { EXIT_CODES } from "../exit-codes.ts";
-import { ProgramError } from "../program-error.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError } from "../program/program-error.ts";
 
 /** A line of one of several traces, its `at` replaced by ms of the time that all of them share. */
 export type PlacedLine = Exclude<TraceLine, { readonly type: "clock" }>;

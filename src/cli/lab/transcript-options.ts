@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
-import type { Run } from "../command.ts";
-import { usageError } from "../program-error.ts";
+import type { Run } from "../program/command.ts";
+import { usageError } from "../program/program-error.ts";
 
 const WIDTH_MIN = 40;
 const WIDTH_MAX = 1000;

@@ -1,12 +1,12 @@
 import type { Options } from "yargs";
-import type { Command } from "../command.ts";
-import { nameOf } from "../command.ts";
-import type { Completable } from "../completion.ts";
-import type { Known } from "../known-words.ts";
-import { knownArgument, knownOption } from "../known-words.ts";
+import type { Command } from "../program/command.ts";
+import { nameOf } from "../program/command.ts";
+import type { Completable } from "../program/completion.ts";
+import type { Known } from "../program/known-words.ts";
+import { knownArgument, knownOption } from "../program/known-words.ts";
 import { firstWords } from "../script/script-words.ts";
 import { escapeBare } from "../script/words.ts";
-import { bytesOfWord } from "../word-bytes.ts";
+import { bytesOfWord } from "../syntax/word-bytes.ts";
 import type { LinePlace } from "./line-place.ts";
 import { argumentsOf, placeOf } from "./line-place.ts";
 import { PROMPT_WORDS } from "./prompt-words.ts";

@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
-import type { Run } from "../command.ts";
-import { withClient } from "../session.ts";
+import type { Run } from "../program/command.ts";
+import { withClient } from "../session/session.ts";
 import type { WordSource } from "./completer.ts";
 
 /** Asking for the prompt and for completions holds nobody up for longer. */

@@ -1,4 +1,4 @@
-import type { Completable } from "../completion.ts";
+import type { Completable } from "../program/completion.ts";
 import { SCRIPT_WORDS } from "../script/script-words.ts";
 import { argumentsOf, placeOf } from "./line-place.ts";
 import { PROMPT_WORDS } from "./prompt-words.ts";

@@ -1,6 +1,6 @@
-import type { Command } from "../command.ts";
-import { commandOf } from "../command.ts";
-import type { Completable } from "../completion.ts";
+import type { Command } from "../program/command.ts";
+import { commandOf } from "../program/command.ts";
+import type { Completable } from "../program/completion.ts";
 import type { Token } from "../script/words.ts";
 import { tokensOf } from "../script/words.ts";
 

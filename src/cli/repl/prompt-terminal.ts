@@ -1,6 +1,6 @@
 import type { CaptureOptions } from "../script/captured-terminal.ts";
 import { CapturedTerminal } from "../script/captured-terminal.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 /** The terminal of the commands that are typed at the prompt: it is the prompt's line editor that asks. */
 export class PromptTerminal extends CapturedTerminal {

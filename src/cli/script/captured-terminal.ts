@@ -1,5 +1,5 @@
-import { usageError } from "../program-error.ts";
-import type { Terminal } from "../terminal.ts";
+import { usageError } from "../program/program-error.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 /** More than any value in any form; what is said beyond it is not remembered. */
 const CAPTURED_BYTES_MAX = 8 * 1024 * 1024;

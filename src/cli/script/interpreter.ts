@@ -1,16 +1,16 @@
 import { durationMs } from "../../base/duration.ts";
 import { pause } from "../../io/system-timers.ts";
-import { parseDuration } from "../duration.ts";
-import type { ExitCode } from "../exit-codes.ts";
-import { EXIT_CODES } from "../exit-codes.ts";
-import { showKey } from "../key-text.ts";
-import type { Program } from "../program.ts";
-import { reportError, runProgram } from "../program.ts";
-import { ProgramError, usageError } from "../program-error.ts";
-import { interrupted } from "../session.ts";
-import type { SharedClients } from "../shared-clients.ts";
-import { parseTxn } from "../txn-text.ts";
-import { bytesOfWord } from "../word-bytes.ts";
+import type { ExitCode } from "../program/exit-codes.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import type { Program } from "../program/program.ts";
+import { reportError, runProgram } from "../program/program.ts";
+import { ProgramError, usageError } from "../program/program-error.ts";
+import { interrupted } from "../session/session.ts";
+import type { SharedClients } from "../session/shared-clients.ts";
+import { parseDuration } from "../syntax/duration.ts";
+import { showKey } from "../syntax/key-text.ts";
+import { parseTxn } from "../syntax/txn-text.ts";
+import { bytesOfWord } from "../syntax/word-bytes.ts";
 import type { CapturedTerminal } from "./captured-terminal.ts";
 import { quoteBytes, withoutComment, wordsOf } from "./words.ts";
 

@@ -1,5 +1,5 @@
-import type { Command } from "../command.ts";
-import { nameOf } from "../command.ts";
+import type { Command } from "../program/command.ts";
+import { nameOf } from "../program/command.ts";
 
 /** What a line can say beyond the program's verbs. */
 export const SCRIPT_WORDS: readonly (readonly [usage: string, describe: string])[] = [

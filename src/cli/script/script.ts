@@ -1,8 +1,8 @@
-import type { ByteLine } from "../byte-lines.ts";
-import { lineText } from "../byte-lines.ts";
-import type { ExitCode } from "../exit-codes.ts";
-import { EXIT_CODES } from "../exit-codes.ts";
-import { usageError } from "../program-error.ts";
+import type { ByteLine } from "../files/byte-lines.ts";
+import { lineText } from "../files/byte-lines.ts";
+import type { ExitCode } from "../program/exit-codes.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { usageError } from "../program/program-error.ts";
 import type { Interpreter } from "./interpreter.ts";
 
 /** Of a line that failed: enough to know it by. */

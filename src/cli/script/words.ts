@@ -1,5 +1,5 @@
-import { usageError } from "../program-error.ts";
-import { bytesOfWord, wordOfByte, wordOfBytes } from "../word-bytes.ts";
+import { usageError } from "../program/program-error.ts";
+import { bytesOfWord, wordOfByte, wordOfBytes } from "../syntax/word-bytes.ts";
 import { jsonEnd } from "./json-word.ts";
 
 /** One word of a line, where it stands in it, and how it was written. */

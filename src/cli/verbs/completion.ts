@@ -1,13 +1,13 @@
-import type { Command, Run } from "../command.ts";
-import { Arguments } from "../command.ts";
-import type { Completable } from "../completion.ts";
-import { completionScript, SHELLS } from "../completion.ts";
-import { EXIT_CODES } from "../exit-codes.ts";
+import type { Command, Run } from "../program/command.ts";
+import { Arguments } from "../program/command.ts";
+import type { Completable } from "../program/completion.ts";
+import { completionScript, SHELLS } from "../program/completion.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
 import { complete } from "../repl/completer.ts";
 import { Connection } from "../repl/connection.ts";
 import { CapturedTerminal } from "../script/captured-terminal.ts";
 import { escapeBare, quoteBytes } from "../script/words.ts";
-import { bytesOfWord } from "../word-bytes.ts";
+import { bytesOfWord } from "../syntax/word-bytes.ts";
 
 /** What a shell takes as it is; other words would have to be quoted for each shell in its own way. */
 const PLAIN_WORD = /^[\w@%+,./-]+$/;

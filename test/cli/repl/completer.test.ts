@@ -1,7 +1,7 @@
 import t from "tap";
 import { KVADM } from "../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../src/cli/kvcli.ts";
-import type { Program } from "../../../src/cli/program.ts";
+import type { Program } from "../../../src/cli/program/program.ts";
 import { complete } from "../../../src/cli/repl/completer.ts";
 import { hintOf } from "../../../src/cli/repl/hint.ts";
 

@@ -1,12 +1,12 @@
 import t from "tap";
-import { byteLines } from "../../../src/cli/byte-lines.ts";
+import { byteLines } from "../../../src/cli/files/byte-lines.ts";
 import { KVCLI } from "../../../src/cli/kvcli.ts";
-import type { Program } from "../../../src/cli/program.ts";
+import type { Program } from "../../../src/cli/program/program.ts";
 import { CapturedTerminal } from "../../../src/cli/script/captured-terminal.ts";
 import { Interpreter } from "../../../src/cli/script/interpreter.ts";
 import { runScript } from "../../../src/cli/script/script.ts";
 import { firstWords } from "../../../src/cli/script/script-words.ts";
-import { SharedClients } from "../../../src/cli/shared-clients.ts";
+import { SharedClients } from "../../../src/cli/session/shared-clients.ts";
 import { FakeTerminal } from "../fake-terminal.ts";
 
 /** A program whose verbs talk to nobody. */

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { escapeBare, quoteBytes, tokensOf, wordsOf } from "../../../src/cli/script/words.ts";
-import { bytesOfWord } from "../../../src/cli/word-bytes.ts";
+import { bytesOfWord } from "../../../src/cli/syntax/word-bytes.ts";
 
 t.test("words are cut as a shell cuts them", async (t) => {
   const lines: readonly (readonly [string, readonly string[]])[] = [

@@ -1,5 +1,5 @@
 import { KVCLI } from "../../../src/cli/kvcli.ts";
-import { runProgram } from "../../../src/cli/program.ts";
+import { runProgram } from "../../../src/cli/program/program.ts";
 import { FakeTerminal } from "../../cli/fake-terminal.ts";
 import { Revisions, type Seen, type Step, type Surface } from "./step.ts";
 import { isUsageError } from "./usage-error.ts";

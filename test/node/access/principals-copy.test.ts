@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { principalsFile } from "../../../src/cli/principals-file.ts";
+import { principalsFile } from "../../../src/cli/settings/principals-file.ts";
 import { Principals } from "../../../src/kv/principals.ts";
 import { KnownPrincipals, PrincipalsCopy } from "../../../src/node/access/known-principals.ts";
 

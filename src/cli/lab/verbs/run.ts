@@ -1,11 +1,11 @@
 import { availableParallelism } from "node:os";
 import { type CoverageGroup, coverageOf } from "../../../lab/report/coverage.ts";
-import type { Command, Run } from "../../command.ts";
-import type { ExitCode } from "../../exit-codes.ts";
-import { EXIT_CODES } from "../../exit-codes.ts";
-import { ProgressLine } from "../../progress-line.ts";
-import { formatOf, print, printJson } from "../../session.ts";
-import { untilInterrupted } from "../../until-interrupted.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { untilInterrupted } from "../../program/until-interrupted.ts";
+import { formatOf, print, printJson } from "../../session/session.ts";
+import { ProgressLine } from "../../terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
 import { parseSeedRange, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { LabRun, type LabRunPlan } from "../run.ts";

@@ -1,10 +1,10 @@
 import { Transcript } from "../../../lab/report/transcript.ts";
 import { encodeTraceLine, type HeaderLine } from "../../../node/trace/trace-line.ts";
-import type { Command, Run } from "../../command.ts";
-import type { ExitCode } from "../../exit-codes.ts";
-import { EXIT_CODES } from "../../exit-codes.ts";
-import { usageError } from "../../program-error.ts";
-import { formatOf, print } from "../../session.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { usageError } from "../../program/program-error.ts";
+import { formatOf, print } from "../../session/session.ts";
 import { mergedLines, type PlacedLine, TraceReader } from "../trace-reader.ts";
 import { stretchOf, TRANSCRIPT_OPTIONS, widthOf } from "../transcript-options.ts";
 

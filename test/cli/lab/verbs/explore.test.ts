@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/program.ts";
+import { runProgram } from "../../../../src/cli/program/program.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 

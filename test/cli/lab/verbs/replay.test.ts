@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/program.ts";
+import { runProgram } from "../../../../src/cli/program/program.ts";
 import { parseTraceLine } from "../../../../src/node/trace/trace-line.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";

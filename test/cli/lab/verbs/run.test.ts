@@ -1,6 +1,6 @@
 import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/program.ts";
+import { runProgram } from "../../../../src/cli/program/program.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 async function kvlab(...argv: string[]) {

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/program.ts";
+import { runProgram } from "../../../../src/cli/program/program.ts";
 import { encodeTraceLine, type JsonObject, type TraceLine } from "../../../../src/node/trace/trace-line.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 

@@ -1,0 +1,65 @@
+import { existsSync, readFileSync } from "node:fs";
+import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
+import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
+import type { UdpNetwork } from "../../io/udp-network.ts";
+import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../io/udp-network.ts";
+
+/** How exactly the delays of the event loop are told, and for how long the longest is remembered. */
+const LOOP_PRECISION_MS = 50;
+const LOOP_WINDOW_MS = 10 * 60_000;
+
+/** What a daemon's status tells of its machine and process, by name. Linux counts buffers twice: so they stand here as asked for. */
+export function machineFigures(network: UdpNetwork): () => ReadonlyMap<string, number> {
+  const loop = monitorEventLoopDelay({ resolution: LOOP_PRECISION_MS });
+  loop.enable();
+  const longest = longestOf(loop);
+  return () => {
+    const { rss, heapUsed } = process.memoryUsage();
+    const { user, system } = process.cpuUsage();
+    const { sendErrors, socketErrors, sentBytes, receivedBytes } = network.counters;
+    return new Map([
+      ["receive_buffer_bytes", network.receiveBufferBytes / 2],
+      ["receive_buffer_wanted_bytes", RECEIVE_BUFFER_BYTES],
+      ["send_buffer_bytes", network.sendBufferBytes / 2],
+      ["send_buffer_wanted_bytes", SEND_BUFFER_BYTES],
+      ["send_errors", sendErrors + socketErrors],
+      ["receive_drops", receiveDrops(network.local.port)],
+      ["sent_bytes", sentBytes],
+      ["received_bytes", receivedBytes],
+      ["process_cpu_ms", (user + system) / 1_000],
+      ["process_rss_bytes", rss],
+      ["process_heap_bytes", heapUsed],
+      ["loop_delay_ms", Math.max(0, longest() - LOOP_PRECISION_MS)],
+      ["host_load", loadavg()[0] ?? 0],
+      ["host_processors", availableParallelism()],
+      ["host_memory_bytes", totalmem()],
+      ["host_memory_free_bytes", freemem()],
+    ]);
+  };
+}
+
+/** Datagrams that the kernel threw away because the socket's buffer was full: nothing else tells of them. */
+function receiveDrops(port: number): number {
+  return ["/proc/net/udp", "/proc/net/udp6"].reduce((sum, path) => {
+    // Without IPv6 there is one file only.
+    return existsSync(path) ? sum + dropsAt(readFileSync(path, "latin1"), port) : sum;
+  }, 0);
+}
+
+/** The last column of the sockets that are bound to the port, in the form of proc_net_udp(5). */
+export function dropsAt(table: string, port: number): number {
+  const local = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
+  const columns = table.split("\n").map((line) => line.trim().split(/\s+/));
+  const own = columns.filter(([, address]) => address?.endsWith(local) === true);
+  return own.reduce((sum, row) => sum + Number(row.at(-1)), 0);
+}
+
+/** The longest delay of the last ten to twenty minutes, ms. */
+function longestOf(loop: IntervalHistogram): () => number {
+  let previousMs = 0;
+  setInterval(() => {
+    previousMs = loop.max / 1e6;
+    loop.reset();
+  }, LOOP_WINDOW_MS).unref();
+  return () => Math.max(previousMs, loop.count === 0 ? 0 : loop.max / 1e6);
+}

@@ -1,0 +1,174 @@
+import type { Options } from "yargs";
+import { equalBytes } from "../../base/bytes.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { DEFAULT_PORT, formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
+import { publicSecret, readPrivateFile, readSavedText, type SavedText } from "../../io/private-file.ts";
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { SystemRandom } from "../../io/system-random.ts";
+import type { NodeKeys } from "../../node/access/node-keys.ts";
+import type { FoundingIdentity } from "../../storage/identity-record.ts";
+import { readText, textIn } from "../files/text-file.ts";
+import type { Run } from "../program/command.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError, usageError } from "../program/program-error.ts";
+import type { ClusterPlan } from "../settings/cluster-file.ts";
+import { parseClusterFile, planCluster } from "../settings/cluster-file.ts";
+import { type NodePlan, parseNodeFile, plannedMember } from "../settings/node-file.ts";
+import { keyOf } from "../settings/node-keys-text.ts";
+import { listenAddress } from "../syntax/listen-address.ts";
+import { checkedPath } from "../syntax/path-text.ts";
+import { configOf } from "../verbs/kvd/config-options.ts";
+
+const INCARNATION_BYTES = 16;
+
+/** Which node is made, and where. */
+export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
+  "node-file": {
+    type: "string",
+    describe: "the file that kvadm cluster new --out wrote for this node; - reads stdin",
+  },
+  "node-key": {
+    type: "string",
+    describe: "with it: the file that kvd key new wrote, if the pair was made so",
+  },
+  cluster: { type: "string", describe: "of a plain cluster: the file that kvadm cluster new wrote" },
+  node: { type: "string", describe: "which of its members this node is" },
+  single: { type: "boolean", describe: "a cluster of this one node, without a file" },
+  listen: { type: "string", describe: "with --single: its IP:PORT [127.0.0.1:7400]" },
+  "data-dir": { type: "string", describe: "the directory to make; or KVD_SERVER_DATA_DIR" },
+  config: {
+    alias: "c",
+    type: "string",
+    describe: "the settings that name the directory and, with --single, listen",
+  },
+};
+
+/** A node that is to be made. */
+export interface NewNode {
+  readonly directory: string;
+  readonly name: string;
+  readonly identity: FoundingIdentity;
+  /** Undefined for one whose links are plain. */
+  readonly keys: NodeKeys | undefined;
+}
+
+/** What NODE_OPTIONS say, with an incarnation that was never there before. */
+export async function newNodeOf(run: Run): Promise<NewNode> {
+  if (run.args.has("node-file")) {
+    const planned = await plannedNodeOf(run, run.args.text("node-file"));
+    return nodeOf(planned, (await placeOf(run)).directory);
+  }
+  const { args } = run;
+  if (args.has("node-key")) throw usageError("--node-key goes with the file of a node");
+  const crypto = new SystemCrypto();
+  const random = new SystemRandom();
+  const { directory, listen } = await placeOf(run);
+  const isSingle = args.flag("single");
+  if (isSingle && (args.optionalText("cluster") ?? args.optionalText("node")) !== undefined) {
+    throw usageError("--single goes without --cluster and --node");
+  }
+  if (!isSingle && (args.optionalText("cluster") === undefined || args.optionalText("node") === undefined)) {
+    throw usageError(
+      "name the file that kvadm cluster new --out wrote for this node; or --cluster FILE and --node NAME, or --single for a cluster of one",
+    );
+  }
+  const plan = isSingle
+    ? planSingle(listen, random.bytes(32), crypto)
+    : await readPlan(args.text("cluster"), (text) => parseClusterFile(text, crypto));
+  const name = isSingle ? "n1" : args.text("node");
+  const member = plan.genesis.members.find((candidate) => candidate.name === name);
+  if (member === undefined) {
+    const names = plan.genesis.members.map((candidate) => candidate.name).join(", ");
+    throw usageError(`--node: the cluster has no member '${name}': there are ${names}`);
+  }
+  const { clusterId, genesis } = plan;
+  const identity = { clusterId, genesis, node: member.id, incarnation: random.bytes(INCARNATION_BYTES) };
+  return { directory, name, identity, keys: undefined };
+}
+
+/** The node that a plan is of, with an incarnation that was never there before. */
+export function nodeOf(plan: NodePlan, directory: string): NewNode {
+  const { keys, ...identity } = plan;
+  const incarnation = new SystemRandom().bytes(INCARNATION_BYTES);
+  return { directory, name: plannedMember(plan).name, identity: { ...identity, incarnation }, keys };
+}
+
+/** What the file of one node says, with the pair that `--node-key` names. */
+export async function plannedNodeOf(run: Run, path: string): Promise<NodePlan> {
+  const { args } = run;
+  const needless = ["cluster", "node", "single", "listen"].find((option) => args.has(option));
+  if (needless !== undefined)
+    throw usageError(`the file of a node goes without --${needless}: it says all of it`);
+  const { text, isPublic } =
+    path === "-"
+      ? { text: textIn(await run.terminal.readInput(), "standard input"), isPublic: false }
+      : nodeFileText(path);
+  const plan = parsed(path, text, (content) => parseNodeFile(content, new SystemCrypto()));
+  if (plan.keys !== undefined && isPublic) throw publicSecret(path);
+  return withOwnPair(plan, args.optionalText("node-key"));
+}
+
+function nodeFileText(path: string): SavedText {
+  try {
+    return readSavedText(path);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    const message = `${why}; kvadm cluster new --out and kvadm member add write such files`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
+  }
+}
+
+function withOwnPair(plan: NodePlan, path: string | undefined): NodePlan {
+  const { keys } = plan;
+  const { name, key } = plannedMember(plan);
+  if (path === undefined) {
+    if (keys?.pairs.length !== 0) return plan;
+    throw usageError(`${name} has made its pair itself: name the private half, --node-key FILE`);
+  }
+  if (keys === undefined || keys.pairs.length > 0) throw usageError("--node-key: the file has a key already");
+  const privateKey = keyOf(readPrivateFile(path).trim());
+  if (privateKey === undefined) throw usageError(`--node-key: '${path}' is not what kvd key new wrote`);
+  const pair = new SystemCrypto().keyPair(privateKey);
+  if (key === undefined || !equalBytes(pair.publicKey, key))
+    throw usageError(
+      `--node-key: '${path}' is not the private half of the key that ${name} has in the cluster`,
+    );
+  return { ...plan, keys: { ...keys, pairs: [pair] } };
+}
+
+interface Place {
+  readonly directory: string;
+  /** IP:PORT */
+  readonly listen: string;
+}
+
+/** From the flags, the environment, the file of settings, in that order. */
+export async function placeOf(run: Run): Promise<Place> {
+  const { args, terminal } = run;
+  const config = args.optionalText("config") === undefined ? undefined : (await configOf(run)).config;
+  const variable = terminal.environment["KVD_SERVER_DATA_DIR"];
+  const directory =
+    args.optionalPath("data-dir") ??
+    (variable === undefined ? config?.data_dir : checkedPath(variable, "KVD_SERVER_DATA_DIR"));
+  if (directory === undefined) throw usageError("--data-dir is missing: the directory to make");
+  const configured = config?.listen === undefined ? undefined : formatEndpoint(config.listen);
+  return { directory, listen: args.optionalText("listen") ?? configured ?? `127.0.0.1:${DEFAULT_PORT}` };
+}
+
+async function readPlan(path: string, parse: (text: string) => ClusterPlan): Promise<ClusterPlan> {
+  return parsed(path, await readText(path, "make it with kvadm cluster new"), parse);
+}
+
+function parsed<Plan>(path: string, text: string, parse: (text: string) => Plan): Plan {
+  try {
+    return parse(text);
+  } catch (error) {
+    throw usageError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
+
+function planSingle(text: string, seed: Uint8Array, crypto: Crypto): ClusterPlan {
+  const address = listenAddress(text) ?? parseEndpoint(text);
+  if (address === undefined) throw usageError(`--listen: '${text}' is not IP:PORT`);
+  return planCluster([{ name: "n1", ...address }], seed, crypto);
+}

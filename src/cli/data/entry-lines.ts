@@ -1,0 +1,98 @@
+import { z } from "zod";
+import { TTL_MS_MAX, TTL_MS_MIN } from "../../base/limits.ts";
+import { withoutInvisibleEnds } from "../../base/saved-text.ts";
+import { type Json, parseJson } from "../../kv/json-text.ts";
+import type { ByteLine } from "../files/byte-lines.ts";
+import { lineText } from "../files/byte-lines.ts";
+import { type Origin, ownFields } from "../intake/foreign-fields.ts";
+import { usageError } from "../program/program-error.ts";
+import type { Entry } from "./entry.ts";
+
+const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+/** Half of a surrogate pair is no character, and has no UTF-8. */
+const text = z.string().refine((words) => !/\p{Cs}/u.test(words));
+const base64 = z.string().regex(BASE64);
+
+const lifetime = {
+  ttl_ms: z.int().min(0).max(TTL_MS_MAX).optional(),
+  lease: z.int().min(1).optional(),
+};
+
+/** Text, or bytes in base64; and nothing that this program would leave unread. */
+const ENTRY = z.union([
+  z.strictObject({ key: text, value: text, ...lifetime }),
+  z.strictObject({ key_b64: base64, value: text, ...lifetime }),
+  z.strictObject({ key: text, value_b64: base64, ...lifetime }),
+  z.strictObject({ key_b64: base64, value_b64: base64, ...lifetime }),
+]);
+
+const FIELDS = [
+  { name: "key", schema: text, is: "text" },
+  { name: "key_b64", schema: base64, is: "base64" },
+  { name: "value", schema: text, is: "text" },
+  { name: "value_b64", schema: base64, is: "base64" },
+  { name: "ttl_ms", schema: lifetime.ttl_ms, is: "a whole number of ms from 0" },
+  { name: "lease", schema: lifetime.lease, is: "a whole number from 1" },
+] as const;
+const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
+
+/** The entry of one line, undefined for an empty one. Throws a usage error that names the line. */
+export function entryOfLine(line: ByteLine): Entry | undefined {
+  return entryOfText(lineText(line), line.number);
+}
+
+function entryOfText(line: string, number: number): Entry | undefined {
+  const text = withoutInvisibleEnds(line);
+  if (text === "") return undefined;
+  // What kvd exports is the common case, and a million lines of it are read in seconds so.
+  const read = ENTRY.safeParse(jsonOf(text));
+  if (read.success) return entryOfFields(read.data, `line ${number}`);
+  const json = parseJson(Buffer.from(text, "utf8"), "refused");
+  if (typeof json === "string") throw usageError(`line ${number} is no JSON: ${json}`);
+  return entryOfJson(json, `line ${number}`);
+}
+
+/** The entry that a JSON object is, whichever program wrote it. Throws a usage error that begins with `where`. */
+export function entryOfJson(json: Json, where: string, origin?: Origin): Entry {
+  if (json.kind !== "object") throw usageError(`${where} is no JSON object`);
+  return entryOfFields(ownFields(json, origin), where);
+}
+
+/** The same of fields with the names of an exported line. */
+export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: string): Entry {
+  const read = ENTRY.safeParse(fields);
+  if (!read.success) throw usageError(`${where} ${flawIn(fields)}`);
+  const entry = read.data;
+  const { ttl_ms: ttlMs, lease: leaseId } = entry;
+  if (ttlMs !== undefined && leaseId !== undefined)
+    throw usageError(`${where}: ttl_ms and lease exclude each other`);
+  const key = "key" in entry ? Buffer.from(entry.key, "utf8") : Buffer.from(entry.key_b64, "base64");
+  const value = "value" in entry ? Buffer.from(entry.value, "utf8") : Buffer.from(entry.value_b64, "base64");
+  // Nothing shorter can be asked for; a time that was nearly over ends so much later.
+  if (ttlMs !== undefined) return [key, value, { ttlMs: Math.max(TTL_MS_MIN, ttlMs) }];
+  return [key, value, leaseId === undefined ? {} : { leaseId }];
+}
+
+/** What is wrong with fields that are no entry. */
+function flawIn(fields: Readonly<Record<string, unknown>>): string {
+  const unknown = Object.keys(fields).find((name) => !FIELDS.some((field) => field.name === name));
+  if (unknown !== undefined) return `has a field '${unknown}'; there are ${FIELD_NAMES}`;
+  for (const [plain, encoded] of [
+    ["key", "key_b64"],
+    ["value", "value_b64"],
+  ] as const) {
+    const isPlain = plain in fields;
+    if (isPlain === encoded in fields) return `needs ${plain} or ${encoded}${isPlain ? ", not both" : ""}`;
+  }
+  const wrong = FIELDS.find(({ name, schema }) => name in fields && !schema.safeParse(fields[name]).success);
+  return wrong === undefined ? "is no entry" : `has a ${wrong.name} that is not ${wrong.is}`;
+}
+
+/** Undefined, which no JSON is, for what is none. */
+function jsonOf(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    return undefined;
+  }
+}

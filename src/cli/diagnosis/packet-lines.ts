@@ -1,0 +1,109 @@
+import type { Crypto } from "../../base/seams.ts";
+import { AckBlock } from "../../transport/ack-ranges.ts";
+import { CipherProtection, KEY_LIFETIME } from "../../transport/cipher-protection.ts";
+import {
+  DATAGRAM_OFFSET,
+  FRAGMENT_OFFSET,
+  FRAME_TYPE,
+  frameEnd,
+  readFragmentPlace,
+  WHOLE_OFFSET,
+} from "../../transport/frame.ts";
+import { hintText } from "../../transport/hint.ts";
+import {
+  MAGIC_BITS,
+  numberOf,
+  PACKET_BYTES_MIN,
+  PACKET_OFFSET,
+  PACKET_TYPE,
+  PACKET_VERSION,
+  PHASE_BIT,
+  receiverOf,
+  TAG_BYTES,
+} from "../../transport/packet.ts";
+import { MESSAGE_TYPE } from "../../wire/payload.ts";
+
+const TYPE_NAMES = new Map(Object.entries(PACKET_TYPE).map(([name, type]) => [type as number, name]));
+const MESSAGE_NAMES = new Map(Object.entries(MESSAGE_TYPE).map(([name, type]) => [type as number, name]));
+
+/** Says what stands in captured packets, given the secrets of their links; keys that change on the way are followed. */
+export class PacketReader {
+  readonly #crypto: Crypto;
+  readonly #secrets: ReadonlyMap<number, Uint8Array>;
+  readonly #protections = new Map<number, CipherProtection>();
+  readonly #acks = new AckBlock();
+
+  constructor(secrets: ReadonlyMap<number, Uint8Array>, crypto: Crypto) {
+    this.#secrets = secrets;
+    this.#crypto = crypto;
+  }
+
+  /** One line; undefined for a datagram that is not kvd's. */
+  read(datagram: Uint8Array, wallMs: number): string | undefined {
+    const version = datagram[PACKET_OFFSET.version] ?? 0;
+    if (datagram.length < PACKET_BYTES_MIN || (version & MAGIC_BITS) !== (PACKET_VERSION & MAGIC_BITS))
+      return undefined;
+    if (version !== PACKET_VERSION) return `version ${version & ~MAGIC_BITS} of the protocol`;
+    const type = (datagram[PACKET_OFFSET.type] ?? 0) & ~PHASE_BIT;
+    const name = TYPE_NAMES.get(type) ?? `type ${type}`;
+    if (type === PACKET_TYPE.hint) return `${name}: ${hintText(datagram.subarray(PACKET_OFFSET.payload))}`;
+    if (type !== PACKET_TYPE.data) return name;
+    const receiver = receiverOf(datagram);
+    const head = `${name} ${receiver.toString(16).padStart(8, "0")} #${numberOf(datagram)}`;
+    return `${head} ${this.#contents(datagram, receiver, wallMs)}`;
+  }
+
+  #contents(datagram: Uint8Array, receiver: number, wallMs: number): string {
+    const payload = this.#open(datagram, receiver, wallMs);
+    if (payload === undefined)
+      return this.#secrets.has(receiver) ? "(not sealed with its secret)" : "(sealed)";
+    const frames = this.#acks.read(payload, 0);
+    const texts = this.#acks.count === 0 ? [] : [`ack ..${this.#acks.highs[0]}`];
+    for (let at = frames; at >= 0 && at < payload.length; ) {
+      const end = frameEnd(payload, at);
+      if (end < 0) return "(malformed)";
+      texts.push(frameText(payload, at, end));
+      at = end;
+    }
+    return texts.join(", ");
+  }
+
+  /** A plain packet ends in zeros behind its checksum, which the tag of a sealed one hardly ever does. */
+  #open(datagram: Uint8Array, receiver: number, wallMs: number): Uint8Array | undefined {
+    const secret = this.#secrets.get(receiver);
+    if (secret === undefined) {
+      const isPlain = datagram.subarray(-TAG_BYTES + 4).every((byte) => byte === 0);
+      return isPlain ? datagram.subarray(PACKET_OFFSET.payload, -TAG_BYTES) : undefined;
+    }
+    const known = this.#protections.get(receiver);
+    const deps = { crypto: this.#crypto, keyLifetime: KEY_LIFETIME };
+    const protection = known ?? new CipherProtection(deps, { sending: secret, receiving: secret }, wallMs);
+    if (known === undefined) this.#protections.set(receiver, protection);
+    return protection.open(datagram);
+  }
+}
+
+function frameText(payload: Uint8Array, at: number, end: number): string {
+  switch (payload[at]) {
+    case FRAME_TYPE.whole:
+      return messageName(payload, at + WHOLE_OFFSET.body, end);
+    case FRAME_TYPE.datagram:
+      return messageName(payload, at + DATAGRAM_OFFSET.body, end);
+    case FRAME_TYPE.fragment: {
+      const { index, count } = readFragmentPlace(payload, at);
+      const body = at + FRAGMENT_OFFSET.body;
+      return `${index === 0 ? messageName(payload, body, end) : `${end - body}B`} (piece ${index + 1} of ${count})`;
+    }
+    case FRAME_TYPE.ping:
+      return "ping";
+    case FRAME_TYPE.abandon:
+      return "abandon";
+    default:
+      return "close";
+  }
+}
+
+function messageName(payload: Uint8Array, body: number, end: number): string {
+  const type = payload[body] ?? 0;
+  return `${MESSAGE_NAMES.get(type) ?? `message ${type}`} ${end - body}B`;
+}

@@ -1,0 +1,143 @@
+import type { Document, YAMLError } from "yaml";
+import { LineCounter, parseDocument } from "yaml";
+import type { z } from "zod";
+import { usageError } from "../program/program-error.ts";
+
+/** What is wrong in one line, from 1. */
+export interface LineProblem {
+  readonly line: number;
+  readonly reason: string;
+}
+
+export interface YamlText {
+  readonly document: Document.Parsed;
+  /** The line of a character. */
+  readonly lineOf: (offset: number) => number;
+  /** Why it is not YAML; empty when it is. */
+  readonly problems: readonly LineProblem[];
+}
+
+/** Of a web page or a word processor, where blanks are meant: at the start of a line and behind a colon. */
+const FOREIGN_BLANK = /(?<=^\s*|:\s*)[\u00a0\u202f]/gm;
+
+/** Reads YAML, and says what is wrong with it in the words of those who write settings. */
+export function readYaml(saved: string): YamlText {
+  const text = saved.replaceAll(FOREIGN_BLANK, " ");
+  const lines = new LineCounter();
+  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
+  const lineOf = (offset: number): number => lines.linePos(offset).line;
+  // One mistake is often several to the parser.
+  const tabs = document.errors.filter(({ code }) => code === "TAB_AS_INDENT");
+  const errors = tabs.length > 0 ? tabs : document.errors;
+  const lineNumbers = errors.map(({ pos }) => lineOf(pos[0]));
+  const first = errors.filter((_, index) => lineNumbers.indexOf(lineNumbers[index] ?? 0) === index);
+  const problems = first.map((error) => explain(error, text, lineOf));
+  return { document, lineOf, problems: problems.length > 0 ? problems : marksFor(text) };
+}
+
+/** Values that YAML reads as a tag, or as the name of another value which is not there. */
+function marksFor(text: string): readonly LineProblem[] {
+  return text.split("\n").flatMap((line, index) => {
+    const [, sign = "", rest = ""] = /^\s*[\w.-]+:\s+([*&]|!(?!!))([^\s!]*)/.exec(line) ?? [];
+    const counterpart = { "*": `&${rest}`, "&": `*${rest}` }[sign];
+    const isMeant = sign === "" || (rest !== "" && counterpart !== undefined && text.includes(counterpart));
+    return isMeant ? [] : [{ line: index + 1, reason: badStart(sign) }];
+  });
+}
+
+const NO_VALUE =
+  "a setting is missing its colon and a blank behind it: write NAME: VALUE; or the file is cut off here";
+const OUT_OF_LINE =
+  "it begins at another column than its neighbours: take its blanks away, or the # before the section that it belongs to";
+
+const MISPLACED =
+  "a quote, a bracket or a comma is missing here, or one too many: put the whole value in quotes";
+
+function explain(
+  { code, message, pos }: YAMLError,
+  text: string,
+  lineOf: (offset: number) => number,
+): LineProblem {
+  // Where a line is expected the parser counts from the comments before it on.
+  const at = pos[0] + (/^(?:\s|#.*)*/.exec(text.slice(pos[0]))?.[0].length ?? 0);
+  const here = { line: lineOf(pos[0]) };
+  const content = { line: lineOf(Math.min(at, Math.max(0, text.trimEnd().length - 1))) };
+  if (/^(?:<{7}|={7}|>{7})/m.test(lineAt(text, pos[0])))
+    return { ...here, reason: "this is left of a merge that was not finished: choose one side" };
+  switch (code) {
+    case "BLOCK_AS_IMPLICIT_KEY": {
+      const [, next = ""] = text.slice(pos[0]).split("\n");
+      if (/^\s+[\w.-]+:/.test(next)) return { line: here.line + 1, reason: OUT_OF_LINE };
+      return { ...here, reason: "the value has a colon and a blank in it: put it in quotes" };
+    }
+    case "MULTILINE_IMPLICIT_KEY":
+      return { ...here, reason: NO_VALUE };
+    case "MISSING_CHAR":
+      if (/quote/.test(message)) return { ...content, reason: "a quote is not closed, here or above" };
+      return { ...here, reason: NO_VALUE };
+    case "BAD_INDENT":
+      if (/^Flow/.test(message)) return { ...content, reason: "a bracket is not closed, here or above" };
+      return { ...content, reason: OUT_OF_LINE };
+    case "TAB_AS_INDENT":
+      return { ...here, reason: "a tab stands at its beginning: write blanks" };
+    case "DUPLICATE_KEY":
+      return { ...here, reason: "this setting stands there twice: take one away" };
+    case "BAD_DQ_ESCAPE":
+      return { ...here, reason: "in double quotes a backslash begins an escape: use single quotes" };
+    case "BAD_SCALAR_START":
+    case "BAD_ALIAS":
+    case "ALIAS_PROPS":
+    case "BAD_PROP_ORDER":
+    case "MULTIPLE_ANCHORS":
+    case "MULTIPLE_TAGS":
+    case "TAG_RESOLVE_FAILED":
+      return { ...here, reason: badStart(text[pos[0]]) };
+    case "MULTIPLE_DOCS":
+      return { ...here, reason: "--- begins a second document: take it away" };
+    default: {
+      // Where a line begins, it belongs to none of the sections above.
+      const isLineStart = /(?:^|\n)\s*$/.test(text.slice(0, at));
+      return isLineStart ? { ...content, reason: OUT_OF_LINE } : { ...here, reason: MISPLACED };
+    }
+  }
+}
+
+/** The whole line of a character. */
+function lineAt(text: string, offset: number): string {
+  const start = text.lastIndexOf("\n", offset - 1) + 1;
+  const end = text.indexOf("\n", start);
+  return text.slice(start, end === -1 ? text.length : end);
+}
+
+function badStart(sign = "this sign"): string {
+  return `a value cannot begin with ${sign}: put it in quotes`;
+}
+
+/**
+ * What a YAML text holds, as `schema` has it. Throws an Error that says what is wrong; `what` is what should be there.
+ * `formats`: those that this version knows, of a file that names its own.
+ */
+export function parseYaml<Schema extends z.ZodType>(
+  text: string,
+  schema: Schema,
+  what: string,
+  formats?: readonly number[],
+): z.infer<Schema> {
+  const { document, problems } = readYaml(text);
+  const [broken] = problems;
+  if (broken !== undefined) throw usageError(`line ${broken.line}: not YAML: ${broken.reason}`);
+  // Looked at first: another format has other fields, too.
+  const format = document.get("format");
+  if (formats !== undefined && typeof format === "number" && !formats.includes(format))
+    throw unknownFormat(format, Math.max(...formats));
+  const parsed = schema.safeParse(document.toJS());
+  if (parsed.success) return parsed.data;
+  const issue = parsed.error.issues[0];
+  const reason = issue?.code === "invalid_type" ? `a ${issue.expected} is needed` : issue?.message;
+  throw new Error(`${issue?.path.join(".") || "the file"}: ${reason ?? `not ${what}`}`);
+}
+
+export function unknownFormat(format: number, newest: number): Error {
+  const advice = format > newest ? ": a newer kvd wrote the file; install that version here" : "";
+  return new Error(`format ${format} is not known here, where ${newest} is the newest${advice}`);
+}

@@ -1,0 +1,10 @@
+import type { Member, Membership } from "../../paxos/membership.ts";
+import { usageError } from "../program/program-error.ts";
+
+/** The member that was typed; throws a usage error that lists all names when there is none. */
+export function memberNamed({ members }: Membership, name: string): Member {
+  const member = members.find((one) => one.name === name);
+  if (member !== undefined) return member;
+  const names = members.map((one) => one.name).join(", ");
+  throw usageError(`no member is called '${name}': there are ${names}`);
+}

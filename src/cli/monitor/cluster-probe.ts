@@ -1,0 +1,55 @@
+import { KvdError } from "../../base/errors.ts";
+import type { Client } from "../../client/client.ts";
+import { pause } from "../../io/system-timers.ts";
+import { clusterFindings } from "./cluster-findings.ts";
+import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
+import { nodeFindings } from "./node-findings.ts";
+import { pathFindings } from "./path-findings.ts";
+import { type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
+
+/** Time for packets to come back from the far end of a slow path, and for those that are lost to be missed. */
+const MEASURING_MS = 600;
+
+export interface ClusterProbe {
+  readonly members: readonly Surveyed[];
+  /** The worst first. */
+  readonly findings: readonly Finding[];
+}
+
+/** Asks all members twice, and has each send packets to each other in between. */
+export async function probeCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
+  const before = await surveyMembers(client, timeoutMs);
+  const patience = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
+  const measuring = answeredOf(before).map(({ address }) => client.operator.measurePaths(address, patience));
+  // A member of an older version takes no such request; the rest of it is told all the same.
+  const measured = await Promise.allSettled(measuring);
+  await pause(MEASURING_MS);
+  const members = await surveyAgain(client, before);
+  const answered = answeredOf(members);
+  const findings = [
+    ...diagnose(members),
+    ...answered.flatMap(nodeFindings),
+    ...clusterFindings(answered),
+    ...pathFindings(before, members),
+    ...unmeasured(measured),
+  ];
+  return { members, findings: worstFirst(findings) };
+}
+
+function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonly Finding[] {
+  for (const outcome of measured) {
+    if (outcome.status === "fulfilled" || !(outcome.reason instanceof KvdError)) continue;
+    const { code, message } = outcome.reason.failure;
+    if (code !== "forbidden") continue;
+    return [
+      {
+        severity: "advice",
+        subject: "cluster",
+        evidence: `the paths between members were not measured: ${message}`,
+        consequence: "loss, and paths that drop large packets, are found only by chance",
+        remedy: "repeat it with an admin's --key-file",
+      },
+    ];
+  }
+  return [];
+}

@@ -1,0 +1,386 @@
+import { existsSync } from "node:fs";
+import type { Argv, Options } from "yargs";
+import yargs from "yargs";
+import { choiceOf } from "../../base/choice.ts";
+import { KvdError } from "../../base/errors.ts";
+import { nearestName } from "../../base/nearest.ts";
+import { quoteBytes } from "../script/words.ts";
+import { bytesOfWord } from "../syntax/word-bytes.ts";
+import type { Terminal } from "../terminal/terminal.ts";
+import { completionCommand } from "../verbs/completion.ts";
+import { VERSION } from "../version.ts";
+import type { Command, Run, Session } from "./command.ts";
+import { Arguments, commandOf, nameOf } from "./command.ts";
+import type { ExitCode } from "./exit-codes.ts";
+import { EXIT_CODES, exitCodeOf } from "./exit-codes.ts";
+import { placesBehindFlags, withPlainFlags } from "./flag-words.ts";
+import { meantBy } from "./foreign-verbs.ts";
+import { withoutHelp } from "./hidden-help.ts";
+import { ProgramError, READ_AGAIN, usageError } from "./program-error.ts";
+import { ShieldedWords } from "./shielded-words.ts";
+
+/** A program as data: yargs is told about it in one place, and nearest names are looked up in it. */
+export interface Program {
+  readonly name: string;
+  readonly describe: string;
+  readonly commands: readonly Command[];
+  readonly options: NonNullable<Command["options"]>;
+  readonly examples: NonNullable<Command["examples"]>;
+  readonly exitTable: string;
+  /** Runs without a verb, when the program can. */
+  readonly bare?: NonNullable<Command["run"]>;
+  /** Options of the program without a verb alone. */
+  readonly bareOptions?: NonNullable<Command["options"]>;
+}
+
+/**
+ * Runs one command line to its exit status, as a line of a session if there is one. Nothing is thrown:
+ * every error became a line on stderr.
+ */
+export async function runProgram(
+  described: Program,
+  argv: readonly string[],
+  terminal: Terminal,
+  session?: Session,
+): Promise<ExitCode> {
+  const program = { ...described, commands: [...described.commands, completionCommand(described)] };
+  try {
+    if (argv[0] === "help" && argv[1] === "exit-codes") {
+      terminal.out(program.exitTable);
+      return EXIT_CODES.done;
+    }
+    if (argv[0] !== "help")
+      return await parseAndRun(program, argv, { terminal, ...(session === undefined ? {} : { session }) });
+    const topic = argv.slice(1);
+    refuseUnknownTopic(program, topic);
+    return await parseAndRun(program, [...topic, "--help"], { terminal });
+  } catch (error) {
+    return reportError(program, error, { argv, terminal });
+  }
+}
+
+/** The parser shows the general help for a command that there is not. */
+function refuseUnknownTopic(program: Program, topic: readonly string[]): void {
+  let commands: readonly Command[] | undefined = program.commands;
+  for (const word of topic) {
+    if (commands === undefined || word.startsWith("-")) return;
+    const found: Command | undefined = commandOf(commands, word);
+    if (found === undefined) {
+      throw usageError(explainUnknown(program, topic, { wanted: word, help: helpOn(program, topic[0]) }));
+    }
+    commands = found.commands;
+  }
+}
+
+interface Surroundings extends Omit<Run, "args" | "argv"> {
+  /** Places of words that are arguments, whatever they look like. */
+  readonly literal?: ReadonlySet<number>;
+}
+
+/** Longer lines are hard to read. */
+const HELP_COLUMNS_MAX = 110;
+const MISSING_ARGUMENT = /^Not enough non-option arguments: got (\d+), need at least (\d+)$/;
+
+async function parseAndRun(
+  program: Program,
+  argv: readonly string[],
+  { literal, ...around }: Surroundings,
+): Promise<ExitCode> {
+  const shielded = new ShieldedWords(argv, literal);
+  const words = withPlainFlags(program, withPlainVerbs(program.commands, shielded.words));
+  let pending: Promise<ExitCode> | undefined;
+  const start = (command: Command) => (values: Record<string, unknown>) => {
+    const args = new Arguments(values, (word) => shielded.reveal(word));
+    pending = command.run?.({ ...around, args, argv });
+  };
+  // A session's lines are many: the parser is told of the one command that is called.
+  const named = around.session === undefined ? undefined : commandOf(program.commands, words[0] ?? "");
+  const called = named === undefined ? program : { ...program, commands: [named] };
+  const isHelp = words.some((word) => /^--help(?:=true)?$/.test(word) || /^-[a-z]*h/i.test(word));
+  const columns = Math.min(HELP_COLUMNS_MAX, around.terminal.outputColumns());
+  const parser = describe(isHelp ? called : withoutHelp(called), start).wrap(columns);
+  let arguable: ReadonlySet<number> = new Set();
+  parser.fail((message, error) => {
+    if (error instanceof ProgramError) throw error;
+    // `put k --if-absent true`: the word behind the option is the argument that is missing.
+    if (literal === undefined && MISSING_ARGUMENT.test(message)) arguable = placesBehindFlags(program, argv);
+    throw usageError(explain(program, argv, message ?? error?.message ?? "cannot be understood"));
+  });
+  let output = "";
+  try {
+    await parser.parseAsync([...words], {}, (_error: unknown, _values: unknown, text: string) => {
+      output = text;
+    });
+  } catch (error) {
+    if (arguable.size === 0) throw error;
+    return parseAndRun(program, argv, { ...around, literal: arguable });
+  }
+  if (output !== "") around.terminal.out(`${output}\n`);
+  return (await pending) ?? EXIT_CODES.done;
+}
+
+/** The names of the called command as they are written: some type GET. */
+function withPlainVerbs(all: readonly Command[], words: readonly string[]): readonly string[] {
+  let commands = all;
+  return words.map((word) => {
+    if (word.startsWith("-")) return word;
+    const exact = commandOf(commands, word);
+    const found = exact ?? commandOf(commands, word.toLowerCase());
+    if (found === undefined) return word;
+    commands = found.commands ?? [];
+    return exact === undefined ? word.toLowerCase() : word;
+  });
+}
+
+type Start = (command: Command) => (values: Record<string, unknown>) => void;
+
+function describe(program: Program, start: Start): Argv {
+  const parser = yargs()
+    .scriptName(program.name)
+    .usage(`$0: ${program.describe}`)
+    .parserConfiguration({
+      "camel-case-expansion": false,
+      "dot-notation": false,
+      "parse-numbers": false,
+      "parse-positional-numbers": false,
+      "duplicate-arguments-array": true,
+      "greedy-arrays": false,
+    })
+    .options(needingValues(program.options))
+    .group(Object.keys(program.options), "Global options:")
+    .help("help")
+    .alias("help", "h")
+    .version(VERSION)
+    .strict()
+    .exitProcess(false)
+    .epilog(`Exit codes: ${program.name} help exit-codes`);
+  addExamples(parser, program.examples);
+  for (const command of program.commands) addCommand(parser, command, start);
+  const { bare, bareOptions } = program;
+  if (bare === undefined) {
+    parser.demandCommand(1, "a command is missing");
+  } else {
+    parser.command(
+      "$0",
+      false,
+      needingValues(bareOptions ?? {}),
+      start({ usage: "$0", describe: "", run: bare }),
+    );
+  }
+  return parser;
+}
+
+/** Without a value, each that takes one is refused: it would be taken for one that is empty. */
+function needingValues(options: Program["options"]): Program["options"] {
+  return Object.fromEntries(
+    Object.entries(options).map(([name, option]) => [
+      name,
+      option.type === "string" ? { ...inAnyCase(option), requiresArg: true } : option,
+    ]),
+  );
+}
+
+/** The same option or argument, whose choices may be typed in any case. */
+function inAnyCase<Described extends Pick<Options, "choices" | "coerce">>(described: Described): Described {
+  const { choices } = described;
+  if (choices === undefined) return described;
+  const names = choices.map(String);
+  const coerce = (typed: unknown) => (typeof typed === "string" ? (choiceOf(typed, names) ?? typed) : typed);
+  return { ...described, coerce };
+}
+
+function addExamples(parser: Argv, examples: Command["examples"]): void {
+  for (const [line, meaning] of examples ?? []) parser.example(line, meaning);
+}
+
+function addCommand(parser: Argv, command: Command, start: Start): void {
+  const build = (inner: Argv): Argv => {
+    for (const [name, options] of Object.entries(command.positionals ?? {}))
+      inner.positional(name, inAnyCase(options));
+    if (command.options !== undefined) inner.options(needingValues(command.options));
+    for (const nested of command.commands ?? []) addCommand(inner, nested, start);
+    if (command.commands !== undefined && command.run === undefined)
+      inner.demandCommand(1, `${nameOf(command)}: a verb is missing`);
+    addExamples(inner, command.examples);
+    return inner;
+  };
+  const handler = command.run === undefined ? () => undefined : start(command);
+  parser.command([command.usage, ...(command.aliases ?? [])], command.describe, build, handler);
+}
+
+/** The parser's complaint in this program's words: what is wrong, and what was probably meant. */
+function explain(program: Program, argv: readonly string[], message: string): string {
+  const help = helpOn(program, argv[0]);
+  const missing = MISSING_ARGUMENT.exec(message);
+  if (missing !== null) return explainMissing(program, argv, Number(missing[1]));
+  const valueless = /^Not enough arguments following: (.*)$/s.exec(message)?.[1];
+  if (valueless !== undefined) return `${dashed(valueless)} needs a value; ${help}`;
+  const choice = /Argument: (\S+), Given: "(.*)", Choices: (.*)$/s.exec(message);
+  if (choice !== null)
+    return `--${choice[1]}: '${choice[2]}' is not one of ${(choice[3] ?? "").replaceAll('"', "")}`;
+  const unknown = /^Unknown (?:argument|command)s?: (.*)$/s.exec(message);
+  if (unknown === null) return `${message.replace(/\s*\n\s*/g, " ")}; ${help}`;
+  return explainUnknown(program, argv, { wanted: (unknown[1] ?? "").split(", ")[0] ?? "", help });
+}
+
+/** The advice to read the help of the command, when it is one, else of the program. */
+function helpOn(program: Program, word = ""): string {
+  const command = commandOf(program.commands, word) === undefined ? "" : `${word} `;
+  return `see ${program.name} ${command}--help`;
+}
+
+interface Unknown {
+  readonly wanted: string;
+  readonly help: string;
+}
+
+/** A `*` that is not quoted becomes the names of the files here. */
+const GLOB_HINT = "it is the name of a file here: put a * in quotes, or the shell replaces it";
+
+function explainUnknown(program: Program, argv: readonly string[], { wanted, help }: Unknown): string {
+  const path = pathOf(program.commands, argv);
+  const command = path.at(-1);
+  if (command?.usage.includes("[command..]") === true && !argv.includes("--")) {
+    const [name = "NAME", ...others] = argv.slice(path.length);
+    return `the command stands behind a --: ${[program.name, ...path.map(nameOf), name, "--", ...others].join(" ")}`;
+  }
+  const isFlag = argv.some(
+    (word) => word.startsWith("-") && word.replace(/^-+/, "").split("=")[0] === wanted,
+  );
+  if (isFlag) {
+    const flags = flagNames(program);
+    if (flags.includes(wanted)) return `the option ${dashed(wanted)} does not go with this verb; ${help}`;
+    const nearest = nearestName(wanted, flags);
+    return `unknown option ${dashed(wanted)}; ${nearest === undefined ? help : `did you mean --${nearest}?`}`;
+  }
+  if (command !== undefined && command.commands === undefined)
+    return `'${wanted}' is one argument too many: ${usageOf(program, path)}; ${existsSync(wanted) ? GLOB_HINT : help}`;
+  const meant = path.length === 0 ? meantBy(wanted, program.name) : undefined;
+  if (meant !== undefined) return `unknown command '${wanted}'; here it is: ${meant}`;
+  const paths = allPaths(program.commands);
+  const nearest = nearestName(wanted.toLowerCase(), [...paths.keys()]);
+  const hint =
+    nearest === undefined ? help : `did you mean ${nearest}? ${usageOf(program, paths.get(nearest) ?? [])}`;
+  return `unknown command '${wanted}'; ${hint}`;
+}
+
+/** Names the argument that is not there. */
+function explainMissing(program: Program, argv: readonly string[], given: number): string {
+  const path = pathOf(program.commands, argv);
+  const name = path.at(-1)?.usage.match(/(?<=<)\w+/g)?.[given] ?? "an";
+  return `${usageOf(program, path)}: the ${name} argument is missing; ${helpOn(program, argv[0])}`;
+}
+
+/** The groups and the verb that the words name, from the outermost on. */
+function pathOf(commands: readonly Command[], words: readonly string[]): readonly Command[] {
+  const [word = "", ...others] = words;
+  const found = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
+  return found === undefined ? [] : [found, ...pathOf(found.commands ?? [], others)];
+}
+
+/** `kvadm dev pause <node>` */
+function usageOf({ name }: Program, path: readonly Command[]): string {
+  const last = path.at(-1);
+  return [name, ...path.slice(0, -1).map(nameOf), ...(last === undefined ? [] : [last.usage])].join(" ");
+}
+
+function dashed(option: string): string {
+  return `${option.length === 1 ? "-" : "--"}${option}`;
+}
+
+function flagNames(program: Program): readonly string[] {
+  const names = new Set(["help", "version", ...Object.keys({ ...program.options, ...program.bareOptions })]);
+  const visit = (commands: readonly Command[]): void => {
+    for (const command of commands) {
+      for (const name of Object.keys(command.options ?? {})) names.add(name);
+      visit(command.commands ?? []);
+    }
+  };
+  visit(program.commands);
+  return [...names];
+}
+
+/** How each command is reached, by all of its names. */
+function allPaths(
+  commands: readonly Command[],
+  above: readonly Command[] = [],
+): Map<string, readonly Command[]> {
+  return new Map(
+    commands.flatMap((command) => {
+      const path = [...above, command];
+      const names = [nameOf(command), ...(command.aliases ?? [])];
+      return [...names.map((name) => [name, path] as const), ...allPaths(command.commands ?? [], path)];
+    }),
+  );
+}
+
+interface Reported {
+  readonly argv: readonly string[];
+  readonly terminal: Terminal;
+}
+
+interface Explained {
+  readonly exitCode: ExitCode;
+  readonly message: string;
+  readonly json: Readonly<Record<string, unknown>>;
+}
+
+/** Says on stderr what went wrong with `argv`, and gives the exit status for it. */
+export function reportError(program: Program, error: unknown, { argv, terminal }: Reported): ExitCode {
+  const explained = explainError(program, error, argv);
+  const isJson = /(?:^|\s)(?:-o|--output)[= ]?jsonl?(?:\s|$)/i.test(argv.join(" "));
+  if (isJson || /^\s*jsonl?\s*$/i.test(terminal.environment["KVD_OUTPUT"] ?? "")) {
+    terminal.err(`${JSON.stringify({ error: explained.json })}\n`);
+  } else {
+    for (const line of explained.message.split("\n")) terminal.err(`${program.name}: ${line}\n`);
+  }
+  return explained.exitCode;
+}
+
+function explainError(program: Program, error: unknown, argv: readonly string[]): Explained {
+  if (error instanceof ProgramError) {
+    const { exitCode, code, message, details } = error;
+    return { exitCode, message, json: { code, message, ...details } };
+  }
+  if (error instanceof KvdError) return explainFailure(program, error, argv);
+  const message = error instanceof Error ? error.message : String(error);
+  return { exitCode: EXIT_CODES.local, message, json: { code: "local", message } };
+}
+
+function explainFailure(program: Program, error: KvdError, argv: readonly string[]): Explained {
+  const { code, outcome, retryable, message, conflict, oldest } = error.failure;
+  const { requestId } = error;
+  const json = {
+    code,
+    message,
+    outcome,
+    retryable,
+    ...(requestId === undefined ? {} : { request_id: requestId }),
+    ...(conflict === undefined ? {} : { conflict }),
+    ...(oldest === undefined ? {} : { oldest }),
+  };
+  const exitCode = exitCodeOf(error.failure);
+  if (outcome === "not_applied" || requestId === undefined) return { exitCode, message, json };
+  const doubt = `outcome unknown: ${message}`;
+  if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };
+  const again = [program.name, ...withRequestId(argv, requestId).map(quote)].join(" ");
+  return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };
+}
+
+/** The same command line under `requestId`, which stands before a `--`: what follows one is no option. */
+function withRequestId(argv: readonly string[], requestId: string): readonly string[] {
+  const kept: string[] = [];
+  for (let index = 0; index < argv.length; index++) {
+    const word = argv[index] as string;
+    if (word === "--request-id") index++;
+    else if (!word.startsWith("--request-id=")) kept.push(word);
+  }
+  const end = kept.indexOf("--");
+  kept.splice(end === -1 ? kept.length : end, 0, "--request-id", requestId);
+  return kept;
+}
+
+function quote(word: string): string {
+  if (/\p{C}/u.test(word)) return quoteBytes(bytesOfWord(word));
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}

@@ -1,0 +1,154 @@
+import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
+import { choiceOf } from "../../base/choice.ts";
+import { KvdError } from "../../base/errors.ts";
+import type { Address } from "../../base/seams.ts";
+import type { Client } from "../../client/client.ts";
+import { DEFAULT_PORT } from "../../client/endpoint-text.ts";
+import { openClient } from "../../client/open.ts";
+import type { ClientOptions } from "../../client/options.ts";
+import type { OutputFormat, Run, Session } from "../program/command.ts";
+import { OUTPUT_FORMATS } from "../program/command.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError, usageError } from "../program/program-error.ts";
+import { quoteBytes } from "../script/words.ts";
+import { parseDuration } from "../syntax/duration.ts";
+import { typedAddress } from "../syntax/member-address.ts";
+import { columnsOf, formatTable, withShortCells } from "../terminal/table.ts";
+import { accessOf, tokenOf } from "./cluster-access.ts";
+
+/** Of a table of keys with their values. */
+export const RECORD_HEADER = ["KEY", "VALUE", "REV", "VERSION"];
+const TIMEOUT_MS = 5_000;
+/** A person or script may repeat a change by its request id for this long. */
+const REPEATABLE_MS = 10 * 60_000;
+
+/**
+ * Runs `use` with a client made from the global options and the environment: the session's, or one of its
+ * own that is closed afterwards.
+ */
+export async function withClient<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
+  const endpoints = await endpointsOf(run);
+  const key = await tokenOf(run);
+  const options = {
+    endpoints,
+    timeoutMs: timeoutOf(run),
+    repeatableMs: REPEATABLE_MS,
+    ...(key !== undefined && { key }),
+  };
+  if (run.session !== undefined) return withShared(run.session, options, use);
+  const client = await openClient(options);
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+  }
+}
+
+async function withShared<T>(
+  { clients, interrupt }: Session,
+  options: ClientOptions,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
+  try {
+    const client = await clients.open(options);
+    if (interrupt.aborted) throw interrupted();
+    return await use(client);
+  } catch (error) {
+    const isCertain = !(error instanceof KvdError) || error.failure.outcome === "not_applied";
+    if (interrupt.aborted && isCertain) throw interrupted(error);
+    throw error;
+  }
+}
+
+/** What a command ends with that Ctrl-C has cancelled. */
+export function interrupted(cause?: unknown): ProgramError {
+  return new ProgramError("interrupted", { exitCode: EXIT_CODES.interrupted, code: "interrupted", cause });
+}
+
+/** Those that were said, or the default port of this host. */
+export async function endpointsOf(run: Run): Promise<readonly Address[]> {
+  const { endpoints } = await accessOf(run);
+  if (endpoints === undefined) return [{ host: "127.0.0.1", port: DEFAULT_PORT }];
+  const [where, text] = endpoints;
+  const addresses = text
+    .split(",")
+    .filter((part) => part.trim() !== "")
+    .map((part) => typedAddress(part, `${where}: '${part}'`));
+  if (addresses.length === 0) throw usageError(`${where} names no endpoint; write HOST:PORT[,HOST:PORT...]`);
+  await refuseUnknownHosts(addresses);
+  return addresses;
+}
+
+/** The client looks names up by itself, and again when they lead nowhere. When all are unknown, nothing is tried. */
+async function refuseUnknownHosts(addresses: readonly Address[]): Promise<void> {
+  const hosts = addresses.map(({ host }) => host);
+  if (hosts.some((host) => isIP(host) !== 0)) return;
+  const found = await Promise.allSettled(hosts.map((host) => lookup(host)));
+  if (found.some(({ status }) => status === "fulfilled")) return;
+  const named = hosts.map((host) => `'${host}'`).join(", ");
+  const message =
+    hosts.length === 1 ? `the host ${named} is not known` : `none of the hosts ${named} is known`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "unknown_host" });
+}
+
+export function timeoutOf(run: Run): number {
+  return namedTimeoutOf(run) ?? TIMEOUT_MS;
+}
+
+/** How long the command may take, ms, if that was said: of a verb that otherwise goes on for ever. */
+export function namedTimeoutOf(run: Run): number | undefined {
+  const flag = run.args.optionalText("timeout");
+  const text = flag ?? run.terminal.environment["KVD_TIMEOUT"];
+  if (text === undefined) return undefined;
+  return parseDuration(text, flag === undefined ? "KVD_TIMEOUT" : "--timeout");
+}
+
+/** Flag before environment before what suits the verb. */
+export function formatOf(run: Run, byDefault: OutputFormat): OutputFormat {
+  const named = namedFormat(run);
+  if (named === undefined) return byDefault;
+  if (named === "jsonl") return "json";
+  return named === "raw" ? "value" : named;
+}
+
+/** The format that was asked for, if one was. */
+export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefined {
+  const text = run.args.optionalText("output") ?? run.terminal.environment["KVD_OUTPUT"];
+  if (text === undefined) return undefined;
+  const format = choiceOf(text, OUTPUT_FORMATS);
+  if (format !== undefined) return format;
+  throw usageError(`KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}`);
+}
+
+/** One object on one line, with its kind and the version of its schema. */
+export function printJson(run: Run, kind: string, fields: Readonly<Record<string, unknown>>): void {
+  if (!run.args.flag("quiet")) run.terminal.out(`${JSON.stringify({ kind, v: 1, ...fields })}\n`);
+}
+
+export function print(run: Run, data: string | Uint8Array): void {
+  if (!run.args.flag("quiet")) run.terminal.out(data);
+}
+
+/** Prints a table, which fits the terminal if it goes to one. */
+export function printTable(run: Run, header: readonly string[], rows: readonly (readonly string[])[]): void {
+  print(run, formatTable(header, rows, columnsOf(run.terminal)));
+}
+
+/** The same of keys with their values, which are cut where they are too long for a line. */
+export function printRecords(run: Run, rows: readonly (readonly string[])[]): void {
+  const fit = { column: RECORD_HEADER.indexOf("VALUE"), columns: columnsOf(run.terminal) };
+  printTable(run, RECORD_HEADER, withShortCells(RECORD_HEADER, rows, fit));
+}
+
+/** A value by itself: its exact bytes; on a terminal with a line end, and in quotes where commands are typed. */
+export function printValue(run: Run, value: Uint8Array): void {
+  if (!run.terminal.isOutputTty || namedFormat(run) === "raw") {
+    print(run, value);
+  } else if (run.terminal.isShell) {
+    print(run, `${quoteBytes(value)}\n`);
+  } else {
+    print(run, value);
+    print(run, "\n");
+  }
+}

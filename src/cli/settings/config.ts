@@ -1,0 +1,357 @@
+import { isMap, isScalar, type YAMLMap } from "yaml";
+import { z } from "zod";
+import { choiceOf } from "../../base/choice.ts";
+import { durationMs } from "../../base/duration.ts";
+import { TTL_MS_MAX } from "../../base/limits.ts";
+import { nearestName } from "../../base/nearest.ts";
+import { withoutInvisibleEnds } from "../../base/saved-text.ts";
+import type { Address } from "../../base/seams.ts";
+import { SIZE_FORMS, sizeBytes } from "../../base/size.ts";
+import { yesOrNo } from "../../base/yes-no.ts";
+import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
+import { isLoopback } from "../../client/links.ts";
+import type { SpaceLimits } from "../../node/health/space.ts";
+import { HISTORY_WINDOW, type HistoryWindow } from "../../node/requests/compaction.ts";
+import { SNAPSHOT_PERIOD, type SnapshotPeriod } from "../../node/state/snapshots/snapshot-maker.ts";
+import { LOG_TAIL, type LogTailBounds } from "../../paxos/log-tail.ts";
+import { LOG_FORMATS, LOG_LEVELS } from "../daemon/log-lines.ts";
+import { readYaml } from "../files/yaml-file.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError } from "../program/program-error.ts";
+import { listenAddress } from "../syntax/listen-address.ts";
+import { pathFlaw } from "../syntax/path-text.ts";
+import { type HttpSetting, httpConfig, httpConflict } from "./http-config.ts";
+
+/** Settings of one node, by the names of the file. */
+export interface Config {
+  readonly name: string | undefined;
+  readonly data_dir: string;
+  readonly listen: Address | undefined;
+  /** `auto`: what suits the directory, which has keys or none. */
+  readonly security: "encrypted" | "plain" | "auto";
+  readonly log_level: (typeof LOG_LEVELS)[number];
+  readonly log_format: (typeof LOG_FORMATS)[number];
+  readonly trace: string | undefined;
+  readonly keyLog: string | undefined;
+  readonly history: HistoryWindow;
+  readonly tail: LogTailBounds;
+  readonly snapshotPeriod: SnapshotPeriod;
+  readonly space: SpaceLimits;
+  /** Undefined when there is no HTTP interface. */
+  readonly http: HttpSetting | undefined;
+}
+
+/** A setting as it is written, whatever YAML takes it for; `read` gives undefined for what breaks the rule. */
+function setting<Value>(rule: string, read: (text: string) => Value | undefined) {
+  return z.unknown().transform((given, context) => {
+    const isWord = typeof given === "string" || typeof given === "number" || typeof given === "boolean";
+    const value = isWord ? read(`${given}`) : undefined;
+    if (value !== undefined) return value;
+    context.addIssue({ code: "custom", message: rule });
+    return z.NEVER;
+  });
+}
+
+const size = () => setting(`a size is needed: ${SIZE_FORMS}`, (text) => (sizeBytes(text) ? text : undefined));
+
+const count = () =>
+  setting("a whole number from 1 to 1000000000 is needed", (text) =>
+    /^\d+$/.test(text) && isBetween(Number(text), 1, 1e9) ? Number(text) : undefined,
+  );
+
+const choice = <Choice extends string>(
+  choices: readonly Choice[],
+  others: Readonly<Record<string, Choice>> = {},
+) =>
+  setting(
+    `one of ${choices.join(", ")} is needed`,
+    (text) => choiceOf(text, choices) ?? others[text.toLowerCase()],
+  );
+
+/** One that is meant, or the reason why it cannot be. */
+const path = (rule: string) =>
+  z
+    .string({ error: rule })
+    .min(1, rule)
+    .superRefine((text, context) => {
+      // `trace: on` names no file.
+      const flaw = text === "" || yesOrNo(text) !== undefined ? "a path is needed" : pathFlaw(text);
+      if (flaw !== undefined) context.addIssue({ code: "custom", message: `${rule}: ${flaw}` });
+    });
+
+/** The same, or a word for no. */
+const pathOrOff = (rule: string) =>
+  z.preprocess((given) => (isOff(given) ? undefined : given), path(rule).optional()).optional();
+
+function isOff(given: unknown): boolean {
+  return (typeof given === "string" || typeof given === "boolean") && yesOrNo(`${given}`) === false;
+}
+
+const endpoint = (rule: string) =>
+  setting(rule, (text) => {
+    const address = listenAddress(text);
+    return address && formatEndpoint(address);
+  });
+
+const LEVEL_NAMES = { warn: "warning", err: "error" } as const;
+
+const SECURITY = ["encrypted", "plain", "auto"] as const;
+
+const SETTINGS = {
+  name: z.string({ error: "a name is needed" }).min(1, "a name is needed").optional(),
+  data_dir: path("a directory is needed: the one that kvd init made"),
+  listen: endpoint("IP:PORT is needed").optional(),
+  security: choice(SECURITY).default("encrypted"),
+  log_level: choice(LOG_LEVELS, LEVEL_NAMES).default("info"),
+  log_format: choice(LOG_FORMATS).default("text"),
+  trace: pathOrOff("a file, or off, is needed"),
+  key_log: pathOrOff("a file, or off, is needed"),
+  "history.age": setting("a duration from 1s to 87600h is needed", (text) =>
+    isBetween(durationMs(text), 1000, TTL_MS_MAX) ? text : undefined,
+  ).default("1h"),
+  "history.revisions": count().default(HISTORY_WINDOW.revisions),
+  "tail.slots": count().default(LOG_TAIL.slots),
+  "tail.bytes": size().default("64MiB"),
+  "snapshot.slots": count().default(SNAPSHOT_PERIOD.slots),
+  "snapshot.bytes": size().default("256MiB"),
+  "disk.reserve": size().optional(),
+  "disk.quota": size().optional(),
+  "http.listen": setting("IP:PORT or off is needed", (text) => {
+    const address = listenAddress(text);
+    return isOff(text) ? "off" : address && formatEndpoint(address);
+  }).default("127.0.0.1:7480"),
+  "http.auth": choice(["off", "token"], { no: "off", false: "off", "0": "off" }).optional(),
+  "http.tls.cert": pathOrOff("a file is needed"),
+  "http.tls.key": pathOrOff("a file is needed"),
+} as const;
+
+type Key = keyof typeof SETTINGS;
+type Checked = z.infer<z.ZodObject<typeof SETTINGS>>;
+export const SETTING_KEYS = Object.keys(SETTINGS) as readonly Key[];
+
+/** One setting, as `--print-config` shows it. */
+export interface Setting {
+  readonly key: Key;
+  readonly value: string | undefined;
+  /** `default`, `FILE:LINE`, a variable's or a flag's name. */
+  readonly origin: string;
+}
+
+export interface LoadedConfig {
+  readonly config: Config;
+  readonly settings: readonly Setting[];
+}
+
+export interface ConfigSources {
+  /** Undefined when no file was named. */
+  readonly file: { readonly path: string; readonly text: string } | undefined;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** Values of flags by setting. */
+  readonly flags: Readonly<Partial<Record<Key, string>>>;
+}
+
+interface Given {
+  readonly value: unknown;
+  readonly origin: string;
+  /** Where it stands in the file, when it stands there. */
+  readonly line?: number;
+}
+
+/** What is wrong in one place. */
+interface Problem {
+  readonly text: string;
+  readonly line?: number | undefined;
+}
+
+/**
+ * The settings from flags, environment and file, in that order. Throws one usage error with a line for each
+ * place where something is wrong, which it names with the rule and the value: first those of the file, as
+ * they stand there.
+ */
+export function loadConfig(sources: ConfigSources): LoadedConfig {
+  const problems: Problem[] = [];
+  const { environment, file } = sources;
+  const fromFile = file === undefined ? new Map<string, Given>() : readFile(file, problems);
+  const settings: Setting[] = [];
+  const values: Partial<Record<Key, unknown>> = {};
+  // Without the file's settings every other one would be said to be missing.
+  for (const key of fromFile === undefined ? [] : SETTING_KEYS) {
+    const given = givenBy(key, sources) ?? fromFile?.get(key) ?? { value: undefined, origin: "default" };
+    const { value } = given;
+    const parsed = SETTINGS[key].safeParse(typeof value === "string" ? withoutInvisibleEnds(value) : value);
+    if (!parsed.success) {
+      const rule = parsed.error.issues[0]?.message ?? "not allowed";
+      problems.push({ text: explainInvalid(key, { given, rule, file }), line: given.line });
+      continue;
+    }
+    values[key] = parsed.data;
+    settings.push({ key, value: textOf(parsed.data), origin: given.origin });
+  }
+  problems.push(...unknownVariables(environment));
+  if (problems.length > 0) throw configError(problems);
+  const checked = z.object(SETTINGS).parse(values);
+  const conflict = listenConflict(checked) ?? httpConflict(checked);
+  if (conflict !== undefined) {
+    const { key, rule } = conflict;
+    const origin = settings.find((setting) => setting.key === key)?.origin ?? "default";
+    const given = { value: checked[key] ?? "not set", origin };
+    throw configError([{ text: explainInvalid(key, { given, rule, file }) }]);
+  }
+  return { config: toConfig(checked), settings };
+}
+
+function listenConflict({
+  listen,
+  security,
+}: Checked): { readonly key: Key; readonly rule: string } | undefined {
+  const address = parseEndpoint(listen ?? "");
+  if (security !== "plain" || address === undefined || isLoopback(address)) return undefined;
+  const rule =
+    "with security: plain kvd listens on loopback alone (127.0.0.1 or ::1), because nothing is encrypted";
+  return { key: "listen", rule };
+}
+
+/** `KVD_SERVER_DATA_DIR` for `data_dir`. */
+export function variableOf(key: string): string {
+  return `KVD_SERVER_${key.toUpperCase().replaceAll(".", "_")}`;
+}
+
+/** `data-dir` for `data_dir`, `http-listen` for `http.listen`. */
+export function flagOf(key: string): string {
+  return key.replaceAll(/[_.]/g, "-");
+}
+
+function givenBy(key: Key, { flags, environment }: ConfigSources): Given | undefined {
+  const flag = flags[key];
+  if (flag !== undefined) return { value: flag, origin: `--${flagOf(key)}` };
+  const variable = environment[variableOf(key)];
+  return variable === undefined ? undefined : { value: variable, origin: variableOf(key) };
+}
+
+function toConfig(checked: Checked): Config {
+  return {
+    name: checked.name,
+    data_dir: checked.data_dir,
+    listen: checked.listen === undefined ? undefined : parseEndpoint(checked.listen),
+    security: checked.security,
+    log_level: checked.log_level,
+    log_format: checked.log_format,
+    trace: checked.trace,
+    keyLog: checked.key_log,
+    history: {
+      ageMs: durationMs(checked["history.age"]) ?? HISTORY_WINDOW.ageMs,
+      revisions: checked["history.revisions"],
+    },
+    tail: { slots: checked["tail.slots"], bytes: sizeBytes(checked["tail.bytes"]) ?? LOG_TAIL.bytes },
+    snapshotPeriod: {
+      slots: checked["snapshot.slots"],
+      bytes: sizeBytes(checked["snapshot.bytes"]) ?? SNAPSHOT_PERIOD.bytes,
+    },
+    space: {
+      reserveBytes: sizeBytes(checked["disk.reserve"] ?? ""),
+      quotaBytes: sizeBytes(checked["disk.quota"] ?? ""),
+    },
+    http: httpConfig(checked),
+  };
+}
+
+/** Undefined when the file is no list of settings at all. */
+function readFile(
+  { path, text }: NonNullable<ConfigSources["file"]>,
+  problems: Problem[],
+): ReadonlyMap<string, Given> | undefined {
+  const { document, lineOf, problems: flaws } = readYaml(text);
+  for (const { line, reason } of flaws) problems.push({ text: `${path}:${line}: not YAML: ${reason}`, line });
+  if (flaws.length > 0) return undefined;
+  const given = new Map<string, Given>();
+  if (document.contents === null) return given;
+  if (!isMap(document.contents)) {
+    problems.push({ text: `${path}:1: lines of 'setting: value' are needed`, line: 1 });
+    return undefined;
+  }
+  for (const { name, offset, value } of namedValues(document.contents, "")) {
+    const line = lineOf(offset);
+    if (!(SETTING_KEYS as readonly string[]).includes(name)) {
+      problems.push({ text: `${path}:${line}: ${explainUnknown(name)}`, line });
+      continue;
+    }
+    const isPlain = isScalar(value) && value.value !== null;
+    given.set(name, {
+      value: isPlain ? value.value : document.createNode(value).toJSON(),
+      origin: `${path}:${line}`,
+      line,
+    });
+  }
+  return given;
+}
+
+interface NamedValue {
+  readonly name: string;
+  readonly offset: number;
+  readonly value: unknown;
+}
+
+/** The settings of a map; those of a section, such as `http`, by their whole names. */
+function namedValues(map: YAMLMap, section: string): readonly NamedValue[] {
+  return map.items.flatMap(({ key, value }): readonly NamedValue[] => {
+    const name = `${section}${isScalar(key) ? String(key.value) : "?"}`;
+    if (isMap(value) && SETTING_KEYS.some((known) => known.startsWith(`${name}.`)))
+      return namedValues(value, `${name}.`);
+    return [{ name, offset: isScalar(key) ? (key.range?.[0] ?? 0) : 0, value }];
+  });
+}
+
+function unknownVariables(environment: ConfigSources["environment"]): readonly Problem[] {
+  const known = SETTING_KEYS.map(variableOf);
+  return Object.keys(environment)
+    .filter((name) => name.startsWith("KVD_SERVER_") && !known.includes(name))
+    .map((name) => {
+      const nearest = nearestName(name, known);
+      const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;
+      return { text: `the environment variable ${name} is no setting${hint}` };
+    });
+}
+
+function explainUnknown(name: string): string {
+  if (SETTING_KEYS.some((known) => known.startsWith(`${name}.`)))
+    return `'${name}' begins a section: its settings stand in the lines below it, behind two blanks`;
+  const nearest = nearestName(name, SETTING_KEYS);
+  const hint = nearest === undefined ? `there are ${SETTING_KEYS.join(", ")}` : `did you mean '${nearest}'?`;
+  return `'${name}' is no setting; ${hint}`;
+}
+
+interface Invalid {
+  readonly given: Given;
+  readonly rule: string;
+  readonly file: ConfigSources["file"];
+}
+
+function explainInvalid(key: Key, { given, rule, file }: Invalid): string {
+  if (given.value === undefined || given.value === null) {
+    const where = given.origin === "default" ? (file?.path ?? "no configuration file") : given.origin;
+    const places = `set it in the file, by --${flagOf(key)} or ${variableOf(key)}`;
+    return `${where}: ${key} is not set: ${rule}; ${places}`;
+  }
+  return `${given.origin}: ${key}: ${rule}; it is ${JSON.stringify(given.value)}`;
+}
+
+/** One line for each problem: those of the file as they stand there, then the others. */
+function configError(problems: readonly Problem[]): ProgramError {
+  const ordered = problems.toSorted(
+    (left, right) => (left.line ?? Number.MAX_SAFE_INTEGER) - (right.line ?? Number.MAX_SAFE_INTEGER),
+  );
+  const texts = ordered.map(({ text }) => text);
+  return new ProgramError(texts.join("\n"), {
+    exitCode: EXIT_CODES.usage,
+    code: "config",
+    details: { problems: texts },
+  });
+}
+
+function textOf(value: string | number | undefined): string | undefined {
+  return value === undefined ? undefined : String(value);
+}
+
+function isBetween(value: number | undefined, min: number, max: number): boolean {
+  return value !== undefined && value >= min && value <= max;
+}

@@ -1,0 +1,66 @@
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { makeDirectories } from "../../dev/make-directories.ts";
+import { WholeFile } from "../files/whole-file.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError, usageError } from "../program/program-error.ts";
+import type { Terminal } from "../terminal/terminal.ts";
+import type { Context, Contexts } from "./context-file.ts";
+
+/** `kvd/contexts.yaml` below XDG_CONFIG_HOME, or below ~/.config. */
+export function contextsPath({ environment }: Pick<Terminal, "environment">): string | undefined {
+  const { XDG_CONFIG_HOME: config, HOME: home } = environment;
+  const base = config || (home && join(home, ".config"));
+  return base ? join(base, "kvd", "contexts.yaml") : undefined;
+}
+
+/** The contexts of this user; none when there is no file. Rejects with a ProgramError when the file is damaged. */
+export async function readContexts(terminal: Pick<Terminal, "environment">): Promise<Contexts> {
+  const path = contextsPath(terminal);
+  const text = path === undefined ? undefined : textOf(path);
+  if (text === undefined) return { current: undefined, all: [] };
+  // Most commands need no file of contexts, and start faster without what reads it.
+  const { parseContexts } = await import("./context-file.ts");
+  try {
+    return parseContexts(text);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw local(`${path}: ${why}; mend it, or remove it and repeat kvadm context add`, error);
+  }
+}
+
+export async function writeContexts(
+  terminal: Pick<Terminal, "environment">,
+  contexts: Contexts,
+): Promise<void> {
+  const path = contextsPath(terminal);
+  if (path === undefined) throw local("neither XDG_CONFIG_HOME nor HOME says where to remember it");
+  const { formatContexts } = await import("./context-file.ts");
+  makeDirectories(dirname(path));
+  const file = await WholeFile.create(path, true);
+  await file.write(new TextEncoder().encode(formatContexts(contexts)));
+  await file.finish();
+}
+
+/** Throws a usage error when there is none of this name. */
+export function contextNamed({ all }: Contexts, name: string, origin: string): Context {
+  const found = all.find((context) => context.name === name);
+  if (found !== undefined) return found;
+  const names = all.map((context) => context.name).join(", ");
+  const known = names === "" ? "kvadm context add makes one" : `there are ${names}`;
+  throw usageError(`${origin}: no context is called '${name}': ${known}`);
+}
+
+function textOf(path: string): string | undefined {
+  try {
+    return readFileSync(path, "utf8");
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT" || code === "ENOTDIR") return undefined;
+    throw local(`cannot read '${path}': ${code ?? error}`, error);
+  }
+}
+
+function local(message: string, cause?: unknown): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+}

@@ -1,0 +1,47 @@
+import { readPrivateFile } from "../../io/private-file.ts";
+import type { NodeKeys } from "../../node/access/node-keys.ts";
+import type { Member } from "../../paxos/membership.ts";
+import { secretsPath } from "../../storage/secrets-file.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError, usageError } from "../program/program-error.ts";
+import type { Config } from "./config.ts";
+import { parseNodeKeys } from "./node-keys-text.ts";
+
+/**
+ * The keys of the configured directory, when the setting `security` goes with them; undefined for a plain node. Throws
+ * a ProgramError that says which of the two to change.
+ */
+export function keysOf({ data_dir: directory, security }: Config): NodeKeys | undefined {
+  const path = secretsPath(directory);
+  if (path === undefined) {
+    if (security !== "encrypted") return undefined;
+    throw usageError(
+      `security is not set, and ${directory} has no keys: make it with 'kvd init FILE', of a file that 'kvadm cluster new --out' wrote; ` +
+        "or say security: plain for a node that serves loopback only",
+    );
+  }
+  if (security === "plain") {
+    throw usageError(
+      `${directory} has keys, and its cluster speaks with no plain node: take 'security: plain' out of the settings`,
+    );
+  }
+  try {
+    return parseNodeKeys(readPrivateFile(path));
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new ProgramError(`the keys of this node are not usable: ${why}`, {
+      exitCode: EXIT_CODES.local,
+      code: "keys",
+      cause: error,
+    });
+  }
+}
+
+/** Throws a ProgramError when the member has a key in the cluster, and its directory has none. */
+export function refuseLostKeys(directory: string, { name, key }: Member, keys: NodeKeys | undefined): void {
+  if (keys !== undefined || key === undefined) return;
+  const message =
+    `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is gone: put it back, or have a ` +
+    "new node take its place (kvadm member replace)";
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "keys" });
+}

@@ -1,0 +1,24 @@
+import type { NodeKeys } from "../../node/access/node-keys.ts";
+import { showDuration } from "../syntax/duration.ts";
+import type { Config } from "./config.ts";
+import type { HttpConfig } from "./http-config.ts";
+
+/** The settings that all members should have alike, as values and not as they were written: `60m` is `1h`. */
+export function sharedSettings(
+  { history, tail, snapshotPeriod, space }: Config,
+  { keys, http }: { readonly keys: NodeKeys | undefined; readonly http: HttpConfig | undefined },
+) {
+  return new Map([
+    ["security", keys === undefined ? "plain" : "encrypted"],
+    ["history.age", showDuration(history.ageMs)],
+    ["history.revisions", `${history.revisions}`],
+    ["tail.slots", `${tail.slots}`],
+    ["tail.bytes", `${tail.bytes}`],
+    ["snapshot.slots", `${snapshotPeriod.slots}`],
+    ["snapshot.bytes", `${snapshotPeriod.bytes}`],
+    ["disk.reserve", `${space.reserveBytes ?? "default"}`],
+    ["disk.quota", `${space.quotaBytes ?? "none"}`],
+    ["http", http === undefined ? "off" : "on"],
+    ["http.auth", http?.auth ?? "off"],
+  ]);
+}

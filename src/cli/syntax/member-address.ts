@@ -1,0 +1,52 @@
+import { lookup } from "node:dns/promises";
+import { isIP, isIPv6 } from "node:net";
+import type { Address } from "../../base/seams.ts";
+import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
+import { isLoopback } from "../../client/links.ts";
+import type { Run } from "../program/command.ts";
+import { usageError } from "../program/program-error.ts";
+
+interface Placed {
+  readonly name: string;
+  readonly address: Address;
+}
+
+/**
+ * The address in `HOST` or `HOST:PORT`. Throws a usage error that shows `typed`, of which the address may be a part, and
+ * the `form` that it should have.
+ */
+export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:PORT"): Address {
+  const address = parseEndpoint(text);
+  if (address !== undefined) return address;
+  const advice = isIPv6(text.trim()) ? ": an IPv6 address stands in brackets, as in [::1]:7400" : "";
+  throw usageError(`${typed} is not ${form}${advice}`);
+}
+
+/**
+ * Where the other members find one, by what was typed. A name stays a name, which every machine looks up by itself,
+ * unless it leads to this machine's loopback, as localhost does: then its IP address is written down.
+ */
+export async function memberAddress(address: Address): Promise<Address> {
+  if (isIP(address.host) !== 0) return address;
+  const found = await lookup(address.host, { family: 4 }).catch(() => undefined);
+  if (found === undefined || !isLoopback({ host: found.address, port: address.port })) return address;
+  return { host: found.address, port: address.port };
+}
+
+/** Says on stderr which member another one cannot reach, as far as their addresses show it. */
+export function warnOfUnreachable(run: Run, members: readonly Placed[]): void {
+  const reason = unreachableReason(members);
+  if (reason !== undefined && !run.args.flag("quiet")) run.terminal.err(`kvadm: ${reason}\n`);
+}
+
+export function unreachableReason(members: readonly Placed[]): string | undefined {
+  const local = members.find(({ address }) => isLoopback(address));
+  if (local === undefined) return undefined;
+  const at = ({ name, address }: Placed): string => `${name} at ${formatEndpoint(address)}`;
+  const remote = members.find(({ address }) => !isLoopback(address));
+  if (remote !== undefined)
+    return `${at(remote)} cannot reach ${at(local)}: only its own machine finds a loopback address`;
+  const other = members.find(({ address }) => isIPv6(address.host) !== isIPv6(local.address.host));
+  if (other === undefined) return undefined;
+  return `${at(local)} and ${at(other)} cannot reach each other: use either 127.0.0.1 or [::1] for all members`;
+}

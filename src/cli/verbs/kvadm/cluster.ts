@@ -1,0 +1,242 @@
+import { writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { toHex } from "../../../base/bytes.ts";
+import type { Address } from "../../../base/seams.ts";
+import type { Client } from "../../../client/client.ts";
+import { DEFAULT_PORT, formatEndpoint } from "../../../client/endpoint-text.ts";
+import { verifierOf } from "../../../io/principal-token.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { SystemRandom } from "../../../io/system-random.ts";
+import { writeSecretDirectory } from "../../files/secret-directory.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { ProgramError, usageError } from "../../program/program-error.ts";
+import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import { formatClusterFile, type NamedEndpoint, planCluster } from "../../settings/cluster-file.ts";
+import {
+  ADMIN_KEY_FILE,
+  addedClusterSecrets,
+  newClusterSecrets,
+  nodeFileName,
+} from "../../settings/cluster-secrets.ts";
+import { keyOf } from "../../settings/node-keys-text.ts";
+import { withoutLocalhost } from "../../syntax/listen-address.ts";
+import { memberAddress, typedAddress, warnOfUnreachable } from "../../syntax/member-address.ts";
+
+const newCommand: Command = {
+  usage: "new <members..>",
+  describe:
+    "make what the members of a new cluster are made from: with --out a secret file for each, without it a plain cluster's",
+  positionals: { members: { type: "string", array: true, describe: "NAME=HOST[:PORT] of each" } },
+  options: {
+    out: {
+      type: "string",
+      describe:
+        "an encrypted cluster: a new directory for the file of each node and the key of its first admin",
+    },
+    file: { alias: "f", type: "string", describe: "a plain cluster: where to write its file [cluster.yaml]" },
+  },
+  examples: [
+    ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
+    ["$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod", "n1 has made its pair itself: kvd key new"],
+    ["$0 cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403", "three plain nodes on one host"],
+  ],
+  run: (run) => (run.args.has("out") ? createEncrypted(run) : createPlain(run)),
+};
+
+const secureCommand: Command = {
+  usage: "secure",
+  describe:
+    "make keys for the members of a plain cluster that runs; they count once each node was given its own",
+  options: {
+    out: {
+      type: "string",
+      describe: "a new directory for the file of each node and the key of the first admin",
+    },
+  },
+  examples: [["$0 cluster secure --out prod", "and then on each machine: kvd init n1.node --add-keys"]],
+  run: secure,
+};
+
+const rotateKeyCommand: Command = {
+  usage: "rotate-key",
+  describe: "give all members another cluster key while they run; who has only the old one is shut out",
+  examples: [["$0 cluster rotate-key", "after a machine was removed that others may read"]],
+  run: rotateKey,
+};
+
+/** `kvadm cluster`. */
+export const clusterCommand: Command = {
+  usage: "cluster",
+  describe: "prepare a cluster, encrypt a plain one, and rotate the key that members share",
+  commands: [newCommand, secureCommand, rotateKeyCommand],
+};
+
+async function createPlain(run: Run): Promise<ExitCode> {
+  const path = run.args.optionalPath("file") ?? "cluster.yaml";
+  const members = await Promise.all(
+    run.args.texts("members").map(async (text) => {
+      const member = parseMember(text);
+      if (member.key !== undefined)
+        throw usageError(`'${text}' has a public key: that is for an encrypted cluster, --out DIR`);
+      return { name: member.name, ...(await memberAddress(member)) };
+    }),
+  );
+  const plan = orUsage(() => planCluster(members, new SystemRandom().bytes(32), new SystemCrypto()));
+  try {
+    await writeFile(path, formatClusterFile(plan), { flag: "wx", mode: 0o644 });
+  } catch (error) {
+    throw cannotWrite(path, (error as NodeJS.ErrnoException).code);
+  }
+  warnOfUnreachable(run, plan.genesis.members);
+  const names = members.map((member) => member.name);
+  if (formatOf(run, "table") === "json") {
+    printJson(run, "cluster", { file: path, cluster_id: toHex(plan.clusterId), nodes: names });
+  } else {
+    print(run, `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`);
+    print(run, `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`);
+  }
+  return EXIT_CODES.done;
+}
+
+async function createEncrypted(run: Run): Promise<ExitCode> {
+  const directory = run.args.optionalPath("out") ?? "";
+  if (run.args.has("file")) throw usageError("--file goes without --out, which writes a file for each node");
+  // Names as they are: this machine may know one of them by an address that no other can use.
+  const members = run.args.texts("members").map((text) => {
+    const member = parseMember(text);
+    return { ...member, ...withoutLocalhost(member) };
+  });
+  const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
+  const { clusterId, files } = orUsage(() => newClusterSecrets(members, deps));
+  await writeSecretDirectory(directory, files);
+  warnOfUnreachable(
+    run,
+    members.map((member) => ({ name: member.name, address: member })),
+  );
+  const told = members.map((member) => ({
+    node: member.name,
+    endpoint: formatEndpoint(member),
+    file: join(directory, nodeFileName(member)),
+  }));
+  const keyFile = join(directory, ADMIN_KEY_FILE);
+  if (formatOf(run, "table") === "json") {
+    const nodes = told.map(({ node }) => node);
+    const files = { dir: directory, key_file: keyFile };
+    printJson(run, "cluster", { ...files, cluster_id: toHex(clusterId), nodes, members: told });
+    return EXIT_CODES.done;
+  }
+  const names = members.map(({ name }) => name).join(", ");
+  print(run, `${directory}: encrypted cluster ${toHex(clusterId).slice(0, 16)} of ${names}\n`);
+  print(run, "next, on each machine, with its own file:\n");
+  for (const { endpoint, file } of told) {
+    const name = basename(file);
+    print(run, `  ${endpoint}  kvd init ${name} --data-dir DIR && kvd start --data-dir DIR\n`);
+  }
+  print(run, "  with the package instead: the file into /etc/kvd/, then systemctl enable --now kvd\n");
+  const [first] = members;
+  if (first !== undefined)
+    print(run, `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`);
+  return EXIT_CODES.done;
+}
+
+function secure(run: Run): Promise<ExitCode> {
+  return withClient(run, (client) => secureWith(run, client));
+}
+
+async function secureWith(run: Run, client: Client): Promise<ExitCode> {
+  const directory = run.args.text("out");
+  const { clusterId, genesis, membership: joined } = await client.operator.members();
+  const { members } = joined;
+  if (members.some(({ key }) => key !== undefined)) {
+    const message = "the members of this cluster have keys already: it is encrypted";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "has_keys" });
+  }
+  const deps = { crypto: new SystemCrypto(), random: new SystemRandom() };
+  const taken = (await client.principals()).principals.map(({ id }) => id);
+  const { files, founder } = addedClusterSecrets({ clusterId, genesis, joined }, taken, deps);
+  await writeSecretDirectory(directory, files);
+  // The log has begun long ago: who is to be let in by an encrypted node has to stand in it.
+  await client.createPrincipal(founder.id, { role: "admin", verifier: verifierOf(founder) });
+  const told = members.map((member) => ({ node: member.name, file: join(directory, nodeFileName(member)) }));
+  const keyFile = join(directory, ADMIN_KEY_FILE);
+  if (formatOf(run, "table") === "json") {
+    printJson(run, "cluster_secured", { dir: directory, key_file: keyFile, members: told });
+    return EXIT_CODES.done;
+  }
+  print(run, `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`);
+  print(run, "next: stop all of them, for an encrypted node speaks with no plain one; then, for each:\n");
+  for (const { file } of told) print(run, `  kvd init ${file} --data-dir DIR --add-keys\n`);
+  print(run, "take 'security: plain' out of their settings, start them, and use --key-file\n");
+  return EXIT_CODES.done;
+}
+
+/** Three steps, each at all members before the next: whoever is met takes the key that the other one uses. */
+function rotateKey(run: Run): Promise<ExitCode> {
+  return withClient(run, async (client) => {
+    const { members } = (await client.operator.members()).membership;
+    const key = new SystemRandom().bytes(32);
+    for (const kind of ["add-cluster-key", "use-cluster-key", "keep-cluster-key"] as const) {
+      const asked = members.map(({ address }) => client.operator.changeKeys(address, { kind, key }));
+      const answers = await Promise.allSettled(asked);
+      const failed = answers.flatMap((answer, index) =>
+        answer.status === "rejected" ? [`${members[index]?.name}: ${messageOf(answer.reason)}`] : [],
+      );
+      if (failed.length > 0) throw interruptedRotation(failed);
+    }
+    const names = members.map(({ name }) => name);
+    if (formatOf(run, "table") === "json") printJson(run, "cluster_key_rotated", { members: names });
+    else print(run, `${names.join(", ")} have another cluster key, and take no other any more\n`);
+    return EXIT_CODES.done;
+  });
+}
+
+function interruptedRotation(failed: readonly string[]): ProgramError {
+  const message =
+    `not every member was reached, so the old cluster key is still taken: ${failed.join("; ")}. ` +
+    "Repeat the command once all of them answer; or remove those that are gone, and then repeat it";
+  return new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "unreached" });
+}
+
+function messageOf(reason: unknown): string {
+  return reason instanceof Error ? reason.message : String(reason);
+}
+
+function shortEndpoint(address: Address): string {
+  return address.port === DEFAULT_PORT && !address.host.includes(":")
+    ? address.host
+    : formatEndpoint(address);
+}
+
+function orUsage<T>(plan: () => T): T {
+  try {
+    return plan();
+  } catch (error) {
+    throw usageError(error instanceof Error ? error.message : String(error));
+  }
+}
+
+/** NAME=HOST[:PORT][=PUBLIC-KEY] */
+function parseMember(text: string): NamedEndpoint {
+  const [name = "", endpoint = "", publicKey] = text.split("=");
+  const address = typedAddress(endpoint, `'${text}'`, "NAME=HOST:PORT");
+  if (publicKey === undefined) return { name, ...address };
+  const key = keyOf(publicKey);
+  if (key === undefined)
+    throw usageError(`'${text}': after the second '=' stands the public key that kvd key new printed`);
+  return { name, ...address, key };
+}
+
+function cannotWrite(path: string, code: string | undefined): ProgramError {
+  if (code === "EEXIST") {
+    return new ProgramError(`'${path}' exists already; remove it or name another with -f`, {
+      exitCode: EXIT_CODES.local,
+      code: "exists",
+    });
+  }
+  return new ProgramError(`cannot write '${path}': ${code ?? "unknown error"}`, {
+    exitCode: EXIT_CODES.local,
+    code: "file",
+  });
+}

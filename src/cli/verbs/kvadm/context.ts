@@ -1,0 +1,109 @@
+import { resolve } from "node:path";
+import { readKeyFile } from "../../../io/key-file.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { usageError } from "../../program/program-error.ts";
+import { endpointsOf, formatOf, print, printJson } from "../../session/session.ts";
+import type { Context, Contexts } from "../../settings/context-file.ts";
+import { contextNamed, readContexts, writeContexts } from "../../settings/contexts.ts";
+import { formatTable } from "../../terminal/table.ts";
+
+const NAME = { name: { type: "string", describe: "what the context is called" } } as const;
+
+/** `kvadm context`: clusters by name, for kvcli and kvadm. */
+export const contextCommand: Command = {
+  usage: "context",
+  describe: "remember how clusters are reached: endpoints and key under a name",
+  commands: [
+    {
+      usage: "add <name>",
+      describe: "remember --endpoints and --key-file, in the place of what the name stood for",
+      positionals: NAME,
+      examples: [
+        ["$0 context add prod -E 10.0.0.1,10.0.0.2 --key-file prod/admin.key", "the file stays where it is"],
+      ],
+      run: add,
+    },
+    {
+      usage: "use [name]",
+      describe:
+        "have kvcli and kvadm talk to this cluster where nothing else is said; without a name, to none",
+      positionals: NAME,
+      examples: [["$0 context use prod", "and then kvcli get a"]],
+      run: use,
+    },
+    { usage: "ls", describe: "list them; * is the one in use", run: list },
+    { usage: "rm <name>", describe: "forget one; its key file stays", positionals: NAME, run: remove },
+  ],
+};
+
+async function add(run: Run): Promise<ExitCode> {
+  const { args, terminal } = run;
+  const name = args.text("name");
+  if (!/^[\w.-]{1,64}$/.test(name))
+    throw usageError(`'${name}' is no name: letters, digits, '_', '.' and '-'`);
+  const endpoints = args.optionalText("endpoints") ?? terminal.environment["KVD_ENDPOINTS"];
+  if (endpoints === undefined)
+    throw usageError("which endpoints? Name them with -E HOST:PORT[,HOST:PORT...]");
+  await endpointsOf(run);
+  const file = args.optionalText("key-file") ?? terminal.environment["KVD_KEY_FILE"];
+  if (file !== undefined) readKeyFile(file);
+  const context = { name, endpoints, keyFile: file && resolve(file) };
+  const { current, all } = await readContexts(terminal);
+  await writeContexts(terminal, { current, all: [...all.filter((one) => one.name !== name), context] });
+  if (formatOf(run, "table") === "json") printJson(run, "context", jsonContext(context, current));
+  else print(run, `${name}: ${endpoints}\n${current === name ? "" : `next: kvadm context use ${name}\n`}`);
+  return EXIT_CODES.done;
+}
+
+async function use(run: Run): Promise<ExitCode> {
+  const name = run.args.optionalText("name");
+  const contexts = await readContexts(run.terminal);
+  if (name !== undefined) contextNamed(contexts, name, "use");
+  await writeContexts(run.terminal, { ...contexts, current: name });
+  if (formatOf(run, "table") === "json") printJson(run, "context_used", { name: name ?? null });
+  else print(run, name === undefined ? "no context is in use\n" : `${name} is in use\n`);
+  return EXIT_CODES.done;
+}
+
+async function remove(run: Run): Promise<ExitCode> {
+  const name = run.args.text("name");
+  const contexts = await readContexts(run.terminal);
+  contextNamed(contexts, name, "rm");
+  const current = contexts.current === name ? undefined : contexts.current;
+  await writeContexts(run.terminal, { current, all: contexts.all.filter((one) => one.name !== name) });
+  if (formatOf(run, "table") === "json") printJson(run, "context_removed", { name });
+  else print(run, `${name}: forgotten\n`);
+  return EXIT_CODES.done;
+}
+
+async function list(run: Run): Promise<ExitCode> {
+  const { current, all } = await readContexts(run.terminal);
+  switch (formatOf(run, "table")) {
+    case "json":
+      printJson(run, "contexts", { contexts: all.map((context) => jsonContext(context, current)) });
+      break;
+    case "table":
+      print(
+        run,
+        formatTable(
+          ["NAME", "USED", "ENDPOINTS", "KEY FILE"],
+          all.map((context) => rowOf(context, current)),
+        ),
+      );
+      break;
+    case "value":
+      print(run, all.map(({ name }) => `${name}\n`).join(""));
+      break;
+  }
+  return EXIT_CODES.done;
+}
+
+function rowOf({ name, endpoints, keyFile }: Context, current: Contexts["current"]): readonly string[] {
+  return [name, name === current ? "*" : "-", endpoints, keyFile ?? "-"];
+}
+
+function jsonContext({ name, endpoints, keyFile }: Context, current: Contexts["current"]) {
+  return { name, endpoints: endpoints.split(","), key_file: keyFile ?? null, used: name === current };
+}

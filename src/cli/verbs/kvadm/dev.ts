@@ -1,0 +1,171 @@
+import type { Options } from "yargs";
+import type { DevNode } from "../../../dev/cluster.ts";
+import { DEFAULT_DEV_DIR, DevCluster } from "../../../dev/cluster.ts";
+import { MisuseError } from "../../../dev/misuse-error.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { usageError } from "../../program/program-error.ts";
+import { formatOf, print, printJson, printTable } from "../../session/session.ts";
+import { runDemo } from "./demo.ts";
+
+const NODES_MAX = 15;
+
+const DIR: Readonly<Record<string, Options>> = {
+  dir: { alias: "d", type: "string", describe: `the cluster's directory [${DEFAULT_DEV_DIR}]` },
+};
+
+const NODES: Readonly<Record<string, Options>> = {
+  nodes: { alias: "n", type: "string", describe: "how many nodes a new cluster gets [3]" },
+};
+
+/** `kvadm dev`: clusters of real processes on this host, to try things and to break them. */
+export const devCommand: Command = {
+  usage: "dev",
+  describe: "run a cluster on this host, to try things out",
+  examples: [
+    ['eval "$($0 dev up)"', "three nodes, and kvcli finds them"],
+    ["$0 dev kill n1", "one of them crashes"],
+    ["$0 dev down", "and all of them stop"],
+  ],
+  commands: [
+    {
+      usage: "up",
+      describe: "start it, making it first if need be; returns when a leader serves and all answer",
+      options: {
+        ...DIR,
+        ...NODES,
+        encrypted: { type: "boolean", describe: "a new cluster has keys, as on machines of its own" },
+      },
+      examples: [
+        ['eval "$($0 dev up)"', "and kvcli finds it"],
+        ["$0 dev up --dir /tmp/five -n 5", "another one beside it"],
+      ],
+      run: up,
+    },
+    {
+      usage: "ls",
+      describe: "list the nodes",
+      options: DIR,
+      examples: [["$0 dev ls", "names, process ids and states"]],
+      run: list,
+    },
+    nodeCommand("kill", "end a node with SIGKILL, as a crash does", (cluster, id) => cluster.kill(id)),
+    nodeCommand("pause", "freeze a node with SIGSTOP", async (cluster, id) => cluster.pause(id)),
+    nodeCommand("resume", "let a frozen node go on", async (cluster, id) => cluster.resume(id)),
+    {
+      usage: "restart [node]",
+      describe:
+        "start the nodes that have ended, or stop the named one and start it; returns when they answer",
+      positionals: { node: { type: "string", describe: "its name: n1" } },
+      options: DIR,
+      examples: [
+        ["$0 dev restart", "whatever was killed comes back"],
+        ["$0 dev restart n1", "also when it runs"],
+      ],
+      run: restart,
+    },
+    {
+      usage: "down",
+      describe: "stop all nodes; their data stay",
+      options: DIR,
+      examples: [["$0 dev down", "kvadm dev up brings them back"]],
+      run: down,
+    },
+    {
+      usage: "demo",
+      describe: "a cluster that lives until Ctrl-C, with its status shown live",
+      options: NODES,
+      examples: [["$0 dev demo -n 5", "five nodes instead of three"]],
+      run: demo,
+    },
+  ],
+};
+
+function nodeCommand(
+  verb: string,
+  describe: string,
+  act: (cluster: DevCluster, id: string) => Promise<void>,
+): Command {
+  return {
+    usage: `${verb} <node>`,
+    describe,
+    positionals: { node: { type: "string", describe: "its name: n1" } },
+    options: DIR,
+    examples: [[`$0 dev ${verb} n1`, "one of those that kvadm dev ls lists"]],
+    run: async (run) => {
+      await act(DevCluster.open(dirOf(run)), run.args.text("node")).catch(explainMisuse);
+      return EXIT_CODES.done;
+    },
+  };
+}
+
+async function up(run: Run): Promise<ExitCode> {
+  const nodes = run.args.integer("nodes", 1, NODES_MAX);
+  const isEncrypted = run.args.flag("encrypted");
+  const wanted = { ...dirOf(run), isEncrypted, ...(nodes === undefined ? {} : { nodes }) };
+  const cluster = await DevCluster.up(wanted).catch(explainMisuse);
+  if (formatOf(run, "table") === "json") {
+    const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
+    printJson(run, "dev", { dir: cluster.dir, endpoints: cluster.endpoints(), urls: cluster.urls(), ...key });
+  } else {
+    print(run, `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`);
+    print(run, `export KVD_URL=${cluster.urls()[0]}\n`);
+    if (cluster.keyFile !== undefined) print(run, `export KVD_KEY_FILE=${cluster.keyFile}\n`);
+  }
+  return EXIT_CODES.done;
+}
+
+async function list(run: Run): Promise<ExitCode> {
+  const nodes = DevCluster.open(dirOf(run)).list();
+  switch (formatOf(run, "table")) {
+    case "json":
+      print(run, `${JSON.stringify(nodes.map(jsonNode))}\n`);
+      break;
+    case "table":
+      printTable(run, ["NODE", "PID", "STATE", "ENDPOINT", "HTTP", "DIR"], nodes.map(row));
+      break;
+    case "value":
+      print(run, nodes.map(({ id }) => `${id}\n`).join(""));
+      break;
+  }
+  return EXIT_CODES.done;
+}
+
+async function restart(run: Run): Promise<ExitCode> {
+  const cluster = DevCluster.open(dirOf(run));
+  const name = run.args.optionalText("node");
+  const ended = cluster.list().flatMap(({ id, state }) => (state === "stopped" ? [id] : []));
+  if (name === undefined && ended.length === 0)
+    run.terminal.err("kvadm: no node has ended; name the one to restart\n");
+  await Promise.all((name === undefined ? ended : [name]).map((id) => cluster.restart(id))).catch(
+    explainMisuse,
+  );
+  return EXIT_CODES.done;
+}
+
+async function down(run: Run): Promise<ExitCode> {
+  await DevCluster.open(dirOf(run)).down();
+  return EXIT_CODES.done;
+}
+
+async function demo(run: Run): Promise<ExitCode> {
+  return runDemo(run, run.args.integer("nodes", 1, NODES_MAX) ?? 3);
+}
+
+function explainMisuse(error: unknown): never {
+  throw error instanceof MisuseError ? usageError(error.message) : error;
+}
+
+function dirOf(run: Run): { readonly dir?: string } {
+  const dir = run.args.optionalPath("dir");
+  return dir === undefined ? {} : { dir };
+}
+
+function jsonNode({ id, pid, endpoint, url, dir, state }: DevNode): Readonly<Record<string, unknown>> {
+  return { id, pid: pid ?? null, endpoint, url, dir, state };
+}
+
+function row({ id, pid, endpoint, url, dir, state }: DevNode): readonly string[] {
+  return [id, pid === undefined ? "-" : `${pid}`, state, endpoint, url, dir];
+}

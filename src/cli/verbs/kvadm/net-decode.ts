@@ -1,0 +1,53 @@
+import { readFileSync } from "node:fs";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { parseKeyLog } from "../../daemon/key-log.ts";
+import { datagramsOf } from "../../diagnosis/capture.ts";
+import { PacketReader } from "../../diagnosis/packet-lines.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { ProgramError, usageError } from "../../program/program-error.ts";
+import { formatOf, print, printJson } from "../../session/session.ts";
+
+/** `kvadm net decode`: what stands in captured packets. */
+export const decodeCommand: Command = {
+  usage: "decode <file>",
+  describe: "say what stands in packets that tcpdump has captured",
+  positionals: { file: { type: "string", describe: "the capture" } },
+  options: {
+    keys: { type: "string", describe: "the file of kvd start --key-log, which encrypted links take" },
+  },
+  examples: [["$0 net decode kvd.pcap --keys n1.secrets", "after tcpdump -i any -w kvd.pcap udp port 7400"]],
+  run: decode,
+};
+
+async function decode(run: Run): Promise<ExitCode> {
+  const capture = read(run.args.text("file"), (bytes) => [...datagramsOf(bytes)]);
+  const keys = run.args.optionalText("keys");
+  const secrets =
+    keys === undefined ? new Map() : read(keys, (bytes) => parseKeyLog(new TextDecoder().decode(bytes)));
+  const reader = new PacketReader(secrets, new SystemCrypto());
+  const isJson = formatOf(run, "table") === "json";
+  for (const { wallMs, from, to, bytes } of capture) {
+    const text = reader.read(bytes, wallMs);
+    if (text === undefined) continue;
+    if (isJson) printJson(run, "packet", { wall_ms: wallMs, from, to, bytes: bytes.length, text });
+    else print(run, `${new Date(wallMs).toISOString()}  ${from} > ${to}  ${bytes.length}B  ${text}\n`);
+  }
+  return EXIT_CODES.done;
+}
+
+function read<T>(path: string, parse: (bytes: Uint8Array) => T): T {
+  let bytes: Uint8Array;
+  try {
+    bytes = readFileSync(path);
+  } catch (error) {
+    const message = `cannot read '${path}': ${(error as NodeJS.ErrnoException).code ?? "unknown error"}`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
+  }
+  try {
+    return parse(bytes);
+  } catch (error) {
+    throw usageError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}

@@ -1,0 +1,99 @@
+import type { Client } from "../../../client/client.ts";
+import type { NodeStatus, PeerStatus } from "../../../wire/client-messages.ts";
+import { jsonPath } from "../../monitor/member-json.ts";
+import { formatBytes } from "../../monitor/status-table.ts";
+import { type Surveyed, surveyMembers } from "../../monitor/survey.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import { showDuration } from "../../syntax/duration.ts";
+import { canShowLive, type LiveSubject, showLive } from "../../terminal/live-view.ts";
+import { formatTable } from "../../terminal/table.ts";
+import { decodeCommand } from "./net-decode.ts";
+
+const WATCH_MS = 1_000;
+const HEADER = ["FROM", "TO", "RTT", "LOSS", "SENT", "LOST", "WINDOW", "QUEUED", "DATAGRAM", "KEYS"];
+const DROPPED = "dropped_";
+
+/** `kvadm net`: the way from each member to each other, and what a node could not take. */
+export const netCommand: Command = {
+  usage: "net",
+  describe:
+    "show each path between members: round trip, loss, window, size of datagrams, age of its keys; and what was dropped",
+  options: { watch: { alias: "w", type: "boolean", describe: "again every second, in place" } },
+  examples: [
+    ["$0 net", "kvadm doctor judges what this shows"],
+    ["$0 net -o json", "for scripts"],
+  ],
+  commands: [decodeCommand],
+  run: net,
+};
+
+function net(run: Run): Promise<ExitCode> {
+  return withClient(run, async (client) => {
+    const timeoutMs = timeoutOf(run);
+    const isTable = formatOf(run, "table") === "table";
+    if (run.args.flag("watch") && isTable && canShowLive(run.terminal))
+      return showLive(run.terminal, livePaths(client, timeoutMs));
+    const members = await surveyMembers(client, timeoutMs);
+    if (isTable) print(run, netText(members));
+    else printJson(run, "net", { nodes: members.map(jsonNode) });
+    return EXIT_CODES.done;
+  });
+}
+
+function livePaths(client: Client, timeoutMs: number): LiveSubject {
+  let members: readonly Surveyed[] = [];
+  return {
+    look: async () => {
+      members = await surveyMembers(client, timeoutMs);
+    },
+    text: () => netText(members),
+    periodMs: WATCH_MS,
+    keys: "",
+    onKey: () => undefined,
+  };
+}
+
+/** A row for each direction, then a line for each node that dropped something. */
+export function netText(members: readonly Surveyed[]): string {
+  const rows = members.flatMap(({ name, status }) => {
+    if (status === undefined) return [[name, "-", "no answer"]];
+    return status.peers.map((peer) => [name, peer.name, ...pathCells(peer)]);
+  });
+  const lines = members.flatMap(({ name, status }) => {
+    const drops = status === undefined ? [] : [...dropsOf(status)];
+    if (drops.length === 0) return [];
+    return [`${name} dropped: ${drops.map(([reason, count]) => `${reason} ${count}`).join(", ")}\n`];
+  });
+  return formatTable(HEADER, rows) + lines.join("");
+}
+
+function pathCells({ up, rttMs, loss, path }: PeerStatus): readonly string[] {
+  if (!up) return ["no link"];
+  const measured = [`${rttMs.toFixed(1)}ms`, `${(loss * 100).toFixed(1)}%`];
+  if (path === undefined) return measured;
+  const { acked, lost, windowBytes, queuedBytes, datagramBytes, keysAgeMs } = path;
+  const sizes = [windowBytes, queuedBytes].map(formatBytes);
+  const keys = keysAgeMs === undefined ? "-" : showDuration(Math.round(keysAgeMs));
+  return [...measured, `${acked + lost}`, `${lost}`, ...sizes, `${datagramBytes}`, keys];
+}
+
+/** Datagrams by why they were dropped; `full_buffer` are those that the kernel had no room for. */
+function dropsOf({ counters, measures }: NodeStatus): ReadonlyMap<string, number> {
+  const drops = new Map<string, number>();
+  for (const [name, count] of counters) {
+    if (name.startsWith(DROPPED)) drops.set(name.slice(DROPPED.length), count);
+  }
+  const full = measures?.figures.get("receive_drops") ?? 0;
+  return full > 0 ? drops.set("full_buffer", full) : drops;
+}
+
+function jsonNode({ name, endpoint, status }: Surveyed): Readonly<Record<string, unknown>> {
+  if (status === undefined) return { node: name, endpoint, answered: false };
+  const paths = status.peers.map(({ name: to, up, rttMs, loss, path }) => {
+    return { to, up, rtt_ms: rttMs, loss, ...(path && jsonPath(path)) };
+  });
+  return { node: name, endpoint, answered: true, paths, dropped: Object.fromEntries(dropsOf(status)) };
+}

@@ -1,0 +1,103 @@
+import { existsSync } from "node:fs";
+import type { RangeItem } from "../../../wire/client-messages.ts";
+import { KeyTree } from "../../data/key-tree.ts";
+import type { Arguments, Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { usageError } from "../../program/program-error.ts";
+import { namedFormat, withClient } from "../../session/session.ts";
+import { jsonBytes, showKey } from "../../syntax/key-text.ts";
+import {
+  KEY_OPTIONS,
+  PAGE_OPTIONS,
+  pageOf,
+  READ_OPTIONS,
+  REVISION_OPTION,
+  readOptionsOf,
+  revisionOf,
+} from "./data-options.ts";
+import type { ItemView } from "./item-lines.ts";
+import { printItems } from "./item-lines.ts";
+import { pagesUpTo } from "./pages-up-to.ts";
+
+/** `kvcli ls [PREFIX]`. */
+export const lsCommand: Command = {
+  usage: "ls [prefix]",
+  aliases: ["keys"],
+  describe: "list keys, in the order of their bytes",
+  positionals: { prefix: { type: "string", describe: "keys that start with it; all of them by default" } },
+  options: {
+    ...KEY_OPTIONS,
+    ...READ_OPTIONS,
+    ...REVISION_OPTION,
+    ...PAGE_OPTIONS,
+    long: { alias: "l", type: "boolean", describe: "with revision, version and size" },
+    tree: { type: "boolean", describe: "cut at slashes, as folders" },
+  },
+  examples: [
+    ["$0 ls app/ --limit 10", "the first ten keys under app/"],
+    ["$0 ls app/ --limit 10 --after app/k", "and the ten after app/k"],
+    ["$0 ls -l", "all keys, with details"],
+    ["$0 ls -o jsonl", "a JSON object a line"],
+  ],
+  run: ls,
+};
+
+async function ls(run: Run): Promise<ExitCode> {
+  const isLong = run.args.flag("long");
+  const isTree = run.args.flag("tree");
+  if (isLong && isTree) throw usageError("--long and --tree exclude each other; name one");
+  if (isTree && (namedFormat(run) ?? "table") !== "table")
+    throw usageError("--tree is a table; leave -o away");
+  const { limit, ...interval } = pageOf(withoutStar(run));
+  const count = await withClient(run, async (client) => {
+    const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args), keysOnly: !isLong };
+    return printItems(run, pagesUpTo(client, options, limit), viewOf(isLong, isTree));
+  });
+  const prefix = run.args.optionalText("prefix") ?? "";
+  if (count > 0 || run.args.flag("quiet")) return EXIT_CODES.done;
+  if (prefix.endsWith("*") && !isPattern(run))
+    run.terminal.err(`kvcli: no key begins with '${prefix}': a prefix needs no * at its end\n`);
+  // `keys *` in a folder with one file.
+  else if (isPattern(run) && existsSync(prefix))
+    run.terminal.err(`kvcli: no key begins with '${prefix}', a file here: put a * in quotes\n`);
+  return EXIT_CODES.done;
+}
+
+/** Whether the command was called as redis-cli has it, `keys app/*`. */
+function isPattern({ argv }: Run): boolean {
+  return argv.some((word) => word.toLowerCase() === "keys") && !argv.includes("ls");
+}
+
+/** The arguments with a prefix in the place of a pattern. */
+function withoutStar(run: Run): Arguments {
+  const pattern = run.args.optionalText("prefix");
+  if (pattern === undefined || !isPattern(run)) return run.args;
+  const prefix = pattern.replace(/\*$/, "");
+  if (/[*?[]/.test(prefix))
+    throw usageError(`'${pattern}': only a * at the end is known; kvcli ls PREFIX lists what begins so`);
+  return run.args.with("prefix", prefix);
+}
+
+function viewOf(isLong: boolean, isTree: boolean): ItemView {
+  const tree = new KeyTree();
+  const short = ({ key }: RangeItem) => (isTree ? [tree.linesOf(showKey(key)).join("\n")] : [showKey(key)]);
+  return {
+    kinds: { all: "keys", one: "key" },
+    ...(isLong ? { header: ["KEY", "REV", "VERSION", "BYTES"], row: longRow } : { row: short }),
+    json: ({ key, record, timeLeftMs }) => ({
+      ...jsonBytes("key", key),
+      create_revision: record.createRevision,
+      mod_revision: record.modRevision,
+      version: record.version,
+      ...(record.leaseId === 0 ? {} : { lease: record.leaseId }),
+      ...(timeLeftMs === undefined ? {} : { ttl_ms: timeLeftMs }),
+      ...(isLong ? { value_bytes: record.value.length } : {}),
+    }),
+    value: ({ key }) => key,
+  };
+}
+
+function longRow({ key, record }: RangeItem): readonly string[] {
+  return [showKey(key), `${record.modRevision}`, `${record.version}`, `${record.value.length}`];
+}

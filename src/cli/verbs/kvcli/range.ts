@@ -1,0 +1,83 @@
+import type { Options } from "yargs";
+import type { IntervalOptions } from "../../../client/options.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { usageError } from "../../program/program-error.ts";
+import { RECORD_HEADER, withClient } from "../../session/session.ts";
+import { jsonBytes, showKey } from "../../syntax/key-text.ts";
+import {
+  jsonRecord,
+  KEY_OPTIONS,
+  keyBoundOf,
+  LIMIT_OPTION,
+  limitOf,
+  READ_OPTIONS,
+  REVISION_OPTION,
+  readOptionsOf,
+  revisionOf,
+} from "./data-options.ts";
+import type { ItemView } from "./item-lines.ts";
+import { printItems } from "./item-lines.ts";
+import { pagesUpTo } from "./pages-up-to.ts";
+
+const VIEW: ItemView = {
+  kinds: { all: "records", one: "record" },
+  header: RECORD_HEADER,
+  longColumn: RECORD_HEADER.indexOf("VALUE"),
+  row: ({ key, record }) => [
+    showKey(key),
+    showKey(record.value),
+    `${record.modRevision}`,
+    `${record.version}`,
+  ],
+  json: ({ key, record, timeLeftMs }) => ({
+    ...jsonBytes("key", key),
+    ...jsonRecord(record),
+    ...(timeLeftMs === undefined ? {} : { ttl_ms: timeLeftMs }),
+  }),
+  value: ({ record }) => record.value,
+};
+
+export const PREFIX_OPTION: Readonly<Record<string, Options>> = {
+  prefix: { type: "string", describe: "all keys that start with it, and their values" },
+};
+
+/** `kvcli range A [B]`, or `--prefix P`: keys with their values. */
+export const rangeCommand: Command = {
+  usage: "range [start] [end]",
+  describe: "print the keys of an interval with their values, in the order of their bytes",
+  positionals: {
+    start: { type: "string", describe: "the first key, or where it would be" },
+    end: { type: "string", describe: "where it ends, itself not included; by default after the last key" },
+  },
+  options: { ...PREFIX_OPTION, ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...LIMIT_OPTION },
+  examples: [
+    ["$0 range --prefix app/", "all keys below app/, with their values"],
+    ["$0 range app/a app/n", "app/a up to, not including, app/n"],
+    ["$0 range app/ --limit 5 -o jsonl", "five keys from app/ on, a JSON object a line"],
+    ["$0 range app/a app/n --rev 41", "all of them as they were after revision 41, deleted ones included"],
+  ],
+  run: range,
+};
+
+async function range(run: Run): Promise<ExitCode> {
+  const startText = run.args.optionalText("start");
+  if (run.args.has("prefix")) {
+    if (startText !== undefined) throw usageError("--prefix names the range: leave its ends out");
+    return printRange(run, { prefix: keyBoundOf(run.args, run.args.text("prefix")) });
+  }
+  if (startText === undefined)
+    throw usageError("kvcli range <start> [end]: the start argument is missing; or name a --prefix");
+  const endText = run.args.optionalText("end");
+  const end = endText === undefined ? {} : { end: keyBoundOf(run.args, endText) };
+  return printRange(run, { start: keyBoundOf(run.args, startText), ...end });
+}
+
+/** Prints the keys of an interval with their values; status 1 when there are none. */
+export async function printRange(run: Run, interval: IntervalOptions): Promise<ExitCode> {
+  const limit = limitOf(run.args);
+  const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args) };
+  const count = await withClient(run, (client) => printItems(run, pagesUpTo(client, options, limit), VIEW));
+  return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+}

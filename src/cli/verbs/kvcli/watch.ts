@@ -1,0 +1,206 @@
+import { KvdError } from "../../../base/errors.ts";
+import type { Timer } from "../../../base/seams.ts";
+import type { Client } from "../../../client/client.ts";
+import { bytesOf } from "../../../client/key-bytes.ts";
+import type { WatchOptions } from "../../../client/options.ts";
+import type { RangePage, WatchEvent } from "../../../client/replies.ts";
+import type { Watch } from "../../../client/watch.ts";
+import { SystemTimers } from "../../../io/system-timers.ts";
+import { printEvent } from "../../data/change-lines.ts";
+import { type CommandEnd, runForChange, type ToldChange } from "../../exec/event-command.ts";
+import { replaceFile } from "../../files/replaced-file.ts";
+import type { Arguments, Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { ProgramError, usageError } from "../../program/program-error.ts";
+import { untilInterrupted } from "../../program/until-interrupted.ts";
+import { formatOf, interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
+import { KEY_OPTIONS, keyBoundOf, keyOf } from "./data-options.ts";
+
+type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
+
+/** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
+export const watchCommand: Command = {
+  usage: "watch [key]",
+  describe: "tell the changes of a key, or of all keys that start with a prefix, as they happen",
+  positionals: { key: { type: "string", describe: "the key" } },
+  options: {
+    ...KEY_OPTIONS,
+    prefix: { type: "string", describe: "all keys that start with it; '' is every key" },
+    from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
+    prev: { type: "boolean", describe: "also tell the record that was there before" },
+    now: { type: "boolean", describe: "begin with what is there, told as puts; then the changes" },
+    once: { type: "boolean", describe: "end after the first revision that changes anything of it" },
+    progress: { type: "boolean", describe: "also tell how far the watch has come when nothing happens" },
+    write: {
+      type: "string",
+      describe: "keep this file's content as the value is, from now on; a delete leaves the file",
+    },
+    exec: { type: "string", describe: "run this by sh for each change, and end when it fails" },
+  },
+  examples: [
+    ["$0 watch app/cfg", "until Ctrl-C"],
+    ["$0 watch --prefix app/ --from 42 -o json", "from revision 42 on, a JSON object on each line"],
+    ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
+    ["$0 watch app/cfg --once --timeout 30s", "status 1 when half a minute goes by without one"],
+    ["$0 watch --prefix app/ --timeout 10m", "for ten minutes, which is no failure: status 0"],
+    [
+      "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
+      "a configuration file: at once, and with each change",
+    ],
+    [
+      `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
+      "the value on stdin; KVD_EVENT is put or delete",
+    ],
+    ["$0 watch --prefix '' --exec 'echo $KVD_EVENT $KVD_KEY $KVD_REVISION'", "and more in variables"],
+  ],
+  run: watch,
+};
+
+async function watch(run: Run): Promise<ExitCode> {
+  const options = watchOptionsOf(run);
+  const until = (signal: AbortSignal): Promise<void> =>
+    withClient(run, async (client) => {
+      void tellAhead(run, client, { from: options.from, signal });
+      const next = beginsNow(run.args) ? await tellPresent(run, client, { options, signal }) : {};
+      const watch = client.watch({ ...options, ...next, signal });
+      const timer = closeInTime(watch, namedTimeoutOf(run));
+      await follow(run, watch, signal).finally(() => timer?.cancel());
+    });
+  if (run.session !== undefined) {
+    await until(run.session.interrupt);
+    if (run.session.interrupt.aborted) throw interrupted();
+    return EXIT_CODES.done;
+  }
+  const end = new AbortController();
+  const isInterrupted = await untilInterrupted(async (interrupt) => {
+    void interrupt.then(() => end.abort());
+    await until(end.signal);
+  });
+  return isInterrupted ? EXIT_CODES.interrupted : EXIT_CODES.done;
+}
+
+function watchOptionsOf(run: Run): WatchOptions {
+  const { args } = run;
+  const key = args.optionalText("key");
+  const prefix = args.optionalText("prefix");
+  if (key !== undefined && prefix !== undefined) throw usageError("a key and --prefix exclude each other");
+  if (key === undefined && prefix === undefined)
+    throw usageError("name a key, or --prefix P; --prefix '' is every key");
+  const from = args.integer("from", 1, Number.MAX_SAFE_INTEGER);
+  if (from !== undefined && args.flag("now")) throw usageError("--now and --from exclude each other");
+  if (args.has("write") && key === undefined) throw usageError("--write needs one key, and not a prefix");
+  return {
+    ...(key === undefined ? {} : { key: keyOf(args, key) }),
+    ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
+    ...(from === undefined ? {} : { from }),
+    previous: args.flag("prev"),
+    progress: args.flag("progress"),
+    timeoutMs: timeoutOf(run),
+  };
+}
+
+/** A file that is to be as the value is cannot wait for the next change. */
+function beginsNow(args: Arguments): boolean {
+  return args.flag("now") || (args.has("write") && !args.has("from"));
+}
+
+interface Present {
+  readonly options: WatchOptions;
+  readonly signal: AbortSignal;
+}
+
+/** Tells what is there, and from where the watch goes on: nothing is left out in between, and nothing told twice. */
+async function tellPresent(
+  run: Run,
+  client: Client,
+  { options, signal }: Present,
+): Promise<{ from: number }> {
+  const tell = async ({ key, record }: RangeItem): Promise<void> => {
+    const revision = record.modRevision;
+    const change = { kind: "put", key, revision, previousRevision: 0, record } as const;
+    await tellChange(run, { ...change, previous: undefined, endsRevision: true }, signal);
+  };
+  const { key, prefix = "" } = options;
+  const how = { timeoutMs: timeoutOf(run), signal };
+  if (key !== undefined) {
+    const { record, revision } = await client.get(key, how);
+    if (record !== undefined) await tell({ key: bytesOf(key), record });
+    return { from: revision + 1 };
+  }
+  const { revision } = await client.range({ limit: 1, keysOnly: true, ...how });
+  const past = revision === 0 ? {} : { revision };
+  for await (const item of client.scan({ prefix, ...past, ...how })) await tell(item);
+  return { from: revision + 1 };
+}
+
+/** A revision that is far ahead is more likely a mistake than a plan: what is waited for is said. */
+async function tellAhead(
+  run: Run,
+  client: Client,
+  { from, signal }: { readonly from: number | undefined; readonly signal: AbortSignal },
+): Promise<void> {
+  if (from === undefined || run.args.flag("quiet")) return;
+  try {
+    const { revision } = await client.range({ limit: 1, keysOnly: true, signal });
+    if (from > revision + 1)
+      run.terminal.err(`kvcli: waiting for revision ${from}; the store stands at ${revision}\n`);
+  } catch (error) {
+    // The watch itself tells what is wrong.
+    if (!(error instanceof KvdError)) throw error;
+  }
+}
+
+/** What nobody has answered by then ends by its own patience, which is as long. */
+function closeInTime(watch: Watch, timeoutMs: number | undefined): Timer | undefined {
+  if (timeoutMs === undefined) return undefined;
+  const close = (): void => watch.close();
+  return new SystemTimers().after(timeoutMs, () => void watch.started.then(close, () => undefined));
+}
+
+async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void> {
+  for await (const event of watch) {
+    await tellChange(run, event, signal);
+    if (event.kind !== "progress" && event.endsRevision && run.args.flag("once")) return;
+  }
+  if (signal.aborted || !run.args.flag("once")) return;
+  throw new ProgramError("time is up, and nothing has changed", {
+    exitCode: EXIT_CODES.negative,
+    code: "unchanged",
+  });
+}
+
+async function tellChange(run: Run, event: WatchEvent, signal: AbortSignal): Promise<void> {
+  const command = run.args.optionalText("exec");
+  const file = run.args.optionalPath("write");
+  if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
+  if (command === undefined || event.kind === "progress") printEvent(run, event, formatOf(run, "table"));
+  else await execute(run, command, { change: event, signal });
+  // Whoever reads slowly slows the watch down, and fills no memory.
+  await run.terminal.flushed();
+}
+
+interface Told {
+  readonly change: ToldChange;
+  readonly signal: AbortSignal;
+}
+
+async function execute(run: Run, command: string, { change, signal }: Told): Promise<void> {
+  const end = await runForChange(command, change, run.terminal);
+  // What Ctrl-C has ended has not failed.
+  if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
+  const message = `the command ${endText(end)} at revision ${change.revision}; go on with --from ${change.revision}`;
+  const details = { revision: change.revision };
+  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command_failed", details });
+}
+
+function endText(end: CommandEnd): string {
+  switch (end.kind) {
+    case "status":
+      return `ended with status ${end.status}`;
+    case "signal":
+      return `was ended by ${end.signal}`;
+    case "failed":
+      return `could not be run (${end.message})`;
+  }
+}

@@ -1,0 +1,136 @@
+import { resolve } from "node:path";
+import { equalBytes, toHex } from "../../../base/bytes.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { initDataDirectory } from "../../../storage/data-directory.ts";
+import { DataDirectoryError } from "../../../storage/data-directory-error.ts";
+import { checkDataDirectory } from "../../../storage/directory-contents.ts";
+import { readIdentity } from "../../../storage/offline-log.ts";
+import { secretsPath, writeSecretsOffline } from "../../../storage/secrets-file.ts";
+import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
+import {
+  type NewNode,
+  NODE_OPTIONS,
+  newNodeOf,
+  nodeOf,
+  placeOf,
+  plannedNodeOf,
+} from "../../daemon/new-node.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { ProgramError, usageError } from "../../program/program-error.ts";
+import { isForExisting } from "../../settings/node-file.ts";
+import { formatNodeKeys } from "../../settings/node-keys-text.ts";
+
+/** `kvd init`: makes a node's data directory; the only time that files are created. */
+export const initCommand: Command = {
+  usage: "init [file]",
+  describe: "make a node's data directory",
+  positionals: {
+    file: {
+      type: "string",
+      describe:
+        "what this node is made from: kvadm cluster new --out and kvadm member add write it; - reads stdin",
+    },
+  },
+  options: {
+    ...NODE_OPTIONS,
+    join: { type: "string", describe: "the same as FILE, of a node that joins a cluster" },
+    "add-keys": {
+      type: "boolean",
+      describe: "the directory is there, of a plain node that is stopped: only give it the keys in FILE",
+    },
+    "if-missing": {
+      type: "boolean",
+      describe: "succeed when something is there already, and leave it alone",
+    },
+  },
+  examples: [
+    ["$0 init n1.node --data-dir /var/lib/kvd", "one of several, encrypted"],
+    ["$0 init n4.node --data-dir /var/lib/kvd", "one more, of a cluster that runs"],
+    ["$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1", "one of several on one host, plain"],
+    ["$0 init --single --data-dir /tmp/kvd", "one alone"],
+    ["$0 init --single --config /etc/kvd/kvd.yaml", "where the settings say"],
+  ],
+  run: init,
+};
+
+async function init(run: Run): Promise<ExitCode> {
+  const { args, terminal } = run;
+  const [file, ...more] = ["file", "join", "node-file"].flatMap((name) => args.optionalText(name) ?? []);
+  if (more.length > 0) throw usageError(`one file is enough: '${file}' or '${more[0]}'`);
+  if (args.flag("add-keys")) return addKeys(run, file);
+  const node = file === undefined ? await newNodeOf(run) : await plannedNew(run, file);
+  try {
+    await make(node, terminal);
+  } catch (error) {
+    const isThere = error instanceof DataDirectoryError && error.code === "not_empty";
+    if (!isThere || !args.flag("if-missing")) throw dataDirectoryProblem(error);
+    if (file !== undefined) await refuseOther(node);
+    terminal.out(`${node.directory}: left as it is\n`);
+  }
+  return EXIT_CODES.done;
+}
+
+/** Makes the node of `file` where nothing is yet. What is there is for the start to judge, and takes no file any more. */
+export async function initMissing(run: Run, file: string): Promise<void> {
+  try {
+    const { directory } = await placeOf(run);
+    if (isMissing(directory)) await make(await plannedNew(run, file), run.terminal);
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+}
+
+function isMissing(directory: string): boolean {
+  try {
+    checkDataDirectory(resolve(directory));
+    return false;
+  } catch (error) {
+    return error instanceof DataDirectoryError && (error.code === "missing" || error.code === "empty");
+  }
+}
+
+async function make({ directory, identity, name, keys }: NewNode, terminal: Run["terminal"]): Promise<void> {
+  const secrets = keys && formatNodeKeys(keys);
+  await initDataDirectory(directory, identity, new SystemCrypto(), { secrets });
+  terminal.out(`${directory}: node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}\n`);
+}
+
+async function plannedNew(run: Run, file: string): Promise<NewNode> {
+  const plan = await plannedNodeOf(run, file);
+  if (isForExisting(plan))
+    throw usageError(`'${file}' gives keys to a node that is there: name its --data-dir, and --add-keys`);
+  return nodeOf(plan, (await placeOf(run)).directory);
+}
+
+async function addKeys(run: Run, file: string | undefined): Promise<ExitCode> {
+  if (file === undefined)
+    throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
+  const node = nodeOf(await plannedNodeOf(run, file), (await placeOf(run)).directory);
+  const { directory, name, keys } = node;
+  if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
+  await refuseOther(node);
+  if (secretsPath(directory) !== undefined) {
+    const message = `${directory} has keys already: they were left as they are`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "has_keys" });
+  }
+  try {
+    await writeSecretsOffline(resolve(directory), formatNodeKeys(keys));
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+  run.terminal.out(`${directory}: node ${name} has keys, and is encrypted from its next start on\n`);
+  return EXIT_CODES.done;
+}
+
+/** A file for one node says nothing about the directory of another. */
+async function refuseOther({ directory, name, identity }: NewNode): Promise<void> {
+  const found = await readIdentity(directory, new SystemCrypto()).catch((error: unknown) => {
+    throw dataDirectoryProblem(error);
+  });
+  const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
+  if (isSame) return;
+  const message = `${directory} holds another node than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or one that is missing`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+}

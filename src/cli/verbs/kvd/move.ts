@@ -1,0 +1,62 @@
+import { resolve } from "node:path";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { isSamePlace, type MovedMember } from "../../../node/members/roster.ts";
+import type { Membership } from "../../../paxos/membership.ts";
+import { readMovedMembers, writeMovedMembers } from "../../../storage/moved-file.ts";
+import { readLogOffline } from "../../../storage/offline-log.ts";
+import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
+import { memberNamed } from "../../members/named-member.ts";
+import type { Command, Run } from "../../program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../program/exit-codes.ts";
+import { usageError } from "../../program/program-error.ts";
+import { formatMoved, parseMoved } from "../../settings/moved-text.ts";
+import { typedAddress } from "../../syntax/member-address.ts";
+
+/** `kvd move`: for a cluster whose members all have new addresses, so that none finds another to tell it. */
+export const moveCommand: Command = {
+  usage: "move <members..>",
+  describe: "tell a stopped node that members have new addresses; say the same on each machine",
+  positionals: { members: { type: "string", array: true, describe: "NAME=HOST:PORT of each that moved" } },
+  options: { "data-dir": { type: "string", describe: "the node's directory; or KVD_SERVER_DATA_DIR" } },
+  examples: [["$0 move n1=10.1.0.1 n2=10.1.0.2 n3=10.1.0.3 --data-dir /var/lib/kvd", "then start the node"]],
+  run: move,
+};
+
+async function move({ args, terminal }: Run): Promise<ExitCode> {
+  const directory = args.optionalText("data-dir") ?? terminal.environment["KVD_SERVER_DATA_DIR"];
+  if (directory === undefined) throw usageError("--data-dir is missing: the directory of the node");
+  const path = resolve(directory);
+  try {
+    const log = await readLogOffline(path, new SystemCrypto());
+    await log.close();
+    const { membership } = log.recovered.membership;
+    const moved = args.texts("members").map((text) => parseMove(text, membership));
+    refuseTaken(moved, membership);
+    const earlier = parseMoved(readMovedMembers(path));
+    const isNews = ({ name }: MovedMember): boolean => moved.every((one) => one.name !== name);
+    await writeMovedMembers(path, formatMoved([...earlier.filter(isNews), ...moved]));
+    for (const { name, to } of moved) terminal.out(`${name} is at ${formatEndpoint(to)}\n`);
+    return EXIT_CODES.done;
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+}
+
+function parseMove(text: string, membership: Membership): MovedMember {
+  const [name = "", endpoint = ""] = text.split(/=(.*)/s);
+  const to = typedAddress(endpoint, `'${text}'`, "NAME=HOST:PORT");
+  return { name, from: memberNamed(membership, name).address, to };
+}
+
+function refuseTaken(moved: readonly MovedMember[], { members }: Membership): void {
+  const staying = members.filter(({ name }) => moved.every((one) => one.name !== name));
+  for (const { name, to } of moved) {
+    const neighbour = [
+      ...staying.map((one) => ({ name: one.name, to: one.address })),
+      ...moved.filter((one) => one.name !== name),
+    ].find((one) => isSamePlace(one.to, to));
+    if (neighbour === undefined) continue;
+    throw usageError(`${name} cannot be at ${formatEndpoint(to)}: ${neighbour.name} is there`);
+  }
+}

@@ -1,0 +1,41 @@
+import { writeFile } from "node:fs/promises";
+import { toHex } from "../../../base/bytes.ts";
+import { SystemRandom } from "../../../io/system-random.ts";
+import type { Command, Run } from "../../program/command.ts";
+import type { ExitCode } from "../../program/exit-codes.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { ProgramError } from "../../program/program-error.ts";
+import { newKeyPair } from "../../settings/cluster-secrets.ts";
+
+/** `kvd key new`: for a machine whose private key is never to be anywhere else. */
+export const nodeKeyCommand: Command = {
+  usage: "key",
+  describe: "make the key pair of a node on its own machine",
+  commands: [
+    {
+      usage: "new <file>",
+      describe: "write the private half to a new file of mode 0600, and print the public half",
+      positionals: { file: { type: "string", describe: "for kvd init --node-key" } },
+      examples: [
+        ["$0 key new n1.private", "the public half is for kvadm cluster new n1=HOST=PUBLIC-KEY"],
+        ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd", "and then, here"],
+      ],
+      run: create,
+    },
+  ],
+};
+
+async function create({ args, terminal }: Run): Promise<ExitCode> {
+  const path = args.text("file");
+  const { publicKey, privateKey } = newKeyPair(new SystemRandom());
+  try {
+    await writeFile(path, `${toHex(privateKey)}\n`, { flag: "wx", mode: 0o600, flush: true });
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+    const message =
+      code === "EEXIST" ? `'${path}' exists already; name another file` : `cannot write '${path}': ${code}`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
+  }
+  terminal.out(`${toHex(publicKey)}\n`);
+  return EXIT_CODES.done;
+}

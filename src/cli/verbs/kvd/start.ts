@@ -1,0 +1,341 @@
+import { toHex } from "../../../base/bytes.ts";
+import { GROUP_ZERO } from "../../../base/ids.ts";
+import type { Address, Fatal, Random } from "../../../base/seams.ts";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { isLoopback } from "../../../client/links.ts";
+import { diskSpace } from "../../../io/disk-space.ts";
+import { formatToken, newToken, verifierOf } from "../../../io/principal-token.ts";
+import { openSdNotify } from "../../../io/sd-notify.ts";
+import { SystemClock } from "../../../io/system-clock.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { systemLookup } from "../../../io/system-lookup.ts";
+import { SystemRandom } from "../../../io/system-random.ts";
+import { SystemTimers } from "../../../io/system-timers.ts";
+import { BindError, EVERYWHERE, openUdpNetwork, type UdpNetwork } from "../../../io/udp-network.ts";
+import { unfragmentedBytes } from "../../../io/unfragmented-bytes.ts";
+import type { Insider } from "../../../node/access/node-keyring.ts";
+import type { Log } from "../../../node/log.ts";
+import { type MovedMember, ownMember, placeOf } from "../../../node/members/roster.ts";
+import { KvdNode } from "../../../node/node.ts";
+import type { NodeDeps, Retire } from "../../../node/node-deps.ts";
+import type { Member } from "../../../paxos/membership.ts";
+import { memberOf } from "../../../paxos/membership-step.ts";
+import { type OpenDeps, openDataDirectory } from "../../../storage/data-directory.ts";
+import { markFenced, markRetired } from "../../../storage/directory-contents.ts";
+import { readMovedMembers } from "../../../storage/moved-file.ts";
+import { writeSecrets } from "../../../storage/secrets-file.ts";
+import type { Storage } from "../../../storage/storage.ts";
+import { Endpoint } from "../../../transport/endpoint.ts";
+import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
+import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
+import { isJournalStream } from "../../daemon/journal.ts";
+import { keyLogger } from "../../daemon/key-log.ts";
+import { openLog } from "../../daemon/log-lines.ts";
+import { LogOutput } from "../../daemon/log-output.ts";
+import { machineFigures } from "../../daemon/machine-figures.ts";
+import { NodeTrace } from "../../daemon/node-trace.ts";
+import { ServiceReport } from "../../daemon/service-report.ts";
+import type { Command, Run } from "../../program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../../program/exit-codes.ts";
+import { ignoreRotation } from "../../program/log-rotation.ts";
+import { ProgramError } from "../../program/program-error.ts";
+import type { Config } from "../../settings/config.ts";
+import { keysOf, refuseLostKeys } from "../../settings/directory-security.ts";
+import { type HttpConfig, httpOf } from "../../settings/http-config.ts";
+import { parseMoved } from "../../settings/moved-text.ts";
+import { formatNodeKeys } from "../../settings/node-keys-text.ts";
+import { principalsFile } from "../../settings/principals-file.ts";
+import { sharedSettings } from "../../settings/shared-settings.ts";
+import { withoutLocalhost } from "../../syntax/listen-address.ts";
+import { VERSION } from "../../version.ts";
+import { configOf, SETTING_OPTIONS } from "./config-options.ts";
+import { initMissing } from "./init.ts";
+
+const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
+
+/** `kvd start`: one node, until it is told to stop. */
+export const startCommand: Command = {
+  usage: "start",
+  describe: "run the node of a data directory until SIGTERM",
+  options: {
+    ...SETTING_OPTIONS,
+    init: {
+      type: "string",
+      describe: "first make the data directory, if it is missing or empty, from this file, as kvd init does",
+    },
+  },
+  examples: [
+    ["$0 start --config /etc/kvd/kvd.yaml", "as a service does"],
+    ["$0 start --data-dir /tmp/kvd --security plain", "without a file"],
+    ["$0 start --init /run/secrets/n1.node --data-dir /var/lib/kvd/main", "as a container does"],
+  ],
+  run: makeAndStart,
+};
+
+async function makeAndStart(run: Run): Promise<ExitCode> {
+  if (run.args.has("init")) {
+    // Settings that are wrong are told of before anything is made.
+    await configOf(run);
+    await initMissing(run, run.args.text("init"));
+  }
+  return start(run);
+}
+
+/** What this machine knows of the way to an address. */
+const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
+  isSameHost: isLoopback,
+  unfragmentedBytes,
+};
+
+async function start(run: Run): Promise<ExitCode> {
+  const { config } = await configOf(run);
+  const clock = new SystemClock();
+  const timers = new SystemTimers();
+  const lastWords = openLastWords(run, config, { clock, timers });
+  const { log } = lastWords;
+  const fatal = failStop(lastWords);
+  const hangups = ignoreRotation(log);
+  logWarnings(log);
+  const random = new SystemRandom();
+  const crypto = new SystemCrypto();
+  let trace: NodeTrace | undefined;
+  process.once("uncaughtException", (error) => {
+    trace?.flushNow();
+    fatal("a broken invariant", error);
+  });
+  process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
+  const onStateLost: OpenDeps["onStateLost"] = (reason, remedy) =>
+    log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason });
+  const manager = openSdNotify(run.terminal.environment, process.pid);
+  const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
+  const keys = keysOf(config);
+  const httpConfig = httpOf(config.http, keys !== undefined);
+  const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
+  const moved = parseMoved(readMovedMembers(config.data_dir));
+  const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
+  // Asked by requests alone, and none comes before this turn has made the node.
+  const principals = () => node.principals();
+  const insider = newInsider(random);
+  const http = await openHttp(httpConfig, { storage, network, log, principals, key: keys && insider.key });
+  if (config.trace !== undefined)
+    trace = new NodeTrace(config.trace, storage.identity, { clock, crypto, log });
+  const onSecret = config.keyLog === undefined ? undefined : keyLogger(config.keyLog);
+  const node = new KvdNode(
+    { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
+    {
+      storage,
+      network,
+      lookup: systemLookup(network.families),
+      openTransport: (options, deps) => new Endpoint(options, { ...deps, onSecret }),
+      clock,
+      timers,
+      random,
+      crypto,
+      log: trace?.log ?? log,
+      ...PATHS,
+      disk: () => diskSpace(config.data_dir),
+      machine: machineFigures(network),
+      keys,
+      insider,
+      saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
+      principalsFile: keys && principalsFile(config.data_dir, log),
+      onStep: trace?.onStep,
+      retire: retirement(lastWords, config.data_dir),
+      fence: fencing(lastWords, config.data_dir),
+    },
+  );
+  // Listened for before anybody is told that there is something to be stopped.
+  const stop = Promise.race([stopSignal(), hangups]);
+  node.start();
+  report?.listening(() => node.status());
+  tellStart(log, ownMember(storage.identity), network.local);
+  const signal = await stop;
+  log("info", "stopping", { signal });
+  report?.stopping();
+  await http?.close();
+  await node.stop();
+  await trace?.close();
+  log("info", "stopped", {});
+  lastWords.output.handOver();
+  // Nothing is owed to anyone any more, and a native thread of the disk must not hold the exit up.
+  process.exit(EXIT_CODES.done);
+}
+
+function tellStart(log: Log, { name: node }: Member, local: Address): void {
+  log("info", "started", { node, listen: formatEndpoint(local), version: VERSION });
+}
+
+/** By whom the HTTP interface is known to its node; the key never leaves this process. */
+function newInsider(random: Random): Insider & { readonly key: string } {
+  const token = newToken(`http-${toHex(random.bytes(8))}`);
+  return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
+}
+
+async function openDirectory(path: string, deps: OpenDeps): Promise<Storage> {
+  try {
+    return await openDataDirectory(path, deps);
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+}
+
+/** This node as the members know it by now: it may have moved since its directory was made. */
+function memberNow(storage: Storage, moved: readonly MovedMember[]): Member {
+  const made = ownMember(storage.identity);
+  const member = memberOf(storage.recoverLog(GROUP_ZERO).membership.membership, made.id) ?? made;
+  return { ...member, address: placeOf(member, moved) };
+}
+
+interface NodePlace extends Pick<HttpParts, "storage" | "log">, Pick<NodeDeps, "keys"> {
+  readonly member: Member;
+}
+
+/** Opens the node's port; what it refuses is refused before anything was said to anyone. */
+async function bind(config: Config, { storage, member, keys, log }: NodePlace): Promise<UdpNetwork> {
+  try {
+    refuseLostKeys(config.data_dir, member, keys);
+    if (config.name !== undefined && config.name !== member.name) {
+      const message = `${config.data_dir} belongs to node ${member.name}, not to ${config.name}: name the right directory`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+    }
+    const address = config.listen ?? (keys === undefined ? member.address : everywhere(member));
+    if (keys === undefined && !isLoopback(address)) {
+      const message = `${address.host} is not a loopback address: with security: plain nothing is encrypted`;
+      throw new ProgramError(`${message}; use 127.0.0.1 or ::1 in the cluster file`, {
+        exitCode: EXIT_CODES.usage,
+        code: "config",
+      });
+    }
+    const network = await openUdpNetwork(address);
+    if (config.listen !== undefined) warnOfOtherAddress(log, network.local, member);
+    return network;
+  } catch (error) {
+    await storage.close();
+    if (error instanceof BindError)
+      throw new ProgramError(error.message, { exitCode: EXIT_CODES.local, code: "bind", cause: error });
+    throw error;
+  }
+}
+
+/** All addresses of this machine, unless the others look for the member on loopback: then they are here, too. */
+function everywhere(member: Member): Address {
+  const address = withoutLocalhost(member.address);
+  return isLoopback(address) ? address : { host: EVERYWHERE, port: address.port };
+}
+
+/** The members look for it where they believe it to be, and may be right when something in between passes all on. */
+function warnOfOtherAddress(log: Log, local: Address, { name, address }: Member): void {
+  const [listen, known] = [formatEndpoint(local), formatEndpoint(address)];
+  if (listen !== known) log("warning", "listens_elsewhere", { node: name, listen, known_at: known });
+}
+
+/** Where this process itself finds a socket that listens everywhere. */
+function reachable({ host, port }: Address): Address {
+  return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
+}
+
+interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "key"> {
+  readonly storage: Storage;
+  readonly network: UdpNetwork;
+}
+
+/** Opens the HTTP port, unless it is off; what it refuses is refused before anything was said to anyone. */
+async function openHttp(
+  config: HttpConfig | undefined,
+  { storage, network, log, principals, key }: HttpParts,
+): Promise<HttpService | undefined> {
+  if (config === undefined) return undefined;
+  try {
+    const node = ownMember(storage.identity).name;
+    // A third of what a process of kvd has to load, which `init` and a node without HTTP need not wait for.
+    const { openHttpService } = await import("../../daemon/http-service.ts");
+    return await openHttpService(config, { node, address: reachable(network.local), log, principals, key });
+  } catch (error) {
+    network.close();
+    await storage.close();
+    throw error;
+  }
+}
+
+/** Warnings of Node and of packages become lines of the log; by itself Node prints them raw among them. */
+function logWarnings(log: Log): void {
+  process.removeAllListeners("warning");
+  process.on("warning", ({ name, message }) => log("warning", "runtime_warning", { name, message }));
+}
+
+/** How this process says why it ends. */
+interface LastWords {
+  readonly log: Log;
+  readonly output: LogOutput;
+}
+
+function openLastWords(
+  { terminal }: Run,
+  config: Config,
+  { clock, timers }: Pick<NodeDeps, "clock" | "timers">,
+): LastWords {
+  const output = new LogOutput(process.stderr.fd, { timers, fallback: (line) => terminal.err(line) });
+  const log = openLog({
+    least: config.log_level,
+    format: config.log_format,
+    isJournal: isJournalStream(terminal.environment["JOURNAL_STREAM"], process.stderr.fd),
+    write: (line) => output.write(line),
+    wallMs: () => clock.wallMs(),
+  });
+  return { log, output };
+}
+
+/**
+ * Kills this process, so that nothing more is said to anyone (I33) and the supervisor starts it afresh. By
+ * signal: an ordinary exit waits for the very disk that has failed. From the first process of a container the kernel
+ * keeps that signal, but not the fault of the processor in which an abort ends.
+ */
+function failStop(lastWords: LastWords): Fatal {
+  return (reason, cause) => {
+    logFatal(lastWords, reason, cause);
+    process.kill(process.pid, "SIGKILL");
+    process.abort();
+  };
+}
+
+/**
+ * Ends this process with a status that tells the supervisor not to start it again, and marks its directory:
+ * each start raises a count, so that an old copy, refused once, would be the newer one the next time.
+ */
+function retirement(lastWords: LastWords, directory: string): Retire {
+  return (why, reason) => {
+    if (why === "removed") lastWords.log("warning", "removed", { reason });
+    else logFatal(lastWords, reason, undefined);
+    markRetired(directory, reason);
+    process.exit(why === "removed" ? EXIT_CODES.removed : EXIT_CODES.unhealthy);
+  };
+}
+
+/** Marks the directory's state as wrong, and ends this process: the next start votes, and serves nobody from it. */
+function fencing(lastWords: LastWords, directory: string): Fatal {
+  const end = failStop(lastWords);
+  return (reason, cause) => {
+    markFenced(directory, reason);
+    return end(`${reason}: this node is fenced from its next start on; kvadm refetch`, cause);
+  };
+}
+
+function logFatal({ log, output }: LastWords, reason: string, cause: unknown): void {
+  const detail = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause ?? "");
+  log("error", "fatal", { reason, detail: detail.replaceAll("\n", " | ") });
+  output.handOver();
+}
+
+/** The first signal to stop; a second one ends the process at once, and is no failure either. */
+function stopSignal(): Promise<NodeJS.Signals> {
+  let isStopping = false;
+  return new Promise((resolve) => {
+    for (const signal of STOP_SIGNALS) {
+      process.on(signal, () => {
+        if (isStopping) process.exit(EXIT_CODES.done);
+        isStopping = true;
+        resolve(signal);
+      });
+    }
+  });
+}
