@@ -67,9 +67,10 @@ export class AckRanges {
   /** The peer knows about everything up to `number`: no need to repeat it. The newest number stays. */
   forgetThrough(number: number): void {
     let count = this.#highs.length;
-    while (count > 1 && (this.#highs[count - 1] as number) <= number) count--;
-    this.#highs.length = count;
-    this.#lows.length = count;
+    for (; count > 1 && (this.#highs[count - 1] as number) <= number; count--) {
+      this.#highs.pop();
+      this.#lows.pop();
+    }
     const last = count - 1;
     if (count > 0 && (this.#lows[last] as number) <= number) {
       this.#lows[last] = Math.min(number + 1, this.#highs[last] as number);

@@ -45,6 +45,8 @@ export class CipherProtection implements Protection {
   readonly #crypto: Crypto;
   readonly #lifetime: KeyLifetime;
   readonly #nonce = new Uint8Array(NONCE_BYTES);
+  /** A copy of the current packet's header, which is cheaper than a view. */
+  readonly #header = new Uint8Array(PACKET_OFFSET.payload);
   #sending: Keys;
   #receiving: Keys;
   #receivingBefore: Keys | undefined;
@@ -100,10 +102,10 @@ export class CipherProtection implements Protection {
     buffer[type] = (buffer[type] as number) | this.#phaseBit;
     this.#sealed++;
     this.#newestSealed = numberOf(buffer);
-    const nonce = this.#nonceOf(buffer, this.#sending.salt);
+    this.#prepare(buffer, this.#sending.salt);
     const plaintext = buffer.subarray(payload, length);
     const sealed = buffer.subarray(payload, length + TAG_BYTES);
-    this.#sending.aead.seal(nonce, buffer.subarray(0, payload), plaintext, sealed);
+    this.#sending.aead.seal(this.#nonce, this.#header, plaintext, sealed);
     return buffer.subarray(0, length + TAG_BYTES);
   }
 
@@ -124,9 +126,8 @@ export class CipherProtection implements Protection {
   }
 
   #openWith(keys: Keys, datagram: Uint8Array): Uint8Array | undefined {
-    const { payload } = PACKET_OFFSET;
-    const nonce = this.#nonceOf(datagram, keys.salt);
-    return keys.aead.open(nonce, datagram.subarray(0, payload), datagram.subarray(payload));
+    this.#prepare(datagram, keys.salt);
+    return keys.aead.open(this.#nonce, this.#header, datagram.subarray(PACKET_OFFSET.payload));
   }
 
   #noteCurrent(number: number): void {
@@ -164,14 +165,13 @@ export class CipherProtection implements Protection {
     return this.#crypto.hmac(secret, Uint8Array.of(...label, 1));
   }
 
-  /** Valid until the next call. */
-  #nonceOf(packet: Uint8Array, salt: Uint8Array): Uint8Array {
-    const nonce = this.#nonce;
-    nonce.set(salt);
-    for (let at = PACKET_OFFSET.number; at < PACKET_OFFSET.payload; at++) {
-      nonce[at] = (nonce[at] as number) ^ (packet[at] as number);
+  /** Fills `#header` and `#nonce`, which are equally long, for this packet. */
+  #prepare(packet: Uint8Array, salt: Uint8Array): void {
+    for (let at = 0; at < NONCE_BYTES; at++) {
+      const byte = packet[at] as number;
+      this.#header[at] = byte;
+      this.#nonce[at] = (salt[at] as number) ^ (at < PACKET_OFFSET.number ? 0 : byte);
     }
-    return nonce;
   }
 }
 

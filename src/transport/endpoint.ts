@@ -7,6 +7,7 @@ import { Attempt } from "./attempt.ts";
 import { KEY_LIFETIME } from "./cipher-protection.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import { Drops } from "./drops.ts";
+import { Fifo } from "./fifo.ts";
 import { type Greeting, isRefusal, type Opening } from "./handshake.ts";
 import type { Credentials, Remote } from "./keyring.ts";
 import { Link, type LinkContext, type LinkPeer } from "./link.ts";
@@ -71,8 +72,7 @@ export class Endpoint implements TransportService {
   readonly #reception: Reception;
   readonly #unproven = new UnprovenAddresses();
   /** Links with something to send; a link is on it once. */
-  #flushable: Link[] = [];
-  #flushing: Link[] = [];
+  readonly #flushable = new Fifo<Link>();
   #endings: Ending[] = [];
   #linkIdNext = 1;
   #tickedMs = Number.NEGATIVE_INFINITY;
@@ -205,14 +205,11 @@ export class Endpoint implements TransportService {
       const hello = attempt.due(nowMs);
       if (hello !== undefined) this.#deps.transmit(attempt.to, hello);
     }
-    const links = this.#flushable;
-    this.#flushable = this.#flushing;
-    this.#flushing = links;
-    for (const link of links) {
+    for (let left = this.#flushable.length; left > 0; left--) {
+      const link = this.#flushable.shift() as Link;
       link.isFlushWanted = false;
       link.flush(nowMs);
     }
-    links.length = 0;
   }
 
   stats(id: LinkId): LinkStats | undefined {

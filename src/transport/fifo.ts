@@ -1,40 +1,61 @@
-/** Below this many spent places compaction is not worth a copy. */
-const SPENT_MIN = 64;
+/** Capacities are powers of two. */
+const CAPACITY_MIN = 4;
+/** A queue that grew beyond this gives its memory back when it becomes empty. */
+const CAPACITY_KEPT_MAX = 1024;
 
-/** A queue whose `shift` does not move what is behind it. */
+/** A queue in a ring buffer: a steady flow through it allocates nothing. */
 export class Fifo<T> {
-  #items: T[] = [];
+  #ring = new Array<T | undefined>(CAPACITY_MIN).fill(undefined);
   #head = 0;
+  #length = 0;
 
   get length(): number {
-    return this.#items.length - this.#head;
+    return this.#length;
   }
 
   push(item: T): void {
-    this.#items.push(item);
+    if (this.#length === this.#ring.length) this.#resize(2 * this.#length);
+    this.#ring[this.#placeOf(this.#length++)] = item;
   }
 
   peek(): T | undefined {
-    return this.#items[this.#head];
+    return this.#ring[this.#head];
+  }
+
+  /** The item `index` places behind the first; `index` is in [0, length). */
+  get(index: number): T {
+    return this.#ring[this.#placeOf(index)] as T;
+  }
+
+  set(index: number, item: T): void {
+    this.#ring[this.#placeOf(index)] = item;
   }
 
   shift(): T | undefined {
-    const item = this.#items[this.#head];
-    if (this.#head === this.#items.length) return undefined;
-    this.#head++;
-    if (this.#head === this.#items.length) {
-      this.#items.length = 0;
-      this.#head = 0;
-    } else if (this.#head >= SPENT_MIN && this.#head * 2 >= this.#items.length) {
-      this.#items = this.#items.slice(this.#head);
-      this.#head = 0;
-    }
+    if (this.#length === 0) return undefined;
+    const item = this.#ring[this.#head];
+    this.#ring[this.#head] = undefined;
+    this.#head = this.#placeOf(1);
+    if (--this.#length === 0 && this.#ring.length > CAPACITY_KEPT_MAX) this.#resize(CAPACITY_MIN);
     return item;
   }
 
-  /** Keeps, in order, the items for which `isKept` answers true. */
+  /** Keeps, in order, the items for which `isKept` returns true. */
   filter(isKept: (item: T) => boolean): void {
-    this.#items = this.#items.slice(this.#head).filter(isKept);
+    for (let left = this.#length; left > 0; left--) {
+      const item = this.shift() as T;
+      if (isKept(item)) this.push(item);
+    }
+  }
+
+  #placeOf(index: number): number {
+    return (this.#head + index) & (this.#ring.length - 1);
+  }
+
+  #resize(capacity: number): void {
+    const ring = new Array<T | undefined>(capacity).fill(undefined);
+    for (let index = 0; index < this.#length; index++) ring[index] = this.get(index);
+    this.#ring = ring;
     this.#head = 0;
   }
 }

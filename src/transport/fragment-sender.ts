@@ -63,6 +63,7 @@ export class FragmentSender {
 
   /** Whether a piece of a message as urgent as this waits to be sent, or for the prompt, the peer to be told. */
   hasWork(urgency: Urgency): boolean {
+    if (this.#isEmpty) return false;
     if (this.#abandons.length > 0 && urgency === "prompt") return true;
     this.#activate();
     return this.#active.some((message) => message.urgency === urgency && nextPiece(message) >= 0);
@@ -88,6 +89,7 @@ export class FragmentSender {
 
   /** Writes the next piece of a message as urgent as this, if one is due and fits. */
   packOne(room: Room, packet: SentPacket, urgency: Urgency): boolean {
+    if (this.#isEmpty) return false;
     this.#activate();
     const active = this.#active;
     for (let step = 0; step < active.length; step++) {
@@ -136,6 +138,11 @@ export class FragmentSender {
     for (const { waiting } of [this.#medium, this.#bulk, this.#background]) {
       waiting.filter((message) => !this.#forgetWithdrawn(message));
     }
+  }
+
+  get #isEmpty(): boolean {
+    const waiting = this.#medium.waiting.length + this.#bulk.waiting.length + this.#background.waiting.length;
+    return waiting + this.#active.length === 0;
   }
 
   #activate(): void {

@@ -353,12 +353,15 @@ export class Link {
 
   #deliver(packet: Uint8Array, frames: number): DownReason | undefined {
     const { handler } = this.#context;
+    const { buffer, byteOffset } = packet;
     for (let at = frames; at < packet.length && this.#state === "up"; ) {
       const end = frameEnd(packet, at);
       switch (packet[at]) {
         case FRAME_TYPE.whole:
           if (this.#inbox.isNewWhole(readU48(packet, at + WHOLE_OFFSET.id))) {
-            handler.onPayload(this.id, packet.subarray(at + WHOLE_OFFSET.body, end));
+            // The constructor is cheaper than `subarray`, and a packet may hold hundreds of messages.
+            const start = at + WHOLE_OFFSET.body;
+            handler.onPayload(this.id, new Uint8Array(buffer, byteOffset + start, end - start));
           }
           break;
         case FRAME_TYPE.fragment: {

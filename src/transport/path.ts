@@ -8,18 +8,18 @@ const WINDOW_DATAGRAMS_MIN = 6;
 const DATAGRAMS_PER_WINDOW_MIN = 4;
 
 /** Linux charges at least the buffer and a descriptor for each datagram; measured on 6.18. */
-const CHARGES: readonly (readonly [bytesMax: number, charge: number])[] = [
-  [128, 832],
-  [640, 1280],
-  [1664, 2304],
-];
+const CHARGES = [
+  { bytesMax: 128, charge: 832 },
+  { bytesMax: 640, charge: 1280 },
+  { bytesMax: 1664, charge: 2304 },
+] as const;
 /** Above this a datagram lies in pages, not in one block of the next power of two. */
 const BLOCK_BYTES_MAX = 16_384;
 const DESCRIPTOR_BYTES = 512;
 
 /** What a datagram of this size takes from the receiver's buffer, in bytes as its kernel counts. Never too small. */
 export function chargeOf(datagramBytes: number): number {
-  for (const [bytesMax, charge] of CHARGES) if (datagramBytes <= bytesMax) return charge;
+  for (const { bytesMax, charge } of CHARGES) if (datagramBytes <= bytesMax) return charge;
   if (datagramBytes + DESCRIPTOR_BYTES <= BLOCK_BYTES_MAX) {
     return 2 ** Math.ceil(Math.log2(datagramBytes + DESCRIPTOR_BYTES)) + DESCRIPTOR_BYTES;
   }

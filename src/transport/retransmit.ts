@@ -1,11 +1,10 @@
 import { assert } from "../base/assert.ts";
 import type { AckBlock } from "./ack-ranges.ts";
+import { Fifo } from "./fifo.ts";
 import type { Outgoing } from "./outgoing.ts";
 
 /** A packet is lost once this many later ones were acknowledged. Source: RFC 9002, 6.1.1. */
 const PACKET_THRESHOLD = 3;
-/** Spent places in front of the oldest packet that are worth a copy to get rid of. */
-const SPENT_MIN = 256;
 
 /** Parts of a packet that are no fragment index. */
 export const PART_WHOLE = -1;
@@ -35,8 +34,8 @@ export class SentPacket {
 
   /** What it carried goes in other packets. */
   carryNothing(): void {
-    this.messages.length = 0;
-    this.parts.length = 0;
+    // Setting the length to 0 would free the arrays' memory, which the next packet needs again.
+    while (this.messages.pop() !== undefined) this.parts.pop();
   }
 
   reset(): void {
@@ -55,9 +54,8 @@ const ACKED = new SentPacket();
  * a number but no record. Source: RFC 9002, 6.1.
  */
 export class SentPackets {
-  /** Record of packet `#base + i` at `#head + i`; the first place is taken, or all are spent. */
-  #records: (SentPacket | undefined)[] = [];
-  #head = 0;
+  /** Record of packet `#base + i` at index `i`. The first one, if any, is in flight. */
+  readonly #records = new Fifo<SentPacket | undefined>();
   #base = 0;
   #largestAcked = -1;
   #bytes = 0;
@@ -72,12 +70,12 @@ export class SentPackets {
   }
 
   get oldest(): SentPacket | undefined {
-    return this.#records[this.#head];
+    return this.#records.peek();
   }
 
   /** The number that the next packet must bear. */
   get next(): number {
-    return this.#base + this.#records.length - this.#head;
+    return this.#base + this.#records.length;
   }
 
   get largestAcked(): number {
@@ -125,7 +123,7 @@ export class SentPackets {
     let nothingSinceMs = Number.POSITIVE_INFINITY;
     let nothingMs = 0;
     for (let number = this.#base; number < this.#largestAcked; number++) {
-      const packet = this.#records[this.#head + number - this.#base];
+      const packet = this.#records.get(number - this.#base);
       if (packet === ACKED) nothingSinceMs = Number.POSITIVE_INFINITY;
       if (packet === undefined || packet === ACKED) continue;
       if (number > this.#largestAcked - PACKET_THRESHOLD && packet.sentMs > sentBeforeMs) continue;
@@ -140,19 +138,20 @@ export class SentPackets {
 
   /** The oldest packet that still answers for what it carried. */
   oldestCarrier(): SentPacket | undefined {
-    for (let at = this.#head; at < this.#records.length; at++) {
-      const packet = this.#records[at];
+    for (let at = 0; at < this.#records.length; at++) {
+      const packet = this.#records.get(at);
       if (packet !== undefined && packet.messages.length > 0) return packet;
     }
     return undefined;
   }
 
   #take(number: number, successor: SentPacket | undefined): SentPacket | undefined {
-    const at = this.#head + number - this.#base;
-    const packet = this.#records[at];
+    const at = number - this.#base;
+    assert(at < this.#records.length, "only a packet that was sent is acknowledged or lost");
+    const packet = this.#records.get(at);
     if (packet === undefined || packet === ACKED) return undefined;
     assert(packet.number === number, "a sent packet lies at its number");
-    this.#records[at] = successor;
+    this.#records.set(at, successor);
     this.#bytes -= packet.bytes;
     this.#charge -= packet.charge;
     return packet;
@@ -160,16 +159,9 @@ export class SentPackets {
 
   #advance(): void {
     const records = this.#records;
-    let head = this.#head;
-    while (head < records.length && (records[head] === undefined || records[head] === ACKED)) head++;
-    this.#base += head - this.#head;
-    this.#head = head;
-    if (head === records.length) {
-      records.length = 0;
-      this.#head = 0;
-    } else if (head >= SPENT_MIN && head * 2 >= records.length) {
-      this.#records = records.slice(head);
-      this.#head = 0;
+    while (records.length > 0 && (records.peek() === undefined || records.peek() === ACKED)) {
+      records.shift();
+      this.#base++;
     }
   }
 }

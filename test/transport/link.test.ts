@@ -312,3 +312,16 @@ t.test("a path that carries no more than the safe size keeps it", async (t) => {
   t.ok(world.runUntil(() => b.payloads.length === 20, 5000));
   t.match(a.endpoint.stats(a.link), { datagramBytes: 1200, lost: 0, largeLost: 0 });
 });
+
+t.test("requests sent one at a time take two packets each, and one acknowledgement at the end", async (t) => {
+  const world = new LossyWorld(1);
+  const { a, b } = world.pair();
+  world.run(200);
+  const before = world.transmitted;
+  const request = () => a.payloads.length < 100 && a.endpoint.sendMessage(a.link, numbered(0, 300));
+  a.onMessage = request;
+  b.onMessage = (link) => b.endpoint.sendMessage(link, numbered(0, 40));
+  request();
+  world.run(1000);
+  t.equal(world.transmitted - before, 201);
+});
