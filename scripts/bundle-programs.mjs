@@ -1,27 +1,83 @@
-// Puts kvd, kvcli and kvadm with the modules that they load into a few files in build/programs: Node takes a third of a
-// second to load the five hundred files apart. They lie as deep as build/src/cli, so that paths relative to a module hold.
-import { readdirSync, rmSync, statSync } from "node:fs";
-import { join } from "node:path";
+// Bundles kvd, kvcli and kvadm with their dependencies into a few files in build/programs: loading a thousand files
+// one by one takes most of a second. The output is CommonJS, because Node 20 cannot cache the bytecode of ES modules
+// (see bin/code-cache.js). It lies as deep as build/src/cli, so paths relative to a module still hold.
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join, parse, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 
-const SOURCE = fileURLToPath(new URL("../build/src/cli/", import.meta.url));
-const TARGET = fileURLToPath(new URL("../build/programs/cli/", import.meta.url));
-/** These have native parts, or look for files beside their own. */
-const EXTERNAL = [/^node:/, "lmdb", "pino", "prom-client", /^@?fastify/];
-/** A program that was started before this build may still load its parts. `--package` leaves none of them. */
+const ROOT = fileURLToPath(new URL("..", import.meta.url));
+const TARGET = join(ROOT, "build/programs/cli");
+const CACHE = join(ROOT, "build/code-cache");
+const ENTRIES = ["kvd", "kvcli", "kvadm", "exec/held-guard"];
+/** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;
 
+/** Lets a package find the files that lie beside its code, such as the pages of Swagger UI. */
+const originalDirname = {
+  name: "original-dirname",
+  transform: {
+    filter: { id: /node_modules\/.*\.js$/, code: "__dirname" },
+    handler(code, id) {
+      const path = JSON.stringify(`/${relative(TARGET, dirname(id))}`);
+      return code.replaceAll(/\b__dirname\b/g, `(__dirname + ${path})`);
+    },
+  },
+};
+
+/** Loads string-width at its first call. Only help texts need it, and its Unicode tables take 30 ms to set up. */
+const lazyStringWidth = {
+  name: "lazy-string-width",
+  resolveId: {
+    filter: { id: /^string-width$/ },
+    async handler(name, importer) {
+      return `lazy:${relative(ROOT, (await this.resolve(name, importer)).id)}`;
+    },
+  },
+  load: {
+    filter: { id: /^lazy:/ },
+    handler(id) {
+      const path = JSON.stringify(join(ROOT, id.slice("lazy:".length)));
+      return `export default (...args) => require(${path}).default(...args);`;
+    },
+  },
+};
+
+/** Replaces the file in one step, because programs may be starting from it. */
+function place(path, content) {
+  writeFileSync(`${path}.new`, content);
+  renameSync(`${path}.new`, path);
+}
+
 const bundle = await rolldown({
-  input: ["kvd", "kvcli", "kvadm", "exec/held-guard"].map((name) => join(SOURCE, `${name}.js`)),
+  input: ENTRIES.map((name) => join(ROOT, "build/src/cli", `${name}.js`)),
   platform: "node",
-  external: EXTERNAL,
+  // lmdb looks for its native part at run time.
+  external: ["lmdb"],
+  resolve: { symlinks: false },
+  // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
+  checks: { emptyImportMeta: false },
+  plugins: [originalDirname, lazyStringWidth],
 });
-const { output } = await bundle.write({ dir: TARGET, format: "esm", chunkFileNames: "[name]-[hash].js" });
+const { output } = await bundle.generate({
+  format: "cjs",
+  strict: true,
+  dynamicImportInCjs: false,
+  comments: { legal: true, annotation: false, jsdoc: false },
+  chunkFileNames: "[name]-[hash].js",
+});
 await bundle.close();
+
+mkdirSync(TARGET, { recursive: true });
+place(join(TARGET, "../package.json"), '{ "type": "commonjs" }\n');
+// Entries come last, so that the parts they name exist.
+for (const { fileName, code } of output.toSorted((a, b) => a.isEntry - b.isEntry))
+  place(join(TARGET, fileName), code);
 
 const written = new Set(output.map(({ fileName }) => fileName));
 for (const name of readdirSync(TARGET)) {
   const path = join(TARGET, name);
   if (!written.has(name) && statSync(path).mtimeMs < Date.now() - KEPT_MS) rmSync(path);
 }
+for (const name of existsSync(CACHE) ? readdirSync(CACHE) : [])
+  if (!written.has(parse(name).name)) rmSync(join(CACHE, name));

@@ -23,6 +23,7 @@ COPY --from=build /kvd/build/src /usr/lib/kvd/build/src
 COPY --from=build /kvd/build/programs /usr/lib/kvd/build/programs
 COPY --from=build /kvd/node_modules /usr/lib/kvd/node_modules
 RUN ln -s /usr/lib/kvd/bin/kvd /usr/lib/kvd/bin/kvadm /usr/lib/kvd/bin/kvcli /usr/lib/kvd/bin/kvlab /usr/local/bin/
+RUN node /usr/lib/kvd/bin/fill-code-cache.js
 USER 7400:7400
 WORKDIR /var/lib/kvd
 ENV KVD_SERVER_DATA_DIR=/var/lib/kvd/main

@@ -50,7 +50,9 @@ function putPrograms() {
     put(`usr/lib/kvd/bin/${program}`, source(`bin/${program}`), 0o755);
     fs.symlinkSync("../lib/kvd/launch", join(STAGE, "usr/bin", program));
   }
-  for (const file of ["not-built.js", "package.json"]) put(`usr/lib/kvd/bin/${file}`, source(`bin/${file}`));
+  for (const file of fs.readdirSync(join(ROOT, "bin")))
+    if (!PROGRAMS.includes(file)) put(`usr/lib/kvd/bin/${file}`, source(`bin/${file}`));
+  fs.symlinkSync("launch", join(STAGE, "usr/lib/kvd/fill-code-cache"));
   const { name, version, type, exports } = PACKAGE;
   put("usr/lib/kvd/package.json", `${JSON.stringify({ name, version, type, exports }, undefined, 2)}\n`);
   for (const folder of ["build/src", "build/programs"])
@@ -188,6 +190,8 @@ putHelp();
 putCopyright(modules);
 putControl();
 await tryPrograms();
+// Bytecode fits one Node only: postinst makes it on the target machine.
+fs.rmSync(join(STAGE, "usr/lib/kvd/build/code-cache"), { recursive: true });
 settle();
 const target = join(ROOT, "build", `kvd_${VERSION}_${ARCHITECTURE}.deb`);
 execFileSync("dpkg-deb", ["--root-owner-group", `-Z${values.compression}`, "--build", STAGE, target], {

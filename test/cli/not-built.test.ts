@@ -23,15 +23,15 @@ t.test("a program that was never built says so in one line", async (t) => {
   }
 });
 
-t.test("what else hinders a program that was built shows as it is", async (t) => {
+t.test("any other error of a built program is shown unchanged", async (t) => {
   const folder = join(root, "build/programs/cli");
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(root, "package.json"), '{ "type": "module" }');
-  writeFileSync(join(folder, "kvd.js"), 'import "absent-package";');
+  writeFileSync(join(folder, "kvd.js"), 'require("absent-package");');
   t.match(run("kvd"), {
     status: 1,
-    stderr: /ERR_MODULE_NOT_FOUND.*absent-package|absent-package.*NOT_FOUND/s,
+    stderr: /Cannot find module 'absent-package'/,
   });
-  writeFileSync(join(folder, "kvcli.js"), "export const main = () => { throw new Error('broken inside'); };");
+  writeFileSync(join(folder, "kvcli.js"), "exports.main = () => { throw new Error('broken inside'); };");
   t.match(run("kvcli"), { status: 1, stderr: /broken inside/ });
 });

@@ -15,7 +15,6 @@ import type { ExitCode } from "./exit-codes.ts";
 import { EXIT_CODES, exitCodeOf } from "./exit-codes.ts";
 import { placesBehindFlags, withPlainFlags } from "./flag-words.ts";
 import { meantBy } from "./foreign-verbs.ts";
-import { withoutHelp } from "./hidden-help.ts";
 import { ProgramError, READ_AGAIN, usageError } from "./program-error.ts";
 import { ShieldedWords } from "./shielded-words.ts";
 
@@ -88,17 +87,10 @@ async function parseAndRun(
 ): Promise<ExitCode> {
   const shielded = new ShieldedWords(argv, literal);
   const words = withPlainFlags(program, withPlainVerbs(program.commands, shielded.words));
-  let pending: Promise<ExitCode> | undefined;
-  const start = (command: Command) => (values: Record<string, unknown>) => {
-    const args = new Arguments(values, (word) => shielded.reveal(word));
-    pending = command.run?.({ ...around, args, argv });
-  };
-  // A session's lines are many: the parser is told of the one command that is called.
-  const named = around.session === undefined ? undefined : commandOf(program.commands, words[0] ?? "");
+  // Describing a command to the parser takes time, so it learns only of the one that is called.
+  const named = commandOf(program.commands, words[0] ?? "");
   const called = named === undefined ? program : { ...program, commands: [named] };
-  const isHelp = words.some((word) => /^--help(?:=true)?$/.test(word) || /^-[a-z]*h/i.test(word));
-  const columns = Math.min(HELP_COLUMNS_MAX, around.terminal.outputColumns());
-  const parser = describe(isHelp ? called : withoutHelp(called), start).wrap(columns);
+  const parser = describe(called).wrap(Math.min(HELP_COLUMNS_MAX, around.terminal.outputColumns()));
   let arguable: ReadonlySet<number> = new Set();
   parser.fail((message, error) => {
     if (error instanceof ProgramError) throw error;
@@ -112,11 +104,15 @@ async function parseAndRun(
       output = text;
     });
   } catch (error) {
+    if (error instanceof Parsed) {
+      const args = new Arguments(error.values, (word) => shielded.reveal(word));
+      return error.run({ ...around, args, argv });
+    }
     if (arguable.size === 0) throw error;
     return parseAndRun(program, argv, { ...around, literal: arguable });
   }
   if (output !== "") around.terminal.out(`${output}\n`);
-  return (await pending) ?? EXIT_CODES.done;
+  return EXIT_CODES.done;
 }
 
 /** The names of the called command as they are written: some type GET. */
@@ -132,9 +128,29 @@ function withPlainVerbs(all: readonly Command[], words: readonly string[]): read
   });
 }
 
-type Start = (command: Command) => (values: Record<string, unknown>) => void;
+type Verb = NonNullable<Command["run"]>;
 
-function describe(program: Program, start: Start): Argv {
+/**
+ * Thrown to leave yargs once the command line is valid. After a handler that returns, yargs always lays out the
+ * command's help, which takes twenty times as long as parsing.
+ */
+class Parsed {
+  readonly run: Verb;
+  readonly values: Record<string, unknown>;
+
+  constructor(run: Verb, values: Record<string, unknown>) {
+    this.run = run;
+    this.values = values;
+  }
+}
+
+function handlerOf(run: Verb | undefined): (values: Record<string, unknown>) => void {
+  return (values) => {
+    if (run !== undefined) throw new Parsed(run, values);
+  };
+}
+
+function describe(program: Program): Argv {
   const parser = yargs()
     .scriptName(program.name)
     .usage(`$0: ${program.describe}`)
@@ -155,17 +171,12 @@ function describe(program: Program, start: Start): Argv {
     .exitProcess(false)
     .epilog(`Exit codes: ${program.name} help exit-codes`);
   addExamples(parser, program.examples);
-  for (const command of program.commands) addCommand(parser, command, start);
+  for (const command of program.commands) addCommand(parser, command);
   const { bare, bareOptions } = program;
   if (bare === undefined) {
     parser.demandCommand(1, "a command is missing");
   } else {
-    parser.command(
-      "$0",
-      false,
-      needingValues(bareOptions ?? {}),
-      start({ usage: "$0", describe: "", run: bare }),
-    );
+    parser.command("$0", false, needingValues(bareOptions ?? {}), handlerOf(bare));
   }
   return parser;
 }
@@ -193,19 +204,23 @@ function addExamples(parser: Argv, examples: Command["examples"]): void {
   for (const [line, meaning] of examples ?? []) parser.example(line, meaning);
 }
 
-function addCommand(parser: Argv, command: Command, start: Start): void {
+function addCommand(parser: Argv, command: Command): void {
   const build = (inner: Argv): Argv => {
     for (const [name, options] of Object.entries(command.positionals ?? {}))
       inner.positional(name, inAnyCase(options));
     if (command.options !== undefined) inner.options(needingValues(command.options));
-    for (const nested of command.commands ?? []) addCommand(inner, nested, start);
+    for (const nested of command.commands ?? []) addCommand(inner, nested);
     if (command.commands !== undefined && command.run === undefined)
       inner.demandCommand(1, `${nameOf(command)}: a verb is missing`);
     addExamples(inner, command.examples);
     return inner;
   };
-  const handler = command.run === undefined ? () => undefined : start(command);
-  parser.command([command.usage, ...(command.aliases ?? [])], command.describe, build, handler);
+  parser.command(
+    [command.usage, ...(command.aliases ?? [])],
+    command.describe,
+    build,
+    handlerOf(command.run),
+  );
 }
 
 /** The parser's complaint in this program's words: what is wrong, and what was probably meant. */

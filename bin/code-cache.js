@@ -1,0 +1,71 @@
+"use strict";
+// Keeps V8's bytecode for each bundled file in build/code-cache, which spares every later start the compilation.
+// The cache lies inside the installation and only its owner writes it, so it is as trustworthy as the code.
+const fs = require("node:fs");
+const { basename, dirname, join } = require("node:path");
+const v8 = require("node:v8");
+const { Script } = require("node:vm");
+const { crc32 } = require("node:zlib");
+
+const FOLDER = join(__dirname, "..", "build", "code-cache");
+/** An entry is a checksum followed by the bytecode. */
+const CHECKSUM_BYTES = 4;
+
+/** Compiles a CommonJS file to its module function. A missing, stale or damaged cache only costs time. */
+exports.compile = (filename) => {
+  const bytes = fs.readFileSync(filename);
+  const source = `(function (exports, require, module, __filename, __dirname) {${bytes}\n})`;
+  // The tag covers V8's version, its flags and the processor's features.
+  const entry = join(FOLDER, `${basename(filename)}.${v8.cachedDataVersionTag()}`);
+  // V8 checks only the length of the source, and crashes on damaged bytecode.
+  const checksum = (bytecode) => crc32(bytecode, crc32(bytes, crc32(process.version)));
+  const cachedData = read(entry, checksum);
+  if (cachedData !== undefined || !mayWrite())
+    return new Script(source, { filename, cachedData }).runInThisContext();
+  const script = compileEagerly(source, filename);
+  write(entry, script.createCachedData(), checksum);
+  return script.runInThisContext();
+};
+
+function read(entry, checksum) {
+  try {
+    const content = fs.readFileSync(entry);
+    const bytecode = content.subarray(CHECKSUM_BYTES);
+    return content.readUInt32LE() === checksum(bytecode) ? bytecode : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Root does not write into a user's installation either: the user could not replace those files. */
+function mayWrite() {
+  try {
+    if (fs.statSync(dirname(FOLDER)).uid !== process.geteuid()) return false;
+    fs.mkdirSync(FOLDER, { recursive: true, mode: 0o755 });
+    fs.accessSync(FOLDER, fs.constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** V8 normally compiles a function at its first call, and the cache would then hold only the top level. */
+function compileEagerly(source, filename) {
+  v8.setFlagsFromString("--no-lazy");
+  try {
+    return new Script(source, { filename });
+  } finally {
+    v8.setFlagsFromString("--lazy");
+  }
+}
+
+/** Needs no lock or rename: a partial or interleaved write fails the checksum, and the next start replaces it. */
+function write(entry, bytecode, checksum) {
+  const content = Buffer.concat([Buffer.alloc(CHECKSUM_BYTES), bytecode]);
+  content.writeUInt32LE(checksum(bytecode));
+  try {
+    fs.writeFileSync(entry, content, { mode: 0o644 });
+  } catch {
+    // A full disk must not keep the program from running.
+  }
+}
