@@ -32,16 +32,30 @@ const MARK_BYTES_MAX = 4;
  */
 const INVISIBLE = "[\\s\\p{Cf}\\0\\x1a]";
 const AT_START = new RegExp(`^${INVISIBLE}+`, "u");
-const AT_END = new RegExp(`${INVISIBLE}+$`, "u");
+/** The lookbehind keeps the search linear: without it, every space of a long run starts another attempt. */
+const AT_END = new RegExp(`(?<!${INVISIBLE})${INVISIBLE}+$`, "u");
+/** Zero-width spaces, direction marks, the byte order marks of concatenated files, and DOS's end-of-file mark. */
+const STRAY = "[\\u200b\\u200e\\u200f\\u202a-\\u202e\\u2060\\ufeff\\0\\x1a]";
+const STRAY_AT_LINE_ENDS = new RegExp(`(?<=^|\\n)${STRAY}+|(?<!${STRAY})${STRAY}+(?=\\n|$)`, "g");
+
+/** Files that are often mistaken for text, by their first bytes. */
+const NOT_TEXT: readonly (readonly [start: readonly number[], reason: string])[] = [
+  [[0xff, 0xfe, 0, 0], "UTF-32; save the text as UTF-8"],
+  [[0, 0, 0xfe, 0xff], "UTF-32; save the text as UTF-8"],
+  [[0x1f, 0x8b], "compressed with gzip; unpack it with zcat"],
+  [[0x50, 0x4b, 3, 4], "a ZIP archive or an office document; unpack it, or save the sheet as CSV"],
+  [[0xd0, 0xcf, 0x11, 0xe0], "an office document; save the sheet as CSV"],
+];
 
 /**
  * Decodes the bytes of a file, a script or a request. Accepts UTF-8, and UTF-16 as some editors save it;
- * drops the byte order mark and turns every line end into `\n`. Throws a TextError for any other encoding.
+ * drops the byte order mark and zero-width characters at the ends of lines, and turns every line end into `\n`.
+ * Throws a TextError for any other encoding.
  */
 export function savedText(bytes: Uint8Array): string {
   const converter = new Utf8Converter();
   const text = utf8Text([converter.push(bytes), converter.end()], 1);
-  return text.replaceAll(/\r\n?/g, "\n");
+  return text.replaceAll(/\r\n?/g, "\n").replaceAll(STRAY_AT_LINE_ENDS, "");
 }
 
 /**
@@ -49,7 +63,7 @@ export function savedText(bytes: Uint8Array): string {
  * throws when the line is not UTF-8.
  */
 export function savedLine(bytes: Uint8Array, number: number): string {
-  return utf8Text([bytes], number);
+  return utf8Text([bytes], number).replaceAll(STRAY_AT_LINE_ENDS, "");
 }
 
 /** Drops spaces and invisible characters from both ends. */
@@ -132,12 +146,12 @@ function joined(left: Uint8Array, right: Uint8Array): Uint8Array {
  * Reads the byte order mark. Without one, a zero byte in the first character means UTF-16, because no text
  * begins with a zero character.
  */
-function markOf([first, second, third, fourth]: Uint8Array): Marked {
+function markOf(head: Uint8Array): Marked {
+  for (const [start, reason] of NOT_TEXT)
+    if (start.every((byte, index) => byte === head[index])) throw new TextError(reason, { line: 1 });
+  const [first, second, third] = head;
   if (first === 0xef && second === 0xbb && third === 0xbf) return { encoding: "utf-8", markBytes: 3 };
-  if (first === 0xff && second === 0xfe) {
-    if (third === 0 && fourth === 0) throw new TextError("UTF-32; save the text as UTF-8", { line: 1 });
-    return { encoding: "utf-16le", markBytes: 2 };
-  }
+  if (first === 0xff && second === 0xfe) return { encoding: "utf-16le", markBytes: 2 };
   if (first === 0xfe && second === 0xff) return { encoding: "utf-16be", markBytes: 2 };
   if (first === 0 && second !== 0 && second !== undefined) return { encoding: "utf-16be", markBytes: 0 };
   if (first !== 0 && second === 0 && third !== 0) return { encoding: "utf-16le", markBytes: 0 };

@@ -50,3 +50,20 @@ t.test("pieces of any size give the same bytes as the whole", async (t) => {
 t.test("what nobody sees at the ends goes, what stands between stays", async (t) => {
   t.equal(withoutInvisibleEnds("\u200b\ufeff /srv/my kvd\u00a0\u200b\x1a"), "/srv/my kvd");
 });
+
+t.test("zero-width characters are dropped at the ends of lines only", async (t) => {
+  t.equal(savedText(Buffer.from("a\u200b\r\n\ufeffb\u200bc\n\x1a")), "a\nb\u200bc\n");
+  t.equal(savedText(Buffer.from('"\u2028\ufeff"')), '"\u2028\ufeff"');
+});
+
+t.test("a megabyte of spaces inside a text stays", async (t) => {
+  // A quadratic search would not finish within the runner's limit.
+  const text = `a${" ".repeat(2 ** 20)}b`;
+  t.ok(withoutInvisibleEnds(` ${text} `) === text);
+});
+
+t.test("archives and spreadsheets are named", async (t) => {
+  t.throws(() => savedText(Buffer.from("PK\x03\x04")), /save the sheet as CSV/);
+  t.throws(() => savedText(Buffer.of(0x1f, 0x8b, 8, 0)), /gzip/);
+  t.throws(() => savedText(Buffer.of(0, 0, 0xfe, 0xff)), /UTF-32/);
+});
