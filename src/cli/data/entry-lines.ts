@@ -9,7 +9,7 @@ import { usageError } from "../program/program-error.ts";
 import type { Entry } from "./entry.ts";
 
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
-/** Half of a surrogate pair is no character, and has no UTF-8. */
+/** A lone surrogate cannot be encoded as UTF-8. */
 const text = z.string().refine((words) => !/\p{Cs}/u.test(words));
 const base64 = z.string().regex(BASE64);
 
@@ -18,7 +18,7 @@ const lifetime = {
   lease: z.int().min(1).optional(),
 };
 
-/** Text, or bytes in base64; and nothing that this program would leave unread. */
+/** Key and value, as text or base64. Unknown fields are refused rather than ignored. */
 const ENTRY = z.union([
   z.strictObject({ key: text, value: text, ...lifetime }),
   z.strictObject({ key_b64: base64, value: text, ...lifetime }),
@@ -44,7 +44,7 @@ export function entryOfLine(line: ByteLine): Entry | undefined {
 function entryOfText(line: string, number: number): Entry | undefined {
   const text = withoutInvisibleEnds(line);
   if (text === "") return undefined;
-  // What kvd exports is the common case, and a million lines of it are read in seconds so.
+  // The fast path for kvd's own exports.
   const read = ENTRY.safeParse(jsonOf(text));
   if (read.success) return entryOfFields(read.data, `line ${number}`);
   const json = parseJson(Buffer.from(text, "utf8"), "refused");
@@ -52,13 +52,13 @@ function entryOfText(line: string, number: number): Entry | undefined {
   return entryOfJson(json, `line ${number}`);
 }
 
-/** The entry that a JSON object is, whichever program wrote it. Throws a usage error that begins with `where`. */
+/** Reads a record of any supported program. Throws a usage error that starts with `where`. */
 export function entryOfJson(json: Json, where: string, origin?: Origin): Entry {
   if (json.kind !== "object") throw usageError(`${where} is no JSON object`);
-  return entryOfFields(ownFields(json, origin), where);
+  return entryOfFields(ownFields(json, where, origin), where);
 }
 
-/** The same of fields with the names of an exported line. */
+/** Reads an entry from the fields that `export` writes. */
 export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: string): Entry {
   const read = ENTRY.safeParse(fields);
   if (!read.success) throw usageError(`${where} ${flawIn(fields)}`);
@@ -68,12 +68,12 @@ export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: 
     throw usageError(`${where}: ttl_ms and lease exclude each other`);
   const key = "key" in entry ? Buffer.from(entry.key, "utf8") : Buffer.from(entry.key_b64, "base64");
   const value = "value" in entry ? Buffer.from(entry.value, "utf8") : Buffer.from(entry.value_b64, "base64");
-  // Nothing shorter can be asked for; a time that was nearly over ends so much later.
+  // A key that had almost expired gets the minimum TTL.
   if (ttlMs !== undefined) return [key, value, { ttlMs: Math.max(TTL_MS_MIN, ttlMs) }];
   return [key, value, leaseId === undefined ? {} : { leaseId }];
 }
 
-/** What is wrong with fields that are no entry. */
+/** Explains why the fields are not a valid entry. */
 function flawIn(fields: Readonly<Record<string, unknown>>): string {
   const unknown = Object.keys(fields).find((name) => !FIELDS.some((field) => field.name === name));
   if (unknown !== undefined) return `has a field '${unknown}'; there are ${FIELD_NAMES}`;
@@ -88,7 +88,7 @@ function flawIn(fields: Readonly<Record<string, unknown>>): string {
   return wrong === undefined ? "is no entry" : `has a ${wrong.name} that is not ${wrong.is}`;
 }
 
-/** Undefined, which no JSON is, for what is none. */
+/** Undefined for invalid JSON. */
 function jsonOf(line: string): unknown {
   try {
     return JSON.parse(line);

@@ -1,10 +1,10 @@
 import type { LifetimeOptions } from "../../client/options.ts";
 import { jsonBytes } from "../syntax/key-text.ts";
 
-/** A key with its value, and how long it lives: at most one of both times. */
+/** A key, its value, and optionally a TTL or a lease. */
 export type Entry = readonly [key: Uint8Array, value: Uint8Array, lifetime: LifetimeOptions];
 
-/** The line, without its end, that `entryOfLine` makes the same entry of. */
+/** Formats an entry as a line that `entryOfLine` reads back, without the terminator. */
 export function lineOfEntry([key, value, { ttlMs, leaseId }]: Entry): string {
   return JSON.stringify({
     ...jsonBytes("key", key),

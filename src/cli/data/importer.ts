@@ -6,14 +6,14 @@ import { ProgramError } from "../program/program-error.ts";
 import { jsonBytes, showKey } from "../syntax/key-text.ts";
 import type { Entry } from "./entry.ts";
 
-/** Puts that wait for their answers: enough to fill the leader's batches, little enough to hold. */
+/** Outstanding puts: enough to fill the leader's batches, with bounded memory. */
 const IN_FLIGHT_MAX = 64;
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
 
-/** What becomes of a key that is there: left alone, replaced, or left alone if it has the very value. */
+/** How to treat an existing key: keep it, replace it, or require that it has the same value. */
 export type ImportMode = "if-absent" | "overwrite" | "same";
 
-/** How many keys were put, were left as they are, and were left out because they belong to a lease. */
+/** The numbers of keys that were written, kept, and skipped because they belong to a lease. */
 export interface Tally {
   readonly put: number;
   readonly kept: number;
@@ -22,23 +22,23 @@ export interface Tally {
 
 export interface ImporterOptions {
   readonly mode: ImportMode;
-  /** Only look what would be done. */
+  /** Counts without writing. */
   readonly isDryRun: boolean;
-  /** The lock on which every put depends, if one. */
+  /** The fence for every put, if any. */
   readonly change: FencedOptions;
 }
 
 type ImportClient = Pick<Client, "get" | "put">;
 
 /**
- * Puts entries, many at a time, each by itself. Keys of leases are left out: a lease belongs to a process of
- * the cluster that it was exported from, and without one such a key would stay for ever.
+ * Writes entries with concurrent, independent puts. Leased keys are skipped: their lease belongs to the
+ * source cluster, and without it they would never expire.
  */
 export class Importer {
   readonly #client: ImportClient;
   readonly #options: ImporterOptions;
   readonly #waiting = new Set<Promise<void>>();
-  /** The last entry under way of each key: a later line of the same key waits for it, and so wins. */
+  /** The latest outstanding entry for each key. A later entry waits for it, so the last one wins. */
   readonly #last = new Map<string, Promise<void>>();
   #bytes = 0;
   #put = 0;
@@ -51,7 +51,10 @@ export class Importer {
     this.#options = options;
   }
 
-  /** Begins with an entry as soon as there is room for it; `where` it stands: `line 3`. Throws what an earlier one failed of. */
+  /**
+   * Starts an entry once there is room. `where` is its position, such as `line 3`. Throws the error of an
+   * earlier entry that failed.
+   */
   async add(entry: Entry, where: string): Promise<void> {
     const [key, value, { leaseId }] = entry;
     if (leaseId !== undefined) {
@@ -85,12 +88,12 @@ export class Importer {
     await this.#take(entry);
   }
 
-  /** When all that was begun has ended, well or not. */
+  /** Waits for all outstanding entries, whether they succeed or fail. */
   async settle(): Promise<void> {
     await Promise.all(this.#waiting);
   }
 
-  /** When all are done. Throws what one of them failed of. */
+  /** Waits for all entries, and throws the first error. */
   async finish(): Promise<Tally> {
     await this.settle();
     if (this.#failed !== undefined) throw this.#failed.error;
@@ -110,7 +113,7 @@ export class Importer {
     this.#kept++;
   }
 
-  /** Whether it was put: false when it is there already. */
+  /** Returns false if the key already exists. */
   async #putEntry(key: Uint8Array, value: Uint8Array, options: PutOptions): Promise<boolean> {
     try {
       await this.#client.put(key, value, { ...options, ...this.#options.change });
@@ -131,7 +134,7 @@ export class Importer {
   }
 }
 
-/** The same with its place and the key in front; the import may be run again, whatever the outcome. */
+/** Adds the position and key to an error. The import can be rerun whatever the outcome. */
 function placed(error: unknown, key: Uint8Array, place: string): unknown {
   const where = `${place}: ${showKey(key)}`;
   const [unit = "line", number] = place.split(" ");

@@ -3,7 +3,7 @@ import { entryOfFields } from "../data/entry-lines.ts";
 import { usageError } from "../program/program-error.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
-/** Enough to tell how the fields are parted. */
+/** Enough rows to detect the delimiter. */
 const SAMPLE_ROWS = 20;
 const COLUMNS: ReadonlyMap<string, string> = new Map([
   ["key", "key"],
@@ -17,25 +17,27 @@ const COLUMNS: ReadonlyMap<string, string> = new Map([
 
 type Row = readonly string[];
 
-/** Excel puts this above a table, for itself. */
+/** Excel's hint for the delimiter, on a line above the table. */
 const SEPARATOR_LINE = /^sep=(.)\n/i;
 const BLANKS_BEFORE_QUOTE = /([,;\t|]) +(?=")/g;
+/** Spaces, including those that come with text copied from a web page. */
+const PADDING = "[ \\u00a0\\u202f\\u200b\\ufeff]";
 const SUM = /^(?:Grand total|Subtotal|Total|Sum)s?:?$/;
 
 interface NumberedRow {
   readonly cells: Row;
-  /** How many cells are written, the empty ones at the end included. */
+  /** The number of cells, including empty ones at the end. */
   readonly width: number;
   readonly line: number;
 }
 
 interface Table {
   readonly entries: readonly Entry[];
-  /** Whether a line names the columns. */
+  /** Whether the table has a header. */
   readonly isNamed: boolean;
 }
 
-/** The entries of a table with a column of keys and one of values, with a line of their names or without. */
+/** Reads a table with a key column and a value column. The header is optional. */
 export async function entriesOfCsv(saved: string): Promise<Table> {
   const named = SEPARATOR_LINE.exec(saved);
   const text = named === null ? saved : saved.slice(named[0].length);
@@ -61,13 +63,24 @@ export async function entriesOfCsv(saved: string): Promise<Table> {
     return { entries, isNamed: false };
   }
   const columns = header.cells.map(columnName);
-  const entries = rows
-    .slice(rows.indexOf(header) + 1)
-    .map((row) => entryOfFields(fieldsOf(columns, row), `line ${row.line}`));
+  const body = rows.slice(rows.indexOf(header) + 1);
+  refuseRepeats(header, body);
+  const entries = body.map((row) => entryOfFields(fieldsOf(columns, row), `line ${row.line}`));
   return { entries, isNamed: true };
 }
 
-/** Throws for a first line without a value, above others which have one. */
+/** Refuses two columns with the same meaning, and a second header, as in concatenated files. */
+function refuseRepeats({ cells, line }: NumberedRow, body: readonly NumberedRow[]): void {
+  for (const field of ["key", "value", "ttl_ms"]) {
+    const [one, other] = cells.filter((cell) => COLUMNS.get(columnName(cell))?.startsWith(field));
+    if (other !== undefined)
+      throw usageError(`line ${line}: both '${one}' and '${other}' may be the ${field} column: remove one`);
+  }
+  const again = body.find((row) => cells.every((cell, index) => cell === row.cells[index]));
+  if (again !== undefined) throw usageError(`line ${again.line} repeats the header: remove it`);
+}
+
+/** Refuses a first row that has no value while others do: it may be a title. */
 function refuseTitle([first, ...others]: readonly NumberedRow[]): void {
   const isEmpty = ({ cells }: NumberedRow): boolean => (cells[1] ?? "") === "";
   if (first === undefined || !isEmpty(first) || others.every(isEmpty)) return;
@@ -76,11 +89,11 @@ function refuseTitle([first, ...others]: readonly NumberedRow[]): void {
   );
 }
 
-/** The row with the names of the columns, if there is one. Throws for one that names only keys, or only values. */
+/** Finds the header row, if any. Refuses a header that lacks the key or the value column. */
 function headerOf(rows: readonly NumberedRow[]): NumberedRow | undefined {
   const header = rows.find(({ cells }) => isHeader(cells));
   const above = header === undefined ? rows : rows.slice(0, rows.indexOf(header));
-  // A spreadsheet may have a title above the names.
+  // A spreadsheet may have a title above the header.
   const first = above.find(({ cells }) => cells.filter((cell) => cell !== "").length > 1);
   if (header !== undefined && first !== undefined)
     throw usageError(
@@ -98,7 +111,7 @@ function headerOf(rows: readonly NumberedRow[]): NumberedRow | undefined {
   return header;
 }
 
-/** Throws for the last line of a spreadsheet that adds the others up. */
+/** Refuses a last row that looks like a spreadsheet's total. */
 function refuseSum(rows: readonly NumberedRow[], text: string): void {
   const last = rows.at(-1);
   const [key = ""] = last?.cells ?? [];
@@ -108,7 +121,7 @@ function refuseSum(rows: readonly NumberedRow[], text: string): void {
   );
 }
 
-/** The one by which every row has a key and a value. */
+/** Finds the delimiter that yields a header, or exactly two cells in every row. */
 function delimiterOf(sample: (delimiter: string) => readonly Row[]): string {
   const fitting = DELIMITERS.filter((delimiter) => {
     const rows = sample(delimiter).map(withoutEmptyEnd);
@@ -126,7 +139,7 @@ function delimiterOf(sample: (delimiter: string) => readonly Row[]): string {
   return delimiter;
 }
 
-/** The rows that hold anything, and where they begin. */
+/** The non-empty rows, with their line numbers. */
 function numbered(rows: readonly Row[], firstLine: number): readonly NumberedRow[] {
   let line = firstLine;
   return rows.flatMap((row) => {
@@ -138,13 +151,16 @@ function numbered(rows: readonly Row[], firstLine: number): readonly NumberedRow
 }
 
 /**
- * The text without the blanks that some write behind every separator, or to align the columns. Where only some fields have blanks
- * around them, they may belong to the values: throws a usage error with the line.
+ * Removes padding: spaces after every delimiter, or spaces that align columns. If only some fields have
+ * spaces around them, these may be data, so this throws a usage error.
  */
 function withoutPadding(text: string, delimiter: string, firstLine: number): string {
   const mark = `\\u${delimiter.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  const field = new RegExp(`(?<=^|${mark})( *)("(?:[^"]|"")*"|[^${mark}\\n]*?)( *)(${mark}|$)`, "gm");
-  if (!new RegExp(`(?:^|${mark}) | (?:${mark}|$)`, "m").test(text)) return text;
+  const field = new RegExp(
+    `(?<=^|${mark})(${PADDING}*)("(?:[^"]|"")*"|[^${mark}\\n]*?)(${PADDING}*)(${mark}|$)`,
+    "gm",
+  );
+  if (!new RegExp(`(?:^|${mark})${PADDING}|${PADDING}(?:${mark}|$)`, "m").test(text)) return text;
   let isPadded = true;
   let doubtful: RegExpExecArray | undefined;
   for (const match of text.matchAll(field)) {
@@ -152,7 +168,7 @@ function withoutPadding(text: string, delimiter: string, firstLine: number): str
     if (content.startsWith('"') || COLUMNS.has(columnName(content))) continue;
     const isFirst = match.index === 0 || text[match.index - 1] === "\n";
     if (!isFirst && before === "" && content !== "") isPadded = false;
-    // A line of blanks is empty.
+    // A line of spaces counts as empty.
     if (before + after !== "" && !(isFirst && content === "" && match[4] === "")) doubtful ??= match;
     if (!isPadded && doubtful !== undefined) throw blanksError(doubtful, firstLine);
   }
@@ -170,7 +186,7 @@ function linesOf(rows: readonly Row[]): number {
   return rows.reduce((sum, row) => sum + row.join("").split("\n").length, 0);
 }
 
-/** Spreadsheets write the columns of the widest row for all of them. */
+/** Spreadsheets pad every row to the width of the widest. */
 function withoutEmptyEnd(row: Row): Row {
   return row.slice(
     0,
@@ -210,7 +226,8 @@ function fieldsOf(
   for (const [index, cell] of cells.entries()) {
     const column = COLUMNS.get(columns[index] ?? "");
     if (column === "ttl_ms") {
-      if (cell !== "") fields[column] = Number(cell);
+      // `60.000` is sixty thousand in many countries, so only plain digits count as a number.
+      if (cell !== "") fields[column] = /^\d+(?:\.00?)?$/.test(cell) ? Number(cell) : cell;
     } else if (column !== undefined) fields[column] = cell;
     else if (cell !== "")
       throw usageError(

@@ -6,7 +6,10 @@ import type { Origin } from "./foreign-fields.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;
 
-/** What a whole JSON document can be: a list of entries, an object that has one, one entry, or values by their names. */
+/**
+ * Reads a JSON document: an array of entries, an object around one, a single entry, or a map of keys to
+ * values.
+ */
 export function entriesOfDocument(text: string, origin: Origin | undefined): readonly Entry[] {
   const json = parseJson(new TextEncoder().encode(text), "refused");
   if (typeof json === "string")
@@ -17,12 +20,14 @@ export function entriesOfDocument(text: string, origin: Origin | undefined): rea
     return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, origin));
   if (json.kind === "scalar") throw usageError("the text is no JSON object, nor a list of them");
   const { members } = json;
-  if (members.has("header") || members.has("kvs")) return entriesOfEtcd(json);
+  if (isFromEtcd(json)) return entriesOfEtcd(json);
   for (const name of ["items", "records"]) {
     const list = members.get(name)?.value;
     if (list?.kind !== "array") continue;
     refusePart(json);
-    return list.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, origin));
+    return list.items.map((item, index) =>
+      entryOfJson(item, `entry ${index + 1}`, origin ?? (members.has("kind") ? "kvd" : undefined)),
+    );
   }
   if ([...members.keys()].some((name) => /^key(?:_b64)?$/i.test(name)))
     return [entryOfJson(json, "the entry", origin)];
@@ -32,6 +37,15 @@ export function entriesOfDocument(text: string, origin: Origin | undefined): rea
     const isString = value.text.startsWith('"');
     return entryOfFields({ key, value: isString ? JSON.parse(value.text) : value.text }, JSON.stringify(key));
   });
+}
+
+/** An empty result has only the header. `header` and `kvs` may also be ordinary keys. */
+function isFromEtcd({ members }: JsonObject): boolean {
+  const header = members.get("header")?.value;
+  return (
+    members.get("kvs")?.value.kind === "array" ||
+    (header?.kind === "object" && header.members.has("revision"))
+  );
 }
 
 /** `etcdctl get --prefix '' -w json` */

@@ -9,14 +9,14 @@ import { entriesOfDocument } from "./document-entries.ts";
 import { formatOf, type ImportFormat } from "./format.ts";
 import { entriesOfEnv, entriesOfRedis } from "./line-entries.ts";
 
-/** The longest key and value, every byte of them escaped. */
+/** Fits the longest key and value with every byte escaped. */
 const LINE_BYTES_MAX = 8 * 1024 * 1024;
-/** Of what is read as a whole: everything but JSON lines. */
+/** The limit for formats that are read into memory whole: all except JSON lines. */
 const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
-/** Enough to know a format by. */
+/** Enough to detect the format. */
 const HEAD_BYTES = 64 * 1024;
 
-/** An entry, and which of the text's it is. */
+/** An entry and its position in the input. */
 export interface FoundEntry {
   readonly entry: Entry;
   /** `line 3`, or `entry 3` of a document. */
@@ -26,15 +26,15 @@ export interface FoundEntry {
 export interface Intake {
   readonly format: ImportFormat;
   readonly entries: AsyncIterable<FoundEntry> | Iterable<FoundEntry>;
-  /** What may have been understood otherwise than it is meant. */
+  /** A warning that the input may have been misunderstood. */
   readonly doubt?: string;
 }
 
 const UNNAMED = "no line of the table names the columns key and value, so its first line is an entry, too";
 
 /**
- * The entries of a text in any format that is read; `format`: in that one. JSON lines are read one by one, whatever their number.
- * Throws usage errors that name the line, and what is wrong with it.
+ * Reads entries in `format`, or in the detected format. JSON lines are streamed, so their number is
+ * unlimited. Throws usage errors that name the line and the cause.
  */
 export async function entriesIn(pieces: AsyncIterable<Uint8Array>, format?: ImportFormat): Promise<Intake> {
   const source = utf8Pieces(pieces);
@@ -61,7 +61,7 @@ export async function entriesIn(pieces: AsyncIterable<Uint8Array>, format?: Impo
   };
 }
 
-/** Cut where it may be in the middle of a character. */
+/** Decodes leniently, because the head may end in the middle of a character. */
 function beginningOf(head: readonly Uint8Array[]): string {
   return new TextDecoder().decode(Buffer.concat(head)).replaceAll(/\r\n?/g, "\n");
 }

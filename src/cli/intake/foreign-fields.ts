@@ -1,7 +1,8 @@
 import type { Json } from "../../kv/json-text.ts";
 import { printJson } from "../../kv/json-text.ts";
+import { usageError } from "../program/program-error.ts";
 
-/** What kvd tells of a record besides its key, its value and how long it lives: an import makes it anew. */
+/** Metadata in kvd's own output, which an import ignores. */
 const TOLD = [
   "kind",
   "v",
@@ -14,7 +15,7 @@ const TOLD = [
   "consistency",
   "staleness_ms",
 ];
-/** The same of `consul kv export` and of Consul's own interface. */
+/** Metadata in the output of `consul kv export` and of Consul's HTTP API. */
 const TOLD_BY_CONSUL = [
   "flags",
   "lockindex",
@@ -25,18 +26,19 @@ const TOLD_BY_CONSUL = [
   "partition",
 ];
 
-export type Origin = "consul" | "etcd";
+export type Origin = "kvd" | "consul" | "etcd";
 
 /**
- * The fields of an entry, as kvd's own exports name them, in an object that another surface or program wrote. Numbers stay as they
- * are written. `origin`: whose it is; by default it is told by its fields.
+ * Converts a record of any supported program to the fields of `kvcli export`. Numeric values keep their exact
+ * digits. Without `origin`, the fields decide which program wrote the record.
  */
 export function ownFields(
   { members }: Extract<Json, { kind: "object" }>,
+  where: string,
   origin: Origin | undefined,
 ): Readonly<Record<string, unknown>> {
   const fields = new Map([...members].map(([name, { value }]) => [name, value]));
-  const from = origin ?? originOf(fields);
+  const from = origin ?? originOf([...fields.keys()], where);
   if (from === "consul") return consulFields(fields);
   if (from === "etcd") return etcdFields(fields);
   const isLeased = isGiven(fields.get("lease"));
@@ -44,7 +46,7 @@ export function ownFields(
     ([name, value]) =>
       !TOLD.includes(name) &&
       (isGiven(value) || !["lease", "ttl_ms"].includes(name)) &&
-      // The time of a leased key is its lease's.
+      // A leased key's TTL belongs to its lease.
       !(name === "ttl_ms" && isLeased && fields.has("version")),
   );
   return Object.fromEntries(
@@ -52,9 +54,16 @@ export function ownFields(
   );
 }
 
-function originOf(fields: ReadonlyMap<string, Json>): Origin | undefined {
-  if (fields.has("flags") || fields.has("Flags")) return "consul";
-  return fields.has("mod_revision") && !fields.has("kind") ? "etcd" : undefined;
+/** Records of kvcli and etcdctl have the same fields, but etcdctl writes base64. Only the order tells them apart. */
+function originOf(names: readonly string[], where: string): Origin {
+  if (names.includes("flags") || names.includes("Flags")) return "consul";
+  if (!names.includes("mod_revision") || names.includes("kind")) return "kvd";
+  const order = names.join(" ");
+  if (order.startsWith("key create_revision mod_revision")) return "etcd";
+  if (/value(?:_b64)? create_revision mod_revision/.test(order)) return "kvd";
+  throw usageError(
+    `${where} may be text from kvcli or base64 from etcdctl: import the output unchanged, remove mod_revision if it is text, or use --format etcd`,
+  );
 }
 
 function consulFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string, unknown>> {
@@ -68,7 +77,7 @@ function consulFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string
   );
 }
 
-/** An empty value is left out by etcd. */
+/** etcd omits empty values. */
 function etcdFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string, unknown>> {
   const lease = fields.get("lease");
   const others = [...fields].filter(([name]) => !["key", "value", "lease", ...TOLD].includes(name));
@@ -76,7 +85,7 @@ function etcdFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string, 
     ...Object.fromEntries(others.map(([name, value]) => [name, plain(value)])),
     key_b64: plain(fields.get("key")),
     value_b64: plain(fields.get("value")) ?? "",
-    // That there is one is all that counts: its number may be larger than any of kvd's.
+    // Only the presence of a lease matters, and etcd's ids may be too large for kvd.
     ...(isGiven(lease) && plain(lease) !== 0 ? { lease: 1 } : {}),
   };
 }
@@ -85,7 +94,7 @@ function isGiven(value: Json | undefined): boolean {
   return value !== undefined && !(value.kind === "scalar" && value.text === "null");
 }
 
-/** A value that is no string stands for the text that it is written as; null for none. */
+/** Converts a value other than a string or null to its JSON text. */
 function textOf(value: Json): unknown {
   const isString = value.kind === "scalar" && value.text.startsWith('"');
   if (isString || !isGiven(value)) return plain(value);

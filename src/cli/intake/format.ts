@@ -1,26 +1,27 @@
 import { parseJson } from "../../kv/json-text.ts";
 import { usageError } from "../program/program-error.ts";
 
-/** What `import` reads; `jsonl` is what kvd's own exports are. */
+/** The formats that `import` reads. `export` writes `jsonl`. */
 export const IMPORT_FORMATS = ["jsonl", "json", "consul", "etcd", "csv", "redis", "env"] as const;
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
-/** Members of documents that hold their entries in a list. */
+/** Properties that hold a document's array of entries. */
 const LISTS = ["kvs", "items", "records"];
 const LIST_AHEAD = new RegExp(`^\\{\\s*"(?:header|${LISTS.join("|")})"|^\\{"kind":"records"`);
 const REDIS_FIELD = '(?:"(?:[^"\\\\]|\\\\.)*"|NULL|-?\\d+)';
 const REDIS_ROW = new RegExp(`^${REDIS_FIELD}(?:,${REDIS_FIELD})*$`);
+const REDIS_ESCAPE = /\\(?:[nrtab"\\]|x[0-9a-f]{2})/;
 
-/** The first row of a table in which everything is quoted. */
+/** The header of a table whose cells are all quoted. */
 const NAMED_COLUMNS = /^(?=.*"key)(?=.*"value)/i;
 
-/** How a text begins: its first `text`, which is all of it when `isWhole`. */
+/** The start of the input. `isWhole` is set if nothing follows. */
 export interface Head {
   readonly text: string;
   readonly isWhole: boolean;
 }
 
-/** Which format a text is in, by its beginning. Throws a usage error that names them all when it is none. */
+/** Detects the format. Throws a usage error if it is unknown or ambiguous. */
 export function formatOf({ text, isWhole }: Head): ImportFormat {
   const lines = text.split("\n").map((line) => line.trim());
   const filled = lines.filter((line) => line !== "");
@@ -28,7 +29,8 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   if (first.startsWith("[")) return "json";
   if (first.startsWith("{")) return isDocument(first, isWhole && filled.length === 1) ? "json" : "jsonl";
   const json = filled.findIndex((line) => /^[{[]/.test(line));
-  if (json !== -1)
+  // After an odd number of quotes, the line continues a quoted cell of a table.
+  if (json !== -1 && filled.slice(0, json).join("").split('"').length % 2 === 1)
     throw usageError(
       `line ${lines.indexOf(first) + 1} stands before the JSON and is none: leave in the file what was exported, and nothing else`,
     );
@@ -37,6 +39,10 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   if (/^(?:export\s+)?[\w./:-]+\s*=/.test(setting)) return "env";
   if (REDIS_ROW.test(first) && isRedis(first) && !(filled.length > 1 && NAMED_COLUMNS.test(first)))
     return "redis";
+  if (filled.every((line) => REDIS_ROW.test(line)) && REDIS_ESCAPE.test(text) && !NAMED_COLUMNS.test(first))
+    throw usageError(
+      "the backslashes may be escapes of redis-cli or plain text: use --format redis or --format csv",
+    );
   if (filled.length === 0) return "jsonl";
   if (filled.some((line) => /[,;\t|]/.test(line))) return "csv";
   const number = lines.indexOf(first) + 1;
@@ -46,7 +52,7 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   );
 }
 
-/** Whether an object is more than the first of many lines: it goes on in the next one, or holds all entries itself. */
+/** Whether the first line belongs to one JSON document, rather than being the first of many JSON lines. */
 function isDocument(line: string, isOnly: boolean): boolean {
   if (LIST_AHEAD.test(line)) return true;
   const json = parseJson(new TextEncoder().encode(line));
@@ -59,7 +65,7 @@ function isDocument(line: string, isOnly: boolean): boolean {
   );
 }
 
-/** `redis-cli --csv` writes names and values in turn on one line, and escapes as C does. */
+/** `redis-cli --csv` prints all names and values on one line. */
 function isRedis(row: string): boolean {
   const fields = row.match(new RegExp(REDIS_FIELD, "g")) ?? [];
   return fields.length > 2;

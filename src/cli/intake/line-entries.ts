@@ -4,6 +4,8 @@ import { entryOfFields } from "../data/entry-lines.ts";
 import { usageError } from "../program/program-error.ts";
 
 const SETTING = /^\s*(?:export\s+)?([^\s=#'"]+)\s*=(.*)$/;
+/** `parseEnv` silently drops whatever follows the closing quote. */
+const TEXT_AFTER_QUOTE = /^\s*(?:"[^"]*"|'[^']*'|`[^`]*`)(?!\s*$|\s+#)/;
 
 /** The entries of an environment file: NAME=VALUE, quoted or not, and comments. */
 export function entriesOfEnv(text: string): readonly Entry[] {
@@ -15,7 +17,11 @@ export function entriesOfEnv(text: string): readonly Entry[] {
     const isQuoted = /^\s*['"`]/.test(written);
     if (!isQuoted && written.includes("#"))
       throw usageError(`${where}: a # may begin a comment, or belong to the value: put the value in quotes`);
-    const value = parseEnv(`VALUE=${written}`)["VALUE"];
+    if (TEXT_AFTER_QUOTE.test(written))
+      throw usageError(
+        `${where}: text follows the closing quote: enclose the value in a kind of quote that it does not contain`,
+      );
+    const value = parseEnv(`VALUE=${written.trim()}`)["VALUE"];
     if (value === undefined) throw usageError(`${where}: a quote is not closed in this line`);
     return [entryOfFields({ key, value }, where)];
   });
@@ -24,7 +30,7 @@ export function entriesOfEnv(text: string): readonly Entry[] {
 const FIELD = /\s*(?:"((?:[^"\\]|\\.)*)"|([^",]*))\s*(?:,|$)/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", a: "\x07", b: "\b" };
 
-/** What `redis-cli --csv` prints of names and values in turn: those of HGETALL on one line, or a line for each name. */
+/** Reads alternating names and values from `redis-cli --csv`, with one or more pairs on each line. */
 export function entriesOfRedis(text: string): readonly Entry[] {
   return text.split("\n").flatMap((line, index) => {
     const where = `line ${index + 1}`;
@@ -54,7 +60,7 @@ function redisFields(line: string, where: string): readonly Buffer[] {
   return fields;
 }
 
-/** The bytes in quotes: redis-cli writes each one that is no plain character as \xHH. */
+/** Decodes a quoted field. redis-cli escapes unprintable bytes as C does. */
 function unescaped(text: string): Buffer {
   const parts = [...text.matchAll(/\\x([0-9a-f]{2})|\\(.)|([^\\]+)/gis)].map(
     ([, hex, letter, plain = ""]) => {

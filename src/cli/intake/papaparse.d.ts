@@ -13,7 +13,7 @@ declare module "papaparse" {
 
   interface ParseOptions {
     readonly delimiter: string;
-    /** Rows at most. */
+    /** The maximum number of rows to parse. */
     readonly preview?: number;
   }
 

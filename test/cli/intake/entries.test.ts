@@ -16,6 +16,8 @@ async function read(text: string | Uint8Array, format?: ImportFormat) {
 }
 
 const ETCD = `{"header":{"revision":4},"kvs":[{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}],"count":1}`;
+/** As `kvcli range -o json` prints it. Key and value happen to be valid base64. */
+const RECORD = '{"key":"mode","value":"true","create_revision":2,"mod_revision":2,"version":1}';
 const CONSUL = '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="\n\t}\n]\n';
 
 t.test("a text is known by its beginning, and read as it is meant", async (t) => {
@@ -26,6 +28,13 @@ t.test("a text is known by its beginning, and read as it is meant", async (t) =>
     ["json", '{"kind":"records","v":1,"records":[{"key":"a","value":"1"}]}', ["a=1"]],
     ["json", '{"a":"1","b":2}', ["a=1", "b=2"]],
     ["json", '{\n  "a": "1"\n}', ["a=1"]],
+    ["json", `{"kind":"records","v":1,"records":[${RECORD}]}`, ["mode=true"]],
+    ["jsonl", `${RECORD}\n`, ["mode=true"]],
+    ["json", JSON.stringify(JSON.parse(ETCD).kvs), ["a=1"]],
+    ["json", '{"header":"top","kvs":"2"}', ["header=top", "kvs=2"]],
+    ["csv", 'key,value\na,"[\n{}]"\n', ["a=[\n{}]"]],
+    ["csv", "key,value\n\u200ba,1\u200b\n\x1a", ["a=1"]],
+    ["env", 'A="1" # one\nB=2\u00a0\n', ["A=1", "B=2"]],
     ["json", CONSUL, ["a=1"]],
     ["json", ETCD, ["a=1"]],
     ["csv", "key,value\na,1\n", ["a=1"]],
@@ -82,6 +91,13 @@ t.test("what may be meant otherwise is refused, with the place and what to do", 
     ['"a",NULL,"b","2"\n', /a value is NULL/],
     ["A=1\nB=x#y\n", /line 2: a # may begin a comment/],
     ["A=1\nB='x\n", /line 2: a quote is not closed/],
+    ['A="say \\"hi\\""\n', /line 1: text follows the closing quote/],
+    ['{"key":"mode","mod_revision":2,"value":"true"}\n', /line 1 may be text from kvcli or base64/],
+    ['"a","\\xc3\\xa9"\n', /--format redis or --format csv/],
+    ["key,name,value\na,Ada,1\n", /both 'key' and 'name' may be the key column/],
+    ["key,value\na,1\n\ufeffkey,value\nb,2\n", /line 3 repeats the header/],
+    ["key;value;ttl_ms\na;1;60.000\n", /line 2 has a ttl_ms that is not a whole number/],
+    ["key,value\na\u00a0,1\n", /line 2: the blanks around 'a'/],
     ["A=1\nB\n", /line 2 is not NAME=VALUE/],
   ] as const)
     await t.rejects(read(text), { exitCode: 2, message: says }, text);
