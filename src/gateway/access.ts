@@ -14,7 +14,7 @@ export interface Principal {
 /** The parts of a request that show who sent it. */
 export interface Credentials {
   readonly headers: IncomingHttpHeaders;
-  /** Whether it came over TLS. A secret that did not is no secret any more. */
+  /** Whether the request came over TLS. Otherwise its token may have leaked. */
   readonly encrypted: boolean;
   readonly remoteAddress: string;
 }

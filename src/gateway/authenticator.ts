@@ -7,7 +7,7 @@ import { HttpError } from "./http-error.ts";
 
 /** A principal that was revoked longer ago than this is admitted nowhere. */
 const AGE_MS_MAX = 1_000;
-/** From this age on the table is confirmed again, while requests still go on with what is known. */
+/** At this age the table is refreshed in the background, while requests still use it. */
 const AGE_MS_RENEW = 400;
 /** How often it is checked that the principals of requests under way are still admitted. */
 const SWEEP_MS = 250;
@@ -36,8 +36,8 @@ interface Admitted {
 }
 
 /**
- * Admits requests with the token of a principal. It uses the table of the node in this process, which is at
- * most a second old. A node that cannot have its table confirmed, because no leader answers, admits nobody.
+ * Authenticates requests by token, against the local node's table of principals, which is at most a second
+ * old. If no leader confirms the table, every request is refused.
  */
 export class Authenticator {
   readonly #deps: AuthenticatorDeps;

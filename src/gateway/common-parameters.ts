@@ -6,7 +6,7 @@ import type { Input } from "./route.ts";
 export const LEVELS = ["linearizable", "sequential", "stale"] as const;
 /** The longest bound on staleness that is taken. */
 export const STALENESS_MS_MAX = 24 * 3_600_000;
-/** The longest time-out that a caller may ask for. Beyond it, connections would be held for nobody. */
+/** The longest timeout that a caller may request. It bounds how long a connection is held. */
 export const TIMEOUT_MS_MAX = 60_000;
 
 export const TIMEOUT: Parameter = {

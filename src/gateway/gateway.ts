@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { Server as TlsServer } from "node:https";
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { fastify } from "fastify";
@@ -56,6 +57,8 @@ export class Gateway {
 
   constructor(options: GatewayOptions, deps: GatewayDeps) {
     this.#deps = deps;
+    // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
+    setMaxListeners(0, this.#stopping.signal);
     const metrics = new ProcessMetrics();
     if (options.watchesProcess) metrics.watchProcess();
     const processMetrics = () => metrics.text();
@@ -144,8 +147,8 @@ export class Gateway {
         "unsupported_media_type",
         `the body must not be encoded as ${encoding}; send it as it is`,
       );
-    // These routes show nothing that the cluster holds. Probes have no token, and also come when nobody can
-    // be admitted.
+    // These routes expose no stored data. Probes have no token, and must work while authentication is
+    // unavailable.
     if (route.access === "none") return void this.#principals.set(request, ANYBODY);
     const { authenticate } = this.#deps;
     const admission = await authenticate({

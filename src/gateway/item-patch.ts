@@ -4,7 +4,7 @@ import { CHANGE_PARAMETERS, refuseWeakChange } from "./common-parameters.ts";
 import { refuseConditions, tagOf } from "./entity-tags.ts";
 import { HttpError, notFound } from "./http-error.ts";
 import { itemKey } from "./item-path.ts";
-import { JsonFields, jsonBody, mediaType } from "./json-fields.ts";
+import { bodyText, JsonFields, jsonBody, mediaType } from "./json-fields.ts";
 import { newTtlField, touchKey } from "./keys.ts";
 import { octetsField, showOctets } from "./octets.ts";
 import type { Input, Plan, Route } from "./route.ts";
@@ -56,7 +56,8 @@ function planPatch(input: Input): Plan {
   refuseConditions(input, "say op: cas, which compares the value");
   const key = itemKey(input.rest);
   const type = mediaType(input.headers["content-type"]);
-  if (type === MERGE_PATCH) return planModify({ key, change: { op: "json-merge", argument: input.body } });
+  if (type === MERGE_PATCH)
+    return planModify({ key, change: { op: "json-merge", argument: bodyText(input.body) } });
   if (type !== "" && type !== "application/json")
     throw new HttpError(
       415,

@@ -93,7 +93,7 @@ export class JsonFields implements Fields {
     return checkedFlag(text.startsWith('"') ? (JSON.parse(text) as string) : text, `${this.#where}${name}`);
   }
 
-  /** A whole number, written as one: `1e2` is none. */
+  /** A whole number in plain digits; `1e2` is refused. */
   integer(name: string, min: number, max: number): number | undefined {
     const value = this.json(name);
     if (value === undefined) return undefined;
@@ -148,7 +148,7 @@ export function isForm(type: string, body: Uint8Array): boolean {
   return type === FORM_TYPE && !/^\s*['"]?[{[]/.test(bodyText(body));
 }
 
-/** The text of a form, still percent-encoded. Throws a 400 for a body that is called a form and is none. */
+/** The text of a form, still percent-encoded. Throws a 400 if the body is only labelled as a form. */
 export function formText(body: Uint8Array): string {
   const text = bodyText(body).replaceAll(/^\n+|\n+$/g, "");
   // A form has its line ends percent-encoded. A body with bare ones is another kind of file.

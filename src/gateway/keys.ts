@@ -41,7 +41,7 @@ export function intervalField(fields: Fields): KeyInterval & { readonly isNamed:
   const first = prefix ?? start ?? new Uint8Array();
   const after = fields.bytes("after");
   return {
-    start: after === undefined ? first : keyAfter(after),
+    start: after === undefined || Buffer.compare(after, first) < 0 ? first : keyAfter(after),
     end: prefix === undefined ? end : prefixEnd(prefix),
     isNamed: (prefix ?? start ?? end) !== undefined,
   };

@@ -124,7 +124,7 @@ function planList({ query }: Input): Plan {
   const limit = query.integer("limit", 1, LEASES_PAGE_MAX);
   const wanted = { ...(from === undefined ? {} : { from }), ...(limit === undefined ? {} : { limit }) };
   return {
-    // Leases are no keys. The client library knows which ones a principal may see.
+    // Leases are not keys. The client library decides which ones a principal may see.
     touches: [],
     act: async ({ client, read }) => {
       const page = await client.leases({ ...read("linearizable"), ...wanted });

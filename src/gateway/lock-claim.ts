@@ -3,7 +3,7 @@ import type { Claim } from "../client/replies.ts";
 import { HttpError } from "./http-error.ts";
 import type { Context } from "./route.ts";
 
-/** The time-out for ending a lease that nobody was told of. */
+/** The timeout for revoking a lease whose id never reached the caller. */
 const REVOKE_MS = 2_000;
 
 /** The lease behind a lock: one that the caller has, or a new one with this time to live. */

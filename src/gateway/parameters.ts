@@ -105,7 +105,8 @@ export function checkedFlag(text: string, where: string): boolean {
 }
 
 /**
- * Reads a duration such as `30s` as ms. Throws a 400 that names `where` when it is none, or out of bounds.
+ * Parses a duration such as `30s` into ms. Throws a 400 that names `where` if it is malformed or out of
+ * range.
  */
 export function checkedDuration(text: string, where: string, msMax: number, msMin: number): number {
   const ms = durationMs(text);

@@ -26,6 +26,10 @@ const ITEM: readonly Parameter[] = [
 ];
 /** Matches a body that names its key, at its beginning or further on. A byte order mark may come first. */
 const NAMED_KEY = /^[^\w"]*\{|(?:^|&|\W)key(?:_b64)?=/;
+/** A comment, `export` or `NAME = VALUE` from a file that `curl -d` joined into one line, or a quote that cmd.exe kept. */
+const NOT_A_FORM = /^(?:[#'"]|export |[^=&]* =)/;
+/** `curl -d @FILE` drops line ends, which makes `A=1B=2` of two lines. Base64 padding and a URL's query do not match. */
+const JOINED_LINES = /^[^=&]+=[^?&]*\w=[^=&][^&]*$|^[A-Z\d_]+=[^&]*[A-Z]=[^=&]/;
 const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json$/;
 
 /** How many bytes a body may have besides the values in it. */
@@ -232,13 +236,11 @@ function planSetMulti(input: Input): Plan {
 }
 
 function entriesOf({ headers, body }: Input): readonly Entry[] {
-  if (isForm(mediaType(headers["content-type"]), body)) {
-    return pairsOf(formText(body)).map(([name, value]) => entry(textOctets(name, "the name"), value, {}));
-  }
+  if (isForm(mediaType(headers["content-type"]), body)) return formEntries(formText(body));
   const document = jsonBody(body);
   if (document.kind === "array") return document.items.map((item, index) => itemEntry(item, `[${index}]`));
   if (document.kind === "scalar") throw badRequest("the body is neither a JSON object nor an array");
-  if (isItem(document)) return [itemEntry(document, "the item")];
+  if (isItem([...document.members.keys()])) return [itemEntry(document, "the item")];
   // A key may be called `items`: then its value is a string, and not a list.
   const items = document.members.get("items")?.value;
   if (items?.kind === "array" && document.members.size === 1)
@@ -251,10 +253,28 @@ function entriesOf({ headers, body }: Input): readonly Entry[] {
   });
 }
 
-/** Whether an object is one item, and not a list of names and values. */
-function isItem({ members }: Extract<Json, { kind: "object" }>): boolean {
-  const has = (name: string): boolean => members.has(name) || members.has(`${name}_b64`);
-  return has("key") && has("value") && [...members.keys()].every(isItemName);
+function formEntries(form: string): readonly Entry[] {
+  if (NOT_A_FORM.test(form))
+    throw badRequest(
+      "the body looks like an environment file or quoted text, not a form; send JSON or NAME=VALUE&NAME=VALUE; kvcli import reads environment files",
+    );
+  if (JOINED_LINES.test(form))
+    throw badRequest(
+      "the form has a second = in one value, as when curl -d joins the lines of a file; write = as %3D, or read the file with kvcli import",
+    );
+  const pairs = pairsOf(form);
+  if (isItem(pairs.map(([name]) => name)))
+    throw badRequest(
+      "this form would store keys named key and value; send it to /kv/set, or write NAME=VALUE",
+    );
+  return pairs.map(([name, value]) => entry(textOctets(name, "the name"), value, {}));
+}
+
+/** Whether these are the fields of one item, rather than the names of keys. */
+function isItem(given: readonly string[]): boolean {
+  const names = given.map((name) => name.toLowerCase());
+  const has = (name: string): boolean => names.includes(name) || names.includes(`${name}_b64`);
+  return has("key") && has("value") && names.every(isItemName);
 }
 
 function itemEntry(item: Json, where: string): Entry {

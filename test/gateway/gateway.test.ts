@@ -85,3 +85,10 @@ t.test("a page of another site can make a browser change nothing", async (t) => 
   t.equal(world.revision, 0);
   t.equal(await post("http://localhost:7480"), 200, "the page at /docs");
 });
+
+t.test("many requests at once cause no warning", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const warnings = t.capture(process, "emitWarning");
+  await Promise.all(Array.from({ length: 20 }, () => ask("GET /kv/get?key=a")));
+  t.equal(warnings().length, 0);
+});

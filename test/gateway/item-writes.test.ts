@@ -86,3 +86,9 @@ t.test("a patch is a merge patch, an op, or a longer life", async (t) => {
   t.match(await patch("x", { "content-type": "text/plain" }), { status: 415 });
   t.match(await ask("PATCH /v1/kv/none", { body: '{"ttl":"1h"}', headers: json }), { status: 404 });
 });
+
+t.test("a merge patch may start with a byte order mark", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const headers = { "content-type": "application/merge-patch+json" };
+  t.match(await ask("PATCH /v1/kv/a", { body: '\ufeff{"a":1}\r\n', headers }), { json: { new: '{"a":1}' } });
+});

@@ -99,3 +99,9 @@ t.test("HEAD tells whether there is a key", async (t) => {
   t.match(await ask("HEAD /kv/get?key=b"), { status: 404 });
   t.match(await ask("HEAD /kv/keys"), { status: 200, text: "" });
 });
+
+t.test("after never widens a prefix", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("POST /kv/set-multi", { body: '{"b":"1","c/1":"2"}' });
+  t.match((await ask("GET /kv/keys?prefix=c/&after=a")).json, { keys: ["c/1"], count: 1 });
+});

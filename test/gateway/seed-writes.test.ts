@@ -184,3 +184,22 @@ t.test("a delete says whether there was anything", async (t) => {
   });
   t.match(await ask("POST /kv/delete?key=a"), { status: 200, json: { ok: true, deleted: false } });
 });
+
+t.test("set-multi never makes keys of field names, comments or quotes", async (t) => {
+  const { ask, world } = simulatedGateway(t);
+  const headers = { "content-type": "application/x-www-form-urlencoded" };
+  for (const body of [
+    "key=a&value=1",
+    '{"Key":"a","Value":"1"}',
+    "export A=1",
+    "# appA=1",
+    "A = 1",
+    "'a=1'",
+    "A=1B=2",
+    "a=1b=2",
+  ])
+    t.match(await ask("POST /kv/set-multi", { body, headers }), { status: 400 }, body);
+  t.equal(world.revision, 0);
+  for (const body of ["A=YQ==", "url=http://x/?a=b", "a=b%3Dc", "a=b=c&d=1"])
+    t.match(await ask("POST /kv/set-multi", { body, headers }), { status: 200 }, body);
+});

@@ -85,6 +85,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/io/principal-token.ts"],
     outside: [
       "fastify",
+      "node:events",
       "@fastify/swagger",
       "@fastify/swagger-ui",
       "prom-client",
