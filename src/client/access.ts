@@ -1,19 +1,18 @@
 import type { Address } from "../base/seams.ts";
-import { DEFAULT_PORT, invalidAddressReason, parseEndpoint } from "./endpoint-text.ts";
+import { invalidAddressReason, parseEndpoint } from "./endpoint-text.ts";
 import { listOf, misuse, shown } from "./misuse.ts";
 import type { ClientOptions, OpenOptions } from "./options.ts";
 
 /**
- * The options with the endpoints as addresses. Where none are named, the environment says which cluster is meant, and with which
- * key, as for kvcli: `variable` reads it. Throws a `bad_request`.
+ * Parses the endpoints into addresses. Without endpoints, `variable` supplies KVD_ENDPOINTS and KVD_KEY_FILE,
+ * as for kvcli. Throws `bad_request`.
  */
 export function withAccess(
   { endpoints, ...options }: OpenOptions,
   variable: (name: string) => string | undefined,
 ): ClientOptions {
   if (endpoints !== undefined) return { ...options, endpoints: addressesOf(endpoints, "endpoints") };
-  const named = variable("KVD_ENDPOINTS");
-  if (named === undefined) return { ...options, endpoints: [{ host: "127.0.0.1", port: DEFAULT_PORT }] };
+  const named = variable("KVD_ENDPOINTS") ?? "127.0.0.1";
   const hasKey = options.key !== undefined || options.keyFile !== undefined;
   const keyFile = hasKey ? undefined : variable("KVD_KEY_FILE");
   return {

@@ -87,7 +87,7 @@ import { Writer } from "./writer.ts";
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1024 * 1024;
 
-/** What makes a client a part of another one. */
+/** The rights of a restricted view, and the parts that it shares with its parent client. */
 interface Limits {
   readonly rights: Rights;
   readonly dispatcher: Dispatcher;
@@ -97,9 +97,9 @@ interface Limits {
 const REPLICA: Target = { kind: "replica" };
 
 /**
- * A cluster's client: finds the members, follows the leader, and repeats what was not answered until the
- * caller's patience ends. Each change is executed at most once however often it was sent. All methods
- * reject with a KvdError, whose outcome is `not_applied` only when that is certain.
+ * A client of one cluster. It discovers the members, follows the leader, and retries unanswered requests
+ * until they time out. Each change is executed at most once, however often it is sent. All methods reject
+ * with a KvdError, whose outcome is `not_applied` only when that is certain.
  */
 export class Client {
   readonly #dispatcher: Dispatcher;
@@ -108,13 +108,13 @@ export class Client {
   readonly #clock: Clock;
   readonly #options: ClientOptions;
   readonly #deps: LinksDeps;
-  /** Undefined: all there are. */
+  /** Undefined for an unrestricted client. */
   readonly #rights: Rights | undefined;
   readonly #lockRequests: LocksDeps & ObserveDeps;
   readonly #locks: Locks;
   readonly #leases: Leases;
   readonly #watches: Watches;
-  /** What an operator asks of the cluster. */
+  /** Administrative requests. */
   readonly operator: Operator;
 
   /** Takes ownership of `deps.network`. */
@@ -148,25 +148,26 @@ export class Client {
   }
 
   /**
-   * This client for somebody with these rights alone: all else rejects with `forbidden`, and whoever may touch
-   * some keys alone finds leases of its own alone. Closing it ends what it holds, and not this one.
+   * A view of this client restricted to `rights`. Other requests reject with `forbidden`, and a view with a
+   * key prefix sees only its own leases. Closing the view stops its leases and watches, but leaves this
+   * client open.
    */
   limitedTo(rights: Rights): Client {
     const limits = { rights, dispatcher: this.#dispatcher, writer: this.#writer };
     return new Client(this.#options, this.#deps, limits);
   }
 
-  /** The members as the last node that was talked to named them; empty before the first answer. */
+  /** The members as last reported by a node; empty before the first reply. */
   get members(): readonly LeaderHint[] {
     return this.#dispatcher.directory.members;
   }
 
-  /** 32 bytes, or none before the first answer. */
+  /** 32 bytes; empty before the first reply. */
   get clusterId(): Uint8Array {
     return this.#dispatcher.links.clusterId;
   }
 
-  /** The name, or before it is known the `HOST:PORT`, of the member that leads as far as is known. */
+  /** The name of the last known leader, or its `HOST:PORT` while the name is unknown. */
   get leader(): string | undefined {
     const { leader } = this.#dispatcher.directory;
     if (leader === undefined) return undefined;
@@ -176,19 +177,19 @@ export class Client {
     );
   }
 
-  /** Stores a value, under a condition if one is named, for as long as is named. */
+  /** Stores a value, optionally with a condition and a lifetime. */
   async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutReply> {
     return this.#change(() => fenced(putOperation(key, value, options), options), options);
   }
 
-  /** Deletes a key, under a condition if one is named; `deleted` is false when there was none. */
+  /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
   async delete(key: Bytes, options: WriteOptions = {}): Promise<DeleteReply> {
     return this.#change(() => fenced(deleteOperation(key, options), options), options);
   }
 
   /**
-   * Deletes the keys of an interval. More than 10,000 go in steps, each executed once; when a later one
-   * fails, what the earlier ones deleted stays deleted, and the error's outcome is `unknown`.
+   * Deletes a range of keys, in steps of 10,000 that are each executed once. If a later step fails, the
+   * earlier ones stay applied and the error's outcome is `unknown`.
    */
   async deleteRange(options: DeleteRangeOptions): Promise<DeleteRangeReply> {
     return deleteInSteps(options, {
@@ -198,7 +199,7 @@ export class Client {
     });
   }
 
-  /** Stores all entries or none, at one revision; no key twice. */
+  /** Stores all entries atomically, at one revision. Keys must be distinct. */
   async putAll(
     entries: Iterable<readonly [key: Bytes, value: Bytes, lifetime?: LifetimeOptions]>,
     options: FencedOptions = {},
@@ -206,7 +207,7 @@ export class Client {
     return this.#change(() => fenced(putAllOperation(entries), options), options);
   }
 
-  /** Makes a key's value from its present one, at the server. */
+  /** Computes a key's new value from its current one, on the server. */
   async modify(key: Bytes, change: Modification, options: ModifyOptions = {}): Promise<ModifyReply> {
     if (options?.ttlMs === undefined)
       return this.#change(() => fenced(modifyOperation(key, change, options), options), options);
@@ -214,12 +215,12 @@ export class Client {
     return modifyReply(await this.txn(timed.request, timed.options), options);
   }
 
-  /** Does one of two lists of operations, whole, as the compares hold or not. */
+  /** Atomically runs `do` if all compares hold, and `else` otherwise. */
   async txn(request: TxnRequest, options: FencedOptions = {}): Promise<TxnReply> {
     return this.#change(() => fenced(txnOperation(request), options), options);
   }
 
-  /** Gives a key `ttlMs` to live from now on, without writing it anew; a key of a lease is refused. */
+  /** Sets a key's time to live without rewriting it. Refused for a key that belongs to a lease. */
   async touch(key: Bytes, ttlMs: number, options: FencedOptions = {}): Promise<TouchReply> {
     return this.#change(() => fenced({ kind: "touch", key: bytesOf(key), ttlMs }, options), options);
   }
@@ -228,12 +229,12 @@ export class Client {
     return this.#leases.grant(options);
   }
 
-  /** Lets a lease's whole time begin again, once. Rejects with `lease_not_found` when it has ended. */
+  /** Renews a lease once. Rejects with `lease_not_found` if it has expired. */
   async keepLeaseAlive(leaseId: number, options: ChangeOptions = {}): Promise<KeepAliveReply> {
     return this.#leases.keepAlive(leaseId, options);
   }
 
-  /** Keeps a lease alive until `stop`, and tells when it is lost. The first keep-alive is awaited. */
+  /** Keeps a lease alive until `stop`, and reports its loss. Resolves after the first keep-alive. */
   async holdLease(leaseId: number): Promise<HeldLease> {
     return this.#leases.keep(leaseId);
   }
@@ -243,7 +244,7 @@ export class Client {
     return this.#leases.revoke(leaseId, options);
   }
 
-  /** Forgets the changes at `revision` and earlier: watches and histories begin after it. Never undone. */
+  /** Permanently discards the history up to and including `revision`. */
   async compact(revision: number, options: ChangeOptions = {}): Promise<CompactReply> {
     return this.#change(() => ({ kind: "compact", revision: wholeNumber(revision, "revision") }), options);
   }
@@ -258,7 +259,7 @@ export class Client {
     return this.#leases.one(leaseId, options);
   }
 
-  /** Lets somebody use the cluster: whoever knows the secret that `verifier` was made of. */
+  /** Creates a principal, which authenticates with the secret that `verifier` was derived from. */
   async createPrincipal(id: string, options: CreatePrincipalOptions): Promise<PrincipalReply> {
     return this.#change(() => {
       const { role, prefix = "", verifier } = options;
@@ -278,7 +279,7 @@ export class Client {
     return this.#change(() => ({ kind: "principal-revoke", id }), options);
   }
 
-  /** Everybody who may use the cluster; `endpoint` names the node to ask. */
+  /** Lists all principals. `endpoint` selects the node to ask. */
   async principals(options: PrincipalsOptions = {}): Promise<PrincipalsReply> {
     const consistency = consistencyOf(options, READ_NAMES.principals);
     const request = (id: number, timeoutMs: number): Request => {
@@ -291,7 +292,7 @@ export class Client {
     return { principals, ...answeredAs(reply, options) };
   }
 
-  /** The key's record, undefined when there is none; as it was after `revision`, when that is named. */
+  /** Reads a key, optionally as of `revision`. `record` is undefined if the key does not exist. */
   async get(key: Bytes, options: GetOptions = {}): Promise<GetReply> {
     const consistency = consistencyOf(options);
     const keyBytes = bytesOf(key);
@@ -309,7 +310,7 @@ export class Client {
     return { record, timeLeftMs, ...answeredAs(reply, options) };
   }
 
-  /** One page of the keys, as they were after `revision` when that is named; else pages are not of one moment. */
+  /** Reads one page of a range. Pages are consistent with each other only if `revision` is given. */
   async range(options: RangeOptions = {}): Promise<RangePage> {
     const consistency = consistencyOf(options, READ_NAMES.range);
     const asked = { ...intervalOf(options), ...revisionOf(options) };
@@ -328,12 +329,12 @@ export class Client {
     return { items, more, ...answeredAs(reply, options) };
   }
 
-  /** All keys of the interval, page after page. `limit` and `bytesMax` are a page's. */
+  /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */
   async *scan(options: RangeOptions = {}): AsyncGenerator<RangeItem, void, undefined> {
     for await (const page of this.pages(options)) yield* page.items;
   }
 
-  /** The same, page by page. */
+  /** Like `scan`, but yields whole pages. */
   async *pages(options: RangeOptions = {}): AsyncGenerator<RangePage, void, undefined> {
     refuseUnfit("option", options, READ_NAMES.range);
     const { start: first, end } = intervalOf(options);
@@ -349,9 +350,9 @@ export class Client {
   }
 
   /**
-   * Tells each change of a key, or of an interval of keys, from a revision on: once, in order, none left
-   * out. It begins at once, and ends when the iteration is left. Throws `compacted`, with the oldest
-   * revision that is there, when what comes next is forgotten.
+   * Reports every change of a key or range exactly once and in order. The watch starts immediately and ends
+   * when the loop is left. Throws `compacted`, with the oldest available revision, if the next change was
+   * discarded.
    */
   watch(options: WatchOptions): Watch {
     return this.#watches.begin(options);
@@ -366,7 +367,7 @@ export class Client {
     });
   }
 
-  /** Asks one node, or whichever is there, whether it lives; that needs no quorum. */
+  /** Checks that the given node, or any node, is alive. Needs no quorum. */
   async ping(endpoint?: Address, options: RequestOptions = {}): Promise<PingReply> {
     refuseUnfit("option", options, REQUEST_NAMES);
     const startMs = this.#clock.nowMs();
@@ -383,44 +384,44 @@ export class Client {
     return expectBody(reply, "status").status;
   }
 
-  /** Waits until this one has the lock, in the order in which it was asked for; then nobody else has it. */
+  /** Waits for an exclusive lock. Waiters are served in order of arrival. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
     refuseUnfit("option", options, LOCK_NAMES.lock);
     return this.#locks.lock(name, options);
   }
 
-  /** The lock, or undefined when somebody else has it. */
+  /** Takes the lock if it is free; otherwise returns undefined. */
   async tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
     refuseUnfit("option", options, LOCK_NAMES.lock);
     return this.#locks.tryLock(name, options);
   }
 
-  /** The lock for a lease that the caller keeps alive; undefined when somebody else still has it after `waitMs`. */
+  /** Takes the lock with a lease that the caller keeps alive. Undefined if it is still taken after `waitMs`. */
   async claimLock(name: Bytes, leaseId: number, options: ClaimOptions = {}): Promise<Claim | undefined> {
     refuseUnfit("option", options, LOCK_NAMES.claim);
     return this.#locks.claim(name, leaseId, options);
   }
 
-  /** Who has a lock, or leads an election, and how many wait. */
+  /** Returns the holder of a lock or the leader of an election, and the number of waiters. */
   async lockHolder(name: Bytes, options: ReadOptions = {}): Promise<LockReply> {
     refuseUnfit("option", options, LOCK_NAMES.holder);
     return this.#locks.holder(name, options);
   }
 
-  /** Stands for election, and waits until this one leads; `value` is what others learn about the leader. */
+  /** Joins an election and waits until this client leads. Observers see `value`. */
   async campaign(name: Bytes, value: Bytes, options: CampaignOptions = {}): Promise<Leadership> {
     refuseUnfit("option", options, LOCK_NAMES.campaign);
     const lock = await this.#locks.lock(name, { ...options, value });
     return new Leadership(lock, (next, how) => this.put(lock.key, next, how));
   }
 
-  /** Who leads an election, or has a lock: now, and whenever it changes; undefined while nobody does. */
+  /** Yields the current leader or lock holder, then every change; undefined while the lock is free. */
   observe(name: Bytes, options: Pick<ReadOptions, "signal"> = {}): AsyncGenerator<Holder | undefined> {
     refuseUnfit("option", options, LOCK_NAMES.observe);
     return observeHolder(lockName(name), options.signal, this.#lockRequests);
   }
 
-  /** Gives up on what is outstanding, keeps no lease alive any longer, and frees the socket. More than once is harmless. */
+  /** Abandons outstanding requests, stops all keep-alives and closes the socket. Idempotent. */
   close(): void {
     this.#leases.stopAll();
     this.#watches.failAll();

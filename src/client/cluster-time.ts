@@ -1,6 +1,7 @@
 /**
- * Cluster time as this client knows it: the last word of a node, plus the monotonic time since. A
- * leader's word replaces the estimate; another node may lag, so its word counts only when it is later.
+ * The client's estimate of cluster time: the last sample from a node plus the monotonic time since. A
+ * leader's sample always replaces the estimate. A follower may lag, so its sample only moves the estimate
+ * forward.
  */
 export class ClusterTime {
   #sampleMs = 0;
@@ -10,7 +11,7 @@ export class ClusterTime {
     return this.#sampledAtMs >= 0;
   }
 
-  /** How long ago the last word came, on the caller's monotonic clock; infinite when there was none. */
+  /** The age of the last sample on the caller's monotonic clock; infinite without one. */
   ageMs(nowMs: number): number {
     return this.isKnown ? nowMs - this.#sampledAtMs : Number.POSITIVE_INFINITY;
   }

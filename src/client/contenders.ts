@@ -10,12 +10,12 @@ const LEASE_DIGITS = 16;
 const decoder = new TextDecoder();
 
 /**
- * One who holds a lock or waits for it: a key NAME/LEASE that lives as long as its lease. The token is the revision
- * at which the key was made: the lower one goes first, and no other ever has it.
+ * A holder of or waiter for a lock: a key NAME/LEASE attached to that lease. Its token is the key's creation
+ * revision, which is unique. The lowest token holds the lock.
  */
 export type Contender = Holder;
 
-/** The name of a lock or an office as bytes; throws a `bad_request` for one that is empty. */
+/** The name of a lock or election as bytes. Throws `bad_request` if it is empty. */
 export function lockName(name: Bytes): Uint8Array {
   const bytes = bytesOf(name);
   if (bytes.length === 0) throw misuse("a lock needs a name");
@@ -26,12 +26,12 @@ export function contenderKey(name: Uint8Array, leaseId: number): Uint8Array {
   return concatBytes([name, bytesOf(`/${leaseId.toString(16).padStart(LEASE_DIGITS, "0")}`)]);
 }
 
-/** Where the contenders' keys lie; what else lies there `contenderOf` tells apart. */
+/** The range that contains the contenders' keys. `contenderOf` filters out other keys in it. */
 export function contenderInterval(name: Uint8Array): KeyInterval {
   return { start: concatBytes([name, bytesOf("/0")]), end: concatBytes([name, bytesOf("/g")]) };
 }
 
-/** The contender that a key stands for, or undefined: below a name there may be other keys, and other locks. */
+/** Reads a key as a contender. Undefined for unrelated keys and for other locks below the same name. */
 export function contenderOf(name: Uint8Array, { key, record }: RangeItem): Contender | undefined {
   const digits = decoder.decode(key.subarray(name.length + 1));
   if (digits.length !== LEASE_DIGITS || !/^[0-9a-f]+$/.test(digits)) return undefined;
@@ -40,7 +40,7 @@ export function contenderOf(name: Uint8Array, { key, record }: RangeItem): Conte
   return { key, leaseId, token: createRevision, value };
 }
 
-/** Whose turn it is first. */
+/** Sorts contenders in queue order, the holder first. */
 export function inOrder(contenders: Iterable<Contender>): readonly Contender[] {
   return [...contenders].sort((left, right) => left.token - right.token);
 }

@@ -13,9 +13,9 @@ type StepReply = Extract<Result, { kind: "delete-range" }> & Answered;
 
 export interface DeleteSteps {
   readonly nowMs: () => number;
-  /** For all steps together, when the options name no other. */
+  /** The default timeout for all steps together. */
   readonly timeoutMs: number;
-  /** One request of its own. */
+  /** Sends one step as a separate request. */
   readonly step: (make: () => OperationOf<"delete-range">, options: ChangeOptions) => Promise<StepReply>;
 }
 
@@ -28,7 +28,7 @@ export async function deleteInSteps(
   const { expectedCount, requestId, identity } = options;
   const isNamed = requestId !== undefined || identity !== undefined;
   const limit = limitOf(options);
-  // An option that was meant to have a value must not stand for every key.
+  // An option that is undefined by accident must not delete every key.
   if (options.prefix === undefined && options.start === undefined && options.end === undefined)
     throw misuse("no range is named; name a prefix, a start or an end; the prefix '' is every key");
   const endMs = nowMs() + (options.timeoutMs ?? timeoutMs);
@@ -73,7 +73,7 @@ function limitOf({ expectedCount, limit, requestId, identity }: DeleteRangeOptio
   return keys;
 }
 
-/** Earlier steps have changed something: no error may say that nothing was. */
+/** Earlier steps have deleted keys, so the outcome must not be `not_applied`. */
 function afterSteps(error: unknown, count: number): unknown {
   if (!(error instanceof KvdError)) return error;
   const { failure } = error;

@@ -1,11 +1,12 @@
+import { withoutInvisibleEnds } from "../base/saved-text.ts";
 import type { Address } from "../base/seams.ts";
 
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/;
 
-/** The port that peers and clients share when an endpoint names none. */
+/** The default UDP port, shared by peers and clients. */
 export const DEFAULT_PORT = 7400;
 
-/** Why nobody can be reached there; for what no compiler has seen. Whether the host is known is not looked at. */
+/** Checks the shape of an address from an untyped caller. Does not resolve the host. */
 export function invalidAddressReason(address: unknown): string | undefined {
   const form = "an endpoint is { host, port }, such as { host: '127.0.0.1', port: 7400 }";
   if (typeof address !== "object" || address === null) return form;
@@ -22,12 +23,12 @@ export function formatEndpoint(address: Address): string {
 
 /** The address in `HOST`, `HOST:PORT` or `[IPV6]:PORT`; the host is not resolved. Undefined when malformed. */
 export function parseEndpoint(text: string): Address | undefined {
-  const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]\s,]+))(?::(\d{1,5}))?$/.exec(text.trim());
+  const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]\s,]+))(?::(\d{1,5}))?$/.exec(withoutInvisibleEnds(text));
   if (match === null) return undefined;
   const host = match[1] ?? match[2];
   const port = match[3] === undefined ? DEFAULT_PORT : Number(match[3]);
   if (host === undefined || port < 1 || port > 65_535) return undefined;
-  // A name never ends in a number: what does is an address, and the system would make one of 46119 or 10.1 as well.
+  // A host name never ends in a number. The system resolver would read 46119 or 10.1 as an IPv4 address.
   if (match[2] !== undefined && /(?:^|\.)(?:\d+|0x[0-9a-f]*)\.?$/i.test(host) && !IPV4.test(host))
     return undefined;
   return { host, port };

@@ -4,7 +4,7 @@ import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, wholeNumber } from "./misuse.ts";
 import type { FencedOptions } from "./options.ts";
 
-/** The same change, to be done only while the lock is held that the options name. */
+/** Adds the fence of the options to a change, if they have one. */
 export function fenced<Change extends Operation & Fenced>(change: Change, { fence }: FencedOptions): Change {
   if (fence === undefined) return change;
   objectOf(fence, "a fence");

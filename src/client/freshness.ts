@@ -7,8 +7,8 @@ import type { Answered, FreshAnswer } from "./replies.ts";
 import type { Target } from "./target.ts";
 
 /**
- * How fresh a read must be, for a session that has seen everything below `token`: each attempt asks with the
- * token of its own moment. Throws a `bad_request` for options that cannot be meant.
+ * Returns a function that gives a read's consistency for the session's current `token`, so that each attempt
+ * uses the latest token. Throws `bad_request` for invalid options.
  */
 export function consistencyOf(
   options: ReadOptions,
@@ -30,19 +30,19 @@ export function consistencyOf(
       return () => ({ level, ...bound, ...floor });
     }
     default:
-      // Callers without a compiler can say anything.
+      // JavaScript callers can pass anything.
       throw misuse(
         `consistency is '${String(level satisfies never)}', and not linearizable, sequential or stale`,
       );
   }
 }
 
-/** The leader has the freshest state; what may be older anybody serves. */
+/** Linearizable reads go to the leader, weaker ones to any replica. */
 export function readTarget({ consistency = "linearizable" }: ReadOptions): Target {
   return consistency === "linearizable" ? { kind: "leader" } : { kind: "replica" };
 }
 
-/** What the answer to a read tells besides its content. */
+/** The metadata of a read's reply. */
 export function answeredAs(reply: Reply, options: ReadOptions): Answered & FreshAnswer {
   const { revision, servedBy, freshness } = reply;
   const level = freshness?.level ?? options.consistency ?? "linearizable";

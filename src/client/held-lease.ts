@@ -2,30 +2,30 @@ import { failure, KvdError } from "../base/errors.ts";
 import type { Clock, Timer, Timers } from "../base/seams.ts";
 
 /**
- * How much of its time a lease is relied on after a keep-alive was sent. Cluster time runs at most 1 % faster
- * than its leader's clock, and two machines' clocks differ by less than another 1 %.
+ * The share of its TTL for which a lease is trusted after a keep-alive was sent. Cluster time runs at most 1
+ * % faster than the leader's clock, and the clock rates of two machines differ by less than another 1 %.
  */
 const RELIABLE_SHARE = 0.98;
 const KEEP_ALIVES_PER_TTL = 3;
-/** After a keep-alive that failed at once. */
+/** Paces the retries after a failed keep-alive. */
 const RETRIES_PER_TTL = 20;
-/** For long leases: one keep-alive is given up after so long, and the next follows soon. */
+/** Caps the timeout of a keep-alive, which would otherwise grow with the TTL. */
 const KEEP_ALIVE_MS_MAX = 60_000;
 const RETRY_MS_MAX = 10_000;
 
 export interface HeldLeaseDeps {
   readonly leaseId: number;
   readonly ttlMs: number;
-  /** One keep-alive, with the patience that it has; rejects with a KvdError. */
+  /** Sends one keep-alive. Rejects with a KvdError. */
   readonly keepAlive: (timeoutMs: number) => Promise<void>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
 /**
- * A lease that is kept alive. It counts as lost as soon as the cluster says so, or when no keep-alive was
- * confirmed for so long that it may have ended: earlier than the cluster ends it, never later. What is lost
- * stays lost.
+ * A lease that is kept alive. It counts as lost when the cluster says so, or when it may have expired for
+ * lack of confirmed keep-alives. The client notices an expiry before the cluster does, never after. Loss is
+ * permanent.
  */
 export class HeldLease {
   readonly leaseId: number;
@@ -36,7 +36,7 @@ export class HeldLease {
   #deadline: Timer;
   #isStopped = false;
 
-  /** `sentMs`: when the keep-alive was sent that has just been confirmed. */
+  /** `sentMs` is when the last confirmed keep-alive was sent. */
   constructor(deps: HeldLeaseDeps, sentMs: number) {
     this.leaseId = deps.leaseId;
     this.#deps = deps;
@@ -50,20 +50,20 @@ export class HeldLease {
     return this.#lost.signal;
   }
 
-  /** Whether the lease surely lasts at this very moment. */
+  /** Whether the lease is certain to be valid right now. */
   get isHeld(): boolean {
     if (this.#isStopped) return false;
-    // A process that was paused may ask before its timers had their turn.
+    // After a pause of the process, this may run before the timers fire.
     if (this.#deps.clock.nowMs() >= this.#reliableUntilMs) this.#lose(unconfirmed(this.leaseId));
     return !this.#lost.signal.aborted;
   }
 
-  /** How much longer the lease surely lasts if no keep-alive is confirmed any more, ms; 0 when it is lost. */
+  /** How long the lease is certain to last without another keep-alive, in ms; 0 once it is lost. */
   get heldForMs(): number {
     return this.isHeld ? this.#reliableUntilMs - this.#deps.clock.nowMs() : 0;
   }
 
-  /** Keeps it alive no longer; it ends when its time is over. More than once is harmless. */
+  /** Stops the keep-alives and lets the lease expire. Idempotent. */
   stop(): void {
     this.#isStopped = true;
     this.#renewal.cancel();

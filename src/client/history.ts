@@ -5,7 +5,7 @@ import type { HistoryOptions } from "./options.ts";
 import type { KeyChange } from "./replies.ts";
 import { changeOf } from "./watch.ts";
 
-/** Whose changes are wanted, and how fresh the newest of them must be. */
+/** The key whose history is read, and the consistency of the read. */
 export interface HistoryQuestion {
   readonly key: Uint8Array;
   readonly consistency: () => Consistency;

@@ -5,10 +5,10 @@ import type { Bytes, IntervalOptions } from "./options.ts";
 
 const encoder = new TextEncoder();
 
-/** Half of a surrogate pair is no character, and has no UTF-8. */
+/** A lone surrogate cannot be encoded as UTF-8. */
 const HALF_CHARACTER = /\p{Cs}/u;
 
-/** Text as UTF-8; bytes as they are. Throws a `bad_request` for anything else, which the compiler does not see. */
+/** Encodes text as UTF-8 and passes bytes through. Throws `bad_request` for any other type. */
 export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   if (bytes instanceof Uint8Array) return bytes;
   if (typeof bytes !== "string")
@@ -32,7 +32,7 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return concatBytes([key, new Uint8Array(1)]);
 }
 
-/** What the options name: by prefix or by bounds, never both, or all keys. */
+/** The range given by a prefix or by bounds, never both. Defaults to all keys. */
 export function intervalOf(options: IntervalOptions): KeyInterval {
   if (options.prefix !== undefined) {
     if (options.start !== undefined || options.end !== undefined)

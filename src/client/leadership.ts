@@ -8,7 +8,7 @@ export type Proclaim = (value: Bytes, options: PutOptions) => Promise<unknown>;
 export class Leadership {
   readonly name: Bytes;
   readonly key: Uint8Array;
-  /** Greater than that of every leader before. */
+  /** Greater than the token of every earlier leader. */
   readonly token: number;
   readonly leaseId: number;
   readonly #lock: Lock;
@@ -28,27 +28,27 @@ export class Leadership {
     return this.#lock.lost;
   }
 
-  /** Whether it surely lasts at this very moment, by the clock of this process. */
+  /** Whether the leadership is certain to be valid right now, by this process's clock. */
   get isHeld(): boolean {
     return this.#lock.isHeld;
   }
 
-  /** How much longer it surely lasts if the cluster is not heard of any more, ms; 0 when it is lost. */
+  /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
   get heldForMs(): number {
     return this.#lock.heldForMs;
   }
 
-  /** For changes of keys: done only while this one leads. */
+  /** Makes a write conditional on this leadership. */
   get fence(): Fence {
     return this.#lock.fence;
   }
 
-  /** Tells those who observe another value. Rejects with `fenced` when somebody else leads by now. */
+  /** Publishes a new value to observers. Rejects with `fenced` if the leadership was lost. */
   async proclaim(value: Bytes, options: ChangeOptions = {}): Promise<void> {
     await this.#put(value, { ...options, leaseId: this.leaseId, fence: this.fence });
   }
 
-  /** Lets the next one lead. As `Lock.release`. */
+  /** Passes the leadership on. Behaves like `Lock.release`. */
   resign(): Promise<void> {
     return this.#lock.release();
   }

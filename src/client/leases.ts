@@ -14,9 +14,9 @@ import type { GrantReply, KeepAliveReply, LeaseReply, LeasesPage, RevokeReply } 
 
 export interface LeasesDeps {
   readonly caller: Caller;
-  /** What this client has seen: an applied slot. */
+  /** The highest applied slot that this client has seen. */
   readonly token: () => Slot;
-  /** Of whom it asks for; undefined: all there are. */
+  /** Undefined for an unrestricted client. */
   readonly rights: Rights | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -52,7 +52,7 @@ export class Leases {
     return this.#deps.caller.change(() => ({ kind: "lease-revoke", leaseId }), options);
   }
 
-  /** Keeps a lease alive until it is stopped, after a first time that is awaited. */
+  /** Waits for one keep-alive, then keeps the lease alive until it is stopped. */
   async keep(leaseId: number): Promise<HeldLease> {
     const sentMs = this.#deps.clock.nowMs();
     const { ttlMs } = await this.keepAlive(leaseId, {});
@@ -70,13 +70,13 @@ export class Leases {
     return held;
   }
 
-  /** Keeps none alive any longer. */
+  /** Stops all keep-alives. */
   stopAll(): void {
     for (const held of this.#held) held.stop();
     this.#held = [];
   }
 
-  /** Of all leases, which is not for everybody. */
+  /** One page of all leases. Forbidden for a principal with a key prefix. */
   async page(options: LeasesOptions): Promise<LeasesPage> {
     refuseUnfit("option", options, READ_NAMES.leases);
     if (this.#owner !== undefined) {
@@ -114,7 +114,7 @@ export class Leases {
     return { leases, more, ...answeredAs(reply, options) };
   }
 
-  /** Whose leases it finds; undefined: anybody's. */
+  /** The principal whose leases this client sees; undefined if it sees all. */
   get #owner(): string | undefined {
     const { rights } = this.#deps;
     return rights && leaseOwner(rights);

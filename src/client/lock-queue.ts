@@ -1,14 +1,14 @@
 import { KvdError } from "../base/errors.ts";
 import type { Timers } from "../base/seams.ts";
 import { type Contender, inOrder } from "./contenders.ts";
+import type { Deadline } from "./deadline.ts";
 import type { HeldLease } from "./held-lease.ts";
 import type { ReadOptions } from "./options.ts";
-import type { Patience } from "./patience.ts";
 
-/** Between two questions that nobody could answer. */
+/** The pause before a failed read is retried. */
 const PAUSE_MS = 250;
 
-/** Those of one name, in no order: whoever is missing is gone, or came after `revision`. */
+/** The contenders for one lock, unordered. A missing one has left, or arrived after `revision`. */
 export interface Contenders {
   readonly found: readonly Contender[];
   readonly revision: number;
@@ -36,21 +36,21 @@ export interface Place {
   readonly name: Uint8Array;
   readonly key: Uint8Array;
   readonly token: number;
-  /** Whether the place is still kept, as far as is known here. */
+  /** Whether the place still exists, as far as this process knows. */
   readonly lease: Pick<HeldLease, "isHeld" | "lost">;
-  /** Gives the place up, so that nobody waits for it until its lease ends. Never rejects. */
+  /** Leaves the queue, so that others need not wait for the lease to expire. Never rejects. */
   readonly leave: () => Promise<void>;
 }
 
-/** `revision`: one at which it was so. */
+/** A contender's position in the queue as of `revision`. */
 export type Turn =
   | { readonly kind: "mine"; readonly revision: number }
   | { readonly kind: "lost" }
   | { readonly kind: "behind"; readonly key: Uint8Array; readonly revision: number };
 
 /**
- * A queue of keys, each of which lives as long as its lease. The one that was made first holds. Each of the others
- * watches the one before it alone, so that a release wakes one waiter and not all.
+ * A queue of keys, each attached to a lease. The oldest key holds the lock. Each waiter watches only its
+ * predecessor, so a release wakes exactly one.
  */
 export class LockQueue {
   readonly #deps: LockQueueDeps;
@@ -60,12 +60,12 @@ export class LockQueue {
   }
 
   /**
-   * Waits until it is this one's turn, the place is lost, or `over` fires: then it may still be behind. Whatever it
-   * ends with besides `mine`, an error included, the place is left.
+   * Waits until the place holds the lock, is lost, or `over` fires. Leaves the queue on an error and on every
+   * result except `mine`.
    */
-  async turn(place: Place, patience: Patience, over?: AbortSignal): Promise<Turn> {
+  async turn(place: Place, deadline: Deadline, over?: AbortSignal): Promise<Turn> {
     try {
-      const turn = await this.#awaited(place, patience, over);
+      const turn = await this.#awaited(place, deadline, over);
       if (turn.kind !== "mine") await place.leave();
       return turn;
     } catch (error) {
@@ -74,22 +74,22 @@ export class LockQueue {
     }
   }
 
-  async #awaited(place: Place, patience: Patience, over: AbortSignal | undefined): Promise<Turn> {
+  async #awaited(place: Place, deadline: Deadline, over: AbortSignal | undefined): Promise<Turn> {
     for (;;) {
-      const turn = await this.#turnOf(place, patience);
+      const turn = await this.#turnOf(place, deadline);
       if (turn.kind !== "behind" || over?.aborted === true) return turn;
-      const ends = [patience.signal, place.lease.lost, ...(over === undefined ? [] : [over])];
+      const ends = [deadline.signal, place.lease.lost, ...(over === undefined ? [] : [over])];
       await this.#whenGone(turn, ends);
     }
   }
 
-  /** Asks as long as the place is kept, whatever the cluster goes through meanwhile. */
-  async #turnOf({ name, token, lease }: Place, patience: Patience): Promise<Turn> {
+  /** Reads the position in the queue, and retries through outages while the lease is held. */
+  async #turnOf({ name, token, lease }: Place, deadline: Deadline): Promise<Turn> {
     for (;;) {
-      patience.check(waitingFor(name));
+      deadline.check(waitingFor(name));
       if (!lease.isHeld) return { kind: "lost" };
       try {
-        const options = { ...patience.request, keysOnly: true };
+        const options = { ...deadline.request, keysOnly: true };
         const { found, revision } = await this.#deps.contenders(name, options);
         const queue = inOrder(found);
         const index = queue.findIndex((contender) => contender.token === token);
@@ -99,14 +99,14 @@ export class LockQueue {
           ? { kind: "mine", revision }
           : { kind: "behind", key: before.key, revision };
       } catch (error) {
-        patience.check(waitingFor(name));
+        deadline.check(waitingFor(name));
         if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
         await new Promise<void>((resolve) => void this.#deps.timers.after(PAUSE_MS, resolve));
       }
     }
   }
 
-  /** Waits until the one before is gone; also ends when there is nobody left who would wait. */
+  /** Waits until the predecessor's key is deleted or one of the signals fires. */
   async #whenGone(turn: Extract<Turn, { kind: "behind" }>, signals: readonly AbortSignal[]): Promise<void> {
     const either = new AbortController();
     const end = (): void => either.abort();
@@ -115,7 +115,7 @@ export class LockQueue {
       if (signals.some(({ aborted }) => aborted)) return;
       await this.#deps.whenDeleted(turn.key, turn.revision + 1, either.signal);
     } catch (error) {
-      // What became of it is forgotten by now: who is there is asked anew.
+      // The history was compacted. The caller reads the queue again.
       if (!(error instanceof KvdError) || error.failure.code !== "compacted") throw error;
     } finally {
       for (const signal of signals) signal.removeEventListener("abort", end);
@@ -123,7 +123,7 @@ export class LockQueue {
   }
 }
 
-/** For the message of whoever waited in vain. */
+/** Describes the wait, for a timeout message. */
 export function waitingFor(name: Uint8Array): string {
   return `waiting for the lock ${new TextDecoder().decode(name)}`;
 }

@@ -27,7 +27,7 @@ import type {
   WatchEvent,
 } from "./replies.ts";
 
-/** What of a client locks need. */
+/** The client methods that locks use. */
 export interface LockClient {
   grantLease(options: GrantOptions): Promise<GrantReply>;
   put(key: Bytes, value: Bytes, options: PutOptions): Promise<PutReply>;
@@ -45,7 +45,7 @@ export interface LockMeans {
   readonly hold: (lease: { readonly leaseId: number; readonly ttlMs: number }, sentMs: number) => HeldLease;
 }
 
-/** The requests that locks and elections are made of, as those of a client. */
+/** Builds the requests of locks and elections on top of a client. */
 export function lockRequests(client: LockClient, means: LockMeans): LocksDeps & ObserveDeps {
   const { clock, timers, hold } = means;
   return {
@@ -84,7 +84,10 @@ export function lockRequests(client: LockClient, means: LockMeans): LocksDeps & 
   };
 }
 
-/** Nobody's key is taken over but this lease's own: a key that is of another one never counted for its age. */
+/**
+ * Creates the key, or rewrites it if this lease owns it. Taking over another lease's key would jump the
+ * queue.
+ */
 async function stand(
   client: LockClient,
   { key, value, leaseId }: NewContender,

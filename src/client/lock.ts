@@ -2,7 +2,7 @@ import { failure, KvdError } from "../base/errors.ts";
 import type { HeldLease } from "./held-lease.ts";
 import type { Bytes, Fence } from "./options.ts";
 
-/** What a lock stands on. */
+/** The key and lease behind a lock. */
 export interface LockDeps {
   readonly name: Bytes;
   readonly key: Uint8Array;
@@ -17,14 +17,14 @@ export interface LockDeps {
 type Phase = { readonly kind: "held" } | { readonly kind: "released" };
 
 /**
- * A lock that was got. It is lost as soon as its lease may have ended, the cluster says so, or its key is gone;
- * whoever comes next has a greater token. What must never be written by two holders is written with `fence`:
- * that the cluster itself refuses once the lock is lost, even before the holder knows.
+ * An acquired lock. It is lost when its lease may have expired or its key is deleted; the next holder gets a
+ * greater token. Pass `fence` with protected writes: the cluster refuses them once the lock is lost, even
+ * before the holder knows.
  */
 export class Lock {
   readonly name: Bytes;
   readonly key: Uint8Array;
-  /** Greater than that of every holder before. */
+  /** Greater than the token of every earlier holder. */
   readonly token: number;
   readonly leaseId: number;
   readonly #deps: LockDeps;
@@ -49,24 +49,24 @@ export class Lock {
     return this.#lost.signal;
   }
 
-  /** Whether it is surely held at this very moment, by the clock of this process. */
+  /** Whether the lock is certain to be held right now, by this process's clock. */
   get isHeld(): boolean {
     return this.#phase.kind === "held" && this.#deps.held.isHeld && !this.#lost.signal.aborted;
   }
 
-  /** How much longer it surely lasts if the cluster is not heard of any more, ms; 0 when it is lost. */
+  /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
   get heldForMs(): number {
     return this.isHeld ? this.#deps.held.heldForMs : 0;
   }
 
-  /** For `put`, `delete` and `txn`: done only while this lock is held. */
+  /** Makes a write conditional on holding this lock. */
   get fence(): Fence {
     return { key: this.key, token: this.token };
   }
 
   /**
-   * Lets the next one have it. Rejects with a KvdError when that was not confirmed: then the lock ends by itself
-   * when its lease does. More than once is harmless.
+   * Releases the lock. Rejects with a KvdError if that is not confirmed; the lock then expires with its
+   * lease. Idempotent.
    */
   async release(): Promise<void> {
     if (this.#phase.kind === "released") return;
@@ -80,12 +80,12 @@ export class Lock {
     }
   }
 
-  /** Somebody may have taken the key away, or ended the lease: no need to wait for the next keep-alive. */
+  /** Notices a deleted key or a revoked lease without waiting for the next keep-alive. */
   async #watchKey(): Promise<void> {
     try {
       if (!(await this.#deps.whenDeleted(this.#stop.signal))) return;
     } catch {
-      // Nobody can tell; the keep-alives will.
+      // The watch failed. The keep-alives still detect a lost lease.
       return;
     }
     const message = `the key of the lock with token ${this.token} is gone: its lease has ended, or was ended`;

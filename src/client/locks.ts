@@ -2,30 +2,30 @@ import { KvdError } from "../base/errors.ts";
 import type { Clock } from "../base/seams.ts";
 import { type ClaimsDeps, claimPlace } from "./claims.ts";
 import { contenderKey, inOrder, lockName } from "./contenders.ts";
+import { Deadline } from "./deadline.ts";
 import type { HeldLease } from "./held-lease.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { Lock } from "./lock.ts";
 import { LockQueue, type NewContender, type Place, waitingFor } from "./lock-queue.ts";
 import { wholeNumber } from "./misuse.ts";
 import type { Bytes, ClaimOptions, LockOptions, ReadOptions, RequestOptions } from "./options.ts";
-import { Patience } from "./patience.ts";
 import type { Claim, LockReply } from "./replies.ts";
 
 const TTL_MS = 15_000;
-/** For giving a place up after the caller's own patience has ended. */
+/** The timeout for leaving the queue after the caller's own timeout has passed. */
 const LEAVE_MS = 2_000;
 
 /** The requests that locks are made of; all reject with a KvdError. */
 export interface LocksDeps extends ClaimsDeps {
   readonly clock: Clock;
-  /** A lease that is kept alive from now on. */
+  /** Grants a lease and keeps it alive. */
   readonly holdNew: (ttlMs: number, options: RequestOptions) => Promise<HeldLease>;
-  /** Makes the key; the revision at which it was made. */
+  /** Creates the key and returns its creation revision. */
   readonly create: (entry: NewContender, options: RequestOptions) => Promise<number>;
   readonly revoke: (leaseId: number, options: RequestOptions) => Promise<void>;
 }
 
-/** A place that stands on a lease of this process. */
+/** A place whose lease this process keeps alive. */
 interface OwnPlace extends Place {
   readonly lease: HeldLease;
 }
@@ -40,67 +40,67 @@ export class Locks {
     this.#queue = new LockQueue(deps);
   }
 
-  /** Waits for the lock until it is got; rejects when patience is over. */
+  /** Waits for the lock. Rejects on timeout or abort. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
     const bytes = lockName(name);
-    const patience = new Patience(options, this.#deps);
+    const deadline = new Deadline(options, this.#deps);
     try {
       for (;;) {
-        const place = await this.#enter(bytes, options, patience);
-        const turn = await this.#queue.turn(place, patience);
+        const place = await this.#enter(bytes, options, deadline);
+        const turn = await this.#queue.turn(place, deadline);
         if (turn.kind === "mine") return this.#lockAt(name, place, turn.revision);
-        // The place was lost with its lease, while nobody could keep it alive: to the end of the queue.
+        // The lease expired during an outage, and the place with it. Queue again at the end.
       }
     } finally {
-      patience.end();
+      deadline.end();
     }
   }
 
-  /** The lock, or undefined when somebody else has it. */
+  /** Takes the lock if it is free; otherwise returns undefined. */
   async tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
     const bytes = lockName(name);
-    const patience = new Patience(options, this.#deps);
+    const deadline = new Deadline(options, this.#deps);
     try {
-      const place = await this.#enter(bytes, options, patience);
-      const turn = await this.#queue.turn(place, patience, AbortSignal.abort());
+      const place = await this.#enter(bytes, options, deadline);
+      const turn = await this.#queue.turn(place, deadline, AbortSignal.abort());
       return turn.kind === "mine" ? this.#lockAt(name, place, turn.revision) : undefined;
     } finally {
-      patience.end();
+      deadline.end();
     }
   }
 
-  /** The lock for a lease that the caller keeps alive, or undefined when somebody else still has it. */
+  /** Takes the lock with a lease that the caller keeps alive. Undefined if it stays taken. */
   claim(name: Bytes, leaseId: number, options: ClaimOptions): Promise<Claim | undefined> {
     const wanted = { name: lockName(name), leaseId: wholeNumber(leaseId, "a lease's id") };
     return claimPlace(wanted, options, this.#queue, this.#deps);
   }
 
-  /** Who has the lock, and how many wait for it. */
+  /** Returns the holder and the number of waiters. */
   async holder(name: Bytes, options: ReadOptions): Promise<LockReply> {
     const { found, revision } = await this.#deps.contenders(lockName(name), { ...options, keysOnly: false });
     const [holder, ...waiters] = inOrder(found);
     return { holder, waiters: waiters.length, revision };
   }
 
-  /** Whatever its requests came to, what fails has entered nothing that would not end by itself. */
-  async #enter(name: Uint8Array, options: LockOptions, patience: Patience): Promise<OwnPlace> {
-    patience.check(waitingFor(name));
+  /** Joins the queue. On failure, anything left in the queue expires with its lease. */
+  async #enter(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
+    deadline.check(waitingFor(name));
     try {
-      return await this.#stand(name, options, patience);
+      return await this.#stand(name, options, deadline);
     } catch (error) {
-      patience.check(waitingFor(name));
+      deadline.check(waitingFor(name));
       throw notEntered(error);
     }
   }
 
-  async #stand(name: Uint8Array, options: LockOptions, patience: Patience): Promise<OwnPlace> {
-    const lease = await this.#deps.holdNew(options.ttlMs ?? TTL_MS, patience.request);
+  async #stand(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
+    const lease = await this.#deps.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
     const { leaseId } = lease;
     const key = contenderKey(name, leaseId);
     const value = bytesOf(options.value ?? "");
     const leave = (): Promise<void> => this.#leave(lease);
     try {
-      const token = await this.#deps.create({ key, value, leaseId }, patience.request);
+      const token = await this.#deps.create({ key, value, leaseId }, deadline.request);
       return { name, key, token, lease, leave };
     } catch (error) {
       await leave();
@@ -108,7 +108,7 @@ export class Locks {
     }
   }
 
-  /** `revision`: one at which it was this one's turn. */
+  /** `revision` is one at which the place held the lock. */
   #lockAt(name: Bytes, { key, token, lease }: OwnPlace, revision: number): Lock {
     const { whenDeleted, revoke } = this.#deps;
     return new Lock({
@@ -127,7 +127,7 @@ export class Locks {
   }
 }
 
-/** Nothing holds the lock because of a request that failed, and to repeat that request by its id would help nobody. */
+/** A failed request never gives the caller the lock, so the error needs no unknown outcome or request id. */
 function notEntered(error: unknown): unknown {
   return error instanceof KvdError ? new KvdError({ ...error.failure, outcome: "not_applied" }) : error;
 }

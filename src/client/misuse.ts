@@ -3,20 +3,20 @@ import { failure, KvdError } from "../base/errors.ts";
 import { nearestName } from "../base/nearest.ts";
 
 /**
- * What something named may hold, when it is there at all: `flag` true or false, `patience` ms above 0, `wait` ms from
- * 0 on, `count` a whole number from 1, `signal` what ends a wait; `true` stands for what is checked where it is used.
+ * The values that an option accepts. `flag`: a boolean; `timeout`: ms above 0; `wait`: ms from 0; `count`: a
+ * positive integer; `signal`: an AbortSignal; `true`: checked where it is used.
  */
-export type Rule = true | "flag" | "patience" | "wait" | "count" | "signal";
+export type Rule = true | "flag" | "timeout" | "wait" | "count" | "signal";
 
-/** All there are, by name: the compiler sees that none is left out. */
+/** A rule for each option. The compiler checks that the list is complete. */
 export type Names<Options> = Readonly<Record<keyof Options, Rule>>;
 
-/** Timers know no longer ones: 24 days. */
+/** The longest delay of a Node timer: 24.8 days. */
 const MS_MAX = 2 ** 31 - 1;
 
 /**
- * What is not known would be ignored, and a condition or a time to live with it: throws a `bad_request` for it,
- * whatever it is: an option, or a part of something else. So would a flag that is none; what is undefined is absent.
+ * Throws `bad_request` for unknown names and invalid values. Ignoring a misspelt option could silently drop a
+ * condition or a TTL. `undefined` counts as absent.
  */
 export function refuseUnfit(what: string, given: unknown, names: Readonly<Record<string, Rule>>): void {
   const values = objectOf(given, `what each ${what} is named in`);
@@ -34,12 +34,12 @@ function unknownText(what: string, name: string, names: object): string {
   return `unknown ${what} ${name}${nearest === undefined ? "" : `; did you mean ${nearest}?`}`;
 }
 
-/** What a value should be that breaks the rule. */
+/** Describes the expected value if `value` breaks the rule. */
 function lackOf(value: unknown, rule: Exclude<Rule, true>): string | undefined {
   switch (rule) {
     case "flag":
       return typeof value === "boolean" ? undefined : "true or false";
-    case "patience":
+    case "timeout":
       return isMs(value) && value > 0 ? undefined : `a number of ms above 0, ${MS_MAX} at most`;
     case "wait":
       return isMs(value) && value >= 0 ? undefined : `a number of ms from 0 to ${MS_MAX}`;
@@ -56,12 +56,12 @@ function isMs(value: unknown): value is number {
   return typeof value === "number" && value <= MS_MAX;
 }
 
-/** Of whichever realm. */
+/** Avoids `instanceof`, which fails for a signal from another realm. */
 function isSignal(value: unknown): boolean {
   return typeof value === "object" && value !== null && "aborted" in value && "addEventListener" in value;
 }
 
-/** An object of named values; throws a `bad_request`, which says what it should be, for anything else. */
+/** Throws `bad_request` unless `given` is an object other than an array. */
 export function objectOf(given: unknown, what: string): Readonly<Record<string, unknown>> {
   if (typeof given === "object" && given !== null && !Array.isArray(given))
     return given as Readonly<Record<string, unknown>>;
@@ -74,7 +74,7 @@ export function listOf<Item>(given: readonly Item[], what: string): readonly Ite
   throw misuse(`${what} is an array; this is ${shown(given)}`);
 }
 
-/** For a message. */
+/** Describes a value for an error message. */
 export function shown(value: unknown): string {
   if (typeof value === "string") return `the text '${value.slice(0, 60)}'`;
   if (Array.isArray(value)) return "an array";
@@ -94,18 +94,18 @@ export function positiveRevision(revision: number): number {
   throw misuse("revisions count from 1");
 }
 
-/** The revision of the past that a read asks for, if it does, as a property of its request. */
+/** The validated `revision` option, ready to be spread into a request. */
 export function revisionOf({ revision }: { readonly revision?: number }): { readonly revision?: number } {
   return revision === undefined ? {} : { revision: positiveRevision(revision) };
 }
 
-/** What a principal's secret is checked by; throws a `bad_request` for what is no bytes. */
+/** Throws `bad_request` unless the verifier is a Uint8Array. */
 export function verifierOf(verifier: Uint8Array): Uint8Array {
   if (verifier instanceof Uint8Array) return verifier;
   throw misuse(`a verifier is a Uint8Array; this is ${shown(verifier)}`);
 }
 
-/** What the caller asks cannot be meant; nothing was sent. */
+/** The error for an invalid call. Nothing was sent. */
 export function misuse(message: string): KvdError {
   return new KvdError(failure("bad_request", "not_applied", message));
 }

@@ -10,8 +10,8 @@ export interface ObserveDeps extends Pick<LocksDeps, "contenders"> {
 }
 
 /**
- * Who holds a lock or an office, from now on: first as it is, then whenever it changes, undefined while nobody
- * does. Ends with `signal`; throws when the cluster cannot be asked.
+ * Yields the current holder of a lock or election, then every change; undefined while it is free. Ends when
+ * `signal` fires. Throws if the cluster is unreachable.
  */
 export async function* observeHolder(
   name: Uint8Array,
@@ -40,7 +40,7 @@ export async function* observeHolder(
       }
       return;
     } catch (error) {
-      // What is forgotten by now is not missed: who holds it is asked anew.
+      // The history was compacted. Read the current holder again.
       if (!(error instanceof KvdError) || error.failure.code !== "compacted") throw error;
     }
   }

@@ -31,13 +31,15 @@ export type { TxnCompare, TxnDo, TxnRequest } from "./txn.ts";
 export type { Watch } from "./watch.ts";
 
 /**
- * A client with a UDP socket of its own. Hosts of endpoints are names or IP addresses; without endpoints the environment
- * names them. Rejects with a `bad_request` for options that cannot be meant, and when no socket is to be had.
+ * Opens a client with its own UDP socket. Endpoints are host names or IP addresses, and default to
+ * KVD_ENDPOINTS. Rejects with `bad_request` for invalid options, and also rejects if no socket can be opened.
  */
 export async function openClient(given: OpenOptions = {}): Promise<Client> {
   refuseUnfit("option", given, CLIENT_NAMES);
   const options = withAccess(given, environmentVariable);
-  // Members that the first node names may be of another family, and on other machines.
+  // Checked before the socket opens: a leaked socket would keep the process alive.
+  const credentials = credentialsOf(options);
+  // Members discovered later may be on other machines or use another address family.
   const network = await openUdpNetwork({ host: EVERYWHERE, port: 0 });
   return new Client(options, {
     network,
@@ -48,11 +50,11 @@ export async function openClient(given: OpenOptions = {}): Promise<Client> {
     crypto: new SystemCrypto(),
     unfragmentedBytes,
     lookup: systemLookup(network.families),
-    credentials: credentialsOf(options),
+    credentials,
   });
 }
 
-/** Rejects, like whatever else cannot be meant, a key that is none. */
+/** Throws `bad_request` for a malformed key or an unreadable key file. */
 function credentialsOf({ key, keyFile }: ClientOptions): Credentials | undefined {
   if (key !== undefined && keyFile !== undefined)
     throw misuse("key and keyFile exclude each other; name one");

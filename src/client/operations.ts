@@ -28,7 +28,7 @@ export function deleteOperation(key: Bytes, options: WriteOptions): OperationOf<
 export function putAllOperation(
   entries: Iterable<readonly [Bytes, Bytes, LifetimeOptions?]>,
 ): OperationOf<"put-all"> {
-  // Callers without a compiler can say anything.
+  // JavaScript callers can pass anything.
   if (typeof (entries as Partial<typeof entries> | null)?.[Symbol.iterator] !== "function")
     throw misuse(`entries are pairs of a key and a value; this is ${shown(entries)}`);
   const made = Array.from(entries, (entry) => {
@@ -60,7 +60,7 @@ function onlyLifetime(lifetime: LifetimeOptions): { readonly lifetime?: Lifetime
   return lifetimeOf(lifetime);
 }
 
-/** As a property of an operation. */
+/** The validated lifetime, ready to be spread into an operation. */
 export function lifetimeOf({ ttlMs, leaseId, keepTtl }: LifetimeOptions): { readonly lifetime?: Lifetime } {
   if (ttlMs !== undefined && leaseId !== undefined)
     throw misuse("ttlMs and leaseId exclude each other; name one");
@@ -72,7 +72,7 @@ export function lifetimeOf({ ttlMs, leaseId, keepTtl }: LifetimeOptions): { read
   return leaseId === undefined ? {} : { lifetime: { kind: "lease", leaseId } };
 }
 
-/** For a key that is made; 0 when it stays. */
+/** The TTL of a newly created key; 0 means no expiry. */
 export function newTtlOf(ttlMs: number | undefined): number {
   if (ttlMs === 0) throw misuse("ttlMs is 0; leave it out for a key that stays");
   return ttlMs ?? 0;
@@ -91,7 +91,7 @@ function conditionOf(options: WriteOptions): { readonly condition?: Condition } 
 const CAS = { op: true, expected: true, argument: true } as const;
 const WITH_ARGUMENT = { op: true, argument: true } as const;
 
-/** Throws a `bad_request` for what no caller with a compiler could say. */
+/** Throws `bad_request` for a malformed modification. */
 export function changeOf(modification: Modification): Change {
   objectOf(modification, "a modification");
   const names = modification.op === "cas" ? CAS : WITH_ARGUMENT;
@@ -112,7 +112,7 @@ export function changeOf(modification: Modification): Change {
       return { kind: "cas", expected: bytesOf(expected), argument: bytesOf(argument) };
     }
     default:
-      // Callers without a compiler can say anything.
+      // JavaScript callers can pass anything.
       throw misuse(`there is no op '${String((modification satisfies never as { op?: unknown }).op)}'`);
   }
 }

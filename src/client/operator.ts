@@ -12,10 +12,10 @@ import { nodeAt } from "./target.ts";
 const ANY_KEY = Uint8Array.of(0);
 const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAgeMs: "wait" };
 
-/** A change may wait for what passes by itself, before the leader answers. */
+/** How long the leader may hold a membership change until a temporary obstacle clears. */
 const CHANGE_WAIT_MS = 3_000;
 
-/** What an operator asks of the cluster, besides its data. */
+/** Administrative requests: leadership, members, logs, snapshots and keys. */
 export class Operator {
   readonly #caller: Caller;
   readonly #timers: Timers;
@@ -25,7 +25,7 @@ export class Operator {
     this.#timers = timers;
   }
 
-  /** Makes the leader hand over to the named node, or to the best when empty; the new leader's name. */
+  /** Transfers the leadership to `to`, or to the best member if `to` is empty. Returns the new leader's name. */
   async handOver(to: string, options: RequestOptions = {}): Promise<string> {
     refuseUnfit("option", options, REQUEST_NAMES);
     const request = (id: number, timeoutMs: number): Request => ({ kind: "hand-over", id, timeoutMs, to });
@@ -33,8 +33,8 @@ export class Operator {
   }
 
   /**
-   * Makes one node stand for election, for when no leader answers; the name of whoever leads then, which may be
-   * another. Without a quorum it times out.
+   * Makes a node start an election when no leader answers. Returns the name of the winner, which may be
+   * another node. Times out without a quorum.
    */
   async stand(address: Address, options: RequestOptions = {}): Promise<string> {
     refuseUnfit("option", options, REQUEST_NAMES);
@@ -42,14 +42,14 @@ export class Operator {
     return expectBody(await this.#caller.ask(nodeAt(address), request, options), "handed-over").to;
   }
 
-  /** Has one node send some packets to each member; what its status says of the paths a moment later is of now. */
+  /** Makes a node probe every member, so that its status soon has current path figures. */
   async measurePaths(address: Address, options: RequestOptions = {}): Promise<void> {
     refuseUnfit("option", options, REQUEST_NAMES);
     const request = (id: number): Request => ({ kind: "measure", id });
     expectBody(await this.#caller.ask(nodeAt(address), request, options), "pong");
   }
 
-  /** Every change that anybody was told of by now is in a slot below; takes a quorum. */
+  /** Returns a slot above every change acknowledged so far. Needs a quorum. */
   async watermark(options: RequestOptions = {}): Promise<Slot> {
     refuseUnfit("option", options, REQUEST_NAMES);
     const consistency = { level: "linearizable" } as const;
@@ -60,8 +60,8 @@ export class Operator {
   }
 
   /**
-   * Has one node drop of its log all but the last `keep` chosen slots; what is below the answer goes as soon as the
-   * node's own state has it on disk. A member that lacks it gets a snapshot.
+   * Makes a node truncate its log to the last `keep` chosen slots. Slots below the returned one are dropped
+   * once the node's state has them on disk. A member that still needs them gets a snapshot.
    */
   async shortenLog(address: Address, keep: number, options: RequestOptions = {}): Promise<Slot> {
     const request = (id: number, timeoutMs: number): Request => ({
@@ -74,13 +74,13 @@ export class Operator {
       .below;
   }
 
-  /** The last revision that is surely `ageMs` old, in cluster time, as far as the node knows; 0: none. */
+  /** The newest revision that the node knows to be at least `ageMs` old in cluster time, or 0. */
   async revisionOfAge(address: Address, ageMs: number, options: RequestOptions = {}): Promise<number> {
     const request = (id: number, timeoutMs: number): Request => ({ kind: "age", id, timeoutMs, ageMs });
     return expectBody(await this.#caller.ask({ kind: "node", address }, request, options), "age").last;
   }
 
-  /** What one node's log holds from a slot on, `limit` slots at most: a page, with where the next one begins. */
+  /** Reads up to `limit` slots of a node's log. The page says where the next one starts. */
   async log(
     address: Address,
     { from, limit }: { readonly from: Slot; readonly limit: number },
@@ -93,7 +93,7 @@ export class Operator {
     return page;
   }
 
-  /** Has a fenced node fetch a state from another member, in the place of its own. */
+  /** Makes a fenced node replace its state with another member's. */
   async refetch(address: Address, options: RequestOptions = {}): Promise<void> {
     const target = nodeAt(address);
     refuseUnfit("option", options, REQUEST_NAMES);
@@ -101,7 +101,7 @@ export class Operator {
     expectBody(await this.#caller.ask(target, request, options), "pong");
   }
 
-  /** Changes the keys that one node proves itself with; the public half of its newest pair. */
+  /** Changes the keys that a node authenticates with. Returns its newest public key. */
   async changeKeys(address: Address, change: KeyChange, options: RequestOptions = {}): Promise<Uint8Array> {
     const target = nodeAt(address);
     refuseUnfit("option", options, REQUEST_NAMES);
@@ -114,7 +114,7 @@ export class Operator {
     return expectBody(await this.#caller.ask(target, request, options), "keys-changed").publicKey;
   }
 
-  /** Which hash one node's state has at the watermark `at`, or, when that is 0, where it stands. */
+  /** The hash of a node's state at the watermark `at`, or at its current watermark if `at` is 0. */
   async stateHash(address: Address, at: Slot, options: RequestOptions = {}): Promise<HashAnswer> {
     const target = nodeAt(address);
     refuseUnfit("option", options, REQUEST_NAMES);
@@ -123,27 +123,27 @@ export class Operator {
     return answer;
   }
 
-  /** A snapshot of the whole state, of one node: the one that it has when that will do, else one that it makes now. */
+  /** Fetches a snapshot from a node, which makes a new one unless its latest is recent enough. */
   async snapshot(address: Address, options: SnapshotOptions): Promise<PulledSnapshot> {
     nodeAt(address);
     refuseUnfit("option", options, SNAPSHOT);
     return pullSnapshot(address, options, { caller: this.#caller, timers: this.#timers });
   }
 
-  /** Sets how long the leader's lease is, in ms, or 0: off. It holds for the whole cluster, through the log. */
+  /** Sets the leader lease of the whole cluster, in ms; 0 turns it off. */
   async setLeaderLease(leaderLeaseMs: number, options: ChangeOptions = {}): Promise<void> {
     await this.#caller.change(() => ({ kind: "configure", leaderLeaseMs }), options);
   }
 
-  /** Who is in the cluster, as its leader knows it. */
+  /** The membership according to the leader. */
   async members(options: RequestOptions = {}): Promise<MembersView> {
     const request = (id: number, timeoutMs: number): Request => ({ kind: "members", id, timeoutMs });
     return expectBody(await this.#caller.ask({ kind: "leader" }, request, options), "members").view;
   }
 
   /**
-   * Makes one change of the members, if the membership is still the one of `epoch`, and settles it; who is in the
-   * cluster then. Repeating it is safe. With `dryRun` nothing changes, and who would be is told.
+   * Applies one membership change if the epoch is still `epoch`, waits until it is settled, and returns the
+   * new membership. Safe to repeat. `dryRun` returns the same result without changing anything.
    */
   async changeMembers(
     change: { readonly epoch: number; readonly step: MemberStep; readonly dryRun?: boolean },
@@ -153,7 +153,7 @@ export class Operator {
     const request = (id: number, timeoutMs: number): Request => {
       return { kind: "change-members", id, timeoutMs, epoch, step, dryRun };
     };
-    const patience = { ...options, waitMs: CHANGE_WAIT_MS };
-    return expectBody(await this.#caller.ask({ kind: "leader" }, request, patience), "members").view;
+    const timing = { ...options, waitMs: CHANGE_WAIT_MS };
+    return expectBody(await this.#caller.ask({ kind: "leader" }, request, timing), "members").view;
   }
 }

@@ -28,8 +28,8 @@ import type {
 } from "./options.ts";
 import { CLIENT_BYTES } from "./request-id.ts";
 
-const REQUEST: Names<RequestOptions> = { timeoutMs: "patience", signal: "signal" };
-const IDENTITY: Names<ChosenIdentity> = { client: true, sequence: true, repeatableMs: "patience" };
+const REQUEST: Names<RequestOptions> = { timeoutMs: "timeout", signal: "signal" };
+const IDENTITY: Names<ChosenIdentity> = { client: true, sequence: true, repeatableMs: "timeout" };
 const CHANGE: Names<ChangeOptions> = { ...REQUEST, requestId: true, identity: true };
 const FENCED: Names<FencedOptions> = { ...CHANGE, fence: true };
 const WRITE: Names<WriteOptions> = {
@@ -78,7 +78,7 @@ const WATCH: Names<WatchOptions> = {
   previous: "flag",
   progress: "flag",
 };
-/** Of the deletion of a range, whose steps are changes of their own. */
+/** Options of `deleteRange`, whose steps are separate changes. */
 export const DELETE_RANGE_NAMES: Names<DeleteRangeOptions> = {
   ...FENCED,
   ...INTERVAL,
@@ -94,7 +94,7 @@ export const LOCK_NAMES = {
   observe: OBSERVE,
 } as const;
 
-/** Of requests that are no more than asked and answered. */
+/** Options that every request takes. */
 export const REQUEST_NAMES = REQUEST;
 
 export const CLIENT_NAMES: Names<ClientOptions> = {
@@ -102,8 +102,8 @@ export const CLIENT_NAMES: Names<ClientOptions> = {
   onlyEndpoints: "flag",
   key: true,
   keyFile: true,
-  timeoutMs: "patience",
-  repeatableMs: "patience",
+  timeoutMs: "timeout",
+  repeatableMs: "timeout",
 };
 
 export const READ_NAMES = {

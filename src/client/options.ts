@@ -6,28 +6,29 @@ import type { RequestId } from "./request-id.ts";
 export type Bytes = Uint8Array | string;
 
 export interface ClientOptions {
-  /** Any members of the cluster, one at least; the others are learnt from it. */
+  /** At least one member of the cluster. The client discovers the others. */
   readonly endpoints: readonly Address[];
-  /** A request's patience when it names none; 5,000 ms by default. */
+  /** The default timeout of a request; 5,000 ms if omitted. */
   readonly timeoutMs?: number;
   /**
-   * For how long, from its first attempt, a change may still be executed or repeated by its request id,
-   * in cluster ms; at most 15 minutes. By default the request's own patience and ten seconds, at most 14 minutes.
+   * How long after its first attempt a change can still be executed or retried by request id, in ms of
+   * cluster time; at most 15 minutes. Defaults to the request's timeout plus ten seconds, capped at 14
+   * minutes.
    */
   readonly repeatableMs?: number;
-  /** Whether no member is asked but these: they forward what others have to answer. */
+  /** Contacts only these endpoints, which forward requests as needed. */
   readonly onlyEndpoints?: boolean;
-  /** Of an encrypted cluster: the token `ID.SECRET` of a principal, as `kvadm key create` prints it. */
+  /** For an encrypted cluster: a principal's token `ID.SECRET`, as `kvadm key create` prints it. */
   readonly key?: string;
-  /** The same as the path of a file that holds nothing else, which only its owner can read. */
+  /** A file that contains only the token. It must not be world-readable. */
   readonly keyFile?: string;
 }
 
-/** What `openClient` takes. */
+/** Options of `openClient`. */
 export interface OpenOptions extends Omit<ClientOptions, "endpoints"> {
   /**
-   * Any members of the cluster: `{ host, port }`, or `HOST` or `HOST:PORT`; also several in one text, parted by commas. By default
-   * those in KVD_ENDPOINTS, with the key in the file that KVD_KEY_FILE names; without that variable the default port of this host.
+   * Members of the cluster, as `{ host, port }`, `HOST` or `HOST:PORT`, or as one comma-separated string. If
+   * omitted, the client uses KVD_ENDPOINTS (or 127.0.0.1:7400) and KVD_KEY_FILE.
    */
   readonly endpoints?: string | readonly (Address | string)[];
 }
@@ -38,62 +39,62 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Names of one request; at most one of both. */
+/** `requestId` and `identity` are mutually exclusive. */
 export interface ChangeOptions extends RequestOptions {
-  /** Of an earlier try whose outcome stayed unknown: together they are executed at most once. */
+  /** The id of an earlier attempt with an unknown outcome. The change is executed at most once in total. */
   readonly requestId?: RequestId;
-  /** A name of the caller's own: whoever sends the request under it, together they are executed at most once. */
+  /** An id chosen by the caller. The change is executed at most once, whichever client sends it. */
   readonly identity?: ChosenIdentity;
 }
 
-/** A name for one request that is not this client object's, but, say, made of something that users know. */
+/** A request id that is independent of a client object, for example one derived from an idempotency key. */
 export interface ChosenIdentity {
   /** 16 bytes. */
   readonly client: Uint8Array;
   /** 1 or more. */
   readonly sequence: number;
-  /** For how long from now on, in cluster ms, the request may be executed; its answer is kept for longer. */
+  /** How long the request may still be executed, in ms of cluster time. Its reply is kept longer. */
   readonly repeatableMs: number;
 }
 
-/** How long a key lives, in cluster time; by `ttlMs` or by `leaseId`. Without one it stays. */
+/** When a key expires, in cluster time. Without `ttlMs` or `leaseId` it never does. */
 export interface LifetimeOptions {
-  /** Whole ms from 100 on; the key is deleted once they are over. */
+  /** The time to live in whole ms, at least 100. */
   readonly ttlMs?: number;
-  /** Of a lease: the key is deleted when the lease ends. */
+  /** Deletes the key when this lease ends. */
   readonly leaseId?: number;
-  /** Leaves a key that is there the time or the lease that it has; `ttlMs` is then for a new key. */
+  /** Keeps the TTL or lease of an existing key. `ttlMs` then applies only to a new key. */
   readonly keepTtl?: boolean;
 }
 
-/** What makes a change depend on a lock: it is done only while the lock with this key and token is held. */
+/** Makes a write conditional on holding the lock with this key and token. */
 export interface Fence {
   readonly key: Bytes;
   readonly token: number;
 }
 
-/** Of a change of keys. */
+/** Options of every write. */
 export interface FencedOptions extends ChangeOptions {
   /** Rejects with `fenced` when the lock is not held any more. */
   readonly fence?: Fence;
 }
 
 export interface LockOptions {
-  /** For how long the lock outlives a holder that is not heard of; whole ms from 100 on, 15,000 by default. */
+  /** How long the lock outlives a silent holder, in whole ms; at least 100, 15,000 by default. */
   readonly ttlMs?: number;
-  /** What others can read about the holder. */
+  /** A description of the holder that other clients can read. */
   readonly value?: Bytes;
-  /** How long the lock is waited for; as long as it takes by default. */
+  /** How long to wait for the lock; unlimited by default. */
   readonly timeoutMs?: number;
   /** Ends the wait. */
   readonly signal?: AbortSignal;
 }
 
-/** Of a lock for a lease that the caller keeps alive. */
+/** Options of `claimLock`. */
 export interface ClaimOptions extends RequestOptions {
-  /** What others can read about the holder. */
+  /** A description of the holder that other clients can read. */
   readonly value?: Bytes;
-  /** How long to wait for whoever has the lock, besides `timeoutMs` for the requests; not at all by default. */
+  /** How long to wait for the lock, in addition to `timeoutMs` for the requests; 0 by default. */
   readonly waitMs?: number;
 }
 
@@ -102,17 +103,17 @@ export type CampaignOptions = Omit<LockOptions, "value">;
 export interface PutOptions extends WriteOptions, LifetimeOptions {}
 
 export interface GrantOptions extends ChangeOptions {
-  /** Whole ms from 100 on, counted anew from each keep-alive. */
+  /** Whole ms, at least 100. Each keep-alive restarts it. */
   readonly ttlMs: number;
-  /** Positive, and of no other lease; by default the cluster chooses one that it never chose before. */
+  /** A positive, unused id. By default the cluster picks one that it has never picked before. */
   readonly leaseId?: number;
 }
 
 export interface CreatePrincipalOptions extends ChangeOptions {
   readonly role: Role;
-  /** All keys that it may touch start with this; by default any. */
+  /** Restricts the principal to keys with this prefix. */
   readonly prefix?: Bytes;
-  /** 32 bytes made of its secret, which the cluster is never told. */
+  /** 32 bytes derived from the secret. The cluster never sees the secret itself. */
   readonly verifier: Uint8Array;
 }
 
@@ -123,7 +124,7 @@ export interface PrincipalsOptions extends ReadOptions {
 
 export interface RotatePrincipalOptions extends ChangeOptions {
   readonly verifier: Uint8Array;
-  /** For how long the secret before stays good; by default not at all. */
+  /** How long the previous secret stays valid; 0 by default. */
   readonly graceMs?: number;
 }
 
@@ -133,7 +134,7 @@ export interface WriteOptions extends FencedOptions {
   readonly previous?: boolean;
   /** Only if there is no record. */
   readonly ifAbsent?: boolean;
-  /** Only if the record was changed last at this revision; 0: there is none. */
+  /** Only if the key was last changed at this revision; 0 means that it does not exist. */
   readonly ifRevision?: number;
   /** Only if there is a record with exactly this value. */
   readonly ifValue?: Bytes;
@@ -141,16 +142,16 @@ export interface WriteOptions extends FencedOptions {
 
 export interface ModifyOptions extends FencedOptions {
   readonly previous?: boolean;
-  /** How long a key lives that is made by this, in whole ms from 100 on. A key that is there keeps the time that it has. */
+  /** The TTL if this call creates the key, in whole ms; at least 100. An existing key keeps its own. */
   readonly ttlMs?: number;
   /**
-   * Whether to return the value as it is afterwards; true by default. Answers above 4 KiB are not kept for a
-   * repeat: leave large values out, and a retry after a lost answer ends well.
+   * Whether to return the new value; true by default. Replies above 4 KiB are not stored for retries, so pass
+   * false for large values.
    */
   readonly value?: boolean;
 }
 
-/** Keys in [start, end), or those that start with `prefix`; all of them when nothing is named. */
+/** Keys in [start, end), or keys that start with `prefix`. Defaults to all keys. */
 export interface IntervalOptions {
   readonly prefix?: Bytes;
   readonly start?: Bytes;
@@ -159,16 +160,16 @@ export interface IntervalOptions {
 
 /** A range must be named: the prefix "" is every key. */
 export interface DeleteRangeOptions extends FencedOptions, IntervalOptions {
-  /** Deletes only if the range holds exactly so many keys, 10,000 at most, all at once. */
+  /** Deletes atomically, and only if the range has exactly this many keys; at most 10,000. */
   readonly expectedCount?: number;
-  /** Deletes the first so many keys at most. */
+  /** Deletes at most this many keys, from the start of the range. */
   readonly limit?: number;
 }
 
 /**
- * `linearizable` sees every change that was acknowledged, to anybody, before the read began; `sequential` sees at
- * least what this client has seen; `stale` sees whatever the node that is asked has. The last two are served by
- * any replica, without a leader.
+ * `linearizable` sees every change acknowledged to any client before the read began. `sequential` sees at
+ * least what this client has seen. `stale` sees the local state of one node. Any replica serves the last two,
+ * even without a leader.
  */
 export type ReadLevel = "linearizable" | "sequential" | "stale";
 
@@ -176,8 +177,8 @@ export interface ReadOptions extends RequestOptions {
   /** `linearizable` by default. */
   readonly consistency?: ReadLevel;
   /**
-   * With `stale` alone: whole ms. The read sees every change that was acknowledged so long before it began; a
-   * node that cannot be sure of that asks the leader first.
+   * Only with `stale`: the read sees every change acknowledged at least this many ms before it began. A node
+   * that cannot guarantee this asks the leader first.
    */
   readonly maxStalenessMs?: number;
   /** The read waits until the node has this revision of the store; any level. */
@@ -189,27 +190,27 @@ export interface GetOptions extends ReadOptions {
   readonly revision?: number;
 }
 
-/** What is watched: one key, or an interval of keys; all of them when nothing is named. */
+/** Watches one key or a range; all keys by default. */
 export interface WatchOptions extends IntervalOptions {
   readonly key?: Bytes;
-  /** The first revision that is told; by default the one after the store's present one. */
+  /** The first revision to report; by default the next one. */
   readonly from?: number;
-  /** How fresh that present one must be; `sequential` needs no leader. */
+  /** How the current revision is read when `from` is omitted. `sequential` needs no leader. */
   readonly consistency?: "linearizable" | "sequential";
-  /** Whether events tell the record that was there before. */
+  /** Includes the previous record in each event. */
   readonly previous?: boolean;
-  /** Whether to tell how far the watch has come when nothing happens: at its beginning, then every few seconds. */
+  /** Adds progress events: one at the start, then one every few seconds while nothing changes. */
   readonly progress?: boolean;
-  /** The patience until the first answer. Later the watch asks for as long as it takes. */
+  /** The timeout of the first reply. After that, the watch retries indefinitely. */
   readonly timeoutMs?: number;
   /** Ends the watch, and the iteration. */
   readonly signal?: AbortSignal;
 }
 
 export interface HistoryOptions extends ReadOptions {
-  /** So many changes at most, the newest ones. */
+  /** Returns at most this many changes, newest first. */
   readonly limit?: number;
-  /** Changes below this revision alone. */
+  /** Returns only changes below this revision. */
   readonly before?: number;
 }
 

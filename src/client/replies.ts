@@ -6,22 +6,22 @@ import type { ReadLevel } from "./options.ts";
 
 /** How fresh an answer is. */
 export interface FreshAnswer {
-  /** The level that the read was given: what it asked for, or better. */
+  /** The level at which the read was served: the requested one or a stronger one. */
   readonly level: ReadLevel;
   /**
-   * Unless the read asked for `linearizable`: every change that was acknowledged more than so many ms before the
-   * node answered is in the answer. Undefined when the node cannot tell.
+   * For reads below `linearizable`: the reply includes every change acknowledged more than this many ms
+   * earlier. Undefined if the node does not know.
    */
   readonly stalenessMs: number | undefined;
 }
 
-/** What every answer tells besides its content. */
+/** The metadata of every reply. */
 export interface Answered {
-  /** The store's revision when it was answered; of a change, the one that it took. */
+  /** The store's revision at the time of the reply. For a change, the revision that it created. */
   readonly revision: number;
   /** The name of the node that answered. */
   readonly servedBy: string;
-  /** Of a change: whether this is the stored answer to a request that was executed before. */
+  /** Set if the change was executed earlier and this is its stored reply. */
   readonly repeated?: true;
 }
 
@@ -33,7 +33,7 @@ export type DeleteReply = ReplyOf<"delete">;
 export type PutAllReply = ReplyOf<"put-all">;
 /** `changed` is false when `max`, `min` or `set-if-absent` found nothing to do. */
 export type ModifyReply = ReplyOf<"modify">;
-/** `succeeded` tells which list was done, `answers` has one entry for each of its steps. */
+/** `succeeded` says which branch ran. `answers` has one entry for each of its operations. */
 export type TxnReply = ReplyOf<"txn">;
 export type TxnAnswer = StepAnswer;
 
@@ -48,7 +48,7 @@ export interface DeleteRangeReply extends Answered {
 export type TouchReply = ReplyOf<"touch">;
 export type GrantReply = ReplyOf<"lease-grant">;
 export type KeepAliveReply = ReplyOf<"lease-keep-alive">;
-/** `count`: keys deleted at once; with `more` the others go in the slots that follow. */
+/** `count` keys were deleted immediately. If `more` is set, the following slots delete the rest. */
 export type RevokeReply = ReplyOf<"lease-revoke">;
 
 export type PrincipalReply = Answered;
@@ -58,12 +58,12 @@ export interface PrincipalsReply extends Answered, FreshAnswer {
   readonly principals: readonly PrincipalItem[];
 }
 
-/** `compacted`: the greatest revision whose changes are forgotten now, which an earlier request may have named. */
+/** `compacted` is the highest discarded revision, possibly from an earlier request. */
 export type CompactReply = ReplyOf<"compact">;
 
 export interface GetReply extends Answered, FreshAnswer {
   readonly record: KeyRecord | undefined;
-  /** In how many ms of cluster time the key ends, unless it is prolonged; undefined when it stays. */
+  /** The remaining TTL in ms of cluster time; undefined if the key does not expire. */
   readonly timeLeftMs: number | undefined;
 }
 
@@ -74,30 +74,30 @@ interface ChangeAt {
   readonly key: Uint8Array;
   /** Shared by all changes of one request. */
   readonly revision: number;
-  /** Of the key's change before this one, a delete included; 0 when none is known. */
+  /** The revision of the key's previous put or delete; 0 if unknown. */
   readonly previousRevision: number;
 }
 
 export interface PutChange extends ChangeAt {
   readonly kind: "put";
-  /** As it is after the change. */
+  /** The record after the change. */
   readonly record: KeyRecord;
 }
 
-/** The key was deleted, or its time was over. */
+/** The key was deleted or has expired. */
 export interface DeleteChange extends ChangeAt {
   readonly kind: "delete";
 }
 
-/** What a watch tells; told apart by `kind`: put, delete, progress. */
+/** An event of a watch. `kind` is put, delete or progress. */
 export type WatchEvent =
   | (KeyChange & {
-      /** What was there before, if it was asked for, was there, and is still in the retained window. */
+      /** The previous record, if it was requested, existed, and is still retained. */
       readonly previous: KeyRecord | undefined;
-      /** Whether it is the last of its revision: a watch that goes on at the next one misses nothing. */
+      /** Marks the last event of a revision. A watch that resumes at the next revision misses nothing. */
       readonly endsRevision: boolean;
     })
-  /** All changes up to and with `revision` were told. */
+  /** All changes up to and including `revision` have been reported. */
   | { readonly kind: "progress"; readonly revision: number };
 
 export interface RangePage extends Answered, FreshAnswer {
@@ -110,7 +110,7 @@ export interface RangePage extends Answered, FreshAnswer {
 export interface LeasesPage extends Answered, FreshAnswer {
   /** Ascending by id, without the names of their keys. */
   readonly leases: readonly LeaseItem[];
-  /** Whether there are more: the next page starts at the last id and one. */
+  /** Whether another page follows. It starts at the last id plus one. */
   readonly more: boolean;
 }
 
@@ -119,7 +119,7 @@ export interface LeaseReply extends Answered, FreshAnswer {
   readonly lease: LeaseItem | undefined;
 }
 
-/** Who holds a lock or an office. */
+/** The holder of a lock, or the leader of an election. */
 export interface Holder {
   readonly key: Uint8Array;
   /** The fencing token: greater than that of every holder before. */
@@ -128,19 +128,19 @@ export interface Holder {
   readonly value: Uint8Array;
 }
 
-/** A lock that a lease has which the caller keeps alive. */
+/** A lock held through a lease that the caller keeps alive. */
 export interface Claim {
-  /** With `token` a fence. */
+  /** Together with `token`, this is a fence. */
   readonly key: Uint8Array;
-  /** Greater than that of every holder before. */
+  /** Greater than the token of every earlier holder. */
   readonly token: number;
   readonly leaseId: number;
-  /** One at which the lock was held. */
+  /** A revision at which the lock was held. */
   readonly revision: number;
 }
 
 export interface LockReply {
-  /** Undefined when nobody has it. */
+  /** Undefined if the lock is free. */
   readonly holder: Holder | undefined;
   /** How many wait for it. */
   readonly waiters: number;
@@ -150,6 +150,6 @@ export interface LockReply {
 
 export interface PingReply {
   readonly servedBy: string;
-  /** From asking to the answer, the handshake excluded when a link was up. */
+  /** The round-trip time, including the handshake if the link was not up yet. */
   readonly elapsedMs: number;
 }

@@ -1,6 +1,6 @@
 import { fromHex, toHex } from "../base/bytes.ts";
 
-/** What makes a mutating request recognisable for ever: repeated with it, it is executed at most once. */
+/** Identifies a change. All attempts with the same id are executed at most once in total. */
 export interface RequestId {
   /** 16 bytes. */
   readonly client: Uint8Array;

@@ -6,14 +6,14 @@ import type { OfferedSnapshot, Request } from "../wire/client-messages.ts";
 import { type Caller, expectBody } from "./caller.ts";
 import type { RequestOptions } from "./options.ts";
 
-/** A snapshot that is being made is asked for again after this long. */
+/** The polling interval while the node makes a snapshot. */
 const MAKING_MS = 200;
 
-/** How recent a snapshot must be: either will do. */
+/** How recent a snapshot must be. Meeting either bound is enough. */
 export interface SnapshotOptions extends RequestOptions {
-  /** Every slot below is in it. */
+  /** The snapshot includes every slot below this one. */
   readonly least: Slot;
-  /** Everything is in it that is older than this, in cluster time; by default that will not do. */
+  /** Also accepts a snapshot that includes all changes older than this, in cluster time. */
   readonly maxAgeMs?: number;
 }
 
@@ -23,30 +23,30 @@ export interface PulledSnapshot {
   readonly manifest: Uint8Array;
   /** The name of the node that has it. */
   readonly servedBy: string;
-  /** Its chunks in their order, as they were sealed; the caller checks them. A few at most are in memory. */
+  /** Yields the sealed chunks in order, with only a few in memory. The caller verifies them. */
   chunks(): AsyncGenerator<Uint8Array, void, undefined>;
 }
 
-/** Has one node make a snapshot, or offer the one that it has. `timeoutMs` is the patience with each request. */
+/** Asks a node for an existing or new snapshot. `timeoutMs` applies to each request. */
 export async function pullSnapshot(
   address: Address,
   options: SnapshotOptions,
   deps: { readonly caller: Caller; readonly timers: Timers },
 ): Promise<PulledSnapshot> {
   const { caller, timers } = deps;
-  const { least, maxAgeMs = 0, ...patience } = options;
+  const { least, maxAgeMs = 0, ...timing } = options;
   const target = { kind: "node", address } as const;
   const request = (id: number, timeoutMs: number): Request => {
     return { kind: "snapshot", id, timeoutMs, least, maxAgeMs };
   };
-  // A disk is not emptied while somebody waits.
-  const asking = { ...patience, lastingCode: "no_space" } as const;
+  // A full disk will not clear within the timeout, so `no_space` is not retried.
+  const asking = { ...timing, lastingCode: "no_space" } as const;
   for (;;) {
     const reply = await caller.ask(target, request, asking);
     const { offered } = expectBody(reply, "snapshot");
     if (offered !== undefined) {
       const { manifest } = offered;
-      const ask = (index: number) => askChunk(index, { offered, address, patience, caller });
+      const ask = (index: number) => askChunk(index, { offered, address, timing, caller });
       return { manifest, servedBy: reply.servedBy, chunks: () => inOrder(offered.chunks, ask) };
     }
     await new Promise<void>((resolve) => timers.after(MAKING_MS, resolve));
@@ -58,14 +58,14 @@ async function askChunk(
   from: {
     readonly offered: OfferedSnapshot;
     readonly address: Address;
-    readonly patience: RequestOptions;
+    readonly timing: RequestOptions;
     readonly caller: Caller;
   },
 ): Promise<Uint8Array> {
-  const { offered, address, patience, caller } = from;
+  const { offered, address, timing, caller } = from;
   const { hash } = offered;
   const request = (id: number, timeoutMs: number): Request => ({ kind: "chunk", id, timeoutMs, hash, index });
-  const { content } = expectBody(await caller.ask({ kind: "node", address }, request, patience), "chunk");
+  const { content } = expectBody(await caller.ask({ kind: "node", address }, request, timing), "chunk");
   if (content !== undefined) return content;
   const message =
     "the node has replaced the snapshot, or found it damaged, before all of it was fetched; try again";
@@ -80,7 +80,7 @@ async function* inOrder(
   for (let next = 0; next < count || asked.length > 0; ) {
     while (next < count && asked.length < CHUNKS_ASKED_MAX) {
       const chunk = ask(next++);
-      // Whoever leaves early does not await it any more.
+      // Avoids an unhandled rejection if the consumer stops early.
       chunk.catch(() => undefined);
       asked.push(chunk);
     }

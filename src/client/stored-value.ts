@@ -3,7 +3,7 @@ import type { Client } from "./client.ts";
 
 const SHOWN_BYTES = 60;
 
-/** Rejects with the error of a modification, and, when the stored value did not fit it, with that as it is now. */
+/** Rethrows a modification's error. If the stored value caused it, adds the current value to the message. */
 export async function withStoredValue(client: Client, key: Uint8Array, error: unknown): Promise<never> {
   if (!(error instanceof KvdError) || !/^the stored value is not/.test(error.message)) throw error;
   const { record } = await client.get(key).catch(() => ({ record: undefined }));
@@ -12,7 +12,7 @@ export async function withStoredValue(client: Client, key: Uint8Array, error: un
   throw new KvdError(failure("bad_value", error.failure.outcome, message), error.requestId);
 }
 
-/** What no terminal shows, a line end above all, as `\\xHH`. */
+/** Escapes unprintable bytes, such as a trailing newline, as `\xHH`. */
 function shown(value: Uint8Array): string {
   const text = Array.from(value.subarray(0, SHOWN_BYTES), (byte) =>
     byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, "0")}`,

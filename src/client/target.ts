@@ -2,13 +2,13 @@ import type { Address } from "../base/seams.ts";
 import { invalidAddressReason } from "./endpoint-text.ts";
 import { misuse } from "./misuse.ts";
 
-/** Who may answer: the leader (or whoever forwards to it), one replica as good as another, or one node alone. */
+/** Where a request goes: to the leader (possibly forwarded), to any replica, or to one specific node. */
 export type Target =
   | { readonly kind: "leader" }
   | { readonly kind: "replica" }
   | { readonly kind: "node"; readonly address: Address };
 
-/** The node there; throws a `bad_request` for what is no address. */
+/** Targets one node. Throws `bad_request` for an invalid address. */
 export function nodeAt(address: Address): Target {
   const reason = invalidAddressReason(address);
   if (reason !== undefined) throw misuse(reason);

@@ -11,15 +11,15 @@ const IDLE: readonly Modification["op"][] = ["max", "min", "set-if-absent"];
 
 interface Timed {
   readonly request: TxnRequest;
-  /** Those of the transaction. */
+  /** The options of the transaction. */
   readonly options: FencedOptions;
 }
 
-/** A modification that gives a new key a time to live, which only a transaction can. */
+/** Wraps a modification in a transaction, the only operation that can also give a new key a TTL. */
 export function timedModify(key: Bytes, change: Modification, given: ModifyOptions): Timed {
   refuseUnfit("option", given, MODIFY_NAMES);
   const { ttlMs, value = true, previous = false, ...options } = given;
-  // The record before tells whether it was changed.
+  // The previous record shows whether anything changed.
   const asksBefore = previous || IDLE.includes(change.op);
   const modify: TxnDo = {
     ...change,
@@ -30,7 +30,7 @@ export function timedModify(key: Bytes, change: Modification, given: ModifyOptio
   return { request: { do: value ? [modify, { get: key }] : [modify] }, options };
 }
 
-/** The answer to such a transaction, as that of a modification. */
+/** Converts the reply of a `timedModify` transaction into that of a modification. */
 export function modifyReply(
   { answers, succeeded: _, ...answered }: TxnReply,
   { previous = false }: ModifyOptions,

@@ -8,8 +8,8 @@ import { changeOf, lifetimeOf, type Modification, newTtlOf } from "./operations.
 import type { Bytes, IntervalOptions, LifetimeOptions } from "./options.ts";
 
 /**
- * A question about one key; `is` is `=` by default. `revision` is the one of the last change. The numbers of
- * an absent key are 0; its value is unequal to all, and neither above nor below any.
+ * A condition on one key. `is` defaults to `=`, and `revision` is that of the last change. For an absent key
+ * all numbers are 0, and a value compare holds only with `!=`.
  */
 export type TxnCompare =
   | { readonly key: Bytes; readonly exists: boolean }
@@ -21,14 +21,14 @@ export type TxnCompare =
 /** One operation of a list. No list changes a key twice; a get sees what came before it in the list. */
 export type TxnDo =
   | ({ readonly put: Bytes; readonly value: Bytes; readonly previous?: boolean } & LifetimeOptions)
-  /** Answered as a put; a get behind it tells the new value. `ttlMs`: of a key that is made by this. */
+  /** Answered like a put; add a get to read the new value. `ttlMs` applies only if this creates the key. */
   | ({ readonly modify: Bytes; readonly previous?: boolean; readonly ttlMs?: number } & Modification)
   | { readonly delete: Bytes; readonly previous?: boolean }
   | { readonly deletePrefix: Bytes }
   | { readonly deleteRange: Pick<IntervalOptions, "start" | "end"> }
   | { readonly get: Bytes };
 
-/** If all compares hold `do` is done, else `else`; at most 1,000 entries and 4 MiB of keys and values in all. */
+/** Runs `do` if all compares hold, otherwise `else`. At most 1,000 entries and 4 MiB of keys and values. */
 export interface TxnRequest {
   readonly if?: readonly TxnCompare[];
   readonly do?: readonly TxnDo[];
@@ -36,7 +36,7 @@ export interface TxnRequest {
 }
 
 const REQUEST: Names<TxnRequest> = { if: true, do: true, else: true };
-/** What of a key is compared. */
+/** The properties of a key that can be compared. */
 const TARGETS = {
   exists: "flag",
   value: true,
@@ -47,7 +47,7 @@ const TARGETS = {
 const COMPARE = { key: true, is: true, ...TARGETS } as const;
 const RELATIONS: readonly Relation[] = ["=", "!=", "<", ">"];
 const INTERVAL: Names<Pick<IntervalOptions, "start" | "end">> = { start: true, end: true };
-/** What says what is done. */
+/** The properties that select an operation. */
 const WORD = {
   put: true,
   delete: true,
@@ -56,7 +56,7 @@ const WORD = {
   get: true,
   modify: true,
 } as const;
-/** By that word; one of the others may stand there undefined. */
+/** The allowed properties of each operation. Other selectors may be present if they are undefined. */
 const STEPS = {
   put: { ...WORD, value: true, previous: "flag", ttlMs: true, leaseId: true, keepTtl: "flag" },
   modify: { ...WORD, op: true, argument: true, expected: true, previous: "flag", ttlMs: true },
@@ -76,7 +76,7 @@ export function txnOperation(request: TxnRequest): OperationOf<"txn"> {
   };
 }
 
-/** The one of these that is named; what is undefined is absent. */
+/** Returns the one name that has a defined value. Throws unless there is exactly one. */
 function oneOf<Name extends string>(
   given: unknown,
   names: Readonly<Record<Name, unknown>>,
@@ -157,7 +157,7 @@ function stepOf(step: StepParts): TxnStep {
   }
   if (modify !== undefined) {
     const { op, argument, expected } = step;
-    // Its parts are looked at as those of any modification.
+    // `changeOf` validates these parts.
     const change = changeOf({
       op,
       ...(argument === undefined ? {} : { argument }),

@@ -5,17 +5,17 @@ import type { KeyInterval } from "../kv/key-record.ts";
 import type { Consistency, EventItem, ReplyBody, Request } from "../wire/client-messages.ts";
 import type { KeyChange, WatchEvent } from "./replies.ts";
 
-/** How long a node waits for something to tell before it says where it stands. */
+/** How long a node waits for a change before it reports progress. */
 const WAIT_MS = 5_000;
-/** Between two questions that nobody could answer. */
+/** The pause before a failed poll is retried. */
 const PAUSE_MS = 250;
 
 export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
 
-/** One question of a watch. */
+/** One long-poll request of a watch. */
 export interface Poll {
   readonly request: (id: number, timeoutMs: number) => Request;
-  /** From asking to the answer, `waitMs` included. */
+  /** Includes `waitMs`. */
   readonly timeoutMs: number;
   /** For how long the node may wait before it answers. */
   readonly waitMs: number;
@@ -26,35 +26,34 @@ export interface WatchDeps {
   /** One page, from whichever node can give it; rejects with a KvdError. */
   readonly ask: (poll: Poll) => Promise<WatchPage>;
   readonly timers: Timers;
-  /** How fresh the store's revision must be that a watch from now on begins after. */
+  /** How the current revision is read for a watch that starts now. */
   readonly consistency: () => Consistency;
 }
 
 export interface WatchPlan extends KeyInterval {
-  /** The first revision that is wanted; 0: the one after the store's present one. */
+  /** The first revision to report; 0 means the next one. */
   readonly from: number;
   readonly previous: boolean;
   readonly progress: boolean;
-  /** The patience until the first answer; later it asks for as long as it takes. */
+  /** The timeout of the first reply. After that, the watch retries indefinitely. */
   readonly timeoutMs: number;
 }
 
 type Phase =
   | { readonly kind: "open" }
-  /** By whoever watches. */
+  /** Closed by the caller. */
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly error: KvdError };
 
 /**
- * A watch under way: iterate over it once. Each change comes once, in order, none is left out, whatever
- * becomes of the nodes that it is asked of. A page is asked for when the one before has been read, so that
- * who does not read holds one page. The iteration ends after `close` or an abort, and throws when the watch
- * cannot go on.
+ * A running watch, which can be iterated once. It reports every change exactly once and in order, even when
+ * nodes fail. The next page is requested only after the previous one was read, so a slow reader holds one
+ * page. The iteration ends on `close` or abort, and throws if the watch cannot continue.
  */
 export class Watch implements AsyncIterable<WatchEvent> {
   /**
-   * Resolves to the first revision that is watched, once that is settled: changes that are asked for from
-   * then on are told. Rejects with a KvdError when nobody answered in time.
+   * Resolves to the first watched revision. Every change requested after that is reported. Rejects with a
+   * KvdError if no node answers in time.
    */
   readonly started: Promise<number>;
   readonly #plan: WatchPlan;
@@ -74,11 +73,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#from = plan.from;
     this.#first = this.#ask(0, plan.timeoutMs);
     this.started = this.#first.then(([event]) => this.#startOf(event));
-    // Whoever iterates is told.
+    // The iteration reports the same error.
     this.started.catch(() => undefined);
   }
 
-  /** Asks for nothing more; the iteration ends. More than once is harmless. */
+  /** Stops polling and ends the iteration. Idempotent. */
   close(): void {
     this.#end({ kind: "closed" });
   }
@@ -111,7 +110,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   async #nextPage(): Promise<readonly WatchEvent[] | undefined> {
-    // What was read is not kept for as long as the watch lasts.
+    // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
     while (!this.#hasEnded()) {
       try {
@@ -129,12 +128,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
     const { start, end, previous } = this.#plan;
     const page = { limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX, waitMs };
     const [from, skip] = [this.#from, this.#skip];
-    const request = (id: number, patienceMs: number): Request => {
+    const request = (id: number, leftMs: number): Request => {
       const consistency = this.#deps.consistency();
       return {
         kind: "watch",
         id,
-        timeoutMs: patienceMs,
+        timeoutMs: leftMs,
         start,
         end,
         from,
@@ -150,13 +149,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return eventsOf(reply.events, reply.next);
   }
 
-  /** The revision that was asked for, or the one after that at which the store stood. */
+  /** The requested revision, or else the one after the store's revision at the start. */
   #startOf(first: WatchEvent | undefined): number {
     if (this.#plan.from > 0) return this.#plan.from;
     return first === undefined ? this.#from : first.revision + 1;
   }
 
-  /** Throws what it failed with. */
+  /** Throws if the watch has failed. */
   #hasEnded(): boolean {
     if (this.#phase.kind === "failed") throw this.#phase.error;
     return this.#phase.kind === "closed";
@@ -165,11 +164,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #pause(): Promise<void> {
     const { signal } = this.#stop;
     return new Promise((resolve) => {
-      const timer = this.#deps.timers.after(PAUSE_MS, resolve);
-      signal.addEventListener("abort", () => {
+      const end = (): void => {
         timer.cancel();
+        signal.removeEventListener("abort", end);
         resolve();
-      });
+      };
+      const timer = this.#deps.timers.after(PAUSE_MS, end);
+      signal.addEventListener("abort", end);
     });
   }
 
@@ -181,7 +182,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 }
 
-/** A page without events tells how far the watch has come. */
+/** An empty page becomes a progress event. */
 function eventsOf(items: readonly EventItem[], next: number): readonly WatchEvent[] {
   if (items.length === 0) return [{ kind: "progress", revision: next - 1 }];
   return items.map((item, index) => {

@@ -14,9 +14,9 @@ export interface WatchesDeps {
   /** One page, from whichever node can give it; rejects with a KvdError. */
   readonly ask: (poll: Poll) => Promise<WatchPage>;
   readonly timers: Timers;
-  /** What this client has seen: an applied slot. */
+  /** The highest applied slot that this client has seen. */
   readonly token: () => Slot;
-  /** A watch's patience until its first answer when it names none. */
+  /** The default timeout of a watch's first reply. */
   readonly timeoutMs: number;
 }
 
@@ -29,7 +29,7 @@ export class Watches {
     this.#deps = deps;
   }
 
-  /** Throws a KvdError for options that cannot be meant. */
+  /** Throws a KvdError for invalid options. */
   begin(options: WatchOptions): Watch {
     const consistency = consistencyOf(options, READ_NAMES.watch);
     const { signal, from } = options;
@@ -54,7 +54,7 @@ export class Watches {
     return watch;
   }
 
-  /** Makes every iteration throw: it did not end because there was nothing more. */
+  /** Makes every iteration throw, so that readers do not mistake this for a normal end. */
   failAll(): void {
     const reason = failure("unavailable", "not_applied", "the client was closed");
     for (const watch of this.#open) watch.fail(reason);

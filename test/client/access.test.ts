@@ -11,6 +11,7 @@ t.test("endpoints are addresses, names, or several in one text", async (t) => {
     all,
     ["db1.example", "[::1]:7401"],
     [at("db1.example"), "[::1]:7401"],
+    "\u200bdb1.example\u200b,[::1]:7401\r",
     "db1.example, [::1]:7401,",
   ])
     t.same(withAccess({ endpoints, timeoutMs: 5 }, none), { endpoints: all, timeoutMs: 5 });
@@ -22,5 +23,6 @@ t.test("without endpoints the environment names the cluster, and the key for it"
   t.same(withAccess({}, given(variables)), { endpoints, keyFile: "admin.key" });
   t.same(withAccess({ key: "web.secret" }, given(variables)), { endpoints, key: "web.secret" });
   t.same(withAccess({}, given({})), { endpoints: [at("127.0.0.1")] }, "or the default port of this host");
+  t.equal(withAccess({}, given({ KVD_KEY_FILE: "admin.key" })).keyFile, "admin.key");
   t.throws(() => withAccess({}, given({ KVD_ENDPOINTS: "46119" })), /KVD_ENDPOINTS: .*'46119' is not HOST/);
 });

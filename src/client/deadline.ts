@@ -2,8 +2,8 @@ import { failure, KvdError } from "../base/errors.ts";
 import type { Clock, Timer, Timers } from "../base/seams.ts";
 import type { RequestOptions } from "./options.ts";
 
-/** How long a caller waits for something that takes several requests. */
-export class Patience {
+/** A timeout and an abort signal that span several requests. */
+export class Deadline {
   readonly #clock: Clock;
   readonly #over = new AbortController();
   readonly #outer: AbortSignal | undefined;
@@ -24,26 +24,26 @@ export class Patience {
     if (signal?.aborted === true) this.#over.abort();
   }
 
-  /** Aborted when it is over. */
+  /** Fires on timeout or abort. */
   get signal(): AbortSignal {
     return this.#over.signal;
   }
 
-  /** What is left of it for one request. */
+  /** Options that limit one request to the remaining time. */
   get request(): RequestOptions {
     const { signal } = this.#over;
     if (this.#timeoutMs === undefined) return { signal };
     return { signal, timeoutMs: Math.max(1, this.#endMs - this.#clock.nowMs()) };
   }
 
-  /** Throws when it is over; `what` is what was waited for. */
+  /** Throws after a timeout or abort. `what` describes the wait. */
   check(what: string): void {
     if (!this.#over.signal.aborted) return;
     const why = this.#outer?.aborted === true ? "given up by the caller" : `not within ${this.#timeoutMs} ms`;
     throw new KvdError(failure("timeout", "not_applied", `${what}: ${why}`));
   }
 
-  /** Nobody waits any more. */
+  /** Releases the timer and the listener. */
   end(): void {
     this.#timer?.cancel();
     this.#outer?.removeEventListener("abort", this.#onAbort);
