@@ -4,7 +4,7 @@ import { usageError } from "../program/program-error.ts";
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
-/** One line without its end, and its number from 1. */
+/** A line without its terminator, numbered from 1. */
 export interface ByteLine {
   readonly bytes: Uint8Array;
   readonly number: number;
@@ -19,7 +19,7 @@ export function lineText({ bytes, number }: ByteLine): string {
   }
 }
 
-/** The same text as UTF-8 without a byte order mark. Throws a usage error for what cannot be known for one. */
+/** Converts a stream to UTF-8 without a byte order mark. Throws a usage error for an unsupported encoding. */
 export async function* utf8Pieces(
   pieces: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, undefined> {
@@ -33,8 +33,8 @@ export async function* utf8Pieces(
 }
 
 /**
- * The lines of a text that comes in pieces, one at a time, in UTF-8 however it was saved; the last may lack its end. Throws a
- * usage error that names the line when one is longer than `bytesMax`: no more than that is ever held.
+ * Splits a stream into UTF-8 lines; the last needs no terminator. A line longer than `bytesMax` is a usage
+ * error, which bounds memory.
  */
 export async function* byteLines(
   pieces: AsyncIterable<Uint8Array>,
@@ -43,7 +43,7 @@ export async function* byteLines(
   let held: Uint8Array[] = [];
   let heldBytes = 0;
   let number = 1;
-  /** The last line ended with a carriage return: a line feed behind it belongs to that. */
+  /** The previous piece ended in CR, so a leading LF belongs to the same line end. */
   let isAfterReturn = false;
   const take = (part: Uint8Array): void => {
     heldBytes += part.length;
@@ -70,7 +70,7 @@ export async function* byteLines(
   if (heldBytes > 0) yield { bytes: Buffer.concat(held), number };
 }
 
-/** Where the lines of a piece end; both signs of Windows' line ends are one. */
+/** The offsets of the line ends in a piece. CRLF counts as one. */
 function* lineEnds(piece: Uint8Array): Generator<number, void, undefined> {
   let feed = piece.indexOf(LINE_FEED);
   let carriage = piece.indexOf(CARRIAGE_RETURN);

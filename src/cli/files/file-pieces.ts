@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 
-/** A file's content in pieces, as it is read; a program error for one that cannot be. */
+/** Streams a file. Throws a ProgramError if it cannot be read. */
 export async function* filePieces(path: string): AsyncGenerator<Uint8Array, void, undefined> {
   const stream = createReadStream(path);
   let failed: NodeJS.ErrnoException | undefined;

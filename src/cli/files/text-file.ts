@@ -15,12 +15,12 @@ export async function readBytes(path: string, advice = ADVICE): Promise<Uint8Arr
   }
 }
 
-/** The text of a file that people write, however it was saved. Rejects as `readBytes`, and for what is no text. */
+/** Reads and decodes a text file. Rejects like `readBytes`, and for an unsupported encoding. */
 export async function readText(path: string, advice = ADVICE): Promise<string> {
   return textIn(await readBytes(path, advice), path);
 }
 
-/** The same at once. */
+/** The synchronous form of `readText`. */
 export function readTextSync(path: string, advice = ADVICE): string {
   let bytes: Uint8Array;
   try {
@@ -31,7 +31,7 @@ export function readTextSync(path: string, advice = ADVICE): string {
   return textIn(bytes, path);
 }
 
-/** The text in what was read; throws a usage error with the name of its file, its line and the cause for what is none. */
+/** Decodes a file's bytes. Throws a usage error with the file, line and cause. */
 export function textIn(bytes: Uint8Array, name: string): string {
   try {
     return savedText(bytes);

@@ -3,7 +3,7 @@ import { LineCounter, parseDocument } from "yaml";
 import type { z } from "zod";
 import { usageError } from "../program/program-error.ts";
 
-/** What is wrong in one line, from 1. */
+/** A problem in one line, numbered from 1. */
 export interface LineProblem {
   readonly line: number;
   readonly reason: string;
@@ -13,20 +13,20 @@ export interface YamlText {
   readonly document: Document.Parsed;
   /** The line of a character. */
   readonly lineOf: (offset: number) => number;
-  /** Why it is not YAML; empty when it is. */
+  /** Syntax errors; empty for valid YAML. */
   readonly problems: readonly LineProblem[];
 }
 
-/** Of a web page or a word processor, where blanks are meant: at the start of a line and behind a colon. */
+/** No-break spaces from web pages and word processors, in the indentation or after a colon. */
 const FOREIGN_BLANK = /(?<=^\s*|:\s*)[\u00a0\u202f]/gm;
 
-/** Reads YAML, and says what is wrong with it in the words of those who write settings. */
+/** Parses YAML, and explains syntax errors without the parser's jargon. */
 export function readYaml(saved: string): YamlText {
   const text = saved.replaceAll(FOREIGN_BLANK, " ");
   const lines = new LineCounter();
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
   const lineOf = (offset: number): number => lines.linePos(offset).line;
-  // One mistake is often several to the parser.
+  // The parser often reports one mistake several times.
   const tabs = document.errors.filter(({ code }) => code === "TAB_AS_INDENT");
   const errors = tabs.length > 0 ? tabs : document.errors;
   const lineNumbers = errors.map(({ pos }) => lineOf(pos[0]));
@@ -35,7 +35,7 @@ export function readYaml(saved: string): YamlText {
   return { document, lineOf, problems: problems.length > 0 ? problems : marksFor(text) };
 }
 
-/** Values that YAML reads as a tag, or as the name of another value which is not there. */
+/** Finds values that YAML would silently read as a tag, an unused anchor or an unknown alias. */
 function marksFor(text: string): readonly LineProblem[] {
   return text.split("\n").flatMap((line, index) => {
     const [, sign = "", rest = ""] = /^\s*[\w.-]+:\s+([*&]|!(?!!))([^\s!]*)/.exec(line) ?? [];
@@ -58,7 +58,7 @@ function explain(
   text: string,
   lineOf: (offset: number) => number,
 ): LineProblem {
-  // Where a line is expected the parser counts from the comments before it on.
+  // The parser's position may point at comments before the faulty line.
   const at = pos[0] + (/^(?:\s|#.*)*/.exec(text.slice(pos[0]))?.[0].length ?? 0);
   const here = { line: lineOf(pos[0]) };
   const content = { line: lineOf(Math.min(at, Math.max(0, text.trimEnd().length - 1))) };
@@ -95,7 +95,7 @@ function explain(
     case "MULTIPLE_DOCS":
       return { ...here, reason: "--- begins a second document: take it away" };
     default: {
-      // Where a line begins, it belongs to none of the sections above.
+      // An error at the start of a line means that its indentation fits no section.
       const isLineStart = /(?:^|\n)\s*$/.test(text.slice(0, at));
       return isLineStart ? { ...content, reason: OUT_OF_LINE } : { ...here, reason: MISPLACED };
     }
@@ -114,8 +114,8 @@ function badStart(sign = "this sign"): string {
 }
 
 /**
- * What a YAML text holds, as `schema` has it. Throws an Error that says what is wrong; `what` is what should be there.
- * `formats`: those that this version knows, of a file that names its own.
+ * Parses YAML and validates it against `schema`, or throws an Error. `what` describes the expected file, and
+ * `formats` lists the supported values of its `format` field.
  */
 export function parseYaml<Schema extends z.ZodType>(
   text: string,
@@ -126,7 +126,7 @@ export function parseYaml<Schema extends z.ZodType>(
   const { document, problems } = readYaml(text);
   const [broken] = problems;
   if (broken !== undefined) throw usageError(`line ${broken.line}: not YAML: ${broken.reason}`);
-  // Looked at first: another format has other fields, too.
+  // Checked first, because another format may also have other fields.
   const format = document.get("format");
   if (formats !== undefined && typeof format === "number" && !formats.includes(format))
     throw unknownFormat(format, Math.max(...formats));

@@ -11,13 +11,13 @@ import type { LinePlace } from "./line-place.ts";
 import { argumentsOf, placeOf } from "./line-place.ts";
 import { PROMPT_WORDS } from "./prompt-words.ts";
 
-/** Whole words that may stand under the cursor, and what is typed of them: all of them begin with it. */
+/** Candidates for the word under the cursor. All of them start with `typed`. */
 export interface Completion {
   readonly candidates: readonly string[];
   readonly typed: string;
 }
 
-/** What a cluster knows. Must not take long, and not fail. */
+/** Completions that come from the cluster. Calls must be quick and never reject. */
 export interface WordSource {
   /** Some keys that begin with `prefix`, ascending. */
   keys(prefix: Uint8Array): Promise<readonly Uint8Array[]>;
@@ -25,7 +25,7 @@ export interface WordSource {
   nodes(): Promise<readonly string[]>;
 }
 
-/** Completes the last word of a line: a verb, an option, one of its choices, a key or a node that there is. */
+/** Completes the last word of a line: a verb, an option, a choice, an existing key or a node. */
 export async function complete(program: Completable, line: string, source: WordSource): Promise<Completion> {
   const place = placeOf(program, line);
   const { current } = place ?? {};
@@ -34,7 +34,7 @@ export async function complete(program: Completable, line: string, source: WordS
   const found = wordsAt(program, place);
   const words = typeof found === "string" ? await knownWords(found, current?.word ?? "", source) : found;
   const candidates = words.filter((word) => word.startsWith(typed));
-  // The only one is whole: the next word may begin.
+  // A unique match gets a trailing space.
   return { candidates: candidates.length === 1 ? candidates.map((word) => `${word} `) : candidates, typed };
 }
 
@@ -61,7 +61,7 @@ function allFirstWords(program: Completable): readonly string[] {
     .sort();
 }
 
-/** `keys` of `[keys..]`; the last one of a list stands for all that follow. */
+/** `keys` for `[keys..]`. A variadic last argument covers all later positions. */
 function argumentName(command: Command, index: number): string | undefined {
   const names = argumentsOf(command);
   const last = names.at(-1);

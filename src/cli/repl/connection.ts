@@ -3,23 +3,23 @@ import type { Run } from "../program/command.ts";
 import { withClient } from "../session/session.ts";
 import type { WordSource } from "./completer.ts";
 
-/** Asking for the prompt and for completions holds nobody up for longer. */
+/** The longest that the prompt or a completion waits for the cluster. */
 const LOOK_MS = 250;
-/** The first answer also takes opening a link. */
+/** The first request also has to open a link. */
 const FIRST_LOOK_MS = 1_000;
 const COMPLETED_KEYS_MAX = 50;
 
-/** Whom the prompt talks to, as far as it knows. */
+/** The last known state of the connection. */
 export type ConnectionState =
   | { readonly kind: "unconnected" }
   | { readonly kind: "connected"; readonly node: string; readonly revision: number };
 
-/** What the prompt itself asks of the cluster, by the clients of its commands. Nothing here fails. */
+/** The prompt's own queries, sent through the session's clients. They never reject. */
 export class Connection implements WordSource {
   readonly #run: Run;
   #state: ConnectionState = { kind: "unconnected" };
 
-  /** `run` is one without arguments: its environment names the endpoints. */
+  /** `run` has no arguments; its environment supplies the endpoints. */
   constructor(run: Run) {
     this.#run = run;
   }
@@ -28,7 +28,7 @@ export class Connection implements WordSource {
     return this.#state;
   }
 
-  /** Looks whether somebody answers, and how far the store is. */
+  /** Checks which node answers, and reads the store's revision. */
   async look(): Promise<ConnectionState> {
     const timeoutMs = this.#state.kind === "connected" ? LOOK_MS : FIRST_LOOK_MS;
     try {

@@ -10,18 +10,18 @@ export interface HintLineOptions {
   readonly input: NodeJS.EventEmitter;
   readonly lines: Interface;
   readonly hintOf: (line: string) => string;
-  /** Whether there is somebody to read hints now: no command is running. */
+  /** Whether the prompt is waiting for input. */
   readonly isAwaited: () => boolean;
 }
 
-/** Shows in grey, behind the cursor at the end of the line, what may follow. */
+/** Shows the remaining arguments in grey after the cursor. */
 export class HintLine {
   readonly #options: HintLineOptions;
   isOn = true;
   #isShown = false;
   #isPlanned = false;
 
-  /** Takes hold of `input`'s keys: before the line editor to wipe a hint away, behind it to draw one. */
+  /** Listens to keys before the line editor, to erase the hint, and after it, to draw the next one. */
   constructor(options: HintLineOptions) {
     this.#options = options;
     options.input.prependListener("keypress", () => this.#wipe());
@@ -34,7 +34,7 @@ export class HintLine {
     process.stdout.write(CLEAR_BEHIND);
   }
 
-  /** Once for all the keys of one paste. */
+  /** Schedules a single redraw for all keys of a paste. */
   #plan(): void {
     if (!this.isOn || this.#isPlanned) return;
     this.#isPlanned = true;
@@ -50,7 +50,7 @@ export class HintLine {
     const hint = hintOf(lines.line);
     const { rows, cols } = lines.getCursorPos();
     const room = (process.stdout.columns || 80) - cols - 1;
-    // A hint that would wrap could not be wiped away.
+    // A hint that wraps could not be erased.
     if (hint === "" || rows > 0 || hint.length > room) return;
     this.#isShown = true;
     process.stdout.write(`${SAVE_CURSOR}${GREY}${hint}${PLAIN}${RESTORE_CURSOR}`);

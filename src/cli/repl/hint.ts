@@ -3,7 +3,7 @@ import { SCRIPT_WORDS } from "../script/script-words.ts";
 import { argumentsOf, placeOf } from "./line-place.ts";
 import { PROMPT_WORDS } from "./prompt-words.ts";
 
-/** What may follow a line, to be shown behind the cursor; empty when nothing is known. */
+/** The hint to show after the cursor, or an empty string. */
 export function hintOf(program: Completable, line: string): string {
   const place = placeOf(program, line);
   if (place === undefined) return "";
@@ -16,12 +16,12 @@ export function hintOf(program: Completable, line: string): string {
   const typed = place.arguments + (current === undefined ? 0 : 1);
   const all = argumentsOf(command);
   const last = all.at(-1);
-  // The last one may stand for many.
+  // The last argument may be variadic.
   const left = typed >= all.length && last?.includes("..") === true ? [last] : all.slice(typed);
   return left.length === 0 ? "" : `${current === undefined ? "" : " "}${left.join(" ")}`;
 }
 
-/** Of a line that is one word, whole or in part: its arguments once it is a command. */
+/** The hint for a line of one word: its arguments, once the word is a complete command. */
 function hintOfFirst(program: Completable, line: string): string {
   const whole = placeOf(program, `${line} `);
   if (whole?.command !== undefined) return ` ${hintOf(program, `${line} `)}`;

@@ -4,17 +4,14 @@ import { join } from "node:path";
 
 export const HISTORY_LINES_MAX = 1_000;
 
-/** Where lines are remembered, for their owner alone; undefined when `KVCLI_HISTFILE` is empty. */
+/** The path of the history file; undefined if `KVCLI_HISTFILE` is empty. */
 export function historyPath(environment: Readonly<Record<string, string | undefined>>): string | undefined {
   const named = environment["KVCLI_HISTFILE"];
   if (named === "") return undefined;
   return named ?? join(homedir(), ".kvcli_history");
 }
 
-/**
- * The lines that were typed before, across processes. A file that cannot be read or written costs no more
- * than the memory.
- */
+/** The prompt's history, shared between processes. I/O errors only lose history. */
 export class HistoryFile {
   readonly #path: string | undefined;
 
@@ -22,7 +19,7 @@ export class HistoryFile {
     this.#path = path;
   }
 
-  /** Newest first, no more than are kept; the file is cut down to them. */
+  /** Returns the most recent lines, newest first, and trims a file that has grown too long. */
   load(): readonly string[] {
     if (this.#path === undefined) return [];
     try {
@@ -36,14 +33,14 @@ export class HistoryFile {
     }
   }
 
-  /** Adds one at once; a line that begins with a blank is nobody's business. */
+  /** Appends a line. As in a shell, a leading space keeps it out of the history. */
   add(line: string): void {
     if (this.#path === undefined || line.trim() === "" || line.startsWith(" ")) return;
     try {
       writeFileSync(this.#path, `${line}\n`, { flag: "a", mode: 0o600 });
       chmodSync(this.#path, 0o600);
     } catch {
-      // The prompt is of use without it.
+      // The prompt works without a history file.
     }
   }
 }

@@ -2,12 +2,12 @@ import type { Interface, Key } from "node:readline";
 
 export interface HistorySearchOptions {
   readonly lines: Interface & { readonly history?: readonly string[] };
-  /** The prompt that belongs there when nothing is searched. */
+  /** The normal prompt, restored after a search. */
   readonly promptText: () => string;
 }
 
 interface Search {
-  /** What was typed before the search. */
+  /** The line before the search began. */
   readonly original: string;
   readonly query: string;
   /** Which line of the history is shown, 0 for the newest; -1 before the first is found. */
@@ -16,8 +16,8 @@ interface Search {
 }
 
 /**
- * Ctrl-R as shells have it: what is typed is looked for in earlier lines, backwards; Ctrl-R goes further back,
- * Ctrl-S forward again, Ctrl-G gives up, and any other key acts on the line that was found.
+ * Reverse incremental search, as in bash. Ctrl-R goes to an older match, Ctrl-S to a newer one, and Ctrl-G
+ * cancels. Any other control key ends the search and acts on the match.
  */
 export class HistorySearch {
   readonly #options: HistorySearchOptions;
@@ -28,7 +28,7 @@ export class HistorySearch {
     this.#options = options;
   }
 
-  /** Begins with what stands on the line. */
+  /** Starts a search for the current line. */
   begin(): void {
     const { line } = this.#options.lines;
     this.#search = { original: line, query: line, at: -1, hasFailed: false };
@@ -36,7 +36,7 @@ export class HistorySearch {
     else this.#look(line, 0, 1);
   }
 
-  /** Whether a search is under way, and the key was a part of it. */
+  /** Returns true if a running search consumed the key. */
   takes(text: string | undefined, key: Key): boolean {
     const search = this.#search;
     if (search === undefined) return false;
@@ -53,7 +53,10 @@ export class HistorySearch {
     return true;
   }
 
-  /** Shows the first line with `query` in it from `from` on, older ones for a `step` of 1; else what was shown stays. */
+  /**
+   * Shows the first match at or beyond `from`; a `step` of 1 searches older lines. No match leaves the line
+   * as it is.
+   */
   #look(query: string, from: number, step: 1 | -1): void {
     const { lines } = this.#options;
     const history = lines.history ?? [];
@@ -83,7 +86,7 @@ export class HistorySearch {
     lines.write(null, { ctrl: true, name: "e" });
     lines.write(null, { ctrl: true, name: "u" });
     lines.write(line);
-    // Both at once: a prompt that stands there by itself would look as if the line were gone.
+    // Redraw prompt and line together, or the line would seem to vanish.
     lines.setPrompt(prompt);
     lines.prompt(true);
   }

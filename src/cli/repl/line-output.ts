@@ -1,9 +1,6 @@
 import { Writable } from "node:stream";
 
-/**
- * What the line editor writes to: the process's stdout, unless a command is being run. What is typed or
- * pasted meanwhile is not shown before its turn.
- */
+/** The line editor's output: stdout, muted while a command runs so that type-ahead appears only in its turn. */
 export class LineOutput extends Writable {
   readonly isTTY = true;
   isMuted = false;

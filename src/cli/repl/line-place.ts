@@ -4,19 +4,19 @@ import type { Completable } from "../program/completion.ts";
 import type { Token } from "../script/words.ts";
 import { tokensOf } from "../script/words.ts";
 
-/** Where the end of a line that is being typed stands in its command. */
+/** The position of the cursor within the command being typed. */
 export interface LinePlace {
-  /** The innermost command that is named; undefined while that is being typed, or is not known. */
+  /** The innermost command so far; undefined while it is incomplete or unknown. */
   readonly command: Command | undefined;
-  /** Those that may be named here: of the program, or of a group. */
+  /** The commands that are valid here: the program's, or a group's. */
   readonly siblings: readonly Command[];
-  /** How many arguments that are no options stand before the one under the cursor. */
+  /** The number of positional arguments before the cursor. */
   readonly arguments: number;
-  /** The option whose value stands under the cursor. */
+  /** The option whose value is being typed. */
   readonly option: string | undefined;
-  /** Whether an option before it changes how keys are written. */
+  /** Whether `--key-encoding` came earlier. */
   readonly isEncoded: boolean;
-  /** What is typed of the word under the cursor; undefined: it has not begun. */
+  /** The word under the cursor; undefined between words. */
   readonly current: Token | undefined;
 }
 
@@ -65,7 +65,7 @@ function valueOption(options: NonNullable<Command["options"]>, word: string): st
   return found?.[1].type === "string" ? found[0] : undefined;
 }
 
-/** The arguments that a command's usage names, as they stand there: `<key>`, `[keys..]`. */
+/** The arguments in a command's usage, such as `<key>` and `[keys..]`. */
 export function argumentsOf(command: Command): readonly string[] {
   return command.usage.split(" ").slice(1);
 }

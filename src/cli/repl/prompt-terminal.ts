@@ -2,7 +2,7 @@ import type { CaptureOptions } from "../script/captured-terminal.ts";
 import { CapturedTerminal } from "../script/captured-terminal.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
-/** The terminal of the commands that are typed at the prompt: it is the prompt's line editor that asks. */
+/** The terminal for commands typed at the prompt. Their questions go through the prompt's line editor. */
 export class PromptTerminal extends CapturedTerminal {
   override readonly isInteractive = true;
   override readonly isShell = true;

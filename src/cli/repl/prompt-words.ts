@@ -1,4 +1,4 @@
-/** What can be typed at the prompt alone. */
+/** Commands that exist only at the prompt. */
 export const PROMPT_WORDS: readonly (readonly [usage: string, describe: string])[] = [
   ["help [COMMAND]", "this list, or all about one command; also ?"],
   ["connect HOST:PORT[,...]", "talk to another cluster"],

@@ -31,11 +31,11 @@ export interface PromptOptions {
   readonly program: Program;
   readonly terminal: Terminal;
   readonly clients: SharedClients;
-  /** Variables that hold before the process's own. */
+  /** Overrides the process's environment. */
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Runs what is typed, line by line, until somebody leaves. */
+/** Runs the interactive prompt until the user quits. */
 export function runPrompt(options: PromptOptions): Promise<ExitCode> {
   return new Promise((resolve) => new Prompt(options, () => resolve(EXIT_CODES.done)).start());
 }
@@ -45,7 +45,7 @@ type Activity =
   | { readonly kind: "running" }
   | { readonly kind: "left" };
 
-/** The line editor, and what is typed into it. */
+/** Connects the line editor to the interpreter. */
 class Prompt {
   readonly #program: Program;
   readonly #terminal: PromptTerminal;
@@ -60,9 +60,9 @@ class Prompt {
   readonly #search: HistorySearch;
   readonly #hints: HintLine;
   readonly #retry: NodeJS.Timeout;
-  /** What was typed, or pasted, while a command was running. */
+  /** Lines typed or pasted while a command was running. */
   #queue: string[] = [];
-  /** Until the first prompt is shown, lines that are typed ahead only wait. */
+  /** Starts as `running`, so that type-ahead waits for the first prompt. */
   #activity: Activity = { kind: "running" };
   #isTimed = false;
 
@@ -122,7 +122,7 @@ class Prompt {
     if (this.#activity.kind === "awaiting") await this.#runQueue(true);
   }
 
-  /** Runs the lines in the order in which they were typed. `isShown`: the first one stands behind its prompt already. */
+  /** Runs the queued lines in order. `isShown` means that the first one is already on the screen. */
   async #runQueue(isShown: boolean): Promise<void> {
     this.#activity = { kind: "running" };
     for (let shown = isShown; this.#queue.length > 0 && this.#isRunning; shown = false) {
@@ -137,11 +137,11 @@ class Prompt {
     return this.#activity.kind === "running";
   }
 
-  /** Shows the prompt, and what has been typed behind it already. */
+  /** Shows the prompt, followed by any type-ahead. */
   async #await(): Promise<void> {
     await this.#connection.look();
     if (this.#activity.kind === "left") return;
-    // Typed while the cluster was asked.
+    // More lines arrived during that request.
     if (this.#queue.length > 0) return this.#runQueue(false);
     this.#activity = { kind: "awaiting", isLeaving: false };
     this.#output.isMuted = false;
@@ -164,7 +164,7 @@ class Prompt {
     this.#lines.prompt(true);
   }
 
-  /** While nobody answers, it is tried again and again, and shown as soon as somebody does. */
+  /** Retries while disconnected, and updates the prompt once a node answers. */
   async #reconnect(): Promise<void> {
     if (this.#activity.kind !== "awaiting" || this.#connection.state.kind === "connected") return;
     const { kind } = await this.#connection.look();
@@ -175,7 +175,7 @@ class Prompt {
     const line = typed.replace(/^\s*\?(?=\s|$)/, "help");
     const startMs = performance.now();
     try {
-      if (this.#interpreter.isInTxn || !this.#runPromptWord(line)) await this.#interpreter.run(line);
+      if (this.#interpreter.isInTxn || !this.#runPromptWord(line)) await this.#interpret(line);
     } catch (error) {
       reportError(this.#program, error, { argv: [], terminal: this.#terminal });
     }
@@ -185,8 +185,19 @@ class Prompt {
     if (this.#isTimed) this.#terminal.err(`${(performance.now() - startMs).toFixed(1)} ms\n`);
   }
 
-  /** Whether the line was one of the prompt's own; throws for one that is malformed. */
+  async #interpret(line: string): Promise<void> {
+    await this.#interpreter.run(line);
+    if (!this.#interpreter.hasRefusedTxnLine || this.#queue.length === 0) return;
+    this.#queue = [];
+    this.#terminal.err(
+      "the lines pasted after this one were dropped, so that no part of the transaction runs\n",
+    );
+  }
+
+  /** Runs a prompt-only command. Returns false for any other line, and throws for a malformed one. */
   #runPromptWord(line: string): boolean {
+    // The interpreter has to see a `multi` line even when it is malformed.
+    if (/^\s*multi\b/i.test(line)) return false;
     const [word = "", argument, ...others] = wordsOf(line);
     if (others.length > 0) return false;
     switch (word.toLowerCase()) {
@@ -219,7 +230,7 @@ class Prompt {
     }
   }
 
-  /** Of a verb the program's own help is shown. */
+  /** Returns false for a verb, whose help the program prints. */
   #help(word: string | undefined): boolean {
     const own = [...SCRIPT_WORDS, ...PROMPT_WORDS];
     const found = own.find(([usage]) => usage.split(" ")[0] === word);
@@ -255,12 +266,12 @@ class Prompt {
     });
   }
 
-  /** Ctrl-C: cancels the command, else the line, else leaves when it comes twice. */
+  /** Ctrl-C cancels the running command or clears the line. Twice on an empty line, it quits. */
   #onInterrupt(): void {
     switch (this.#activity.kind) {
       case "running":
         this.#queue = [];
-        // In raw mode it is no signal; commands that wait for one are told all the same.
+        // Raw mode raises no SIGINT, so emit it for commands that wait for one.
         if (process.listenerCount("SIGINT") > 0) process.emit("SIGINT");
         this.#interpreter.interrupt();
         break;

@@ -4,14 +4,14 @@ import { PassThrough } from "node:stream";
 
 const TAB = 9;
 
-/** Whether a key is taken here, and is nothing to the line editor. */
+/** Returns true to consume a key and hide it from the line editor. */
 export type TakeKey = (text: string | undefined, key: Key) => boolean;
 
-/** The keys of a terminal as a line editor reads them, without those that are taken before it sees them. */
+/** The line editor's input: the terminal's keys, minus those that were consumed first. */
 export class TypedKeys extends PassThrough {
   readonly isTTY = true;
   readonly #source: NodeJS.ReadStream;
-  /** Of those that have come, and are text: one at the end of what came at once is a key that was pressed. */
+  /** Pending tabs that are pasted text. Only a tab at the end of a chunk counts as a key press. */
   #pastedTabs = 0;
 
   constructor(source: NodeJS.ReadStream) {
@@ -20,12 +20,12 @@ export class TypedKeys extends PassThrough {
     source.once("end", () => this.end());
   }
 
-  /** From here on `lines`, made with this as its input, is given what `isTaken` leaves. */
+  /** Starts forwarding keys to `lines`, whose input is this stream, unless `isTaken` consumes them. */
   serve(lines: Interface, isTaken: TakeKey): void {
     this.#source.on("data", (typed: Uint8Array) => {
       this.#pastedTabs = typed.subarray(0, -1).filter((byte) => byte === TAB).length;
     });
-    // Told of `lines`, Node would put what is pasted into the middle of a line at its end.
+    // If given `lines`, Node would append text pasted mid-line to the end of the line.
     emitKeypressEvents(this.#source);
     this.#source.on("keypress", (text: string | undefined, key: Key) => {
       if (isTaken(text, key)) return;

@@ -1,18 +1,18 @@
 import { usageError } from "../program/program-error.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
-/** More than any value in any form; what is said beyond it is not remembered. */
+/** Fits any value in any output format. Longer output is not captured. */
 const CAPTURED_BYTES_MAX = 8 * 1024 * 1024;
 
 export interface CaptureOptions {
-  /** Variables that hold before the process's own. */
+  /** Overrides the process's environment. */
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Whether stdin is where the commands come from, so that none of them may read it. */
+  /** Set if the commands come from stdin, which they then cannot read themselves. */
   readonly isInputTaken: boolean;
   readonly isQuiet: boolean;
 }
 
-/** The terminal of a script's commands: remembers what each of them printed, for `expect`. */
+/** The terminal for a script's commands. It captures their output for `expect`. */
 export class CapturedTerminal implements Terminal {
   readonly environment: Record<string, string | undefined>;
   readonly isInputTty: boolean;
@@ -34,7 +34,7 @@ export class CapturedTerminal implements Terminal {
     this.isErrorTty = base.isErrorTty;
   }
 
-  /** What was printed since the last `forget`; undefined when that is too much to remember. */
+  /** The output since the last `forget`; undefined if it was too long. */
   get captured(): Uint8Array | undefined {
     return this.#capturedBytes > CAPTURED_BYTES_MAX ? undefined : Buffer.concat(this.#captured);
   }

@@ -18,7 +18,7 @@ const REPEATS_MAX = 1_000_000;
 
 type Mode =
   | { readonly kind: "plain" }
-  /** `lines` are what stands after `then`. */
+  /** `lines` is the text after `then`. */
   | { readonly kind: "txn"; readonly condition: string; readonly lines: string[] };
 
 export interface InterpreterOptions {
@@ -28,30 +28,39 @@ export interface InterpreterOptions {
 }
 
 /**
- * Runs lines one after another as a script or a prompt has them: the program's verbs with one client for
- * all, and the words of scripts. Errors are lines on stderr, as those of the program.
+ * Runs the lines of a script or prompt: the program's verbs, which share one client, and the script commands.
+ * Errors are reported on stderr.
  */
 export class Interpreter {
   readonly #options: InterpreterOptions;
   #mode: Mode = { kind: "plain" };
   #interrupt = new AbortController();
+  #hasRefusedTxnLine = false;
 
   constructor(options: InterpreterOptions) {
     this.#options = options;
   }
 
-  /** Whether the lines are gathered for a transaction. */
+  /** Whether a `multi` is open. */
   get isInTxn(): boolean {
     return this.#mode.kind === "txn";
   }
 
-  /** Cancels the line that is being run; what was sent may still be executed, and is told so. */
+  /**
+   * Whether the last line was a malformed part of a transaction. Lines that are already queued must not run then:
+   * they would apply the transaction in part, or without its condition.
+   */
+  get hasRefusedTxnLine(): boolean {
+    return this.#hasRefusedTxnLine;
+  }
+
+  /** Cancels the running line. A request that was already sent may still be executed, and the error says so. */
   interrupt(): void {
     this.#interrupt.abort();
     this.#options.clients.close();
   }
 
-  /** Forgets a transaction that was begun. */
+  /** Discards an open transaction. */
   discard(): void {
     this.#mode = { kind: "plain" };
   }
@@ -59,12 +68,14 @@ export class Interpreter {
   async run(line: string): Promise<ExitCode> {
     const { program, terminal } = this.#options;
     this.#interrupt = new AbortController();
+    this.#hasRefusedTxnLine = false;
     let words: readonly string[] = [];
     try {
       if (this.#mode.kind === "txn") return await this.#gather(this.#mode, line);
       words = wordsOf(line);
       return await this.#runWords(words, line);
     } catch (error) {
+      this.#hasRefusedTxnLine = this.isInTxn || /^\s*multi\b/i.test(line);
       return reportError(program, error, { argv: words, terminal });
     }
   }
@@ -147,7 +158,7 @@ export class Interpreter {
       this.discard();
       return this.#runVerb(["txn", "--", textOfTxn(mode)]);
     }
-    // What is mistyped is said at once, and does not become a part of it.
+    // Reports a malformed line immediately, and keeps it out of the transaction.
     if (verb !== "else") parseTxn(`then\n${line}`);
     mode.lines.push(line);
     return EXIT_CODES.done;
@@ -155,6 +166,6 @@ export class Interpreter {
 }
 
 function textOfTxn({ condition, lines }: Extract<Mode, { kind: "txn" }>): string {
-  const compares = condition === "" ? "" : `if ${condition.replace(/^if\s+/, "")} `;
+  const compares = condition === "" ? "" : `if ${condition.replace(/^if\s+/i, "")} `;
   return `${compares}then\n${lines.join("\n")}`;
 }

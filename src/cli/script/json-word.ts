@@ -1,6 +1,6 @@
 /**
- * Where the JSON object or list that begins at `start` ends, half-open; undefined when there is none. It is one word as it stands,
- * quotes and blanks included: a shell would take them away.
+ * The index just past the JSON object or array at `start`; undefined if there is no valid one. Callers treat
+ * it as one literal word, because shell quoting would strip its quotes.
  */
 export function jsonEnd(text: string, start: number): number | undefined {
   let depth = 0;

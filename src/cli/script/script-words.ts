@@ -1,7 +1,7 @@
 import type { Command } from "../program/command.ts";
 import { nameOf } from "../program/command.ts";
 
-/** What a line can say beyond the program's verbs. */
+/** Commands of scripts and the prompt, in addition to the program's verbs. */
 export const SCRIPT_WORDS: readonly (readonly [usage: string, describe: string])[] = [
   ["expect VALUE", "that the command before printed exactly this"],
   ["wait 300ms", "do nothing for so long"],
@@ -14,7 +14,7 @@ export const SCRIPT_WORDS: readonly (readonly [usage: string, describe: string])
   ["discard", "forget it"],
 ];
 
-/** All that may stand at the start of a line. */
+/** Every word that can start a line. */
 export function firstWords(commands: readonly Command[]): readonly string[] {
   const verbs = commands.flatMap((command) => [nameOf(command), ...(command.aliases ?? [])]);
   return [...verbs, "help", "multi", "expect"];

@@ -5,22 +5,19 @@ import { EXIT_CODES } from "../program/exit-codes.ts";
 import { usageError } from "../program/program-error.ts";
 import type { Interpreter } from "./interpreter.ts";
 
-/** Of a line that failed: enough to know it by. */
+/** How much of a failed line is quoted. */
 const SHOWN_CHARACTERS = 80;
 
-/** Signs without a width, which editors and web pages leave at the ends of lines; DOS ends a file with a control sign. */
-const UNSEEN = /^[\u200b\u2060\ufeff]+|[\u200b\u2060\ufeff\p{Cc}]+$/gu;
-
 export interface ScriptOptions {
-  /** What a line that fails is told to. */
+  /** Prints a diagnostic. */
   readonly say: (text: string) => void;
-  /** Go on after a line that failed; the first status counts. */
+  /** Continues after a failed line, unless it is a malformed part of a transaction. */
   readonly keepGoing: boolean;
-  /** Say each line before it is run. */
+  /** Prints each line before running it. */
   readonly echo: boolean;
 }
 
-/** Runs a script to its exit status: that of the first line that failed, after which it stops. */
+/** Runs a script. Returns the status of the first line that failed, or 0. */
 export async function runScript(
   interpreter: Interpreter,
   lines: AsyncIterable<ByteLine>,
@@ -28,12 +25,12 @@ export async function runScript(
 ): Promise<ExitCode> {
   let status: ExitCode = EXIT_CODES.done;
   for await (const { bytes, number } of lines) {
-    const line = lineText({ bytes, number }).replace(UNSEEN, "");
+    const line = lineText({ bytes, number });
     if (echo && line.trim() !== "") say(`+ ${line}`);
     const ended = await interpreter.run(line);
     if (ended === EXIT_CODES.done) continue;
     say(`line ${number} ended with status ${ended}: ${shortened(line.trim())}`);
-    if (!keepGoing) return ended;
+    if (!keepGoing || interpreter.hasRefusedTxnLine) return status === EXIT_CODES.done ? ended : status;
     if (status === EXIT_CODES.done) status = ended;
   }
   if (interpreter.isInTxn) throw usageError("the script ends between multi and exec: nothing of it was done");

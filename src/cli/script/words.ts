@@ -2,25 +2,27 @@ import { usageError } from "../program/program-error.ts";
 import { bytesOfWord, wordOfByte, wordOfBytes } from "../syntax/word-bytes.ts";
 import { jsonEnd } from "./json-word.ts";
 
-/** One word of a line, where it stands in it, and how it was written. */
+/** One word of a line, with its position and quoting. */
 export interface Token {
-  /** What it stands for; `bytesOfWord` gives its bytes. */
+  /** The unquoted word; `bytesOfWord` gives its bytes. */
   readonly word: string;
   /** Half-open, in characters of the line. */
   readonly start: number;
   readonly end: number;
-  /** Whether no quote and no backslash is in it. */
+  /** True if it has no quotes or backslashes. */
   readonly isBare: boolean;
-  /** The quote that is missing at the end, if one is. */
+  /** The unclosed quote, if any. */
   readonly open: "'" | '"' | undefined;
 }
 
+/** An unescaped quote before the first closing bracket: `{"a":1`, `[{"a"`, `{'a':1}`, `{a:"b"}`. */
+const QUOTE_IN_BRACKETS = /^[{[]\s*"|^[^}\]\\\s"']*["']/;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
 /**
- * The words of a command line as a shell cuts them: parted by blanks, in single quotes as they stand, in
- * double quotes or bare with \n, \r, \t, \xHH and a backslash before any other sign; `#` at the start of a
- * word begins a comment. Throws a usage error that names the place.
+ * Splits a line into words, as a shell does. Single quotes are literal. Elsewhere \n, \r, \t and \xHH are
+ * escapes, and a backslash protects punctuation. `#` at the start of a word begins a comment. Throws a usage
+ * error with the position.
  */
 export function wordsOf(line: string): readonly string[] {
   const tokens = tokensOf(line);
@@ -29,7 +31,7 @@ export function wordsOf(line: string): readonly string[] {
   return tokens.map(({ word }) => word);
 }
 
-/** The same with their places; a line that ends inside of quotes is no error here. */
+/** Like `wordsOf`, but with positions, and an unclosed quote is not an error. */
 export function tokensOf(line: string): readonly Token[] {
   const tokens: Token[] = [];
   for (let at = 0; ; ) {
@@ -78,11 +80,11 @@ function tokenAt(line: string, start: number): Token {
   return { word, start, end: at, isBare, open };
 }
 
-/** JSON that is a whole word, or the end of one. Throws for what begins as JSON and would be stored without its quotes. */
+/** The end of JSON that finishes a word. Throws for near-JSON, which would be stored without its quotes. */
 function jsonEndAt(line: string, start: number): number | undefined {
   const end = jsonEnd(line, start);
   if (end !== undefined && (end === line.length || isBlank(line[end]))) return end;
-  if (!/^[{[]\s*"/.test(line.slice(start))) return undefined;
+  if (!QUOTE_IN_BRACKETS.test(line.slice(start))) return undefined;
   throw usageError(
     `character ${start + 1}: this is no whole JSON; to have it as it stands put it in single quotes: '{"a":1}'`,
   );
@@ -110,12 +112,12 @@ function isBlank(character: string | undefined): boolean {
   return character !== undefined && /^[ \t\r\u00a0\u202f]$/.test(character);
 }
 
-/** The bytes in double quotes, as one line that `wordsOf` reads back; what is no plain character is escaped. */
+/** Double-quotes and escapes bytes so that `wordsOf` reads them back. */
 export function quoteBytes(bytes: Uint8Array): string {
   return `"${wordOfBytes(bytes).replace(/[\p{C}\p{Zl}\p{Zp}"\\]/gu, escapeOf)}"`;
 }
 
-/** The same without quotes, blanks and quotes escaped as well: what was typed of it stays its beginning. */
+/** Like `quoteBytes`, but escapes instead of quoting, so that a typed prefix stays a prefix for completion. */
 export function escapeBare(bytes: Uint8Array): string {
   return wordOfBytes(bytes)
     .replace(/[\p{C}\p{Z}"'\\]/gu, escapeOf)

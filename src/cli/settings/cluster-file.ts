@@ -12,12 +12,12 @@ import { parseYaml } from "../files/yaml-file.ts";
 const FORMAT = 1;
 const SEED_BYTES = 32;
 
-/** What every node of a cluster is made from; members have no incarnation yet, `init` gives each its own. */
+/** The shared input of `kvd init` for all members. Each gets its incarnation during `init`. */
 export interface ClusterPlan {
   readonly genesis: Membership;
-  /** 32 random bytes: two clusters with the same members are still two. */
+  /** 32 random bytes that distinguish clusters with the same members. */
   readonly seed: Uint8Array;
-  /** 32 bytes, which both of the above determine. */
+  /** A 32-byte hash of the genesis and the seed. */
   readonly clusterId: Uint8Array;
 }
 

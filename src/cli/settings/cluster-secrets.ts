@@ -9,11 +9,11 @@ import { formatNodeFile, type NodePlan } from "./node-file.ts";
 
 const KEY_BYTES = 32;
 const SEED_BYTES = 32;
-/** Of the principal that a cluster begins with. */
+/** The id of a cluster's first principal. */
 const FOUNDER = "admin";
 export const ADMIN_KEY_FILE = "admin.key";
 
-/** What an encrypted cluster begins with: a secret for each machine, and one for whoever looks after it. */
+/** The initial secrets of an encrypted cluster: one file for each machine, and the admin's key. */
 export interface ClusterSecrets {
   readonly clusterId: Uint8Array;
   readonly plans: readonly NodePlan[];
@@ -22,8 +22,8 @@ export interface ClusterSecrets {
 }
 
 /**
- * For a new cluster. A member with a key has made its pair itself, and gets a file without a private one. Throws an
- * Error that names a bad name.
+ * Generates the secrets of a new cluster. A member that brings its own public key gets a file without a
+ * private key. Throws an Error for an invalid name.
  */
 export function newClusterSecrets(
   members: readonly NamedEndpoint[],
@@ -37,8 +37,8 @@ export function newClusterSecrets(
 }
 
 /**
- * For the members of a plain cluster as they are now. Their membership has no keys: each file names all of them.
- * `taken`: ids of its principals, none of which the admin may get.
+ * Generates secrets for an existing plain cluster. Its membership has no public keys, so every file lists all
+ * of them. `taken` are the principal ids that the new admin must avoid.
  */
 export function addedClusterSecrets(
   cluster: { readonly clusterId: Uint8Array; readonly genesis: Membership; readonly joined: Membership },
@@ -53,7 +53,7 @@ export function addedClusterSecrets(
   return { ...secretsOf(cluster, members, { ...deps, founder, pairOf, memberKeys }), founder };
 }
 
-/** For one that was added to a cluster that runs; with a pair when that is encrypted. */
+/** The plan for a node that joins a running cluster. `pair` is given if the cluster is encrypted. */
 export function joinPlan(view: MembersView, { id: node }: Member, pair: KeyPair | undefined): NodePlan {
   const { clusterId, genesis, membership: joined, clusterKeys } = view;
   const plan = { clusterId, genesis, joined, node };

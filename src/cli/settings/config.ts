@@ -1,4 +1,4 @@
-import { isMap, isScalar, type YAMLMap } from "yaml";
+import { isMap, isScalar, type Scalar, type YAMLMap } from "yaml";
 import { z } from "zod";
 import { choiceOf } from "../../base/choice.ts";
 import { durationMs } from "../../base/duration.ts";
@@ -22,12 +22,12 @@ import { listenAddress } from "../syntax/listen-address.ts";
 import { pathFlaw } from "../syntax/path-text.ts";
 import { type HttpSetting, httpConfig, httpConflict } from "./http-config.ts";
 
-/** Settings of one node, by the names of the file. */
+/** The settings of one node. */
 export interface Config {
   readonly name: string | undefined;
   readonly data_dir: string;
   readonly listen: Address | undefined;
-  /** `auto`: what suits the directory, which has keys or none. */
+  /** `auto` follows the data directory: encrypted if it has keys. */
   readonly security: "encrypted" | "plain" | "auto";
   readonly log_level: (typeof LOG_LEVELS)[number];
   readonly log_format: (typeof LOG_FORMATS)[number];
@@ -41,7 +41,7 @@ export interface Config {
   readonly http: HttpSetting | undefined;
 }
 
-/** A setting as it is written, whatever YAML takes it for; `read` gives undefined for what breaks the rule. */
+/** Reads a scalar as text, whatever its YAML type. `read` returns undefined if the text breaks `rule`. */
 function setting<Value>(rule: string, read: (text: string) => Value | undefined) {
   return z.unknown().transform((given, context) => {
     const isWord = typeof given === "string" || typeof given === "number" || typeof given === "boolean";
@@ -65,10 +65,10 @@ const choice = <Choice extends string>(
 ) =>
   setting(
     `one of ${choices.join(", ")} is needed`,
-    (text) => choiceOf(text, choices) ?? others[text.toLowerCase()],
+    (text) => choiceOf(text, choices) ?? others[choiceOf(text, Object.keys(others)) ?? ""],
   );
 
-/** One that is meant, or the reason why it cannot be. */
+/** A path that passes `pathFlaw`. */
 const path = (rule: string) =>
   z
     .string({ error: rule })
@@ -79,7 +79,7 @@ const path = (rule: string) =>
       if (flaw !== undefined) context.addIssue({ code: "custom", message: `${rule}: ${flaw}` });
     });
 
-/** The same, or a word for no. */
+/** A path, or a word such as `off`. */
 const pathOrOff = (rule: string) =>
   z.preprocess((given) => (isOff(given) ? undefined : given), path(rule).optional()).optional();
 
@@ -153,20 +153,19 @@ export interface ConfigSources {
 interface Given {
   readonly value: unknown;
   readonly origin: string;
-  /** Where it stands in the file, when it stands there. */
+  /** Set if the value came from the file. */
   readonly line?: number;
 }
 
-/** What is wrong in one place. */
+/** One error in the settings. */
 interface Problem {
   readonly text: string;
   readonly line?: number | undefined;
 }
 
 /**
- * The settings from flags, environment and file, in that order. Throws one usage error with a line for each
- * place where something is wrong, which it names with the rule and the value: first those of the file, as
- * they stand there.
+ * Merges flags, environment and file, in that order of precedence. Throws one usage error that lists every
+ * problem with its place, rule and value.
  */
 export function loadConfig(sources: ConfigSources): LoadedConfig {
   const problems: Problem[] = [];
@@ -174,7 +173,7 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   const fromFile = file === undefined ? new Map<string, Given>() : readFile(file, problems);
   const settings: Setting[] = [];
   const values: Partial<Record<Key, unknown>> = {};
-  // Without the file's settings every other one would be said to be missing.
+  // If the file cannot be parsed, its settings must not also be reported as missing.
   for (const key of fromFile === undefined ? [] : SETTING_KEYS) {
     const given = givenBy(key, sources) ?? fromFile?.get(key) ?? { value: undefined, origin: "default" };
     const { value } = given;
@@ -255,7 +254,7 @@ function toConfig(checked: Checked): Config {
   };
 }
 
-/** Undefined when the file is no list of settings at all. */
+/** Undefined if the file is not a YAML map. */
 function readFile(
   { path, text }: NonNullable<ConfigSources["file"]>,
   problems: Problem[],
@@ -277,12 +276,17 @@ function readFile(
     }
     const isPlain = isScalar(value) && value.value !== null;
     given.set(name, {
-      value: isPlain ? value.value : document.createNode(value).toJSON(),
+      value: isPlain ? scalarValue(value) : document.createNode(value).toJSON(),
       origin: `${path}:${line}`,
       line,
     });
   }
   return given;
+}
+
+/** YAML reads `10.000` as ten, but many people mean ten thousand. As text, it is refused. */
+function scalarValue({ source = "", value }: Scalar): unknown {
+  return /^\d{1,3}\.\d{3}$/.test(source) ? source : value;
 }
 
 interface NamedValue {
@@ -291,7 +295,7 @@ interface NamedValue {
   readonly value: unknown;
 }
 
-/** The settings of a map; those of a section, such as `http`, by their whole names. */
+/** Flattens sections into dotted names such as `http.listen`. */
 function namedValues(map: YAMLMap, section: string): readonly NamedValue[] {
   return map.items.flatMap(({ key, value }): readonly NamedValue[] => {
     const name = `${section}${isScalar(key) ? String(key.value) : "?"}`;
@@ -335,7 +339,7 @@ function explainInvalid(key: Key, { given, rule, file }: Invalid): string {
   return `${given.origin}: ${key}: ${rule}; it is ${JSON.stringify(given.value)}`;
 }
 
-/** One line for each problem: those of the file as they stand there, then the others. */
+/** One line for each problem: first the file's in line order, then the others. */
 function configError(problems: readonly Problem[]): ProgramError {
   const ordered = problems.toSorted(
     (left, right) => (left.line ?? Number.MAX_SAFE_INTEGER) - (right.line ?? Number.MAX_SAFE_INTEGER),

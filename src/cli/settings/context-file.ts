@@ -2,17 +2,17 @@ import { stringify } from "yaml";
 import { z } from "zod";
 import { parseYaml } from "../files/yaml-file.ts";
 
-/** How a cluster is reached, under a name. */
+/** A named set of endpoints and a key file. */
 export interface Context {
   readonly name: string;
   /** As `--endpoints` takes it. */
   readonly endpoints: string;
-  /** The whole path of the file that holds the key; undefined for a plain cluster. */
+  /** An absolute path; undefined for a plain cluster. */
   readonly keyFile: string | undefined;
 }
 
 export interface Contexts {
-  /** The one that counts where neither flags nor the environment name a cluster. */
+  /** The context to use when neither flags nor the environment select a cluster. */
   readonly current: string | undefined;
   readonly all: readonly Context[];
 }

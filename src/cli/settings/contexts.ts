@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { makeDirectories } from "../../dev/make-directories.ts";
+import { textIn } from "../files/text-file.ts";
 import { WholeFile } from "../files/whole-file.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
@@ -17,9 +18,10 @@ export function contextsPath({ environment }: Pick<Terminal, "environment">): st
 /** The contexts of this user; none when there is no file. Rejects with a ProgramError when the file is damaged. */
 export async function readContexts(terminal: Pick<Terminal, "environment">): Promise<Contexts> {
   const path = contextsPath(terminal);
-  const text = path === undefined ? undefined : textOf(path);
-  if (text === undefined) return { current: undefined, all: [] };
-  // Most commands need no file of contexts, and start faster without what reads it.
+  const bytes = path === undefined ? undefined : bytesOf(path);
+  if (path === undefined || bytes === undefined) return { current: undefined, all: [] };
+  const text = textIn(bytes, path);
+  // Loaded lazily: most commands have no contexts file, and start faster without the parser.
   const { parseContexts } = await import("./context-file.ts");
   try {
     return parseContexts(text);
@@ -42,7 +44,7 @@ export async function writeContexts(
   await file.finish();
 }
 
-/** Throws a usage error when there is none of this name. */
+/** Throws a usage error for an unknown name. */
 export function contextNamed({ all }: Contexts, name: string, origin: string): Context {
   const found = all.find((context) => context.name === name);
   if (found !== undefined) return found;
@@ -51,9 +53,9 @@ export function contextNamed({ all }: Contexts, name: string, origin: string): C
   throw usageError(`${origin}: no context is called '${name}': ${known}`);
 }
 
-function textOf(path: string): string | undefined {
+function bytesOf(path: string): Uint8Array | undefined {
   try {
-    return readFileSync(path, "utf8");
+    return readFileSync(path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;

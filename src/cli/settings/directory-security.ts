@@ -8,8 +8,8 @@ import type { Config } from "./config.ts";
 import { parseNodeKeys } from "./node-keys-text.ts";
 
 /**
- * The keys of the configured directory, when the setting `security` goes with them; undefined for a plain node. Throws
- * a ProgramError that says which of the two to change.
+ * The data directory's keys; undefined for a plain node. Throws a ProgramError if they contradict the
+ * `security` setting.
  */
 export function keysOf({ data_dir: directory, security }: Config): NodeKeys | undefined {
   const path = secretsPath(directory);

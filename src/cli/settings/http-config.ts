@@ -10,10 +10,10 @@ export interface HttpConfig {
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
 }
 
-/** The same as far as the settings tell: who may come without a token depends on whether the node has keys. */
+/** `HttpConfig` before the default of `auth` is applied, which depends on whether the node has keys. */
 export type HttpSetting = Omit<HttpConfig, "auth"> & { readonly auth: HttpConfig["auth"] | undefined };
 
-/** The same as they stand in the settings, each valid for itself. */
+/** The individually validated `http.*` settings. */
 export interface HttpSettings {
   readonly "http.listen": string;
   readonly "http.auth"?: HttpConfig["auth"] | undefined;
@@ -21,7 +21,7 @@ export interface HttpSettings {
   readonly "http.tls.key"?: string | undefined;
 }
 
-/** Which of the settings do not go together, and why; undefined when they do. */
+/** Finds a setting that contradicts another one. */
 export function httpConflict(
   settings: HttpSettings,
 ): { readonly key: keyof HttpSettings; readonly rule: string } | undefined {
@@ -58,7 +58,7 @@ function addressOf({ "http.listen": listen }: HttpSettings): Address | undefined
   return listen === "off" ? undefined : parseEndpoint(listen);
 }
 
-/** A node that asks for keys does so at all its doors, unless the settings say otherwise. */
+/** A node with keys also requires HTTP tokens by default. */
 export function httpOf(setting: HttpSetting | undefined, hasKeys: boolean): HttpConfig | undefined {
   return setting && { ...setting, auth: setting.auth ?? (hasKeys ? "token" : "off") };
 }

@@ -24,7 +24,7 @@ export function formatMoved(moved: readonly MovedMember[]): string {
   return `# Written by kvd move: members that are elsewhere than the log says.\n${stringify({ moved: lines })}`;
 }
 
-/** Without a text none. Throws an Error that says what is wrong with it. */
+/** An absent file means that no member moved. Throws an Error for a malformed one. */
 export function parseMoved(text: string | undefined): readonly MovedMember[] {
   if (text === undefined) return [];
   return parseYaml(text, schema, "a list of members that moved").moved;

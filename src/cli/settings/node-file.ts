@@ -11,17 +11,17 @@ import { decodeMembership, encodeMembership } from "../../wire/membership-codec.
 import { parseYaml, unknownFormat } from "../files/yaml-file.ts";
 import { KEYS_SCHEMA, keysBody, nodeKeysOf } from "./node-keys-text.ts";
 
-/** Of a node that joins a plain cluster: earlier versions read it, too. */
+/** The format for joining a plain cluster, which earlier versions also read. */
 const FORMAT_PLAIN = 1;
 const FORMAT = 2;
 const CLUSTER_ID_BYTES = 32;
 const CHECK_BYTES = 8;
 
-/** What one node is made from, and nothing else is needed for. */
+/** Everything that `kvd init` needs to create one node. */
 export interface NodePlan {
   readonly clusterId: Uint8Array;
   readonly genesis: Membership;
-  /** Who it is: in `joined`, or else in `genesis`. */
+  /** The node's id in `joined`, or else in `genesis`. */
   readonly node: NodeId;
   /** The membership that it was added by; undefined for a founding member. */
   readonly joined?: Membership;
@@ -94,7 +94,7 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
   return plan;
 }
 
-/** Who is made. Throws an Error when the file names no such member. */
+/** The member that the plan creates. Throws an Error if the membership lacks it. */
 export function plannedMember({ genesis, joined, node }: Omit<NodePlan, "clusterId" | "keys">): Member {
   const member = memberOf(joined ?? genesis, node);
   if (member === undefined) throw new Error(`node: ${node} is not in the membership`);
@@ -106,7 +106,7 @@ export function isForExisting(plan: NodePlan): boolean {
   return plan.keys !== undefined && plannedMember(plan).key === undefined;
 }
 
-/** Finds what was changed by hand, or cut short. */
+/** A checksum that detects manual edits and truncation. */
 function checkOf(body: Body, crypto: Crypto): Uint8Array {
   const { node, cluster_id, genesis, membership, keys } = body;
   const parts = [`${node}`, cluster_id, genesis, membership ?? "-"];

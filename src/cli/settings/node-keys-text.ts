@@ -8,7 +8,7 @@ import { parseYaml } from "../files/yaml-file.ts";
 
 const FORMAT = 1;
 const KEY_BYTES = 32;
-/** Old ones stay for as long as handshakes may still be made with them. */
+/** Old keys are kept while handshakes may still use them. */
 const KEYS_MAX = 16;
 const HEAD =
   "# The secrets of this node, the one in force first of each kind. Whoever reads them can pass for it.\n" +
@@ -16,9 +16,9 @@ const HEAD =
 
 const key = () => z.string().refine((text) => keyOf(text) !== undefined, "64 hexadecimal digits are needed");
 
-/** Secrets as they stand in files, keys in hexadecimal digits. */
+/** The file form of the secrets, with keys in hexadecimal. */
 export const KEYS_SCHEMA = z.strictObject({
-  /** None in the file for a node that has made its pair itself. */
+  /** Empty for a node that generated its own key pair. */
   private_keys: z.array(key()).max(KEYS_MAX),
   cluster_keys: z.array(key()).min(1).max(KEYS_MAX),
   founder: z.strictObject({ id: z.string().min(1).max(64), verifier: key() }).optional(),
@@ -64,7 +64,7 @@ export function nodeKeysOf(body: z.infer<typeof KEYS_SCHEMA>): NodeKeys {
   };
 }
 
-/** The 32 bytes that 64 hexadecimal digits are; undefined for anything else. */
+/** Parses 64 hexadecimal digits; undefined for anything else. */
 export function keyOf(text: string): Uint8Array | undefined {
   const bytes = fromHex(text);
   return bytes?.length === KEY_BYTES ? bytes : undefined;

@@ -3,7 +3,7 @@ import type { Log } from "../../node/log.ts";
 import { readPrincipals, writePrincipals } from "../../storage/principals-file.ts";
 import { formatPrincipals, parsePrincipals } from "./principals-text.ts";
 
-/** The copy of the principals in a data directory. What is wrong with it is logged, and ends nothing. */
+/** The copy of the principals in a data directory. Errors are logged, and never fatal. */
 export function principalsFile(directory: string, log: Log): PrincipalsFile {
   const warn = (event: string, error: unknown): void =>
     log("warning", event, { reason: error instanceof Error ? error.message : String(error) });

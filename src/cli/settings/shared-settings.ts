@@ -3,7 +3,7 @@ import { showDuration } from "../syntax/duration.ts";
 import type { Config } from "./config.ts";
 import type { HttpConfig } from "./http-config.ts";
 
-/** The settings that all members should have alike, as values and not as they were written: `60m` is `1h`. */
+/** The settings that should be equal on all members, normalised so that `60m` equals `1h`. */
 export function sharedSettings(
   { history, tail, snapshotPeriod, space }: Config,
   { keys, http }: { readonly keys: NodeKeys | undefined; readonly http: HttpConfig | undefined },

@@ -6,17 +6,17 @@ import type { TlsPair } from "../../gateway/server.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 
-/** How often it is looked whether somebody has put another certificate there. */
+/** How often the files are checked for a new certificate. */
 const LOOK_MS = 10_000;
 const READ_BY_OTHERS = 0o007;
 
-/** Where a certificate and its key stand, both PEM. */
+/** The paths of a PEM certificate and its key. */
 export interface TlsPaths {
   readonly cert: string;
   readonly key: string;
 }
 
-/** The pair in the files, which belong together. Throws a ProgramError that names the file and what to do. */
+/** Reads a certificate and its key, and checks that they match. Throws a ProgramError that names the file. */
 export function readTls(paths: TlsPaths): TlsPair {
   const cert = textOf(paths.cert);
   const key = textOf(paths.key);
@@ -32,8 +32,8 @@ export function readTls(paths: TlsPaths): TlsPair {
 }
 
 /**
- * Looks after the files: `onPair` gets a pair that took the place of the one before, `onProblem` what is
- * wrong with it, once. A pair is taken when both files are at rest.
+ * Polls the files. Once both have stopped changing, calls `onPair` with the new pair, or `onProblem` once if
+ * it is unusable.
  */
 export function watchTls(
   paths: TlsPaths,
@@ -66,7 +66,7 @@ function marksOf({ cert, key }: TlsPaths): string {
     .join(" ");
 }
 
-/** PEM is ASCII between its marks; what a tool wrote around them in some code page is none of its business. */
+/** Decodes as Latin-1: PEM blocks are ASCII, and comments around them may use any code page. */
 function textOf(path: string): string {
   try {
     const converter = new Utf8Converter();

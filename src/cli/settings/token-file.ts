@@ -5,12 +5,12 @@ import { ProgramError } from "../program/program-error.ts";
 /** Only its owner may read it. */
 const MODE = 0o600;
 
-/** A file that holds one token, written before anybody else is told of it. */
+/** A file with one token, written before the cluster learns of the token. */
 export interface TokenFile {
   readonly path: string;
-  /** The token counts: the file stands under the name that was asked for. */
+  /** Call when the cluster has accepted the token. Gives the file its final name. */
   keep(): Promise<void>;
-  /** The token will never count. */
+  /** Call when the cluster has refused the token. Removes the file. */
   discard(): Promise<void>;
 }
 
@@ -20,7 +20,7 @@ export async function createTokenFile(path: string, token: string): Promise<Toke
   return { path, keep: async () => undefined, discard: () => rm(path, { force: true }) };
 }
 
-/** The same beside a file that may be there, which `keep` replaces: there is always a whole one. */
+/** Writes the token to a temporary file. `keep` then replaces the old file atomically. */
 export async function replaceTokenFile(path: string, token: string): Promise<TokenFile> {
   const fresh = `${path}.new`;
   await write(fresh, token);

@@ -4,7 +4,7 @@ import { usageError } from "../program/program-error.ts";
 
 const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
 
-/** What `wait --until` and `assert` ask of one key; the numbers of an absent key are 0. */
+/** A condition of `wait --until` or `assert`. For an absent key all numbers are 0. */
 export type Condition =
   | { readonly kind: "exists"; readonly exists: boolean }
   | { readonly kind: "value"; readonly is: Relation; readonly value: Uint8Array }
@@ -27,7 +27,7 @@ export async function parseCondition(text: string, readWord: ReadWord): Promise<
   throw usageError(`'${text}' is not one of exists, absent, value=TEXT, rev>N, create=N, version=N`);
 }
 
-/** Whether it holds of the key as a get found it. */
+/** Evaluates a condition against the reply of a get. */
 export function holds(condition: Condition, { record }: Pick<GetReply, "record">): boolean {
   switch (condition.kind) {
     case "exists":
@@ -44,7 +44,7 @@ export function holds(condition: Condition, { record }: Pick<GetReply, "record">
   }
 }
 
-/** Whether the left side stands so to the right one when `difference` is left minus right. */
+/** Evaluates a relation, given left minus right. */
 export function compares(difference: number, is: Relation): boolean {
   switch (is) {
     case "=":

@@ -3,7 +3,7 @@ import { usageError } from "../program/program-error.ts";
 
 const DAY_MS = 24 * 3_600_000;
 
-/** What is allowed: by default from 1 ms to a day. */
+/** The allowed range; by default 1 ms to one day. */
 export interface DurationLimits {
   readonly msMin?: number;
   /** Whole hours. */
@@ -24,7 +24,7 @@ export function parseDuration(text: string, where: string, limits: DurationLimit
   );
 }
 
-/** The same in its largest units, to a tenth of a second: `250ms`, `29.5s`, `2m5s`, `26h3m`. */
+/** Formats a duration in its largest units: `250ms`, `29.5s`, `2m5s`, `26h3m`. */
 export function showDuration(ms: number): string {
   if (ms < 1_000) return `${ms}ms`;
   if (ms < 60_000) return `${Math.floor(ms / 100) / 10}s`;

@@ -2,7 +2,7 @@ import { fromHex } from "../../base/bytes.ts";
 import { usageError } from "../program/program-error.ts";
 import { bytesOfWord, textOf } from "./word-bytes.ts";
 
-/** How keys are written on a command line: text as it stands, text with `\xHH` escapes, or digits. */
+/** How keys are typed: as literal text, with `\xHH` escapes, in hexadecimal or in base64. */
 export const KEY_ENCODINGS = ["utf8", "escaped", "hex", "base64"] as const;
 export type KeyEncoding = (typeof KEY_ENCODINGS)[number];
 
@@ -28,8 +28,8 @@ export function parseKey(text: string, encoding: KeyEncoding): Uint8Array {
 }
 
 /**
- * Throws a usage error for text with U+FFFD in it, which stands for bytes of the command line that are not
- * UTF-8: what they were is lost, and other bytes must not be taken for them. `advice` says what to do.
+ * Refuses text with U+FFFD. Node substitutes it for invalid UTF-8 in arguments, so the original bytes are
+ * lost. `advice` says what to do instead.
  */
 export function refuseReplaced(text: string, advice: string): void {
   if (text.includes("\ufffd")) throw usageError(`'${text}' is not UTF-8, or has U+FFFD in it; ${advice}`);
@@ -54,7 +54,7 @@ function simpleEscape(letter: string | undefined, text: string): string {
   throw usageError(`'${text}': after a backslash comes xHH, n, r, t or another backslash`);
 }
 
-/** The key on one line, unambiguous: what a terminal cannot show is escaped; `escaped` reads it back. */
+/** Formats a key on one line with unprintable bytes escaped. The `escaped` encoding reads it back. */
 export function showKey(bytes: Uint8Array): string {
   const text = textOf(bytes);
   const isPlain = text !== undefined && !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\\]/u.test(text);
@@ -68,7 +68,7 @@ export function showKey(bytes: Uint8Array): string {
   return shown;
 }
 
-/** `{name: text}` for valid UTF-8, `{name_b64: base64}` for anything else: nobody has to guess. */
+/** `{name: text}` for valid UTF-8, otherwise `{name_b64: base64}`. */
 export function jsonBytes(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
   const text = textOf(bytes);
   return text === undefined ? { [`${name}_b64`]: Buffer.from(bytes).toString("base64") } : { [name]: text };

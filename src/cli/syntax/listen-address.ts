@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import type { Address } from "../../base/seams.ts";
 import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
 
-/** The address to listen at in `IP:PORT`, and `localhost:PORT`; undefined for anything else. */
+/** Parses `IP:PORT` or `localhost:PORT`; undefined for anything else. */
 export function listenAddress(text: string): Address | undefined {
   const address = /:\d+$/.test(text.trim()) ? parseEndpoint(text) : undefined;
   if (address === undefined) return undefined;
@@ -10,7 +10,7 @@ export function listenAddress(text: string): Address | undefined {
   return isIP(host) === 0 ? undefined : { host, port: address.port };
 }
 
-/** With the IP address of localhost, which is the same on every machine, in the place of that name. */
+/** Replaces the host `localhost` with 127.0.0.1. */
 export function withoutLocalhost(address: Address): Address {
   return listenAddress(formatEndpoint(address)) ?? address;
 }

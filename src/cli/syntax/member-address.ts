@@ -11,10 +11,7 @@ interface Placed {
   readonly address: Address;
 }
 
-/**
- * The address in `HOST` or `HOST:PORT`. Throws a usage error that shows `typed`, of which the address may be a part, and
- * the `form` that it should have.
- */
+/** Parses `HOST` or `HOST:PORT`. The usage error quotes `typed`, the whole argument, and its expected `form`. */
 export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:PORT"): Address {
   const address = parseEndpoint(text);
   if (address !== undefined) return address;
@@ -23,8 +20,8 @@ export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:POR
 }
 
 /**
- * Where the other members find one, by what was typed. A name stays a name, which every machine looks up by itself,
- * unless it leads to this machine's loopback, as localhost does: then its IP address is written down.
+ * The address to record for a member. A host name stays a name, which each machine resolves itself, unless it
+ * resolves to loopback: then its IP address is recorded.
  */
 export async function memberAddress(address: Address): Promise<Address> {
   if (isIP(address.host) !== 0) return address;
@@ -33,7 +30,7 @@ export async function memberAddress(address: Address): Promise<Address> {
   return { host: found.address, port: address.port };
 }
 
-/** Says on stderr which member another one cannot reach, as far as their addresses show it. */
+/** Warns on stderr if the addresses show that one member cannot reach another. */
 export function warnOfUnreachable(run: Run, members: readonly Placed[]): void {
   const reason = unreachableReason(members);
   if (reason !== undefined && !run.args.flag("quiet")) run.terminal.err(`kvadm: ${reason}\n`);

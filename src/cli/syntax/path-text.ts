@@ -2,14 +2,11 @@ import { sep } from "node:path";
 import { withoutInvisibleEnds } from "../../base/saved-text.ts";
 import { usageError } from "../program/program-error.ts";
 
-/**
- * Why a path is not the one that was meant, if so: it would be made beside the right one, under an odd name. What
- * nobody sees at its ends is no part of it.
- */
+/** Explains why a path is probably a mistake, before a file or directory with an odd name is created. */
 export function pathFlaw(path: string): string | undefined {
   if (path === "") return "a path is needed";
   if (/^~/.test(path)) return "~ is known to shells only: write the whole path";
-  // Files of variables that no shell reads keep their quotes, and word processors make curly ones.
+  // Environment files keep their quotes unless a shell reads them, and word processors make quotes curly.
   if (/^["'“”„‘’«]/.test(path)) return "it begins with a quote: take the quotes away";
   if (sep === "/" && /^(?:[A-Za-z]:[\\/]|file:)/.test(path))
     return "it is not how paths are written here: write it as /srv/kvd";
@@ -18,7 +15,7 @@ export function pathFlaw(path: string): string | undefined {
   return undefined;
 }
 
-/** The path without invisible ends; throws a usage error that names `where` for one that has a flaw. */
+/** Trims invisible characters. Throws a usage error that names `where` if `pathFlaw` objects. */
 export function checkedPath(text: string, where: string): string {
   const path = withoutInvisibleEnds(text);
   const flaw = pathFlaw(path);

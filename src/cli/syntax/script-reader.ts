@@ -4,8 +4,8 @@ import { bytesOfWord } from "./word-bytes.ts";
 const ESCAPES: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, "\\": 92, '"': 34 };
 
 /**
- * Reads words from a line that people write: bare, in single quotes as they stand, or in double quotes with
- * \n, \r, \t, \\, \" and \xHH. `complain` makes the error that is thrown, from a message that names the place.
+ * The scanner for transactions. Words are unquoted, single-quoted (literal), or double-quoted with the
+ * escapes \n, \r, \t, \\, \" and \xHH. `complain` turns a message into the error to throw.
  */
 export class ScriptReader {
   readonly #text: string;
@@ -27,7 +27,7 @@ export class ScriptReader {
     return this.isAtEnd || this.#text[this.#at] === ";" || this.#text[this.#at] === "\n";
   }
 
-  /** Whether the next word on this line begins as an option does, bare. */
+  /** Whether the next word on this line is an unquoted option. */
   get isAtOption(): boolean {
     this.skipSpaces();
     return /^--[a-z]/.test(this.#text.slice(this.#at, this.#at + 3));
@@ -39,7 +39,12 @@ export class ScriptReader {
     return /^(?:@|-(?:[\s;]|$))/.test(this.#text.slice(this.#at, this.#at + 2));
   }
 
-  /** Skips blanks, line ends, comment lines, and the `marks`. */
+  /** Whether the text from here on matches `pattern`, which starts with `^`. */
+  isAt(pattern: RegExp): boolean {
+    return pattern.test(this.#text.slice(this.#at));
+  }
+
+  /** Skips white space, comments and the `marks`. */
   skipBlanks(marks = ""): void {
     for (;;) {
       const character = this.#text[this.#at];
@@ -52,7 +57,10 @@ export class ScriptReader {
 
   isAtKeyword(keyword: string): boolean {
     const after = this.#text[this.#at + keyword.length];
-    return this.#text.startsWith(keyword, this.#at) && (after === undefined || /[\s;]/.test(after));
+    return (
+      this.#text.slice(this.#at, this.#at + keyword.length).toLowerCase() === keyword &&
+      (after === undefined || /[\s;]/.test(after))
+    );
   }
 
   takeKeyword(keyword: string): boolean {
@@ -67,11 +75,11 @@ export class ScriptReader {
     return isThere;
   }
 
-  /** Letters alone; may be empty. */
+  /** Takes a run of letters, possibly empty, and returns it in lower case. */
   takeName(): string {
-    const name = /^[a-z]*/.exec(this.#text.slice(this.#at))?.[0] ?? "";
+    const name = /^[a-z]*/i.exec(this.#text.slice(this.#at))?.[0] ?? "";
     this.#at += name.length;
-    return name;
+    return name.toLowerCase();
   }
 
   takeNumber(): number {
@@ -92,7 +100,7 @@ export class ScriptReader {
     return this.takeWord();
   }
 
-  /** One word: quoted, or up to a blank, a semicolon, or one of the `stops`. */
+  /** Takes a quoted word, or text up to a space, a semicolon or one of the `stops`. */
   takeWord(stops = ""): Uint8Array {
     const first = this.#text[this.#at];
     if (first === "'" || first === '"') return this.#quoted(first);
@@ -137,7 +145,7 @@ export class ScriptReader {
     return Buffer.of(byte);
   }
 
-  /** Blanks of this line. */
+  /** Skips spaces, but not line ends. */
   skipSpaces(): void {
     while (/^[ \t\u00a0\u202f]$/.test(this.#text[this.#at] ?? "")) this.#at++;
   }

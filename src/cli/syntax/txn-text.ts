@@ -11,12 +11,12 @@ import { textOf } from "./word-bytes.ts";
 const HOUR_MS = 3_600_000;
 const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
 
-/** What stands for a value that is put or compared, by a bare `-` or `@FILE`; undefined: the word itself. */
+/** Resolves an unquoted `-` or `@FILE` value. Undefined keeps the word itself. */
 export type ContentOf = (word: string) => Uint8Array | undefined;
 
 /**
- * A transaction as people write it: `if rev(a)=5 && absent(b) then put a 1; del c else get a`. Line ends
- * part operations like semicolons; a line that begins with # is a comment. Throws a usage error with the place.
+ * Parses `if rev(a)=5 && absent(b) then put a 1; del c else get a`. Newlines separate operations like
+ * semicolons, and # begins a comment between operations. Throws a usage error with the position.
  */
 export function parseTxn(text: string, contentOf: ContentOf = () => undefined): TxnRequest {
   const reader = new ScriptReader(text, (message) => usageError(message));
@@ -50,9 +50,12 @@ function compareOf(reader: ScriptReader, contentOf: ContentOf): TxnCompare {
   reader.skipBlanks();
   const is = RELATIONS.find((relation) => reader.takeMark(relation));
   if (is === undefined) throw reader.error(`expected one of ${RELATIONS.join(" ")}`);
+  if (reader.isAt(/^=/))
+    throw reader.error(`${is}= is not one of ${RELATIONS.join(" ")}; quote a value that starts with =`);
   reader.skipBlanks();
   switch (target) {
     case "value":
+      if (reader.isAt(/^[^\s'"]+&&[a-z]+\(/i)) throw reader.error("put spaces around &&, or quote the value");
       return { key, value: valueAt(reader, contentOf, () => reader.takeWord()), is };
     case "version":
       return { key, version: reader.takeNumber(), is };
@@ -71,9 +74,12 @@ function stepsOf(reader: ScriptReader, contentOf: ContentOf): readonly TxnDo[] {
     reader.skipBlanks(";");
     if (reader.isAtEnd || reader.isAtKeyword("else")) return steps;
     steps.push(stepOf(reader, contentOf));
-    if (!reader.isAtBreak && !reader.isAtKeyword("else"))
-      throw reader.error("expected ';' or the end of the line");
+    if (!isAtStepEnd(reader)) throw reader.error("expected ';' or the end of the line");
   }
+}
+
+function isAtStepEnd(reader: ScriptReader): boolean {
+  return reader.isAtBreak || reader.isAtKeyword("else") || reader.isAt(/^#/);
 }
 
 function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
@@ -108,9 +114,9 @@ function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
   }
 }
 
-/** What is added; 1 by default. */
+/** The increment; 1 by default. */
 function addendOf(reader: ScriptReader, contentOf: ContentOf): bigint {
-  if (reader.isAtBreak || reader.isAtOption || reader.isAtKeyword("else")) return 1n;
+  if (isAtStepEnd(reader) || reader.isAtOption) return 1n;
   const text = textOf(valueAt(reader, contentOf, () => reader.takeWord())) ?? "";
   const number = parseDecimal(Buffer.from(text.trim()));
   if (number === undefined) throw reader.error(`'${text.trim()}' is not a whole number of 64 bits`);
@@ -123,7 +129,7 @@ function valueAt(reader: ScriptReader, contentOf: ContentOf, take: () => Uint8Ar
   return (isBare ? contentOf(textOf(word) ?? "") : undefined) ?? word;
 }
 
-/** The next word; a bare one that looks like an option would be stored where its own argument is missing. */
+/** The next word. Refuses an unquoted option, which would otherwise be stored in place of a missing argument. */
 function argumentOf(reader: ScriptReader, what: string): Uint8Array {
   if (!reader.isAtOption) return reader.takeArgument(what);
   throw reader.error(

@@ -9,7 +9,7 @@ export function textOf(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Where a byte that is no UTF-8 stands in a word: the lone surrogate U+DC00 + byte, which no text has. Source: PEP 383. */
+/** A word represents a byte that is not UTF-8 as the lone surrogate U+DC00 + byte. Source: PEP 383. */
 const ESCAPED_BYTE = 0xdc00;
 const ESCAPED = /([\udc80-\udcff]+)/u;
 
@@ -23,7 +23,7 @@ export function bytesOfWord(word: string): Uint8Array {
   return Buffer.concat(parts);
 }
 
-/** The word of one byte: a character, or the escape of what is none by itself. */
+/** The word for one byte: an ASCII character or a surrogate escape. */
 export function wordOfByte(byte: number): string {
   return String.fromCharCode(byte < 0x80 ? byte : ESCAPED_BYTE + byte);
 }
@@ -42,7 +42,7 @@ export function wordOfBytes(bytes: Uint8Array): string {
   return word;
 }
 
-/** How many bytes the character has that begins with `lead`. */
+/** The length of the UTF-8 sequence that starts with `lead`. */
 function characterLength(lead: number): number {
   if (lead < 0xc0) return 1;
   if (lead < 0xe0) return 2;

@@ -160,3 +160,10 @@ t.test("all first words are known, aliases too", async (t) => {
   const words = firstWords(PROGRAM.commands);
   for (const word of ["say", "print", "multi", "expect", "help"]) t.ok(words.includes(word), word);
 });
+
+t.test("--keep-going never runs a part of a transaction", async (t) => {
+  for (const text of ["multi\nput a 1\nputt b 2\nexec\n", "multi rev(a)=x\nsay unconditional\nexec\n"]) {
+    const { status, stdout } = await script(text, { keepGoing: true });
+    t.strictSame({ status, stdout }, { status: 2, stdout: "" }, text);
+  }
+});

@@ -68,5 +68,7 @@ t.test("JSON is a word as it stands", async (t) => {
     ['put j {\\"a\\":1}', ["put", "j", '{"a":1}']],
   ] as const)
     t.same(wordsOf(line), words, line);
-  t.throws(() => wordsOf('put j {"a":1'), /character 7: this is no whole JSON; .* single quotes/);
+  t.same(wordsOf('put {user}:1 "a b"'), ["put", "{user}:1", "a b"]);
+  for (const value of ['{"a":1', '[{"a":1}', "{'a':1}", '{a:"b"}'])
+    t.throws(() => wordsOf(`put j ${value}`), /character 7: this is no whole JSON; .* single quotes/);
 });

@@ -236,3 +236,12 @@ t.test("without a file the needed settings come from flags or environment, or ar
   t.match(errorOf(undefined), /data_dir is not set.*--data-dir or KVD_SERVER_DATA_DIR/);
   t.match(load(undefined, { flags: { data_dir: "/f", security: "plain" } }).config, { data_dir: "/f" });
 });
+
+t.test("a thousands separator is not read as a decimal point", async (t) => {
+  t.match(errorOf(`${GOOD}history:\n  revisions: 10.000\n`), /kvd.yaml:4: .*whole number.*"10.000"/);
+  t.match(errorOf(`${GOOD}disk:\n  quota: 500.000\n`), /kvd.yaml:4: disk.quota/);
+});
+
+t.test("a property that every object has is not a choice", async (t) => {
+  t.match(errorOf(`${GOOD}log_level: constructor\n`), /kvd.yaml:3: log_level/);
+});

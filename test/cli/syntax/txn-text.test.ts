@@ -130,3 +130,17 @@ t.test("what is not a transaction is a usage error that names the place", async 
   ];
   for (const [text, reason] of bad) t.throws(() => parseTxn(text), reason, text);
 });
+
+t.test("verbs may be in upper case, and a comment may follow an operation", async (t) => {
+  t.same(
+    parseTxn("IF ABSENT(K) THEN SET K V # new\nINCR n # count\nELSE GET K"),
+    parseTxn("if absent(K) then put K V; incr n else get K"),
+  );
+});
+
+t.test("an operator is never read as a part of the compared value", async (t) => {
+  t.throws(() => parseTxn("if value(a)==on then del a"), /== is not one of/);
+  t.throws(() => parseTxn("if value(a)>=5 then del a"), />= is not one of/);
+  t.throws(() => parseTxn("if value(a)!=x&&absent(b) then del a"), /spaces around &&/);
+  t.same(parseTxn("if value(a)='=on' then").if, [{ key: bytes("a"), value: bytes("=on"), is: "=" }]);
+});
