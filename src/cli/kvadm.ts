@@ -1,7 +1,7 @@
 import { CLIENT_EXIT_TABLE } from "./program/exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "./program/first-process.ts";
 import type { Program } from "./program/program.ts";
 import { runProgram } from "./program/program.ts";
+import { obeySignalsAsFirstProcess } from "./program/signals.ts";
 import { GLOBAL_OPTIONS } from "./session/global-options.ts";
 import { processTerminal } from "./terminal/terminal.ts";
 import { bundleCommand } from "./verbs/kvadm/bundle.ts";

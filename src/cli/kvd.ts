@@ -1,10 +1,10 @@
 import type { Run } from "./program/command.ts";
 import type { ExitCode } from "./program/exit-codes.ts";
 import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./program/exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "./program/first-process.ts";
 import type { Program } from "./program/program.ts";
 import { runProgram } from "./program/program.ts";
 import { usageError } from "./program/program-error.ts";
+import { obeySignalsAsFirstProcess } from "./program/signals.ts";
 import { columnsOf, formatTable } from "./terminal/table.ts";
 import { processTerminal } from "./terminal/terminal.ts";
 import { configOf, SETTING_OPTIONS } from "./verbs/kvd/config-options.ts";

@@ -5,9 +5,9 @@ import { labReplayCommand } from "./lab/verbs/replay.ts";
 import { labRunCommand } from "./lab/verbs/run.ts";
 import { labTraceCommand } from "./lab/verbs/trace.ts";
 import { LAB_EXIT_TABLE } from "./program/exit-codes.ts";
-import { obeySignalsAsFirstProcess } from "./program/first-process.ts";
 import type { Program } from "./program/program.ts";
 import { runProgram } from "./program/program.ts";
+import { obeySignalsAsFirstProcess } from "./program/signals.ts";
 import { processTerminal } from "./terminal/terminal.ts";
 
 /** The program for developers and the curious: the same code in a world where everything goes wrong. */

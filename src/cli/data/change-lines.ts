@@ -1,46 +1,37 @@
 import type { KeyChange, WatchEvent } from "../../client/replies.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
-import type { OutputFormat, Run } from "../program/command.ts";
-import { print, printJson } from "../session/session.ts";
+import type { Run } from "../program/command.ts";
+import type { Result } from "../program/result.ts";
 import { jsonBytes, showKey } from "../syntax/key-text.ts";
 import { shortened } from "../terminal/shortened.ts";
 import { columnsOf } from "../terminal/table.ts";
-import { jsonRecord } from "../verbs/kvcli/data-options.ts";
+import { jsonRecord } from "./record-text.ts";
 
 /** With its name. */
 const VALUE_CHARACTERS_MIN = 20;
 
-/** Prints one event of a watch, on a line of its own. */
-export function printEvent(run: Run, event: WatchEvent, format: OutputFormat): void {
-  if (event.kind !== "progress") return printChange(run, event, { format, previous: event.previous });
-  if (format === "json") printJson(run, "progress", { revision: event.revision });
-  else if (format === "table") print(run, `progress  rev=${event.revision}\n`);
+/** One event of a watch, on a line of its own. */
+export function eventResult(run: Run, event: WatchEvent): Result {
+  if (event.kind !== "progress") return changeResult(run, event, event.previous);
+  const { revision } = event;
+  return { kind: "progress", json: { revision }, text: `progress  rev=${revision}\n`, value: "" };
 }
 
-interface Form {
-  readonly format: OutputFormat;
-  readonly previous?: KeyRecord | undefined;
-}
-
-/** Prints a change of a key, on a line of its own; as `value` only puts have one. */
-export function printChange(run: Run, change: KeyChange, { format, previous }: Form): void {
-  switch (format) {
-    case "json":
-      return printJson(run, "change", {
-        change: change.kind,
-        ...jsonBytes("key", change.key),
-        revision: change.revision,
-        previous_revision: change.previousRevision,
-        ...(change.kind === "put" ? jsonRecord(change.record) : {}),
-        ...(previous === undefined ? {} : { previous: jsonRecord(previous) }),
-      });
-    case "table":
-      return print(run, `${changeLine(change, previous, columnsOf(run.terminal))}\n`);
-    case "value":
-      if (change.kind === "delete") return;
-      print(run, change.record.value);
-      return print(run, "\n");
-  }
+/** One change of a key, on a line of its own. In the `value` format a delete prints nothing. */
+export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord): Result {
+  return {
+    kind: "change",
+    json: () => ({
+      change: change.kind,
+      ...jsonBytes("key", change.key),
+      revision: change.revision,
+      previous_revision: change.previousRevision,
+      ...(change.kind === "put" ? jsonRecord(change.record) : {}),
+      ...(previous === undefined ? {} : { previous: jsonRecord(previous) }),
+    }),
+    text: () => `${changeLine(change, previous, columnsOf(run.terminal))}\n`,
+    value: change.kind === "put" ? [change.record.value, "\n"] : "",
+  };
 }
 
 /** Values are cut where the line would not fit the terminal. */

@@ -1,6 +1,7 @@
 import type { Timer } from "../../base/seams.ts";
 import { bootMs } from "../../io/system-clock.ts";
 import { pause, SystemTimers } from "../../io/system-timers.ts";
+import { END_SIGNALS, onSignals } from "../program/signals.ts";
 import { HeldProcesses, signalPid } from "./held-processes.ts";
 
 /** What `kvcli` tells its guard. */
@@ -121,7 +122,7 @@ class HeldGuard {
 
 const guard = new HeldGuard(process.argv[2] ?? "");
 // They are meant for the command; the guard outlives it.
-for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(name, () => undefined);
+onSignals(END_SIGNALS, () => undefined);
 process.on("message", (order: GuardOrder) => guard.take(order));
 // A command that was just being started has its mark a moment later.
 process.on("disconnect", () => void pause(LOOK_MS).then(() => guard.end()));

@@ -1,10 +1,10 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Lock } from "../../client/lock.ts";
 import type { Run } from "../program/command.ts";
-import type { EndSignals } from "../program/end-signals.ts";
 import type { ExitCode } from "../program/exit-codes.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
+import type { EndSignals } from "../program/signals.ts";
 import { runHeld } from "./held-command.ts";
 
 /** What is held: a lock, or the leadership of an election. */

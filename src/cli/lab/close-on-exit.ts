@@ -1,7 +1,5 @@
+import { END_SIGNALS, onSignals } from "../program/signals.ts";
 import type { Terminal } from "../terminal/terminal.ts";
-
-/** SIGHUP is what a terminal sends that is closed. */
-const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** What would outlive this process unless it is closed. */
 export interface Closable {
@@ -19,8 +17,10 @@ export class CloseOnExit {
     void this.#end(() => process.kill(process.pid, signal));
   };
 
+  /** Restores the default action of the signals. */
+  readonly release = onSignals(END_SIGNALS, this.#onSignal);
+
   constructor(terminal: Terminal) {
-    for (const signal of END_SIGNALS) process.on(signal, this.#onSignal);
     terminal.whenOutputLost((status) => void this.#end(() => process.exit(status)));
   }
 
@@ -35,11 +35,6 @@ export class CloseOnExit {
       if (this.#isEnding) await new Promise(() => undefined);
       this.#open = undefined;
     }
-  }
-
-  /** Signals end this process at once again. */
-  release(): void {
-    for (const signal of END_SIGNALS) process.off(signal, this.#onSignal);
   }
 
   /** What is still being opened is closed as soon as it is there. */

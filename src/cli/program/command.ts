@@ -4,11 +4,7 @@ import { checkedPath } from "../syntax/path-text.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import type { ExitCode } from "./exit-codes.ts";
 import { usageError } from "./program-error.ts";
-
-/** As people name them: `jsonl` is JSON with a line for each item where there are many, `raw` the bytes alone on a terminal, too. */
-export const OUTPUT_FORMATS = ["table", "json", "jsonl", "value", "raw"] as const;
-/** As most verbs tell them apart. */
-export type OutputFormat = "table" | "json" | "value";
+import type { Result } from "./result.ts";
 
 /** The arguments of one run, checked by yargs against the command's own description. */
 export class Arguments {
@@ -95,7 +91,8 @@ export interface Command {
   readonly options?: Readonly<Record<string, Options>>;
   readonly examples?: readonly (readonly [command: string, meaning: string])[];
   readonly commands?: readonly Command[];
-  readonly run?: (run: Run) => Promise<ExitCode>;
+  /** Returns the result to print, or only an exit status if the verb prints as it goes. */
+  readonly run?: (run: Run) => Promise<Result | ExitCode>;
 }
 
 /** The verb itself, without what follows it. */

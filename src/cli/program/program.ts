@@ -15,6 +15,7 @@ import type { ExitCode } from "./exit-codes.ts";
 import { EXIT_CODES, exitCodeOf } from "./exit-codes.ts";
 import { placesBehindFlags, withPlainFlags } from "./flag-words.ts";
 import { meantBy } from "./foreign-verbs.ts";
+import { printResult } from "./output.ts";
 import { ProgramError, READ_AGAIN, usageError } from "./program-error.ts";
 import { ShieldedWords } from "./shielded-words.ts";
 
@@ -106,7 +107,7 @@ async function parseAndRun(
   } catch (error) {
     if (error instanceof Parsed) {
       const args = new Arguments(error.values, (word) => shielded.reveal(word));
-      return error.run({ ...around, args, argv });
+      return runVerb(error.run, { ...around, args, argv });
     }
     if (arguable.size === 0) throw error;
     return parseAndRun(program, argv, { ...around, literal: arguable });
@@ -142,6 +143,13 @@ class Parsed {
     this.run = run;
     this.values = values;
   }
+}
+
+async function runVerb(verb: Verb, run: Run): Promise<ExitCode> {
+  const result = await verb(run);
+  if (typeof result === "number") return result;
+  printResult(run, result);
+  return result.status ?? EXIT_CODES.done;
 }
 
 function handlerOf(run: Verb | undefined): (values: Record<string, unknown>) => void {

@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { OUTPUT_FORMATS } from "../program/command.ts";
+import { OUTPUT_FORMATS } from "../program/result.ts";
 
 /** What every verb that talks to a cluster takes. */
 export const GLOBAL_OPTIONS: Readonly<Record<string, Options>> = {

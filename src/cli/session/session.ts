@@ -1,24 +1,18 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
-import { choiceOf } from "../../base/choice.ts";
 import { KvdError } from "../../base/errors.ts";
 import type { Address } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import { DEFAULT_PORT } from "../../client/endpoint-text.ts";
 import { openClient } from "../../client/open.ts";
 import type { ClientOptions } from "../../client/options.ts";
-import type { OutputFormat, Run, Session } from "../program/command.ts";
-import { OUTPUT_FORMATS } from "../program/command.ts";
+import type { Run, Session } from "../program/command.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
-import { quoteBytes } from "../script/words.ts";
 import { parseDuration } from "../syntax/duration.ts";
 import { typedAddress } from "../syntax/member-address.ts";
-import { columnsOf, formatTable, withShortCells } from "../terminal/table.ts";
 import { accessOf, tokenOf } from "./cluster-access.ts";
 
-/** Of a table of keys with their values. */
-export const RECORD_HEADER = ["KEY", "VALUE", "REV", "VERSION"];
 const TIMEOUT_MS = 5_000;
 /** A person or script may repeat a change by its request id for this long. */
 const REPEATABLE_MS = 10 * 60_000;
@@ -102,53 +96,4 @@ export function namedTimeoutOf(run: Run): number | undefined {
   const text = flag ?? run.terminal.environment["KVD_TIMEOUT"];
   if (text === undefined) return undefined;
   return parseDuration(text, flag === undefined ? "KVD_TIMEOUT" : "--timeout");
-}
-
-/** Flag before environment before what suits the verb. */
-export function formatOf(run: Run, byDefault: OutputFormat): OutputFormat {
-  const named = namedFormat(run);
-  if (named === undefined) return byDefault;
-  if (named === "jsonl") return "json";
-  return named === "raw" ? "value" : named;
-}
-
-/** The format that was asked for, if one was. */
-export function namedFormat(run: Run): (typeof OUTPUT_FORMATS)[number] | undefined {
-  const text = run.args.optionalText("output") ?? run.terminal.environment["KVD_OUTPUT"];
-  if (text === undefined) return undefined;
-  const format = choiceOf(text, OUTPUT_FORMATS);
-  if (format !== undefined) return format;
-  throw usageError(`KVD_OUTPUT: '${text}' is not one of ${OUTPUT_FORMATS.join(", ")}`);
-}
-
-/** One object on one line, with its kind and the version of its schema. */
-export function printJson(run: Run, kind: string, fields: Readonly<Record<string, unknown>>): void {
-  if (!run.args.flag("quiet")) run.terminal.out(`${JSON.stringify({ kind, v: 1, ...fields })}\n`);
-}
-
-export function print(run: Run, data: string | Uint8Array): void {
-  if (!run.args.flag("quiet")) run.terminal.out(data);
-}
-
-/** Prints a table, which fits the terminal if it goes to one. */
-export function printTable(run: Run, header: readonly string[], rows: readonly (readonly string[])[]): void {
-  print(run, formatTable(header, rows, columnsOf(run.terminal)));
-}
-
-/** The same of keys with their values, which are cut where they are too long for a line. */
-export function printRecords(run: Run, rows: readonly (readonly string[])[]): void {
-  const fit = { column: RECORD_HEADER.indexOf("VALUE"), columns: columnsOf(run.terminal) };
-  printTable(run, RECORD_HEADER, withShortCells(RECORD_HEADER, rows, fit));
-}
-
-/** A value by itself: its exact bytes; on a terminal with a line end, and in quotes where commands are typed. */
-export function printValue(run: Run, value: Uint8Array): void {
-  if (!run.terminal.isOutputTty || namedFormat(run) === "raw") {
-    print(run, value);
-  } else if (run.terminal.isShell) {
-    print(run, `${quoteBytes(value)}\n`);
-  } else {
-    print(run, value);
-    print(run, "\n");
-  }
 }

@@ -1,8 +1,9 @@
 import { KvdError } from "../../base/errors.ts";
 import { SystemTimers } from "../../io/system-timers.ts";
-import { EndSignals } from "../program/end-signals.ts";
 import type { ExitCode } from "../program/exit-codes.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
+import type { Suspension } from "../program/signals.ts";
+import { EndSignals, onSignals, onSuspend } from "../program/signals.ts";
 import { ENTER_SCREEN, LEAVE_SCREEN, repainted } from "./screen.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -53,6 +54,7 @@ class LiveView {
   readonly #ended: Promise<void>;
   #onEnd: () => void = () => undefined;
   #wake: () => void = () => undefined;
+  #suspension: Suspension | undefined;
   #state: State = { kind: "shown" };
   /** Why the last look has found nothing. */
   #problem: string | undefined;
@@ -77,15 +79,15 @@ class LiveView {
     // However this process ends: what it then says belongs on the screen that stays.
     const endings = ["exit", "uncaughtExceptionMonitor"] as const;
     for (const event of endings) process.on(event, this.#leave);
-    process.on("SIGTSTP", this.#suspend);
-    process.on("SIGWINCH", this.#paint);
+    this.#suspension = onSuspend(this.#leave, () => this.#enter());
+    const releaseResize = onSignals(["SIGWINCH"], this.#paint);
     try {
       this.#enter();
       return await this.#loop();
     } finally {
       this.#leave();
-      process.off("SIGWINCH", this.#paint);
-      process.off("SIGTSTP", this.#suspend);
+      releaseResize();
+      this.#suspension.release();
       for (const event of endings) process.off(event, this.#leave);
     }
   }
@@ -148,16 +150,6 @@ class LiveView {
     this.#release = undefined;
   };
 
-  /** The shell has its terminal back for as long as this process is stopped. */
-  readonly #suspend = (): void => {
-    this.#leave();
-    process.off("SIGTSTP", this.#suspend);
-    // It stops in here, with all that was started with it. Without a shell that could have it go on, it goes on at once.
-    process.kill(0, "SIGTSTP");
-    process.on("SIGTSTP", this.#suspend);
-    this.#enter();
-  };
-
   #onKey(key: string): void {
     switch (key) {
       case "q":
@@ -165,7 +157,7 @@ class LiveView {
       case "ctrl-c":
         return this.end(EXIT_CODES.interrupted);
       case "ctrl-z":
-        return this.#suspend();
+        return this.#suspension?.suspend();
       case "p":
       case " ":
         this.#state = { kind: this.#state.kind === "paused" ? "shown" : "paused" };

@@ -71,3 +71,8 @@ function blocksOf(
   }
   return blocks;
 }
+
+/** One line for each row: the title, padded to a fixed width, then the text. */
+export function titledText(rows: readonly (readonly [title: string, text: string])[]): string {
+  return rows.map(([title, text]) => `${title.padEnd(13)}${text}\n`).join("");
+}

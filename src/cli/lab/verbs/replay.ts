@@ -7,8 +7,8 @@ import { encodeTraceLine, type TraceLine } from "../../../node/trace/trace-line.
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { formatOf, print, printJson } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson } from "../../session/session.ts";
 import { VERSION } from "../../version.ts";
 import { failureOf, failureText } from "../failure.ts";
 import { SEED_MAX, WITHOUT_OPTION, withoutOf } from "../options.ts";

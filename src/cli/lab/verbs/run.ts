@@ -3,8 +3,8 @@ import { type CoverageGroup, coverageOf } from "../../../lab/report/coverage.ts"
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { untilInterrupted } from "../../program/until-interrupted.ts";
-import { formatOf, print, printJson } from "../../session/session.ts";
+import { formatOf, print, printJson } from "../../program/output.ts";
+import { untilInterrupted } from "../../program/signals.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
 import { parseSeedRange, WITHOUT_OPTION, withoutOf } from "../options.ts";

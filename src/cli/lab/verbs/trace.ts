@@ -3,8 +3,8 @@ import { encodeTraceLine, type HeaderLine } from "../../../node/trace/trace-line
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { formatOf, print } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print } from "../../session/session.ts";
 import { mergedLines, type PlacedLine, TraceReader } from "../trace-reader.ts";
 import { stretchOf, TRANSCRIPT_OPTIONS, widthOf } from "../transcript-options.ts";
 

@@ -6,7 +6,8 @@ import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 
 /** `kvadm bundle [FILE]`: what somebody needs who is asked for help. */
 export const bundleCommand: Command = {
@@ -39,7 +40,7 @@ export const bundleCommand: Command = {
   run: bundle,
 };
 
-async function bundle(run: Run): Promise<ExitCode> {
+async function bundle(run: Run): Promise<Result | ExitCode> {
   const now = new Date();
   const root = `kvd-bundle-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
   const file = run.args.optionalText("file") ?? `${root}.tar.gz`;
@@ -63,8 +64,7 @@ async function bundle(run: Run): Promise<ExitCode> {
     }
     await sink.write(archive);
     await sink.finish();
-    report(run, file, { bytes: archive.length, gathered });
-    return EXIT_CODES.done;
+    return resultOf(file, { bytes: archive.length, gathered });
   } finally {
     await sink?.abandon();
   }
@@ -112,14 +112,12 @@ interface Made {
   readonly gathered: Bundle;
 }
 
-function report(run: Run, file: string, { bytes, gathered }: Made): void {
+function resultOf(file: string, { bytes, gathered }: Made): Result {
   const files = [...gathered.files.keys()];
-  switch (formatOf(run, "table")) {
-    case "json":
-      return printJson(run, "bundle", { file, bytes, files, missing: gathered.missing });
-    case "table":
-      return print(run, `${file}: ${files.length} files, ${bytes} bytes\n`);
-    case "value":
-      return print(run, `${file}\n`);
-  }
+  return {
+    kind: "bundle",
+    json: { file, bytes, files, missing: gathered.missing },
+    text: `${file}: ${files.length} files, ${bytes} bytes\n`,
+    value: `${file}\n`,
+  };
 }

@@ -7,9 +7,9 @@ import type { HashAnswer } from "../../../wire/client-messages.ts";
 import { type Comparison, compareStates } from "../../monitor/state-comparison.ts";
 import { type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, namedTimeoutOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { formatTable } from "../../terminal/table.ts";
 
@@ -34,16 +34,15 @@ interface Asked {
   readonly answer: HashAnswer | undefined;
 }
 
-async function check(run: Run): Promise<ExitCode> {
+async function check(run: Run): Promise<Result> {
   const asked = await withClient(run, async (client) => {
     const members = await surveyMembers(client, timeoutOf(run));
     return settle(run, client, members);
   });
   const hashed = asked.map(({ member: { name }, answer }) => ({ name, hash: answer?.state?.hash }));
   const comparison = compareStates(hashed);
-  show(run, asked, comparison);
-  if (comparison.differs) return EXIT_CODES.negative;
-  return comparison.isComplete ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+  const whenEqual = comparison.isComplete ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+  return { ...resultOf(asked, comparison), status: comparison.differs ? EXIT_CODES.negative : whenEqual };
 }
 
 /**
@@ -95,7 +94,7 @@ function noAnswer(error: unknown): undefined {
   if (error instanceof KvdError && error.failure.code === "forbidden") throw error;
 }
 
-function show(run: Run, asked: readonly Asked[], { verdicts, differs, isComplete }: Comparison): void {
+function resultOf(asked: readonly Asked[], { verdicts, differs, isComplete }: Comparison): Result {
   const rows = asked.map(({ member: { name }, answer }) => ({
     node: name,
     slot: answer === undefined ? null : Number(answer.state === undefined ? answer.watermark : answer.at),
@@ -103,9 +102,6 @@ function show(run: Run, asked: readonly Asked[], { verdicts, differs, isComplete
     keys: answer?.state?.keys ?? null,
     verdict: verdictText(answer, verdicts.get(name) ?? "unknown"),
   }));
-  if (formatOf(run, "table") === "json") {
-    return printJson(run, "check", { equal: isComplete && !differs, differs, members: rows });
-  }
   const cells = rows.map((row) => [
     row.node,
     `${row.slot ?? "-"}`,
@@ -113,7 +109,11 @@ function show(run: Run, asked: readonly Asked[], { verdicts, differs, isComplete
     `${row.keys ?? "-"}`,
     row.verdict.replace("_", " "),
   ]);
-  print(run, formatTable(["NODE", "SLOT", "HASH", "KEYS", "VERDICT"], cells));
+  return {
+    kind: "check",
+    json: { equal: isComplete && !differs, differs, members: rows },
+    text: formatTable(["NODE", "SLOT", "HASH", "KEYS", "VERDICT"], cells),
+  };
 }
 
 /** Who told no hash did not answer, or is behind. */

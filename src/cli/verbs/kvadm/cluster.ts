@@ -9,10 +9,10 @@ import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
 import { writeSecretDirectory } from "../../files/secret-directory.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { formatClusterFile, type NamedEndpoint, planCluster } from "../../settings/cluster-file.ts";
 import {
   ADMIN_KEY_FILE,
@@ -73,7 +73,7 @@ export const clusterCommand: Command = {
   commands: [newCommand, secureCommand, rotateKeyCommand],
 };
 
-async function createPlain(run: Run): Promise<ExitCode> {
+async function createPlain(run: Run): Promise<Result> {
   const path = run.args.optionalPath("file") ?? "cluster.yaml";
   const members = await Promise.all(
     run.args.texts("members").map(async (text) => {
@@ -91,16 +91,17 @@ async function createPlain(run: Run): Promise<ExitCode> {
   }
   warnOfUnreachable(run, plan.genesis.members);
   const names = members.map((member) => member.name);
-  if (formatOf(run, "table") === "json") {
-    printJson(run, "cluster", { file: path, cluster_id: toHex(plan.clusterId), nodes: names });
-  } else {
-    print(run, `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`);
-    print(run, `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`);
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "cluster",
+    json: { file: path, cluster_id: toHex(plan.clusterId), nodes: names },
+    text: [
+      `${path}: cluster ${toHex(plan.clusterId).slice(0, 16)} of ${names.join(", ")}\n`,
+      `next, on each node: kvd init --cluster ${path} --node NAME --data-dir DIR\n`,
+    ],
+  };
 }
 
-async function createEncrypted(run: Run): Promise<ExitCode> {
+async function createEncrypted(run: Run): Promise<Result> {
   const directory = run.args.optionalPath("out") ?? "";
   if (run.args.has("file")) throw usageError("--file goes without --out, which writes a file for each node");
   // Names as they are: this machine may know one of them by an address that no other can use.
@@ -121,31 +122,33 @@ async function createEncrypted(run: Run): Promise<ExitCode> {
     file: join(directory, nodeFileName(member)),
   }));
   const keyFile = join(directory, ADMIN_KEY_FILE);
-  if (formatOf(run, "table") === "json") {
-    const nodes = told.map(({ node }) => node);
-    const files = { dir: directory, key_file: keyFile };
-    printJson(run, "cluster", { ...files, cluster_id: toHex(clusterId), nodes, members: told });
-    return EXIT_CODES.done;
-  }
+  const nodes = told.map(({ node }) => node);
+
   const names = members.map(({ name }) => name).join(", ");
-  print(run, `${directory}: encrypted cluster ${toHex(clusterId).slice(0, 16)} of ${names}\n`);
-  print(run, "next, on each machine, with its own file:\n");
-  for (const { endpoint, file } of told) {
-    const name = basename(file);
-    print(run, `  ${endpoint}  kvd init ${name} --data-dir DIR && kvd start --data-dir DIR\n`);
-  }
-  print(run, "  with the package instead: the file into /etc/kvd/, then systemctl enable --now kvd\n");
   const [first] = members;
-  if (first !== undefined)
-    print(run, `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`);
-  return EXIT_CODES.done;
+  return {
+    kind: "cluster",
+    json: { dir: directory, key_file: keyFile, cluster_id: toHex(clusterId), nodes, members: told },
+    text: [
+      `${directory}: encrypted cluster ${toHex(clusterId).slice(0, 16)} of ${names}\n`,
+      "next, on each machine, with its own file:\n",
+      told.map(
+        ({ endpoint, file }) =>
+          `  ${endpoint}  kvd init ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
+      ),
+      "  with the package instead: the file into /etc/kvd/, then systemctl enable --now kvd\n",
+      first === undefined
+        ? ""
+        : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
+    ],
+  };
 }
 
-function secure(run: Run): Promise<ExitCode> {
+function secure(run: Run): Promise<Result> {
   return withClient(run, (client) => secureWith(run, client));
 }
 
-async function secureWith(run: Run, client: Client): Promise<ExitCode> {
+async function secureWith(run: Run, client: Client): Promise<Result> {
   const directory = run.args.text("out");
   const { clusterId, genesis, membership: joined } = await client.operator.members();
   const { members } = joined;
@@ -161,19 +164,20 @@ async function secureWith(run: Run, client: Client): Promise<ExitCode> {
   await client.createPrincipal(founder.id, { role: "admin", verifier: verifierOf(founder) });
   const told = members.map((member) => ({ node: member.name, file: join(directory, nodeFileName(member)) }));
   const keyFile = join(directory, ADMIN_KEY_FILE);
-  if (formatOf(run, "table") === "json") {
-    printJson(run, "cluster_secured", { dir: directory, key_file: keyFile, members: told });
-    return EXIT_CODES.done;
-  }
-  print(run, `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`);
-  print(run, "next: stop all of them, for an encrypted node speaks with no plain one; then, for each:\n");
-  for (const { file } of told) print(run, `  kvd init ${file} --data-dir DIR --add-keys\n`);
-  print(run, "take 'security: plain' out of their settings, start them, and use --key-file\n");
-  return EXIT_CODES.done;
+  return {
+    kind: "cluster_secured",
+    json: { dir: directory, key_file: keyFile, members: told },
+    text: [
+      `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
+      "next: stop all of them, for an encrypted node speaks with no plain one; then, for each:\n",
+      told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
+      "take 'security: plain' out of their settings, start them, and use --key-file\n",
+    ],
+  };
 }
 
 /** Three steps, each at all members before the next: whoever is met takes the key that the other one uses. */
-function rotateKey(run: Run): Promise<ExitCode> {
+function rotateKey(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const { members } = (await client.operator.members()).membership;
     const key = new SystemRandom().bytes(32);
@@ -186,9 +190,11 @@ function rotateKey(run: Run): Promise<ExitCode> {
       if (failed.length > 0) throw interruptedRotation(failed);
     }
     const names = members.map(({ name }) => name);
-    if (formatOf(run, "table") === "json") printJson(run, "cluster_key_rotated", { members: names });
-    else print(run, `${names.join(", ")} have another cluster key, and take no other any more\n`);
-    return EXIT_CODES.done;
+    return {
+      kind: "cluster_key_rotated",
+      json: { members: names },
+      text: `${names.join(", ")} have another cluster key, and take no other any more\n`,
+    };
   });
 }
 

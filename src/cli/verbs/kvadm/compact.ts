@@ -7,16 +7,10 @@ import { leaderOf, type Surveyed, surveyMembers } from "../../monitor/survey.ts"
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult, tableText } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import {
-  formatOf,
-  namedTimeoutOf,
-  print,
-  printJson,
-  printTable,
-  timeoutOf,
-  withClient,
-} from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 
 /** What was applied is on the state's disk some seconds later, and a node alone writes a snapshot first. */
@@ -88,15 +82,15 @@ async function forget(
   // Nothing is so old: it only tells what is forgotten already.
   const before = isDry ? undefined : (await client.compact(0, { timeoutMs })).compacted;
   const compacted = isDry ? revision : (await client.compact(revision, { timeoutMs })).compacted;
-  if (formatOf(run, "table") === "json") {
-    const freed = before === undefined ? {} : { revisions: compacted - before };
-    return printJson(run, "compact_history", { dry_run: isDry, compacted, ...freed });
-  }
-  if (before === undefined) return print(run, `changes up to revision ${revision} would be forgotten\n`);
-  print(
-    run,
-    `changes up to revision ${compacted} are forgotten, ${compacted - before} revisions more than before\n`,
-  );
+  const freed = before === undefined ? {} : { revisions: compacted - before };
+  printResult(run, {
+    kind: "compact_history",
+    json: { dry_run: isDry, compacted, ...freed },
+    text:
+      before === undefined
+        ? `changes up to revision ${revision} would be forgotten\n`
+        : `changes up to revision ${compacted} are forgotten, ${compacted - before} revisions more than before\n`,
+  });
 }
 
 /** The leader knows when the store was how far, within the retained window and since it started. */
@@ -125,7 +119,7 @@ async function shortenAll(
   const all = await Promise.all(
     members.map((member) => (isDry ? wouldShorten(member, keep) : shorten(run, client, { member, keep }))),
   );
-  show(run, all, isDry);
+  printResult(run, resultOf(run, all, isDry));
   for (const { member, after, below } of all) {
     if (isDry || after === undefined || after.firstKept >= below || run.args.flag("quiet")) continue;
     const why = "its state does not have it on disk yet, or somebody fetches the snapshot that it follows";
@@ -171,7 +165,7 @@ async function swept(client: Client, address: Address, dropped: NodeStatus): Pro
   }
 }
 
-function show(run: Run, all: readonly Shortened[], isDry: boolean): void {
+function resultOf(run: Run, all: readonly Shortened[], isDry: boolean): Result {
   const rows = all.map(({ member, after, below }) => {
     const before = member.status;
     if (before === undefined || after === undefined) return { node: member.name, answered: false } as const;
@@ -180,14 +174,11 @@ function show(run: Run, all: readonly Shortened[], isDry: boolean): void {
     const bytes = isDry ? null : Math.max(0, before.logBytes - after.logBytes);
     return { node: member.name, answered: true, slots, bytes, kept, log_bytes: after.logBytes } as const;
   });
-  if (formatOf(run, "table") === "json") {
-    return printJson(run, "compact_log", { dry_run: isDry, nodes: rows });
-  }
   const header = ["NODE", isDry ? "WOULD FREE" : "FREED", "BYTES", "KEPT", "LOG"];
   const cells = rows.map((row) => {
     if (!row.answered) return [row.node, "no answer"];
     const bytes = row.bytes === null ? "-" : formatBytes(row.bytes);
     return [row.node, `${row.slots}`, bytes, `${row.kept}`, formatBytes(row.log_bytes)];
   });
-  printTable(run, header, cells);
+  return { kind: "compact_log", json: { dry_run: isDry, nodes: rows }, text: tableText(run, header, cells) };
 }

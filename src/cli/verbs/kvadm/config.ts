@@ -3,10 +3,11 @@ import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../../base/limits.ts";
 import { yesOrNo } from "../../../base/yes-no.ts";
 import { leaderOf, outageOf, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { tableText } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, printTable, timeoutOf, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 import { showDuration } from "../../syntax/duration.ts";
 
 /** What can be set. */
@@ -34,34 +35,30 @@ export const configCommand: Command = {
   ],
 };
 
-async function show(run: Run): Promise<ExitCode> {
+async function show(run: Run): Promise<Result> {
   const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
   const status = leaderOf(members)?.status;
   if (status === undefined) {
     const message = outageOf(members) ?? "nobody leads";
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
-  showSettings(run, status.leaderLeaseMs);
-  return EXIT_CODES.done;
+  return settingsResult(run, status.leaderLeaseMs);
 }
 
-async function set(run: Run): Promise<ExitCode> {
+async function set(run: Run): Promise<Result> {
   const leaseMs = leaseOf(run.args.text("value"));
   await withClient(run, (client) => client.operator.setLeaderLease(leaseMs));
-  showSettings(run, leaseMs);
-  return EXIT_CODES.done;
+  return settingsResult(run, leaseMs);
 }
 
-function showSettings(run: Run, leaseMs: number): void {
+function settingsResult(run: Run, leaseMs: number): Result {
   const value = leaseMs === 0 ? "off" : showDuration(leaseMs);
-  switch (formatOf(run, "table")) {
-    case "json":
-      return printJson(run, "config", { lease_ms: leaseMs });
-    case "value":
-      return print(run, `${value}\n`);
-    case "table":
-      return printTable(run, ["SETTING", "VALUE"], [["lease", value]]);
-  }
+  return {
+    kind: "config",
+    json: { lease_ms: leaseMs },
+    text: tableText(run, ["SETTING", "VALUE"], [["lease", value]]),
+    value: `${value}\n`,
+  };
 }
 
 function leaseOf(text: string): number {

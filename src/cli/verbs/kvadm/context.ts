@@ -1,10 +1,9 @@
 import { resolve } from "node:path";
 import { readKeyFile } from "../../../io/key-file.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
-import { endpointsOf, formatOf, print, printJson } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { endpointsOf } from "../../session/session.ts";
 import type { Context, Contexts } from "../../settings/context-file.ts";
 import { contextNamed, readContexts, writeContexts } from "../../settings/contexts.ts";
 import { formatTable } from "../../terminal/table.ts";
@@ -38,7 +37,7 @@ export const contextCommand: Command = {
   ],
 };
 
-async function add(run: Run): Promise<ExitCode> {
+async function add(run: Run): Promise<Result> {
   const { args, terminal } = run;
   const name = args.text("name");
   if (!/^[\w.-]{1,64}$/.test(name))
@@ -52,52 +51,45 @@ async function add(run: Run): Promise<ExitCode> {
   const context = { name, endpoints, keyFile: file && resolve(file) };
   const { current, all } = await readContexts(terminal);
   await writeContexts(terminal, { current, all: [...all.filter((one) => one.name !== name), context] });
-  if (formatOf(run, "table") === "json") printJson(run, "context", jsonContext(context, current));
-  else print(run, `${name}: ${endpoints}\n${current === name ? "" : `next: kvadm context use ${name}\n`}`);
-  return EXIT_CODES.done;
+  return {
+    kind: "context",
+    json: jsonContext(context, current),
+    text: `${name}: ${endpoints}\n${current === name ? "" : `next: kvadm context use ${name}\n`}`,
+  };
 }
 
-async function use(run: Run): Promise<ExitCode> {
+async function use(run: Run): Promise<Result> {
   const name = run.args.optionalText("name");
   const contexts = await readContexts(run.terminal);
   if (name !== undefined) contextNamed(contexts, name, "use");
   await writeContexts(run.terminal, { ...contexts, current: name });
-  if (formatOf(run, "table") === "json") printJson(run, "context_used", { name: name ?? null });
-  else print(run, name === undefined ? "no context is in use\n" : `${name} is in use\n`);
-  return EXIT_CODES.done;
+  return {
+    kind: "context_used",
+    json: { name: name ?? null },
+    text: name === undefined ? "no context is in use\n" : `${name} is in use\n`,
+  };
 }
 
-async function remove(run: Run): Promise<ExitCode> {
+async function remove(run: Run): Promise<Result> {
   const name = run.args.text("name");
   const contexts = await readContexts(run.terminal);
   contextNamed(contexts, name, "rm");
   const current = contexts.current === name ? undefined : contexts.current;
   await writeContexts(run.terminal, { current, all: contexts.all.filter((one) => one.name !== name) });
-  if (formatOf(run, "table") === "json") printJson(run, "context_removed", { name });
-  else print(run, `${name}: forgotten\n`);
-  return EXIT_CODES.done;
+  return { kind: "context_removed", json: { name }, text: `${name}: forgotten\n` };
 }
 
-async function list(run: Run): Promise<ExitCode> {
+async function list(run: Run): Promise<Result> {
   const { current, all } = await readContexts(run.terminal);
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "contexts", { contexts: all.map((context) => jsonContext(context, current)) });
-      break;
-    case "table":
-      print(
-        run,
-        formatTable(
-          ["NAME", "USED", "ENDPOINTS", "KEY FILE"],
-          all.map((context) => rowOf(context, current)),
-        ),
-      );
-      break;
-    case "value":
-      print(run, all.map(({ name }) => `${name}\n`).join(""));
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "contexts",
+    json: { contexts: all.map((context) => jsonContext(context, current)) },
+    text: formatTable(
+      ["NAME", "USED", "ENDPOINTS", "KEY FILE"],
+      all.map((context) => rowOf(context, current)),
+    ),
+    value: all.map(({ name }) => `${name}\n`).join(""),
+  };
 }
 
 function rowOf({ name, endpoints, keyFile }: Context, current: Contexts["current"]): readonly string[] {

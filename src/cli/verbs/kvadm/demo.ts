@@ -11,20 +11,19 @@ import type { Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { programPath } from "../../program/program-path.ts";
+import { END_SIGNALS, onSignals } from "../../program/signals.ts";
 import { physicalLines } from "../../terminal/physical-lines.ts";
 import { columnsOf } from "../../terminal/table.ts";
 
 const REFRESH_MS = 1_000;
 const SURVEY_MS = 2_000;
-/** SIGHUP is what a terminal sends that is closed. */
-const END_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** A cluster in a fresh directory that is shown live, and is gone without a trace after Ctrl-C, or with its terminal. */
 export async function runDemo(run: Run, nodes: number): Promise<ExitCode> {
   const { terminal } = run;
   let status: ExitCode = EXIT_CODES.done;
   const interrupt = new Promise<"interrupted">((resolve) => {
-    for (const signal of END_SIGNALS) process.on(signal, () => resolve("interrupted"));
+    onSignals(END_SIGNALS, () => resolve("interrupted"));
     // Nobody looks any more; the nodes must not outlive this process all the same.
     terminal.whenOutputLost((lost) => {
       status = lost;

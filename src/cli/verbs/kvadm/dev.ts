@@ -5,8 +5,9 @@ import { MisuseError } from "../../../dev/misuse-error.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { tableText } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, printTable } from "../../session/session.ts";
+import type { Json, Result } from "../../program/result.ts";
 import { runDemo } from "./demo.ts";
 
 const NODES_MAX = 15;
@@ -100,36 +101,31 @@ function nodeCommand(
   };
 }
 
-async function up(run: Run): Promise<ExitCode> {
+async function up(run: Run): Promise<Result> {
   const nodes = run.args.integer("nodes", 1, NODES_MAX);
   const isEncrypted = run.args.flag("encrypted");
   const wanted = { ...dirOf(run), isEncrypted, ...(nodes === undefined ? {} : { nodes }) };
   const cluster = await DevCluster.up(wanted).catch(explainMisuse);
-  if (formatOf(run, "table") === "json") {
-    const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
-    printJson(run, "dev", { dir: cluster.dir, endpoints: cluster.endpoints(), urls: cluster.urls(), ...key });
-  } else {
-    print(run, `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`);
-    print(run, `export KVD_URL=${cluster.urls()[0]}\n`);
-    if (cluster.keyFile !== undefined) print(run, `export KVD_KEY_FILE=${cluster.keyFile}\n`);
-  }
-  return EXIT_CODES.done;
+  const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
+  return {
+    kind: "dev",
+    json: { dir: cluster.dir, endpoints: cluster.endpoints(), urls: cluster.urls(), ...key },
+    text: [
+      `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`,
+      `export KVD_URL=${cluster.urls()[0]}\n`,
+      cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${cluster.keyFile}\n`,
+    ],
+  };
 }
 
-async function list(run: Run): Promise<ExitCode> {
+async function list(run: Run): Promise<Result> {
   const nodes = DevCluster.open(dirOf(run)).list();
-  switch (formatOf(run, "table")) {
-    case "json":
-      print(run, `${JSON.stringify(nodes.map(jsonNode))}\n`);
-      break;
-    case "table":
-      printTable(run, ["NODE", "PID", "STATE", "ENDPOINT", "HTTP", "DIR"], nodes.map(row));
-      break;
-    case "value":
-      print(run, nodes.map(({ id }) => `${id}\n`).join(""));
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: undefined,
+    json: nodes.map(jsonNode),
+    text: tableText(run, ["NODE", "PID", "STATE", "ENDPOINT", "HTTP", "DIR"], nodes.map(row)),
+    value: nodes.map(({ id }) => `${id}\n`).join(""),
+  };
 }
 
 async function restart(run: Run): Promise<ExitCode> {
@@ -162,7 +158,7 @@ function dirOf(run: Run): { readonly dir?: string } {
   return dir === undefined ? {} : { dir };
 }
 
-function jsonNode({ id, pid, endpoint, url, dir, state }: DevNode): Readonly<Record<string, unknown>> {
+function jsonNode({ id, pid, endpoint, url, dir, state }: DevNode): Json {
   return { id, pid: pid ?? null, endpoint, url, dir, state };
 }
 

@@ -5,8 +5,9 @@ import { leaderOf, outageOf, type Surveyed, surveyMembers, votersOf } from "../.
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 
 /** `kvadm failover [--to NODE]`: the leader hands over, without an election's pause. */
 export const failoverCommand: Command = {
@@ -44,8 +45,7 @@ async function failover(run: Run): Promise<ExitCode> {
     return client.operator.handOver(to);
   });
   if (leads === undefined) return EXIT_CODES.done;
-  if (formatOf(run, "table") === "json") printJson(run, "handed_over", { node: leads });
-  else print(run, `${leads} leads\n`);
+  printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
   if (to === "" || leads === to) return EXIT_CODES.done;
   const message = `${to} does not lead: it was behind or did not answer in time; try again`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_leader" });
@@ -99,11 +99,11 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
     throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
   }
   if (!run.args.flag("dry-run")) return client.operator.stand(candidate.address);
-  if (formatOf(run, "table") === "json") {
-    printJson(run, "handed_over", { dry_run: true, node: candidate.name, outage });
-  } else {
-    print(run, `${candidate.name} would be asked to stand for election; ${outage}\n`);
-  }
+  printResult(run, {
+    kind: "handed_over",
+    json: { dry_run: true, node: candidate.name, outage },
+    text: `${candidate.name} would be asked to stand for election; ${outage}\n`,
+  });
   return undefined;
 }
 
@@ -118,14 +118,15 @@ async function tellHandOver(run: Run, client: Client, to: string): Promise<undef
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);
   const target = to === "" ? `the most advanced of ${others.join(", ")}` : to;
   const doubt = await doubtOf(run, client, { members, leader, to });
-  if (formatOf(run, "table") === "json") {
-    const told = { dry_run: true, from: leader.name, node: to === "" ? null : to, doubt: doubt ?? null };
-    printJson(run, "handed_over", told);
-  } else if (to === leader.name || others.length === 0) {
-    print(run, `${leader.name} leads and would go on\n`);
-  } else {
-    print(run, `${leader.name} would hand over to ${target}${doubt === undefined ? "" : `; but ${doubt}`}\n`);
-  }
+  const told = { dry_run: true, from: leader.name, node: to === "" ? null : to, doubt: doubt ?? null };
+  printResult(run, {
+    kind: "handed_over",
+    json: told,
+    text:
+      to === leader.name || others.length === 0
+        ? `${leader.name} leads and would go on\n`
+        : `${leader.name} would hand over to ${target}${doubt === undefined ? "" : `; but ${doubt}`}\n`,
+  });
   return undefined;
 }
 

@@ -6,8 +6,10 @@ import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../monit
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import type { Json, Result } from "../../program/result.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 import { formatTable } from "../../terminal/table.ts";
 
 /** `kvadm health`: whether all is well; status 7 when it is not. */
@@ -24,21 +26,16 @@ export const healthCommand: Command = {
 async function health(run: Run): Promise<ExitCode> {
   const members = await survey(run);
   const findings = diagnose(members);
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "health", {
-        healthy: findings.length === 0,
-        serves: outageOf(members) === undefined,
-        findings: findings.map(jsonFinding),
-      });
-      break;
-    case "table":
-      print(run, healthTable(members, findings));
-      break;
-    case "value":
-      print(run, findings.length === 0 ? "healthy\n" : "unhealthy\n");
-      break;
-  }
+  printResult(run, {
+    kind: "health",
+    json: {
+      healthy: findings.length === 0,
+      serves: outageOf(members) === undefined,
+      findings: findings.map(jsonFinding),
+    },
+    text: healthTable(members, findings),
+    value: findings.length === 0 ? "healthy\n" : "unhealthy\n",
+  });
   if (findings.length === 0) return EXIT_CODES.done;
   const message = `${findings.length === 1 ? "1 finding" : `${findings.length} findings`}: kvadm doctor says what to do`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "unhealthy" });
@@ -76,12 +73,15 @@ export const doctorCommand: Command = {
   run: doctor,
 };
 
-async function doctor(run: Run): Promise<ExitCode> {
+async function doctor(run: Run): Promise<Result> {
   const findings = worstFirst([...diskOf(run), ...(await examined(run))]);
-  if (formatOf(run, "table") === "json") printJson(run, "doctor", { findings: findings.map(jsonFinding) });
-  else print(run, doctorText(findings));
   const isWell = findings.every(({ severity }) => severity === "advice");
-  return isWell ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+  return {
+    kind: "doctor",
+    json: { findings: findings.map(jsonFinding) },
+    text: doctorText(findings),
+    status: isWell ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+  };
 }
 
 function diskOf(run: Run): readonly Finding[] {
@@ -97,7 +97,7 @@ async function examined(run: Run): Promise<readonly Finding[]> {
   return (await withClient(run, (client) => probeCluster(client, timeoutOf(run)))).findings;
 }
 
-const jsonFinding = (finding: Finding): Readonly<Record<string, unknown>> => ({ ...finding });
+const jsonFinding = (finding: Finding): Json => ({ ...finding });
 
 /** `kvadm is-healthy [NODE]`: the answer is the exit status, 0 or 7. */
 export const isHealthyCommand: Command = {
@@ -108,12 +108,12 @@ export const isHealthyCommand: Command = {
   run: isHealthy,
 };
 
-async function isHealthy(run: Run): Promise<ExitCode> {
+async function isHealthy(run: Run): Promise<Result> {
   const members = await survey(run);
   const node = run.args.optionalText("node");
   if (node !== undefined) memberNamed(members, node);
   const findings = diagnose(members).filter(({ subject }) => node === undefined || subject === node);
-  return answer(run, {
+  return answer({
     kind: "is_healthy",
     node,
     holds: findings.length === 0,
@@ -130,7 +130,7 @@ export const isReadyCommand: Command = {
   run: isReady,
 };
 
-async function isReady(run: Run): Promise<ExitCode> {
+async function isReady(run: Run): Promise<Result> {
   const node = run.args.optionalText("node");
   const timeoutMs = timeoutOf(run);
   const holds = await withClient(run, async (client) => {
@@ -148,7 +148,7 @@ async function isReady(run: Run): Promise<ExitCode> {
       },
     );
   });
-  return answer(run, { kind: "is_ready", node, holds, otherwise: EXIT_CODES.negative });
+  return answer({ kind: "is_ready", node, holds, otherwise: EXIT_CODES.negative });
 }
 
 interface YesOrNo {
@@ -158,11 +158,14 @@ interface YesOrNo {
   readonly otherwise: ExitCode;
 }
 
-function answer(run: Run, { kind, node, holds, otherwise }: YesOrNo): ExitCode {
+function answer({ kind, node, holds, otherwise }: YesOrNo): Result {
   const field = kind.replace("is_", "");
-  if (formatOf(run, "table") === "json") printJson(run, kind, { node: node ?? null, [field]: holds });
-  else print(run, holds ? "yes\n" : "no\n");
-  return holds ? EXIT_CODES.done : otherwise;
+  return {
+    kind,
+    json: { node: node ?? null, [field]: holds },
+    text: holds ? "yes\n" : "no\n",
+    status: holds ? EXIT_CODES.done : otherwise,
+  };
 }
 
 function survey(run: Run): Promise<readonly Surveyed[]> {

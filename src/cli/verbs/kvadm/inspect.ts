@@ -25,10 +25,11 @@ import {
 } from "../../diagnosis/state-lines.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { tableText } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, printTable } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { titledText } from "../../terminal/table.ts";
 
 const SLOTS_SHOWN = 20;
 
@@ -51,7 +52,7 @@ export const inspectCommand: Command = {
   run: inspect,
 };
 
-async function inspect(run: Run): Promise<ExitCode> {
+async function inspect(run: Run): Promise<Result> {
   const path = run.args.text("data-dir");
   const isLog = run.args.flag("log");
   const from = wholeNumber(run, "from");
@@ -62,14 +63,18 @@ async function inspect(run: Run): Promise<ExitCode> {
   try {
     const { damaged } = log.recovered;
     if (isLog) {
-      showSlots(run, slotsOf(log, from, limit));
-      return damaged.length === 0 ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+      return {
+        ...slotsResult(run, slotsOf(log, from, limit)),
+        status: damaged.length === 0 ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+      };
     }
     const state = await readStateOffline(path, log.stateNumber, new SystemCrypto());
     const snapshots = await readSnapshotsOffline(path, new SystemCrypto());
-    showDirectory(run, path, { log, state, snapshots });
     const isWell = damaged.length === 0 && state.kind === "state";
-    return isWell ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+    return {
+      ...directoryResult(path, { log, state, snapshots }),
+      status: isWell ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+    };
   } finally {
     await log.close();
   }
@@ -104,11 +109,10 @@ function slotsOf(log: OfflineLog, from: number | undefined, limit: number): read
   return found;
 }
 
-function showSlots(run: Run, entries: readonly LogEntry[]): void {
+function slotsResult(run: Run, entries: readonly LogEntry[]): Result {
   const lines = entries.map(slotLine);
-  if (formatOf(run, "table") === "json") return printJson(run, "slots", { slots: lines });
   const header = ["SLOT", "BALLOT", "KIND", "BYTES", "COMMANDS", "WHAT"];
-  printTable(run, header, lines.map(cells));
+  return { kind: "slots", json: { slots: lines }, text: tableText(run, header, lines.map(cells)) };
 }
 
 const cells = ({ slot, ballot, kind, bytes, commands, what }: SlotLine): readonly string[] => [
@@ -126,11 +130,10 @@ interface Directory {
   readonly snapshots: readonly OfflineSnapshot[];
 }
 
-function showDirectory(
-  run: Run,
+function directoryResult(
   path: string,
   { log: { identity, recovered }, state, snapshots }: Directory,
-): void {
+): Result {
   const files = filesOf(path);
   const { node, clusterId, incarnation, startCount } = identity;
   const { since, membership } = recovered.membership;
@@ -149,12 +152,6 @@ function showDirectory(
   };
   const ids = { cluster_id: toHex(clusterId), incarnation: toHex(incarnation), start_count: startCount };
   const group = { epoch: membership.epoch, members_since: since, members };
-  if (formatOf(run, "table") === "json")
-    return printJson(run, "data_directory", {
-      ...{ node: name, id: node, ...ids, ...group, log, files },
-      state: stateFields(state),
-      snapshots: snapshots.map(snapshotFields),
-    });
   const damage =
     log.damaged.length === 0 ? "none" : `${log.damaged.length} slots: ${log.damaged.slice(0, 10).join(" ")}`;
   const slots = log.end > log.first_kept ? `slots ${log.first_kept} to ${log.end - 1}` : "no slots";
@@ -173,7 +170,15 @@ function showDirectory(
     ...snapshots.map(snapshotLine),
     ...files.map(({ file, bytes }) => ["file", `${file}  ${formatBytes(bytes)}`] as const),
   ];
-  print(run, rows.map(([title, text]) => `${title.padEnd(13)}${text}\n`).join(""));
+  return {
+    kind: "data_directory",
+    json: {
+      ...{ node: name, id: node, ...ids, ...group, log, files },
+      state: stateFields(state),
+      snapshots: snapshots.map(snapshotFields),
+    },
+    text: titledText(rows),
+  };
 }
 
 function filesOf(path: string): readonly { readonly file: string; readonly bytes: number }[] {

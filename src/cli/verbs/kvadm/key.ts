@@ -7,10 +7,11 @@ import type { Role } from "../../../kv/principal.ts";
 import { ROLES } from "../../../kv/principal.ts";
 import type { PrincipalItem } from "../../../wire/client-messages.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { tableText } from "../../program/output.ts";
 import { ProgramError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, printTable, withClient } from "../../session/session.ts";
+import type { Json, Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile } from "../../settings/token-file.ts";
 import { parseDuration, showDuration } from "../../syntax/duration.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
@@ -69,7 +70,7 @@ export const keyCommand: Command = {
   ],
 };
 
-async function create(run: Run): Promise<ExitCode> {
+async function create(run: Run): Promise<Result> {
   const id = run.args.optionalText("id") ?? randomId();
   const role = (run.args.optionalText("role") ?? "read-write") as Role;
   const prefix = keyBoundOf(run.args, run.args.optionalText("prefix") ?? "");
@@ -78,7 +79,7 @@ async function create(run: Run): Promise<ExitCode> {
   );
 }
 
-async function rotate(run: Run): Promise<ExitCode> {
+async function rotate(run: Run): Promise<Result> {
   const id = run.args.text("id");
   const text = run.args.optionalText("grace");
   const graceMs = text === undefined ? 0 : parseDuration(text, "--grace", { msMax: ROTATION_GRACE_MS_MAX });
@@ -87,28 +88,20 @@ async function rotate(run: Run): Promise<ExitCode> {
   );
 }
 
-async function revoke(run: Run): Promise<ExitCode> {
+async function revoke(run: Run): Promise<Result> {
   const id = run.args.text("id");
   const { servedBy } = await withClient(run, (client) => client.revokePrincipal(id));
-  if (formatOf(run, "table") === "json") printJson(run, "key", { id, revoked: true, served_by: servedBy });
-  else print(run, `${id}  revoked\n`);
-  return EXIT_CODES.done;
+  return { kind: "key", json: { id, revoked: true, served_by: servedBy }, text: `${id}  revoked\n` };
 }
 
-async function list(run: Run): Promise<ExitCode> {
+async function list(run: Run): Promise<Result> {
   const { principals } = await withClient(run, (client) => client.principals());
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "keys", { count: principals.length, keys: principals.map(jsonPrincipal) });
-      break;
-    case "table":
-      printTable(run, ["ID", "ROLE", "PREFIX", "GRACE"], principals.map(rowOf));
-      break;
-    case "value":
-      print(run, principals.map(({ id }) => `${id}\n`).join(""));
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "keys",
+    json: { count: principals.length, keys: principals.map(jsonPrincipal) },
+    text: tableText(run, ["ID", "ROLE", "PREFIX", "GRACE"], principals.map(rowOf)),
+    value: principals.map(({ id }) => `${id}\n`).join(""),
+  };
 }
 
 interface Issue {
@@ -122,7 +115,7 @@ async function issue(
   run: Run,
   { id, write, verb }: Issue,
   tell: (client: Client, verifier: Uint8Array) => Promise<unknown>,
-): Promise<ExitCode> {
+): Promise<Result> {
   const made = newToken(id);
   const token = formatToken(made);
   const out = run.args.optionalPath("out");
@@ -137,8 +130,7 @@ async function issue(
     throw doubtful(error, { id, verb, file });
   }
   await file?.keep();
-  hand(run, { id, token, out, verb });
-  return EXIT_CODES.done;
+  return tokenResult({ id, token, out, verb });
 }
 
 interface Doubt {
@@ -169,20 +161,18 @@ interface Handed {
   readonly verb: string;
 }
 
-function hand(run: Run, { id, token, out, verb }: Handed): void {
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "key", { id, ...(out === undefined ? { token } : { file: out }) });
-      break;
-    case "table":
-      print(run, out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`);
-      if (out === undefined && !run.args.flag("quiet"))
-        run.terminal.err(`kvadm: ${id} ${verb}; this token is shown this once, and is kept nowhere\n`);
-      break;
-    case "value":
-      print(run, out === undefined ? `${token}\n` : `${out}\n`);
-      break;
-  }
+function tokenResult({ id, token, out, verb }: Handed): Result {
+  return {
+    kind: "key",
+    json: { id, ...(out === undefined ? { token } : { file: out }) },
+    text: [
+      out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`,
+      out === undefined
+        ? { note: `kvadm: ${id} ${verb}; this token is shown this once, and is kept nowhere\n` }
+        : "",
+    ],
+    value: out === undefined ? `${token}\n` : `${out}\n`,
+  };
 }
 
 function randomId(): string {
@@ -194,7 +184,7 @@ function rowOf({ id, role, prefix, graceLeftMs }: PrincipalItem): readonly strin
   return [id, role, prefix.length === 0 ? "-" : showKey(prefix), grace];
 }
 
-function jsonPrincipal({ id, role, prefix, graceLeftMs }: PrincipalItem): Readonly<Record<string, unknown>> {
+function jsonPrincipal({ id, role, prefix, graceLeftMs }: PrincipalItem): Json {
   const grace = graceLeftMs === undefined ? {} : { grace_left_ms: graceLeftMs };
   return { id, role, ...jsonBytes("prefix", prefix), ...grace };
 }

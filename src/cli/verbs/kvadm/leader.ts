@@ -1,10 +1,10 @@
 import { toHex } from "../../../base/bytes.ts";
 import { leaderOf, memberNamed, outageOf, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 
 /** `kvadm leader`: who leads; status 1 when nobody does. */
 export const leaderCommand: Command = {
@@ -17,7 +17,7 @@ export const leaderCommand: Command = {
   run: leader,
 };
 
-async function leader(run: Run): Promise<ExitCode> {
+async function leader(run: Run): Promise<Result> {
   const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
   const found = leaderOf(members);
   const status = found?.status;
@@ -25,25 +25,19 @@ async function leader(run: Run): Promise<ExitCode> {
     const message = outageOf(members) ?? "nobody leads";
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "leader", {
-        node: found.name,
-        ballot: status.ballot,
-        endpoint: found.endpoint,
-        cluster_id: toHex(status.clusterId),
-        chosen: status.chosen,
-        applied: status.applied,
-      });
-      break;
-    case "table":
-      print(run, `${found.name}  ${found.endpoint}  ballot=${status.ballot}\n`);
-      break;
-    case "value":
-      print(run, `${found.name}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "leader",
+    json: {
+      node: found.name,
+      ballot: status.ballot,
+      endpoint: found.endpoint,
+      cluster_id: toHex(status.clusterId),
+      chosen: status.chosen,
+      applied: status.applied,
+    },
+    text: `${found.name}  ${found.endpoint}  ballot=${status.ballot}\n`,
+    value: `${found.name}\n`,
+  };
 }
 
 /** `kvadm is-leader [NODE]`: the answer is the exit status, 0 or 1. */
@@ -55,7 +49,7 @@ export const isLeaderCommand: Command = {
   run: isLeader,
 };
 
-async function isLeader(run: Run): Promise<ExitCode> {
+async function isLeader(run: Run): Promise<Result> {
   const wanted = run.args.optionalText("node");
   const { members, name } = await withClient(run, async (client) => {
     const pong = await client.ping();
@@ -63,7 +57,10 @@ async function isLeader(run: Run): Promise<ExitCode> {
   });
   memberNamed(members, name);
   const leads = leaderOf(members)?.name === name;
-  if (formatOf(run, "table") === "json") printJson(run, "is_leader", { node: name, leader: leads });
-  else print(run, `${leads ? "yes" : "no"}\n`);
-  return leads ? EXIT_CODES.done : EXIT_CODES.negative;
+  return {
+    kind: "is_leader",
+    json: { node: name, leader: leads },
+    text: `${leads ? "yes" : "no"}\n`,
+    status: leads ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
 }

@@ -3,10 +3,10 @@ import type { Client } from "../../../client/client.ts";
 import type { LogPage, SlotItem } from "../../../wire/client-messages.ts";
 import { leaderOf, memberNamed, type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import type { Json, Result } from "../../program/result.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 import { formatTable } from "../../terminal/table.ts";
 
 const SLOTS_SHOWN = 20;
@@ -41,7 +41,7 @@ interface Listed extends Pick<LogPage, "firstKept" | "chosen" | "end"> {
   readonly slots: readonly SlotItem[];
 }
 
-async function list(run: Run): Promise<ExitCode> {
+async function list(run: Run): Promise<Result> {
   const from = run.args.integer("from", 0, Number.MAX_SAFE_INTEGER);
   const to = run.args.integer("to", 0, Number.MAX_SAFE_INTEGER);
   const limit = run.args.integer("limit", 1, SLOTS_MAX) ?? SLOTS_SHOWN;
@@ -53,9 +53,7 @@ async function list(run: Run): Promise<ExitCode> {
     const member = node === undefined ? leading(members) : memberNamed(members, node);
     return { name: member.name, listed: await pages(run, client, { member, from, to, limit }) };
   });
-  if (formatOf(run, "table") === "json") showJson(run, name, listed);
-  else print(run, table(listed));
-  return EXIT_CODES.done;
+  return { kind: "log_slots", json: jsonSlots(name, listed), text: table(listed) };
 }
 
 function leading(members: readonly Surveyed[]): Surveyed {
@@ -91,8 +89,8 @@ async function pages(run: Run, client: Client, { member, from, to, limit }: Want
   }
 }
 
-function showJson(run: Run, node: string, { firstKept, chosen, end, slots }: Listed): void {
-  printJson(run, "log_slots", {
+function jsonSlots(node: string, { firstKept, chosen, end, slots }: Listed): Json {
+  return {
     node,
     first_kept: Number(firstKept),
     chosen: Number(chosen),
@@ -106,7 +104,7 @@ function showJson(run: Run, node: string, { firstKept, chosen, end, slots }: Lis
       operations: Object.fromEntries(item.operations),
       chosen: item.slot < chosen,
     })),
-  });
+  };
 }
 
 function table({ chosen, slots }: Listed): string {

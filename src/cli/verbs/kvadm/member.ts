@@ -17,9 +17,11 @@ import { hasMajority, outageOf, type Surveyed, surveyMembers } from "../../monit
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { print, printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
+import type { Json, Result } from "../../program/result.ts";
 import { tokenOf } from "../../session/cluster-access.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../settings/cluster-secrets.ts";
 import { formatNodeFile, type NodePlan, plannedMember } from "../../settings/node-file.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../syntax/member-address.ts";
@@ -150,30 +152,32 @@ export const memberCommand: Command = {
 };
 
 /** The node goes on with its old pair until the membership has the new one: an interrupted rotation is repeated. */
-function rotateKey(run: Run): Promise<ExitCode> {
+function rotateKey(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const name = run.args.text("name");
     const { address } = memberNamed((await client.operator.members()).membership, name);
     const key = await client.operator.changeKeys(address, { kind: "new-pair" });
     const view = await changeMembers(client.operator, { step: { kind: "update", name, key }, dryRun: false });
-    if (formatOf(run, "table") === "json") {
-      printJson(run, "member_key_rotated", { node: name, key: toHex(key), epoch: view.membership.epoch });
-    } else print(run, `${name} has another key: ${toHex(key)}\n`);
-    return EXIT_CODES.done;
+    return {
+      kind: "member_key_rotated",
+      json: { node: name, key: toHex(key), epoch: view.membership.epoch },
+      text: `${name} has another key: ${toHex(key)}\n`,
+    };
   });
 }
 
-function list(run: Run): Promise<ExitCode> {
+function list(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const surveyed = await surveyMembers(client, timeoutOf(run));
     const view = hasMajority(surveyed) ? await leadersView(client) : undefined;
     if (view === undefined) return listKnown(run, surveyed);
     const rows = memberRows(view, surveyed);
-    if (formatOf(run, "table") === "json") {
-      const { epoch, nextNodeId } = view.membership;
-      printJson(run, "members", { epoch, settled: view.settled, next_id: nextNodeId, members: rows });
-    } else print(run, memberLines(rows));
-    return EXIT_CODES.done;
+    const { epoch, nextNodeId } = view.membership;
+    return {
+      kind: "members",
+      json: { epoch, settled: view.settled, next_id: nextNodeId, members: rows },
+      text: memberLines(rows),
+    };
   });
 }
 
@@ -190,13 +194,17 @@ async function leadersView(client: Client): Promise<MembersView | undefined> {
 /** Shows what is known without a leader, and throws why that is all. */
 function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
   const known = knownMembers(surveyed);
-  if (known !== undefined && formatOf(run, "table") === "json") {
+  if (known !== undefined) {
     const members = known.rows.map((row) => ({ ...row, id: row.id ?? null, endpoint: row.endpoint ?? null }));
     const untold = { epoch: null, settled: false, next_id: null };
-    printJson(run, "members", { ...untold, known_by: known.knownBy, members });
-  } else if (known !== undefined) {
-    print(run, `as ${known.knownBy} knows them, without a leader: may be out of date\n`);
-    print(run, memberLines(known.rows));
+    printResult(run, {
+      kind: "members",
+      json: { ...untold, known_by: known.knownBy, members },
+      text: [
+        `as ${known.knownBy} knows them, without a leader: may be out of date\n`,
+        memberLines(known.rows),
+      ],
+    });
   }
   const message = outageOf(surveyed) ?? "no leader answered in time";
   throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
@@ -229,7 +237,7 @@ async function letIn(run: Run, client: Client, step: Extract<MemberStep, { kind:
     const message = `${step.name} is a member and votes: no directory is made for it again; replace it if its disk is lost`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "votes" });
   }
-  if (dryRun) return tell(run, view, { step, dryRun });
+  if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
   if (pair === undefined || equalBytes(member.key ?? EMPTY_BYTES, pair.publicKey))
     return writeNodeFile(run, joinPlan(view, member, pair));
   // It was added before, with a pair whose private half only its first file has.
@@ -255,12 +263,15 @@ async function writeNodeFile(run: Run, plan: NodePlan): Promise<void> {
     const message = `${member.name} is a member, but '${path}' cannot be written: ${code}; repeat the command with another -f`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
   }
-  if (formatOf(run, "table") === "json") {
-    return printJson(run, "member_added", { ...told(member), epoch: plan.joined?.epoch, file: path });
-  }
-  print(run, `${member.name} is a member without a vote, ${becomes(member)}\n`);
   const init = isSecret ? `kvd init ${path}` : `kvd init --join ${path}`;
-  print(run, `next, on its machine: ${init} --data-dir DIR, then kvd start\n`);
+  printResult(run, {
+    kind: "member_added",
+    json: { ...told(member), epoch: plan.joined?.epoch, file: path },
+    text: [
+      `${member.name} is a member without a vote, ${becomes(member)}\n`,
+      `next, on its machine: ${init} --data-dir DIR, then kvd start\n`,
+    ],
+  });
 }
 
 function becomes({ role }: Member): string {
@@ -268,34 +279,30 @@ function becomes({ role }: Member): string {
 }
 
 /** One change that needs nothing afterwards. */
-async function step(run: Run, wanted: MemberStep): Promise<ExitCode> {
+async function step(run: Run, wanted: MemberStep): Promise<Result> {
   const dryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
     const view = await changeMembers(client.operator, { step: wanted, dryRun });
     if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
-    tell(run, view, { step: wanted, dryRun });
-    return EXIT_CODES.done;
+    return resultOf(view, { step: wanted, dryRun });
   });
 }
 
-function tell(
-  run: Run,
+function resultOf(
   { membership }: MembersView,
   { step: made, dryRun }: { readonly step: MemberStep; readonly dryRun: boolean },
-): void {
+): Result {
   const members = membership.members.map(told);
-  if (formatOf(run, "table") === "json") {
-    const change = { dry_run: dryRun, change: made.kind, node: made.name };
-    return printJson(run, "member_changed", { ...change, epoch: membership.epoch, members });
-  }
+  const change = { dry_run: dryRun, change: made.kind, node: made.name };
   const voters = membership.members.filter(({ role }) => role === "voter");
   const majority = Math.floor(voters.length / 2) + 1;
   const names = voters.map(({ name }) => name).join(", ");
   const verb = dryRun ? "would vote" : "votes";
-  print(
-    run,
-    `${DONE[made.kind](made.name, dryRun)}; of ${names} a majority, ${majority}, ${verb} from then on\n`,
-  );
+  return {
+    kind: "member_changed",
+    json: { ...change, epoch: membership.epoch, members },
+    text: `${DONE[made.kind](made.name, dryRun)}; of ${names} a majority, ${majority}, ${verb} from then on\n`,
+  };
 }
 
 const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) => string>> = {
@@ -306,11 +313,11 @@ const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) 
     `${name} ${dryRun ? "would be" : "is"} looked for at its new address: start it there`,
 };
 
-function told({ id, name, address, role }: Member): Readonly<Record<string, unknown>> {
+function told({ id, name, address, role }: Member): Json {
   return { node: name, id, endpoint: formatEndpoint(address), role };
 }
 
-async function replace(run: Run): Promise<ExitCode> {
+async function replace(run: Run): Promise<Result | ExitCode> {
   const { args } = run;
   const [old, fresh] = [args.text("old"), args.text("new")];
   if (old === fresh) throw usageError(`the new node needs a name of its own, not ${old}`);
@@ -339,7 +346,11 @@ function refuseOtherAddress({ name, address }: Member, named: Address): void {
   if (own !== other) throw usageError(`a member is called ${name} already, at ${own}: not at ${other}`);
 }
 
-async function finishReplacing(run: Run, client: Client, { old, fresh }: Replacement): Promise<ExitCode> {
+async function finishReplacing(
+  run: Run,
+  client: Client,
+  { old, fresh }: Replacement,
+): Promise<Result | ExitCode> {
   const dryRun = run.args.flag("dry-run");
   const view = await client.operator.members();
   if (memberOfView(view, fresh).role !== "voter") {
@@ -351,8 +362,7 @@ async function finishReplacing(run: Run, client: Client, { old, fresh }: Replace
   const { epoch } = view.membership;
   // As they were looked at: who is removed without a successor is missed.
   const after = isGone ? view : await client.operator.changeMembers({ epoch, step: wanted, dryRun });
-  tell(run, after, { step: wanted, dryRun });
-  return EXIT_CODES.done;
+  return resultOf(after, { step: wanted, dryRun });
 }
 
 function addressOf(text: string): Promise<Address> {

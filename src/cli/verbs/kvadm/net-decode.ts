@@ -6,8 +6,8 @@ import { PacketReader } from "../../diagnosis/packet-lines.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson } from "../../session/session.ts";
 
 /** `kvadm net decode`: what stands in captured packets. */
 export const decodeCommand: Command = {
@@ -27,12 +27,15 @@ async function decode(run: Run): Promise<ExitCode> {
   const secrets =
     keys === undefined ? new Map() : read(keys, (bytes) => parseKeyLog(new TextDecoder().decode(bytes)));
   const reader = new PacketReader(secrets, new SystemCrypto());
-  const isJson = formatOf(run, "table") === "json";
+
   for (const { wallMs, from, to, bytes } of capture) {
     const text = reader.read(bytes, wallMs);
     if (text === undefined) continue;
-    if (isJson) printJson(run, "packet", { wall_ms: wallMs, from, to, bytes: bytes.length, text });
-    else print(run, `${new Date(wallMs).toISOString()}  ${from} > ${to}  ${bytes.length}B  ${text}\n`);
+    printResult(run, {
+      kind: "packet",
+      json: { wall_ms: wallMs, from, to, bytes: bytes.length, text },
+      text: `${new Date(wallMs).toISOString()}  ${from} > ${to}  ${bytes.length}B  ${text}\n`,
+    });
   }
   return EXIT_CODES.done;
 }

@@ -5,8 +5,9 @@ import { formatBytes } from "../../monitor/status-table.ts";
 import { type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import { formatOf, jsonLine } from "../../program/output.ts";
+import type { Json, Result } from "../../program/result.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 import { showDuration } from "../../syntax/duration.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../terminal/live-view.ts";
 import { formatTable } from "../../terminal/table.ts";
@@ -30,16 +31,15 @@ export const netCommand: Command = {
   run: net,
 };
 
-function net(run: Run): Promise<ExitCode> {
+function net(run: Run): Promise<Result | ExitCode> {
   return withClient(run, async (client) => {
     const timeoutMs = timeoutOf(run);
     const isTable = formatOf(run, "table") === "table";
     if (run.args.flag("watch") && isTable && canShowLive(run.terminal))
       return showLive(run.terminal, livePaths(client, timeoutMs));
     const members = await surveyMembers(client, timeoutMs);
-    if (isTable) print(run, netText(members));
-    else printJson(run, "net", { nodes: members.map(jsonNode) });
-    return EXIT_CODES.done;
+    const json = { nodes: members.map(jsonNode) };
+    return { kind: "net", json, text: netText(members), value: jsonLine("net", json) };
   });
 }
 
@@ -90,7 +90,7 @@ function dropsOf({ counters, measures }: NodeStatus): ReadonlyMap<string, number
   return full > 0 ? drops.set("full_buffer", full) : drops;
 }
 
-function jsonNode({ name, endpoint, status }: Surveyed): Readonly<Record<string, unknown>> {
+function jsonNode({ name, endpoint, status }: Surveyed): Json {
   if (status === undefined) return { node: name, endpoint, answered: false };
   const paths = status.peers.map(({ name: to, up, rttMs, loss, path }) => {
     return { to, up, rtt_ms: rttMs, loss, ...(path && jsonPath(path)) };

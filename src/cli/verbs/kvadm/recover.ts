@@ -7,16 +7,18 @@ import { SnapshotFileError } from "../../../storage/snapshot-file.ts";
 import { refuseExisting, WholeFile } from "../../files/whole-file.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import type { Command, Run } from "../../program/command.ts";
-import { EndSignals } from "../../program/end-signals.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
+import { EndSignals } from "../../program/signals.ts";
 import { type RecoveryDeps, WrongDigestError, writeRecovered } from "../../recovery/recovered-snapshot.ts";
 import { type Recovery, recoveryFields, recoveryLines } from "../../recovery/recovery-lines.ts";
 import { type Course, lastWriteOf, planRecovery, type RecoveryPlan } from "../../recovery/recovery-plan.ts";
 import { openStoppedNodes } from "../../recovery/stopped-nodes.ts";
-import { formatOf, print, printJson } from "../../session/session.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
+import { titledText } from "../../terminal/table.ts";
 
 const BACKUP_ADVICE = "restore the last backup with 'kvadm snapshot restore'";
 
@@ -42,7 +44,7 @@ export const recoverCommand: Command = {
   run: recover,
 };
 
-async function recover(run: Run): Promise<ExitCode> {
+async function recover(run: Run): Promise<Result | ExitCode> {
   const { args } = run;
   const file = args.optionalPath("out");
   const isDryRun = args.flag("dry-run");
@@ -55,7 +57,7 @@ async function recover(run: Run): Promise<ExitCode> {
     const [best] = plan.courses;
     if (best === undefined) throw nothingLeft(plan);
     if (isDryRun || file === undefined) {
-      show(run, recoveryOf(plan, best), undefined);
+      printResult(run, resultOf(recoveryOf(plan, best), undefined));
       refuseMajority(plan);
       return EXIT_CODES.done;
     }
@@ -63,8 +65,7 @@ async function recover(run: Run): Promise<ExitCode> {
     if (!args.flag("unsafe")) throw unacknowledged();
     if (!args.flag("force")) refuseExisting(file);
     const { course, manifest } = await writeFirst(run, plan, file);
-    show(run, recoveryOf(plan, course), { file, manifest });
-    return EXIT_CODES.done;
+    return resultOf(recoveryOf(plan, course), { file, manifest });
   } catch (error) {
     throw contradictionOf(
       error,
@@ -142,40 +143,23 @@ async function write(
   }
 }
 
-function show(
-  run: Run,
+function resultOf(
   recovery: Recovery,
   written: { readonly file: string; readonly manifest: SnapshotManifest } | undefined,
-): void {
-  const isJson = formatOf(run, "table") === "json";
-  const machine = written?.manifest.machine;
-  if (isJson) {
-    const result =
-      written === undefined
-        ? {}
-        : {
-            file: written.file,
-            keys: machine?.keyCount,
-            revision: machine?.revision,
-            hash: toHex(written.manifest.hash),
-          };
-    printJson(run, "recovery", { dry_run: written === undefined, ...recoveryFields(recovery), ...result });
-    return;
-  }
-  print(
-    run,
-    recoveryLines(recovery)
-      .map(([title, text]) => `${title.padEnd(13)}${text}\n`)
-      .join(""),
-  );
-  if (written === undefined) return;
+): Result {
+  const json = { dry_run: written === undefined, ...recoveryFields(recovery) };
+  const text = titledText(recoveryLines(recovery));
+  if (written === undefined) return { kind: "recovery", json, text };
   const { file, manifest } = written;
   const { keyCount, revision } = manifest.machine;
-  print(
-    run,
+  const next =
     `${file}: ${formatBytes(manifest.bytes)}, ${keyCount} keys at revision ${revision}; make a new cluster of it ` +
-      "with 'kvadm snapshot restore', and never start a node of the old one again\n",
-  );
+    "with 'kvadm snapshot restore', and never start a node of the old one again\n";
+  return {
+    kind: "recovery",
+    json: { ...json, file, keys: keyCount, revision, hash: toHex(manifest.hash) },
+    text: [text, next],
+  };
 }
 
 /** Nothing needs to be given up where a majority can be started. */

@@ -1,9 +1,9 @@
 import { pause } from "../../../io/system-timers.ts";
 import { memberNamed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, namedTimeoutOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 
 /** For a snapshot that is to be made, sent and built, unless the command line says otherwise. */
 const PATIENCE_MS = 10 * 60_000;
@@ -20,7 +20,7 @@ export const refetchCommand: Command = {
   run: refetch,
 };
 
-async function refetch(run: Run): Promise<ExitCode> {
+async function refetch(run: Run): Promise<Result> {
   const name = run.args.text("node");
   const timeoutMs = timeoutOf(run);
   const endMs = performance.now() + (namedTimeoutOf(run) ?? PATIENCE_MS);
@@ -34,8 +34,10 @@ async function refetch(run: Run): Promise<ExitCode> {
       await pause(POLL_MS);
     }
   });
-  if (formatOf(run, "table") === "json") printJson(run, "refetch", { node: name, done: isDone });
-  else
-    print(run, isDone ? `${name} has the state of the others\n` : `${name} still fetches it: kvadm status\n`);
-  return isDone ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+  return {
+    kind: "refetch",
+    json: { node: name, done: isDone },
+    text: isDone ? `${name} has the state of the others\n` : `${name} still fetches it: kvadm status\n`,
+    status: isDone ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+  };
 }

@@ -13,12 +13,12 @@ import { WholeFile } from "../../files/whole-file.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import { leaderOf, type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
-import { EndSignals } from "../../program/end-signals.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
+import { EndSignals } from "../../program/signals.ts";
 import { snapshotProblem } from "../../recovery/snapshot-input.ts";
-import { endpointsOf, formatOf, namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
+import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 
@@ -65,7 +65,7 @@ interface Saved {
   readonly node: string;
 }
 
-async function save(run: Run): Promise<ExitCode> {
+async function save(run: Run): Promise<Result> {
   const file = run.args.text("file");
   const maxAge = run.args.optionalText("max-age");
   const maxAgeMs = maxAge === undefined ? 0 : parseDuration(maxAge, "--max-age");
@@ -86,8 +86,7 @@ async function save(run: Run): Promise<ExitCode> {
         await sink.abandon();
       }
     });
-    report(run, file, saved);
-    return EXIT_CODES.done;
+    return resultOf(file, saved);
   } catch (error) {
     const exitCode = interruption.status;
     if (exitCode === undefined) throw snapshotProblem(error, file);
@@ -193,8 +192,7 @@ function standardOutput({ terminal }: Run): Sink {
 }
 
 /** On stderr when stdout has the snapshot. */
-function report(run: Run, file: string, { manifest, node }: Saved): void {
-  if (run.args.flag("quiet")) return;
+function resultOf(file: string, { manifest, node }: Saved): Result {
   const { machine } = manifest;
   const fields = {
     file,
@@ -209,10 +207,6 @@ function report(run: Run, file: string, { manifest, node }: Saved): void {
     hash: toHex(manifest.hash),
   };
   const name = file === "-" ? "kvadm: saved" : file;
-  const line =
-    formatOf(run, "table") === "json"
-      ? `${JSON.stringify({ kind: "snapshot_saved", v: 1, ...fields })}\n`
-      : `${name}: ${formatBytes(fields.bytes)}, ${fields.keys} keys at revision ${fields.revision}, from ${node}\n`;
-  if (file === "-") run.terminal.err(line);
-  else run.terminal.out(line);
+  const text = `${name}: ${formatBytes(fields.bytes)}, ${fields.keys} keys at revision ${fields.revision}, from ${node}\n`;
+  return { kind: "snapshot_saved", json: fields, text, toStderr: file === "-" };
 }

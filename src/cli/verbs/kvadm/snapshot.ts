@@ -9,12 +9,11 @@ import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
 import { NODE_OPTIONS, newNodeOf } from "../../daemon/new-node.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
 import { snapshotPieces, snapshotProblem } from "../../recovery/snapshot-input.ts";
-import { formatOf, print, printJson } from "../../session/session.ts";
 import { formatNodeKeys } from "../../settings/node-keys-text.ts";
+import { titledText } from "../../terminal/table.ts";
 import { saveSnapshot } from "./snapshot-save.ts";
 
 const FILE = {
@@ -29,8 +28,7 @@ const inspectSnapshot: Command = {
   run: async (run) => {
     const file = run.args.text("file");
     const { manifest } = await reading(run, file, "reading", async (source) => source);
-    show(run, "snapshot", manifest, {});
-    return EXIT_CODES.done;
+    return resultOf("snapshot", manifest, {});
   },
 };
 
@@ -68,18 +66,17 @@ export const snapshotCommand: Command = {
   commands: [saveSnapshot, inspectSnapshot, verifySnapshot, restoreSnapshot],
 };
 
-async function verify(run: Run): Promise<ExitCode> {
+async function verify(run: Run): Promise<Result> {
   const file = run.args.text("file");
   let rows = 0;
   const { manifest } = await reading(run, file, "verified", async (source) => {
     for await (const some of source.rows()) rows += some.length;
     return source;
   });
-  show(run, "snapshot_verify", manifest, { rows });
-  return EXIT_CODES.done;
+  return resultOf("snapshot_verify", manifest, { rows });
 }
 
-async function restore(run: Run): Promise<ExitCode> {
+async function restore(run: Run): Promise<Result> {
   const file = run.args.text("file");
   const crypto = new SystemCrypto();
   const { directory, name, identity, keys } = await newNodeOf(run);
@@ -97,23 +94,20 @@ async function restore(run: Run): Promise<ExitCode> {
     return { clusterId: toHex(clusterId), machine: founding.mark.machine };
   });
   const { keyCount, revision } = restored.machine;
-  if (formatOf(run, "table") === "json") {
-    const fields = {
-      data_dir: directory,
-      node: name,
-      cluster_id: restored.clusterId,
-      keys: keyCount,
-      revision,
-    };
-    printJson(run, "snapshot_restore", fields);
-  } else {
-    print(
-      run,
+  const fields = {
+    data_dir: directory,
+    node: name,
+    cluster_id: restored.clusterId,
+    keys: keyCount,
+    revision,
+  };
+  return {
+    kind: "snapshot_restore",
+    json: fields,
+    text:
       `${directory}: node ${name} of the new cluster ${restored.clusterId.slice(0, 16)}, ${keyCount} keys; ` +
-        `revisions go on above ${revision}, ${RESTORED_REVISION_GAP} later than in the snapshot\n`,
-    );
-  }
-  return EXIT_CODES.done;
+      `revisions go on above ${revision}, ${RESTORED_REVISION_GAP} later than in the snapshot\n`,
+  };
 }
 
 /** Opens the file and has `use` work with it. */
@@ -133,12 +127,7 @@ async function reading<Result>(
   }
 }
 
-function show(
-  run: Run,
-  kind: string,
-  manifest: SnapshotManifest,
-  more: Readonly<Record<string, number>>,
-): void {
+function resultOf(kind: string, manifest: SnapshotManifest, more: Readonly<Record<string, number>>): Result {
   const { machine, membership } = manifest;
   const members = membership.members.map(({ id, name, role, address }) => {
     return { id: Number(id), name, role, endpoint: formatEndpoint(address) };
@@ -158,7 +147,6 @@ function show(
     hash: toHex(manifest.hash),
     ...more,
   };
-  if (formatOf(run, "table") === "json") return printJson(run, kind, { ...fields, members });
   const rows: readonly (readonly [string, string])[] = [
     ["cluster", fields.cluster_id],
     ["state", `of all slots below ${fields.watermark}, digest ${fields.digest}`],
@@ -172,5 +160,5 @@ function show(
     ...members.map((member) => ["member", `${member.name}  ${member.endpoint}  ${member.role}`] as const),
     ...Object.entries(more).map(([title, count]) => [title, `${count} verified`] as const),
   ];
-  print(run, rows.map(([title, text]) => `${title.padEnd(13)}${text}\n`).join(""));
+  return { kind, json: { ...fields, members }, text: titledText(rows) };
 }

@@ -7,8 +7,10 @@ import { leaderOf, outageOf, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { formatOf, printResult } from "../../program/output.ts";
 import { ProgramError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../terminal/live-view.ts";
 import { columnsOf } from "../../terminal/table.ts";
 
@@ -38,13 +40,13 @@ function status(run: Run): Promise<ExitCode> {
   return withClient(run, async (client) => {
     if (!run.args.flag("watch")) {
       const members = await surveyMembers(client, timeoutOf(run));
-      show(run, members);
+      printResult(run, resultOf(run, members));
       return verdictOn(run, members);
     }
     const isTable = formatOf(run, "table") === "table" && !run.args.flag("quiet");
     if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(client, timeoutOf(run)));
     for (;;) {
-      show(run, await surveyMembers(client, timeoutOf(run)));
+      printResult(run, resultOf(run, await surveyMembers(client, timeoutOf(run))));
       await pause(WATCH_MS);
     }
   });
@@ -70,17 +72,12 @@ function verdictOn(run: Run, members: readonly Surveyed[]): ExitCode {
   throw new ProgramError(outage, { exitCode: EXIT_CODES.negative, code: "no_leader" });
 }
 
-function show(run: Run, members: readonly Surveyed[]): void {
+function resultOf(run: Run, members: readonly Surveyed[]): Result {
   const leader = leaderOf(members);
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "status", { leader: leader?.name ?? null, nodes: members.map(jsonMember) });
-      break;
-    case "table":
-      print(run, statusTable(members, columnsOf(run.terminal)));
-      break;
-    case "value":
-      print(run, `${leader?.name ?? ""}\n`);
-      break;
-  }
+  return {
+    kind: "status",
+    json: { leader: leader?.name ?? null, nodes: members.map(jsonMember) },
+    text: statusTable(members, columnsOf(run.terminal)),
+    value: `${leader?.name ?? ""}\n`,
+  };
 }

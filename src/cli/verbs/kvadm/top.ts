@@ -6,7 +6,8 @@ import { surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson, timeoutOf, withClient } from "../../session/session.ts";
+import { formatOf, printResult } from "../../program/output.ts";
+import { timeoutOf, withClient } from "../../session/session.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 import { canShowLive, showLive } from "../../terminal/live-view.ts";
 
@@ -49,8 +50,11 @@ function top(run: Run): Promise<ExitCode> {
     for (let shown = 0; shown < (count ?? Number.POSITIVE_INFINITY); shown++) {
       await pause(periodMs);
       await view.look();
-      if (isTable) print(run, `${shown === 0 ? "" : "\n"}${view.text(Number.POSITIVE_INFINITY)}`);
-      else printJson(run, "top", jsonActivity(present(view.activity, "it was looked at")));
+      printResult(run, {
+        kind: "top",
+        json: jsonActivity(present(view.activity, "it was looked at")),
+        text: `${shown === 0 ? "" : "\n"}${view.text(Number.POSITIVE_INFINITY)}`,
+      });
       await run.terminal.flushed();
     }
     return EXIT_CODES.done;

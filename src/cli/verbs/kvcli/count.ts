@@ -1,7 +1,6 @@
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import {
   KEY_OPTIONS,
   keyBoundOf,
@@ -26,7 +25,7 @@ export const countCommand: Command = {
   run: count,
 };
 
-async function count(run: Run): Promise<ExitCode> {
+async function count(run: Run): Promise<Result> {
   const prefixText = run.args.optionalText("prefix");
   const prefix = prefixText === undefined ? {} : { prefix: keyBoundOf(run.args, prefixText) };
   const found = await withClient(run, async (client) => {
@@ -36,7 +35,5 @@ async function count(run: Run): Promise<ExitCode> {
     for await (const _ of client.scan(options)) keys++;
     return keys;
   });
-  if (formatOf(run, "table") === "json") printJson(run, "count", { count: found });
-  else print(run, `${found}\n`);
-  return EXIT_CODES.done;
+  return { kind: "count", json: { count: found }, text: `${found}\n` };
 }

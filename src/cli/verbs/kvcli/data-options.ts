@@ -16,13 +16,13 @@ import type {
 import type { FreshAnswer } from "../../../client/replies.ts";
 import { parseRequestId } from "../../../client/request-id.ts";
 import { invalidKeyReason } from "../../../kv/invalid-key-reason.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
 import { readBytes } from "../../files/text-file.ts";
 import type { Arguments, Run } from "../../program/command.ts";
 import { usageError } from "../../program/program-error.ts";
+import type { Json } from "../../program/result.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 import type { KeyEncoding } from "../../syntax/key-text.ts";
-import { jsonBytes, KEY_ENCODINGS, parseKey, refuseReplaced } from "../../syntax/key-text.ts";
+import { KEY_ENCODINGS, parseKey, refuseReplaced } from "../../syntax/key-text.ts";
 import { bytesOfWord } from "../../syntax/word-bytes.ts";
 
 const LIMIT_MAX = 1_000_000_000;
@@ -157,7 +157,7 @@ function levelOf(run: Run): ReadLevel {
 }
 
 /** The level that all of the answers were given at least, and the greatest age if they may have one, in JSON. */
-export function jsonFreshness(...answers: readonly FreshAnswer[]): Readonly<Record<string, unknown>> {
+export function jsonFreshness(...answers: readonly FreshAnswer[]): Json {
   const levels = answers.map(({ level }) => READ_LEVELS.indexOf(level));
   const ages = answers.map(({ stalenessMs }) => stalenessMs);
   const known = ages.filter((ageMs) => ageMs !== undefined);
@@ -260,15 +260,4 @@ export async function readValue(run: Run, text: string): Promise<Uint8Array> {
 /** The content of a file; `-` is stdin. */
 export async function readFileOrInput(run: Run, path: string): Promise<Uint8Array> {
   return path === "-" ? run.terminal.readInput() : readBytes(path);
-}
-
-/** A record's fields in JSON, its value as `value` or `value_b64`. */
-export function jsonRecord(record: KeyRecord): Readonly<Record<string, unknown>> {
-  return {
-    ...jsonBytes("value", record.value),
-    create_revision: record.createRevision,
-    mod_revision: record.modRevision,
-    version: record.version,
-    ...(record.leaseId === 0 ? {} : { lease: record.leaseId }),
-  };
 }

@@ -4,10 +4,10 @@ import { yesOrNo } from "../../../base/yes-no.ts";
 import type { Client } from "../../../client/client.ts";
 import type { DeleteRangeOptions, IntervalOptions } from "../../../client/options.ts";
 import type { Arguments, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { fencedOptionsOf, keyBoundOf } from "./data-options.ts";
 
@@ -39,11 +39,10 @@ export function namesRange(args: Arguments): boolean {
 }
 
 /** Deletes a range, after asking when there is somebody to ask. */
-export async function deleteRange(run: Run): Promise<ExitCode> {
+export async function deleteRange(run: Run): Promise<Result> {
   const { args } = run;
   const options = rangeOptionsOf(args);
-  if (args.flag("dry-run"))
-    return withClient(run, async (client) => dryRun(run, await held(client, options)));
+  if (args.flag("dry-run")) return withClient(run, async (client) => dryRun(await held(client, options)));
   const isGuarded = args.flag("yes") || options.expectedCount !== undefined;
   if (!isGuarded && !run.terminal.isInteractive) {
     throw usageError(
@@ -53,18 +52,13 @@ export async function deleteRange(run: Run): Promise<ExitCode> {
   return withClient(run, async (client) => {
     const confirmed = isGuarded ? options : await confirm(run, client, options);
     const { count, revision, more } = await client.deleteRange(confirmed);
-    switch (formatOf(run, "table")) {
-      case "json":
-        printJson(run, "del-range", { deleted: count, more, revision });
-        break;
-      case "table":
-        print(run, `${countOf(count)} deleted  rev=${revision}${more ? "  more=true" : ""}\n`);
-        break;
-      case "value":
-        print(run, `${count}\n`);
-        break;
-    }
-    return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+    return {
+      kind: "del-range",
+      json: { deleted: count, more, revision },
+      text: `${countOf(count)} deleted  rev=${revision}${more ? "  more=true" : ""}\n`,
+      value: `${count}\n`,
+      status: count > 0 ? EXIT_CODES.done : EXIT_CODES.negative,
+    };
   });
 }
 
@@ -130,24 +124,18 @@ async function confirm(run: Run, client: Client, options: DeleteRangeOptions): P
   return { ...options, expectedCount: found.count };
 }
 
-function dryRun(run: Run, found: Held): ExitCode {
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "del-range", {
-        dry_run: true,
-        count: found.count,
-        ...(found.first === undefined ? {} : jsonBytes("first", found.first)),
-        ...(found.last === undefined ? {} : jsonBytes("last", found.last)),
-      });
-      break;
-    case "table":
-      print(run, `would delete ${describe(found)}\n`);
-      break;
-    case "value":
-      print(run, `${found.count}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+function dryRun(found: Held): Result {
+  return {
+    kind: "del-range",
+    json: {
+      dry_run: true,
+      count: found.count,
+      ...(found.first === undefined ? {} : jsonBytes("first", found.first)),
+      ...(found.last === undefined ? {} : jsonBytes("last", found.last)),
+    },
+    text: `would delete ${describe(found)}\n`,
+    value: `${found.count}\n`,
+  };
 }
 
 function describe({ count, first, last }: Held): string {

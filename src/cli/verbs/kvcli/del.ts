@@ -2,20 +2,14 @@ import { KvdError } from "../../../base/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import type { WriteOptions } from "../../../client/options.ts";
 import type { DeleteReply } from "../../../client/replies.ts";
+import { jsonPrevious, previousLine } from "../../data/record-text.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES, exitCodeOf } from "../../program/exit-codes.ts";
 import { ProgramError, READ_AGAIN, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
-import {
-  CONDITION_OPTIONS,
-  jsonRecord,
-  KEY_OPTIONS,
-  keyOf,
-  WRITE_OPTIONS,
-  writeOptionsOf,
-} from "./data-options.ts";
+import { CONDITION_OPTIONS, KEY_OPTIONS, keyOf, WRITE_OPTIONS, writeOptionsOf } from "./data-options.ts";
 import { deleteRange, namesRange, RANGE_GUARDS, RANGE_OPTIONS } from "./del-range.ts";
 
 /** `kvcli del KEY...`, where each name is a key, never the end of a range; or `--prefix P`, `--range A B`. */
@@ -43,7 +37,7 @@ interface Deleted {
   readonly reply: DeleteReply;
 }
 
-async function del(run: Run): Promise<ExitCode> {
+async function del(run: Run): Promise<Result> {
   if (namesRange(run.args)) return deleteRange(run);
   if (run.args.texts("keys").length === 0)
     throw usageError("no key is named; name keys, or a range by --prefix or --range; see kvcli del --help");
@@ -61,8 +55,10 @@ async function del(run: Run): Promise<ExitCode> {
   await withClient(run, async (client) => {
     for (const key of keys) done.push(await deleteOne({ client, key, options, isAlone: keys.length === 1 }));
   });
-  show(run, done, options.previous === true);
-  return done.every(({ reply }) => reply.deleted) ? EXIT_CODES.done : EXIT_CODES.negative;
+  return {
+    ...resultOf(done, options.previous === true),
+    status: done.every(({ reply }) => reply.deleted) ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
 }
 
 interface DeleteOne {
@@ -100,31 +96,25 @@ function adviceFor({ failure, requestId }: KvdError): string {
   return failure.outcome === "unknown" ? `; ${READ_AGAIN}` : "";
 }
 
-function show(run: Run, done: readonly Deleted[], withPrevious: boolean): void {
+function resultOf(done: readonly Deleted[], withPrevious: boolean): Result {
   const count = done.filter(({ reply }) => reply.deleted).length;
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "del", {
-        deleted: count,
-        keys: done.map(({ key, reply }) => ({
-          ...jsonBytes("key", key),
-          deleted: reply.deleted,
-          revision: reply.revision,
-          ...(withPrevious
-            ? { previous: reply.previous === undefined ? null : jsonRecord(reply.previous) }
-            : {}),
-        })),
-      });
-      break;
-    case "table":
-      for (const { key, reply } of done) {
-        if (reply.deleted) print(run, `${showKey(key)}  deleted  rev=${reply.revision}\n`);
-        else if (!run.args.flag("quiet")) run.terminal.err(`kvcli: ${showKey(key)}: not found\n`);
-        if (reply.previous !== undefined) print(run, `previous: ${showKey(reply.previous.value)}\n`);
-      }
-      break;
-    case "value":
-      print(run, `${count}\n`);
-      break;
-  }
+  return {
+    kind: "del",
+    json: {
+      deleted: count,
+      keys: done.map(({ key, reply }) => ({
+        ...jsonBytes("key", key),
+        deleted: reply.deleted,
+        revision: reply.revision,
+        ...(withPrevious && jsonPrevious(reply)),
+      })),
+    },
+    text: done.map(({ key, reply }) => [
+      reply.deleted
+        ? `${showKey(key)}  deleted  rev=${reply.revision}\n`
+        : { note: `kvcli: ${showKey(key)}: not found\n` },
+      previousLine(reply),
+    ]),
+    value: `${count}\n`,
+  };
 }

@@ -3,18 +3,13 @@ import type { Holder } from "../../../client/replies.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
 import { holdDuring } from "../../exec/hold-during.ts";
 import type { Command, Run } from "../../program/command.ts";
-import { EndSignals } from "../../program/end-signals.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { notFound, ProgramError, usageError } from "../../program/program-error.ts";
-import {
-  formatOf,
-  interrupted,
-  namedTimeoutOf,
-  print,
-  printJson,
-  withClient,
-} from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { EndSignals } from "../../program/signals.ts";
+import { interrupted, namedTimeoutOf, withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { readValue } from "./data-options.ts";
 import { HOLD_OPTIONS, heldWordsOf, jsonHolder, lockNameOf, ttlOptionOf } from "./lock-options.ts";
@@ -41,7 +36,7 @@ export const electCommand: Command = {
   run: elect,
 };
 
-async function elect(run: Run): Promise<ExitCode> {
+async function elect(run: Run): Promise<Result | ExitCode> {
   const name = lockNameOf(run.args);
   const value = run.args.optionalText("value");
   if (run.args.flag("observe")) {
@@ -66,7 +61,8 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
       const options = { ...ttlOptionOf(run.args), signal: interruption.signal };
       const leadership = await client.campaign(name, value, options);
       const { key, token, leaseId, lost } = leadership;
-      if (words.length === 0) tell(run, name, { key, token, leaseId, value: bytesOf(value) });
+      if (words.length === 0)
+        printResult(run, resultOf(name, { key, token, leaseId, value: bytesOf(value) }));
       const held = {
         title: `the leadership of ${name}`,
         keyText: Buffer.from(key).toString(),
@@ -88,13 +84,12 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
   }
 }
 
-async function show(run: Run, name: string): Promise<ExitCode> {
+async function show(run: Run, name: string): Promise<Result> {
   const { holder } = await withClient(run, (client) => client.lockHolder(name));
   if (holder === undefined) {
     throw notFound(`nobody leads ${name}`);
   }
-  tell(run, name, holder);
-  return EXIT_CODES.done;
+  return resultOf(name, holder);
 }
 
 async function observe(run: Run, name: string): Promise<ExitCode> {
@@ -106,7 +101,7 @@ async function observe(run: Run, name: string): Promise<ExitCode> {
   const signal = AbortSignal.any([interruption.signal, over.signal, ...line]);
   try {
     await withClient(run, async (client) => {
-      for await (const holder of client.observe(name, { signal })) tell(run, name, holder);
+      for await (const holder of client.observe(name, { signal })) printResult(run, resultOf(name, holder));
     });
     if (run.session?.interrupt.aborted === true) throw interrupted();
     return interruption.status ?? EXIT_CODES.done;
@@ -119,18 +114,14 @@ async function observe(run: Run, name: string): Promise<ExitCode> {
   }
 }
 
-function tell(run: Run, name: string, holder: Holder | undefined): void {
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "leader", { ...jsonBytes("name", bytesOf(name)), leader: jsonHolder(holder) });
-      break;
-    case "table":
-      if (holder === undefined) print(run, "nobody\n");
-      else print(run, `${showKey(holder.value)}  token=${holder.token}  lease=${holder.leaseId}\n`);
-      break;
-    case "value":
-      if (holder !== undefined) print(run, holder.value);
-      print(run, "\n");
-      break;
-  }
+function resultOf(name: string, holder: Holder | undefined): Result {
+  return {
+    kind: "leader",
+    json: { ...jsonBytes("name", bytesOf(name)), leader: jsonHolder(holder) },
+    text:
+      holder === undefined
+        ? "nobody\n"
+        : `${showKey(holder.value)}  token=${holder.token}  lease=${holder.leaseId}\n`,
+    value: [holder === undefined ? "" : holder.value, "\n"],
+  };
 }

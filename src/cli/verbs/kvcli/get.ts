@@ -1,12 +1,12 @@
+import { jsonRecord, recordRow, recordsText, valueText } from "../../data/record-text.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { notFound, usageError } from "../../program/program-error.ts";
-import { formatOf, printJson, printRecords, printValue, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import {
   jsonFreshness,
-  jsonRecord,
   KEY_OPTIONS,
   keyBoundOf,
   keyOf,
@@ -34,7 +34,7 @@ export const getCommand: Command = {
   run: get,
 };
 
-async function get(run: Run): Promise<ExitCode> {
+async function get(run: Run): Promise<Result | ExitCode> {
   const typed = run.args.optionalText("key");
   if (run.args.has("prefix")) {
     if (typed !== undefined) throw usageError("--prefix names many keys: leave the one out");
@@ -51,25 +51,19 @@ async function get(run: Run): Promise<ExitCode> {
     const details = { ...jsonBytes("key", key), revision: reply.revision, ...jsonFreshness(reply) };
     throw notFound(`${showKey(key)}: not found`, details);
   }
-  switch (formatOf(run, "value")) {
-    case "json":
-      printJson(run, "record", {
-        ...jsonBytes("key", key),
-        ...jsonRecord(record),
-        ...(reply.timeLeftMs === undefined ? {} : { ttl_ms: reply.timeLeftMs }),
-        revision: reply.revision,
-        ...jsonFreshness(reply),
-        served_by: reply.servedBy,
-      });
-      break;
-    case "table": {
-      const row = [showKey(key), showKey(record.value), `${record.modRevision}`, `${record.version}`];
-      printRecords(run, [row]);
-      break;
-    }
-    case "value":
-      printValue(run, record.value);
-      break;
-  }
-  return EXIT_CODES.done;
+
+  return {
+    kind: "record",
+    json: () => ({
+      ...jsonBytes("key", key),
+      ...jsonRecord(record),
+      ...(reply.timeLeftMs === undefined ? {} : { ttl_ms: reply.timeLeftMs }),
+      revision: reply.revision,
+      ...jsonFreshness(reply),
+      served_by: reply.servedBy,
+    }),
+    text: () => recordsText(run, [recordRow(key, record)]),
+    value: valueText(run, record.value),
+    byDefault: "value",
+  };
 }

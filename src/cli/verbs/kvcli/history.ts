@@ -1,9 +1,10 @@
-import { printChange } from "../../data/change-lines.ts";
+import { changeResult } from "../../data/change-lines.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { notFound } from "../../program/program-error.ts";
-import { formatOf, withClient } from "../../session/session.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "./data-options.ts";
 
@@ -38,11 +39,11 @@ async function history(run: Run): Promise<ExitCode> {
     ...(limit === undefined ? {} : { limit }),
     ...(before === undefined ? {} : { before }),
   };
-  const format = formatOf(run, "table");
+
   let count = 0;
   await withClient(run, async (client) => {
     for await (const change of client.history(key, options)) {
-      printChange(run, change, { format });
+      printResult(run, changeResult(run, change));
       count++;
     }
   });

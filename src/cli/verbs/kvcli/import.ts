@@ -5,10 +5,9 @@ import { Importer } from "../../data/importer.ts";
 import { filePieces } from "../../files/file-pieces.ts";
 import { IMPORT_FORMATS, type ImportFormat } from "../../intake/format.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { shortened } from "../../terminal/shortened.ts";
@@ -53,7 +52,7 @@ export const importCommand: Command = {
   run: importKeys,
 };
 
-async function importKeys(run: Run): Promise<ExitCode> {
+async function importKeys(run: Run): Promise<Result> {
   const mode = modeOf(run);
   const isDryRun = run.args.flag("dry-run");
   const change = fencedOptionsOf(run.args);
@@ -77,8 +76,7 @@ async function importKeys(run: Run): Promise<ExitCode> {
     }
     return importer.finish();
   }).finally(() => progress.clear());
-  show(run, { ...tally, format, first: isDryRun ? first : undefined });
-  return EXIT_CODES.done;
+  return resultOf({ ...tally, format, first: isDryRun ? first : undefined });
 }
 
 function formatOption({ args }: Run): ImportFormat | undefined {
@@ -103,29 +101,24 @@ interface Imported extends Tally {
   readonly first: readonly Entry[] | undefined;
 }
 
-function show(run: Run, { put, kept, leased, format, first }: Imported): void {
-  switch (formatOf(run, "table")) {
-    case "json": {
-      const understood = first?.map(([key, value]) => ({
-        ...jsonBytes("key", key),
-        ...jsonBytes("value", value),
-      }));
-      const dry = understood === undefined ? {} : { format, first: understood };
-      printJson(run, "import", { dry_run: first !== undefined, put, kept, left_out: leased, ...dry });
-      break;
-    }
-    case "table": {
-      const leftOut = leased === 0 ? "" : `, ${leased} of leases left out`;
-      const would = first === undefined ? "put" : "would be put";
-      print(run, `${put} keys ${would}, ${kept} kept as they are${leftOut}\n`);
-      if (first === undefined || first.length === 0) break;
-      print(run, `read as ${format}, beginning with\n`);
-      for (const [key, value] of first)
-        print(run, `  ${showKey(key)} = ${shortened(showKey(value), SHOWN_CHARACTERS)}\n`);
-      break;
-    }
-    case "value":
-      print(run, `${put}\n`);
-      break;
-  }
+function resultOf({ put, kept, leased, format, first }: Imported): Result {
+  const understood = first?.map(([key, value]) => ({
+    ...jsonBytes("key", key),
+    ...jsonBytes("value", value),
+  }));
+  const dry = understood === undefined ? {} : { format, first: understood };
+  const leftOut = leased === 0 ? "" : `, ${leased} of leases left out`;
+  const would = first === undefined ? "put" : "would be put";
+  const samples = (first ?? []).map(
+    ([key, value]) => `  ${showKey(key)} = ${shortened(showKey(value), SHOWN_CHARACTERS)}\n`,
+  );
+  return {
+    kind: "import",
+    json: { dry_run: first !== undefined, put, kept, left_out: leased, ...dry },
+    text: [
+      `${put} keys ${would}, ${kept} kept as they are${leftOut}\n`,
+      samples.length === 0 ? "" : [`read as ${format}, beginning with\n`, samples],
+    ],
+    value: `${put}\n`,
+  };
 }

@@ -1,7 +1,8 @@
 import type { FreshAnswer, RangePage } from "../../../client/replies.ts";
 import type { RangeItem } from "../../../wire/client-messages.ts";
 import type { Run } from "../../program/command.ts";
-import { namedFormat, print } from "../../session/session.ts";
+import { jsonLine, namedFormat, print } from "../../program/output.ts";
+import type { Json } from "../../program/result.ts";
 import { columnsOf, withShortCells } from "../../terminal/table.ts";
 import { jsonFreshness } from "./data-options.ts";
 
@@ -14,7 +15,7 @@ export interface ItemView {
   /** The one whose cells are cut where a line does not fit the terminal. */
   readonly longColumn?: number;
   readonly row: (item: RangeItem) => readonly string[];
-  readonly json: (item: RangeItem) => Readonly<Record<string, unknown>>;
+  readonly json: (item: RangeItem) => Json;
   readonly value: (item: RangeItem) => Uint8Array;
 }
 
@@ -62,8 +63,7 @@ function printerOf(run: Run, view: ItemView): Printer {
       };
     case "jsonl":
       return {
-        page: (items) =>
-          items.map((item) => `${JSON.stringify({ kind: view.kinds.one, v: 1, ...view.json(item) })}\n`),
+        page: (items) => items.map((item) => jsonLine(view.kinds.one, view.json(item))),
         end: () => "",
       };
     case "value":

@@ -1,9 +1,8 @@
 import { present } from "../../../base/assert.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { formatTable } from "../../terminal/table.ts";
 
 const COUNT = 100;
@@ -24,7 +23,7 @@ interface Measured {
   readonly times: readonly number[];
 }
 
-async function latency(run: Run): Promise<ExitCode> {
+async function latency(run: Run): Promise<Result> {
   const count = run.args.integer("count", 1, COUNT_MAX) ?? COUNT;
   const measured = await withClient(run, async (client) => {
     const all: Measured[] = [];
@@ -35,26 +34,20 @@ async function latency(run: Run): Promise<ExitCode> {
     what,
     ...[0, 0.5, 0.99, 1].map((share) => present(times[rankOf(share, count)], "one was measured").toFixed(3)),
   ]);
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "latency", {
-        count,
-        ms: Object.fromEntries(
-          rows.map(([what = "", min, p50, p99, max]) => [
-            what,
-            { min: Number(min), p50: Number(p50), p99: Number(p99), max: Number(max) },
-          ]),
-        ),
-      });
-      break;
-    case "table":
-      print(run, formatTable(["MS", "MIN", "P50", "P99", "MAX"], rows));
-      break;
-    case "value":
-      print(run, rows.map((row) => `${row.slice(1).join(" ")}\n`).join(""));
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "latency",
+    json: {
+      count,
+      ms: Object.fromEntries(
+        rows.map(([what = "", min, p50, p99, max]) => [
+          what,
+          { min: Number(min), p50: Number(p50), p99: Number(p99), max: Number(max) },
+        ]),
+      ),
+    },
+    text: formatTable(["MS", "MIN", "P50", "P99", "MAX"], rows),
+    value: rows.map((row) => `${row.slice(1).join(" ")}\n`).join(""),
+  };
 }
 
 type Question = readonly [what: string, ask: () => Promise<unknown>];

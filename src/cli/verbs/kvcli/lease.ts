@@ -1,10 +1,10 @@
 import type { FreshAnswer } from "../../../client/replies.ts";
 import type { LeaseItem } from "../../../wire/client-messages.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { tableText } from "../../program/output.ts";
 import { notFound, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, printTable, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { showDuration } from "../../syntax/duration.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import {
@@ -70,67 +70,48 @@ function idOf(text: string): number {
   throw usageError(`'${text}' is no lease: ids are whole numbers from 1 on; see kvcli lease ls`);
 }
 
-async function grant(run: Run): Promise<ExitCode> {
+async function grant(run: Run): Promise<Result> {
   const ttlMs = ttlOf(run.args.text("ttl"), "<ttl>");
   const wanted = run.args.optionalText("id");
   const id = wanted === undefined ? {} : { leaseId: idOf(wanted) };
   const options = { ...changeOptionsOf(run.args), ttlMs, ...id };
   const { leaseId, revision, servedBy } = await withClient(run, (client) => client.grantLease(options));
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "lease", { id: leaseId, ttl_ms: ttlMs, revision, served_by: servedBy });
-      break;
-    case "table":
-      print(run, `lease ${leaseId}  ttl=${showDuration(ttlMs)}\n`);
-      break;
-    case "value":
-      print(run, `${leaseId}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "lease",
+    json: { id: leaseId, ttl_ms: ttlMs, revision, served_by: servedBy },
+    text: `lease ${leaseId}  ttl=${showDuration(ttlMs)}\n`,
+    value: `${leaseId}\n`,
+  };
 }
 
-async function keepAlive(run: Run): Promise<ExitCode> {
+async function keepAlive(run: Run): Promise<Result> {
   const id = idOf(run.args.text("id"));
   const options = changeOptionsOf(run.args);
   const reply = await withClient(run, (client) => client.keepLeaseAlive(id, options));
   const { ttlMs, revision, servedBy } = reply;
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "lease", { id, ttl_ms: ttlMs, revision, served_by: servedBy });
-      break;
-    case "table":
-      print(run, `lease ${id}  ttl=${showDuration(ttlMs)}\n`);
-      break;
-    case "value":
-      print(run, `${ttlMs}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "lease",
+    json: { id, ttl_ms: ttlMs, revision, served_by: servedBy },
+    text: `lease ${id}  ttl=${showDuration(ttlMs)}\n`,
+    value: `${ttlMs}\n`,
+  };
 }
 
-async function revoke(run: Run): Promise<ExitCode> {
+async function revoke(run: Run): Promise<Result> {
   const id = idOf(run.args.text("id"));
   const options = changeOptionsOf(run.args);
   const reply = await withClient(run, (client) => client.revokeLease(id, options));
   const { revision, count, more, servedBy } = reply;
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "revoke", { id, deleted: count, more, revision, served_by: servedBy });
-      break;
-    case "table": {
-      const rest = more ? ", the others follow" : "";
-      print(run, `lease ${id} revoked  rev=${revision}  deleted=${count}${rest}\n`);
-      break;
-    }
-    case "value":
-      print(run, `${count}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  const rest = more ? ", the others follow" : "";
+  return {
+    kind: "revoke",
+    json: { id, deleted: count, more, revision, served_by: servedBy },
+    text: `lease ${id} revoked  rev=${revision}  deleted=${count}${rest}\n`,
+    value: `${count}\n`,
+  };
 }
 
-async function list(run: Run): Promise<ExitCode> {
+async function list(run: Run): Promise<Result> {
   const leases: LeaseItem[] = [];
   const answers: FreshAnswer[] = [];
   await withClient(run, async (client) => {
@@ -143,49 +124,39 @@ async function list(run: Run): Promise<ExitCode> {
       from = last.id + 1;
     }
   });
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "leases", {
-        count: leases.length,
-        leases: leases.map(jsonLease),
-        ...jsonFreshness(...answers),
-      });
-      break;
-    case "table":
-      printTable(run, ["LEASE", "TTL", "LEFT", "KEYS"], leases.map(leaseRow));
-      break;
-    case "value":
-      print(run, leases.map(({ id }) => `${id}\n`).join(""));
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "leases",
+    json: {
+      count: leases.length,
+      leases: leases.map(jsonLease),
+      ...jsonFreshness(...answers),
+    },
+    text: tableText(run, ["LEASE", "TTL", "LEFT", "KEYS"], leases.map(leaseRow)),
+    value: leases.map(({ id }) => `${id}\n`).join(""),
+  };
 }
 
-async function show(run: Run): Promise<ExitCode> {
+async function show(run: Run): Promise<Result> {
   const id = idOf(run.args.text("id"));
   const answer = await withClient(run, (client) => client.lease(id, readOptionsOf(run)));
   const { lease } = answer;
   if (lease === undefined) {
     throw notFound(`lease ${id}: not found`, { lease: id }, "lease_not_found");
   }
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "lease", {
-        ...jsonLease(lease),
-        keys: lease.keys.map((key) => jsonBytes("key", key)),
-        more: lease.keys.length < lease.keyCount,
-        ...jsonFreshness(answer),
-      });
-      break;
-    case "table":
-      printTable(run, ["LEASE", "TTL", "LEFT", "KEYS"], [leaseRow(lease)]);
-      print(run, lease.keys.map((key) => `${showKey(key)}\n`).join(""));
-      break;
-    case "value":
-      print(run, `${lease.timeLeftMs}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "lease",
+    json: {
+      ...jsonLease(lease),
+      keys: lease.keys.map((key) => jsonBytes("key", key)),
+      more: lease.keys.length < lease.keyCount,
+      ...jsonFreshness(answer),
+    },
+    text: [
+      tableText(run, ["LEASE", "TTL", "LEFT", "KEYS"], [leaseRow(lease)]),
+      lease.keys.map((key) => `${showKey(key)}\n`).join(""),
+    ],
+    value: `${lease.timeLeftMs}\n`,
+  };
 }
 
 function leaseRow({ id, ttlMs, timeLeftMs, keyCount }: LeaseItem): readonly string[] {

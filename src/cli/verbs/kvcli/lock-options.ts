@@ -2,6 +2,7 @@ import type { Options } from "yargs";
 import type { Holder } from "../../../client/replies.ts";
 import type { Arguments } from "../../program/command.ts";
 import { usageError } from "../../program/program-error.ts";
+import type { Json } from "../../program/result.ts";
 import { jsonBytes, refuseReplaced } from "../../syntax/key-text.ts";
 import { ttlOf } from "./data-options.ts";
 
@@ -34,7 +35,7 @@ export function heldWordsOf(args: Arguments): readonly string[] {
 }
 
 /** Null for nobody. */
-export function jsonHolder(holder: Holder | undefined): Readonly<Record<string, unknown>> | null {
+export function jsonHolder(holder: Holder | undefined): Json | null {
   if (holder === undefined) return null;
   const { key, token, leaseId, value } = holder;
   return { ...jsonBytes("key", key), token, lease: leaseId, ...jsonBytes("value", value) };

@@ -2,11 +2,13 @@ import { durationMs } from "../../../base/duration.ts";
 import type { Client } from "../../../client/client.ts";
 import { holdDuring } from "../../exec/hold-during.ts";
 import type { Command, Run } from "../../program/command.ts";
-import { EndSignals } from "../../program/end-signals.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { EndSignals } from "../../program/signals.ts";
+import { withClient } from "../../session/session.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { readValue } from "./data-options.ts";
@@ -41,9 +43,9 @@ export const lockCommand: Command = {
   run: lock,
 };
 
-async function lock(run: Run): Promise<ExitCode> {
+async function lock(run: Run): Promise<Result | ExitCode> {
   const name = lockNameOf(run.args);
-  if (run.args.flag("show")) return withClient(run, (client) => show(run, client, name));
+  if (run.args.flag("show")) return withClient(run, (client) => show(client, name));
   if (run.session !== undefined)
     throw usageError(
       "a shell or script cannot hold it: kvcli lock NAME runs a command of its own, behind a --",
@@ -70,7 +72,7 @@ async function lock(run: Run): Promise<ExitCode> {
         const details = { outcome: "not_applied", retryable: true };
         throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "lock_held", details });
       }
-      if (words.length === 0) announce(run, name, got);
+      if (words.length === 0) printResult(run, acquiredResult(name, got));
       const held = {
         title: `the lock ${name}`,
         keyText: Buffer.from(got.key).toString(),
@@ -101,39 +103,29 @@ function waitOf(run: Run): number | undefined {
     : parseDuration(text, "--wait", { msMax: YEAR_MS });
 }
 
-function announce(
-  run: Run,
+function acquiredResult(
   name: string,
   { key, token, leaseId }: { readonly key: Uint8Array; readonly token: number; readonly leaseId: number },
-): void {
-  switch (formatOf(run, "value")) {
-    case "json":
-      printJson(run, "lock", { name, ...jsonBytes("key", key), token, lease: leaseId });
-      break;
-    case "table":
-      print(run, `${showKey(key)}  token=${token}  lease=${leaseId}\n`);
-      break;
-    case "value":
-      print(run, `${token}\n`);
-      break;
-  }
+): Result {
+  return {
+    kind: "lock",
+    json: { name, ...jsonBytes("key", key), token, lease: leaseId },
+    text: `${showKey(key)}  token=${token}  lease=${leaseId}\n`,
+    value: `${token}\n`,
+    byDefault: "value",
+  };
 }
 
-async function show(run: Run, client: Client, name: string): Promise<ExitCode> {
+async function show(client: Client, name: string): Promise<Result> {
   const { holder, waiters, revision } = await client.lockHolder(name);
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "lock", { name, holder: jsonHolder(holder), waiters, revision });
-      break;
-    case "table":
-      if (holder !== undefined) {
-        const { key, token, value } = holder;
-        print(run, `${showKey(key)}  token=${token}  waiters=${waiters}  ${showKey(value)}\n`);
-      }
-      break;
-    case "value":
-      if (holder !== undefined) print(run, `${holder.token}\n`);
-      break;
-  }
-  return holder === undefined ? EXIT_CODES.negative : EXIT_CODES.done;
+  return {
+    kind: "lock",
+    json: { name, holder: jsonHolder(holder), waiters, revision },
+    text:
+      holder === undefined
+        ? ""
+        : `${showKey(holder.key)}  token=${holder.token}  waiters=${waiters}  ${showKey(holder.value)}\n`,
+    value: holder === undefined ? "" : `${holder.token}\n`,
+    status: holder === undefined ? EXIT_CODES.negative : EXIT_CODES.done,
+  };
 }

@@ -1,11 +1,13 @@
 import { existsSync } from "node:fs";
 import type { RangeItem } from "../../../wire/client-messages.ts";
 import { KeyTree } from "../../data/key-tree.ts";
+import { jsonMetadata } from "../../data/record-text.ts";
 import type { Arguments, Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { namedFormat } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { namedFormat, withClient } from "../../session/session.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import {
   KEY_OPTIONS,
@@ -87,10 +89,7 @@ function viewOf(isLong: boolean, isTree: boolean): ItemView {
     ...(isLong ? { header: ["KEY", "REV", "VERSION", "BYTES"], row: longRow } : { row: short }),
     json: ({ key, record, timeLeftMs }) => ({
       ...jsonBytes("key", key),
-      create_revision: record.createRevision,
-      mod_revision: record.modRevision,
-      version: record.version,
-      ...(record.leaseId === 0 ? {} : { lease: record.leaseId }),
+      ...jsonMetadata(record),
       ...(timeLeftMs === undefined ? {} : { ttl_ms: timeLeftMs }),
       ...(isLong ? { value_bytes: record.value.length } : {}),
     }),

@@ -1,18 +1,13 @@
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import type { GetReply } from "../../../client/replies.ts";
+import { jsonRecord, recordRow, recordsText } from "../../data/record-text.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, namedFormat, print, printJson, printRecords, withClient } from "../../session/session.ts";
+import { jsonLine } from "../../program/output.ts";
+import type { Json, Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
-import {
-  jsonFreshness,
-  jsonRecord,
-  KEY_OPTIONS,
-  keyOf,
-  READ_OPTIONS,
-  readOptionsOf,
-} from "./data-options.ts";
+import { jsonFreshness, KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "./data-options.ts";
 
 /** `kvcli mget KEY...`: status 1 when one of them is absent. */
 export const mgetCommand: Command = {
@@ -32,7 +27,7 @@ interface Found {
   readonly reply: GetReply;
 }
 
-async function mget(run: Run): Promise<ExitCode> {
+async function mget(run: Run): Promise<Result> {
   const keys = run.args.texts("keys").map((name) => keyOf(run.args, name));
   const options = readOptionsOf(run);
   const found = await withClient(run, async (client) => {
@@ -40,29 +35,20 @@ async function mget(run: Run): Promise<ExitCode> {
     for (const key of keys) all.push({ key, reply: await client.get(key, options) });
     return all;
   });
-  switch (formatOf(run, "table")) {
-    case "json":
-      if (namedFormat(run) === "jsonl") for (const one of found) printJson(run, "record", jsonFound(one));
-      else
-        printJson(run, "records", {
-          records: found.map(jsonFound),
-          ...jsonFreshness(...found.map(({ reply }) => reply)),
-        });
-      break;
-    case "table":
-      printRecords(run, found.map(rowOf));
-      break;
-    case "value":
-      for (const { reply } of found) {
-        print(run, reply.record?.value ?? EMPTY_BYTES);
-        print(run, "\n");
-      }
-      break;
-  }
-  return found.every(({ reply }) => reply.record !== undefined) ? EXIT_CODES.done : EXIT_CODES.negative;
+  return {
+    kind: "records",
+    json: () => ({
+      records: found.map(jsonFound),
+      ...jsonFreshness(...found.map(({ reply }) => reply)),
+    }),
+    items: () => found.map((one) => jsonLine("record", jsonFound(one))),
+    text: () => recordsText(run, found.map(rowOf)),
+    value: found.map(({ reply }) => [reply.record?.value ?? EMPTY_BYTES, "\n"]),
+    status: found.every(({ reply }) => reply.record !== undefined) ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
 }
 
-function jsonFound({ key, reply }: Found): Readonly<Record<string, unknown>> {
+function jsonFound({ key, reply }: Found): Json {
   const { record, timeLeftMs } = reply;
   return {
     ...jsonBytes("key", key),
@@ -75,5 +61,5 @@ function jsonFound({ key, reply }: Found): Readonly<Record<string, unknown>> {
 function rowOf({ key, reply }: Found): readonly string[] {
   const { record } = reply;
   if (record === undefined) return [showKey(key), "-", "-", "absent"];
-  return [showKey(key), showKey(record.value), `${record.modRevision}`, `${record.version}`];
+  return recordRow(key, record);
 }

@@ -2,15 +2,16 @@ import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import type { Modification } from "../../../client/operations.ts";
 import { withStoredValue } from "../../../client/stored-value.ts";
 import { parseDecimal } from "../../../kv/decimal.ts";
+import { jsonPrevious, previousLine, valueText } from "../../data/record-text.ts";
 import { textIn } from "../../files/text-file.ts";
-import type { OutputFormat, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
+import type { Run } from "../../program/command.ts";
+import { formatOf } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, printValue, withClient } from "../../session/session.ts";
+import type { OutputFormat, Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { textOf } from "../../syntax/word-bytes.ts";
-import { fencedOptionsOf, jsonRecord, keyOf, newTtlOf, readValue } from "./data-options.ts";
+import { fencedOptionsOf, keyOf, newTtlOf, readValue } from "./data-options.ts";
 
 /** The same of `-` or `@FILE`, whose content may have blanks and a line end around it. */
 export async function readNumber(run: Run, text: string): Promise<bigint> {
@@ -29,7 +30,7 @@ export async function runModify(
   run: Run,
   modification: Modification,
   byDefault: OutputFormat,
-): Promise<ExitCode> {
+): Promise<Result> {
   const key = keyOf(run.args, run.args.text("key"));
   const format = formatOf(run, byDefault);
   const previous = run.args.flag("prev");
@@ -43,31 +44,29 @@ export async function runModify(
   const reply = await withClient(run, (client) =>
     client.modify(key, modification, options).catch((error: unknown) => withStoredValue(client, key, error)),
   );
-  switch (format) {
-    case "json":
-      printJson(run, "rmw", {
-        ...jsonBytes("key", key),
-        op: modification.op,
-        changed: reply.changed,
-        ...(reply.value === undefined ? {} : jsonBytes("value", reply.value)),
-        create_revision: reply.createRevision,
-        mod_revision: reply.modRevision,
-        version: reply.version,
-        revision: reply.revision,
-        served_by: reply.servedBy,
-        ...(previous ? { previous: reply.previous === undefined ? null : jsonRecord(reply.previous) } : {}),
-      });
-      break;
-    case "table": {
-      const unchanged = reply.changed ? "" : "  unchanged";
-      print(run, `${showKey(key)}  rev=${reply.modRevision}  version=${reply.version}${unchanged}\n`);
-      if (reply.previous !== undefined) print(run, `previous: ${showKey(reply.previous.value)}\n`);
-      break;
-    }
-    case "value":
-      if (modification.op === "incr") print(run, `${textOf(reply.value ?? EMPTY_BYTES)}\n`);
-      else printValue(run, reply.value ?? EMPTY_BYTES);
-      break;
-  }
-  return EXIT_CODES.done;
+  const unchanged = reply.changed ? "" : "  unchanged";
+  return {
+    kind: "rmw",
+    json: {
+      ...jsonBytes("key", key),
+      op: modification.op,
+      changed: reply.changed,
+      ...(reply.value === undefined ? {} : jsonBytes("value", reply.value)),
+      create_revision: reply.createRevision,
+      mod_revision: reply.modRevision,
+      version: reply.version,
+      revision: reply.revision,
+      served_by: reply.servedBy,
+      ...(previous && jsonPrevious(reply)),
+    },
+    text: [
+      `${showKey(key)}  rev=${reply.modRevision}  version=${reply.version}${unchanged}\n`,
+      previousLine(reply),
+    ],
+    value:
+      modification.op === "incr"
+        ? `${textOf(reply.value ?? EMPTY_BYTES)}\n`
+        : valueText(run, reply.value ?? EMPTY_BYTES),
+    byDefault,
+  };
 }

@@ -1,10 +1,9 @@
 import type { Entry } from "../../data/entry.ts";
 import { filePieces } from "../../files/file-pieces.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { CHANGE_OPTIONS, fencedOptionsOf, KEY_OPTIONS, keyOf, readValue } from "./data-options.ts";
 
 /** `kvcli mput KEY=VALUE...` or `-f FILE`: all of them or none. */
@@ -37,22 +36,16 @@ export const mputCommand: Command = {
   run: mput,
 };
 
-async function mput(run: Run): Promise<ExitCode> {
+async function mput(run: Run): Promise<Result> {
   const entries = await entriesOf(run);
   const options = fencedOptionsOf(run.args);
   const reply = await withClient(run, (client) => client.putAll(entries, options));
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "mput", { count: reply.count, revision: reply.revision, served_by: reply.servedBy });
-      break;
-    case "table":
-      print(run, `${reply.count === 1 ? "1 key" : `${reply.count} keys`}  rev=${reply.revision}\n`);
-      break;
-    case "value":
-      print(run, `${reply.revision}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "mput",
+    json: { count: reply.count, revision: reply.revision, served_by: reply.servedBy },
+    text: `${reply.count === 1 ? "1 key" : `${reply.count} keys`}  rev=${reply.revision}\n`,
+    value: `${reply.revision}\n`,
+  };
 }
 
 async function entriesOf(run: Run): Promise<readonly Entry[]> {

@@ -1,7 +1,6 @@
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 
 /** `kvcli ping`: whether a node lives, quorum or not. */
 export const pingCommand: Command = {
@@ -11,22 +10,16 @@ export const pingCommand: Command = {
   run: ping,
 };
 
-async function ping(run: Run): Promise<ExitCode> {
+async function ping(run: Run): Promise<Result> {
   const reply = await withClient(run, async (client) => {
     await client.ping();
     return client.ping();
   });
   const ms = Number(reply.elapsedMs.toFixed(3));
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "pong", { node: reply.servedBy, rtt_ms: ms });
-      break;
-    case "table":
-      print(run, `${reply.servedBy}  ${ms} ms\n`);
-      break;
-    case "value":
-      print(run, `${ms}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "pong",
+    json: { node: reply.servedBy, rtt_ms: ms },
+    text: `${reply.servedBy}  ${ms} ms\n`,
+    value: `${ms}\n`,
+  };
 }

@@ -1,11 +1,10 @@
+import { jsonPrevious, previousLine } from "../../data/record-text.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import {
   CONDITION_OPTIONS,
-  jsonRecord,
   KEY_OPTIONS,
   keyOf,
   LIFETIME_OPTIONS,
@@ -48,7 +47,7 @@ export const putCommand: Command = {
   run: put,
 };
 
-async function put(run: Run): Promise<ExitCode> {
+async function put(run: Run): Promise<Result> {
   const key = keyOf(run.args, run.args.text("key"));
   const value = await readValue(run, run.args.text("value"));
   const options = {
@@ -56,26 +55,17 @@ async function put(run: Run): Promise<ExitCode> {
     ...lifetimeOptionsOf(run.args),
   };
   const reply = await withClient(run, (client) => client.put(key, value, options));
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "put", {
-        ...jsonBytes("key", key),
-        revision: reply.revision,
-        create_revision: reply.createRevision,
-        version: reply.version,
-        served_by: reply.servedBy,
-        ...(options.previous === true
-          ? { previous: reply.previous === undefined ? null : jsonRecord(reply.previous) }
-          : {}),
-      });
-      break;
-    case "table":
-      print(run, `${showKey(key)}  rev=${reply.revision}  version=${reply.version}\n`);
-      if (reply.previous !== undefined) print(run, `previous: ${showKey(reply.previous.value)}\n`);
-      break;
-    case "value":
-      print(run, `${reply.revision}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "put",
+    json: {
+      ...jsonBytes("key", key),
+      revision: reply.revision,
+      create_revision: reply.createRevision,
+      version: reply.version,
+      served_by: reply.servedBy,
+      ...(options.previous === true && jsonPrevious(reply)),
+    },
+    text: [`${showKey(key)}  rev=${reply.revision}  version=${reply.version}\n`, previousLine(reply)],
+    value: `${reply.revision}\n`,
+  };
 }

@@ -1,13 +1,13 @@
 import type { Options } from "yargs";
 import type { IntervalOptions } from "../../../client/options.ts";
+import { jsonRecord, RECORD_HEADER, recordRow } from "../../data/record-text.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
-import { RECORD_HEADER, withClient } from "../../session/session.ts";
-import { jsonBytes, showKey } from "../../syntax/key-text.ts";
+import { withClient } from "../../session/session.ts";
+import { jsonBytes } from "../../syntax/key-text.ts";
 import {
-  jsonRecord,
   KEY_OPTIONS,
   keyBoundOf,
   LIMIT_OPTION,
@@ -25,12 +25,7 @@ const VIEW: ItemView = {
   kinds: { all: "records", one: "record" },
   header: RECORD_HEADER,
   longColumn: RECORD_HEADER.indexOf("VALUE"),
-  row: ({ key, record }) => [
-    showKey(key),
-    showKey(record.value),
-    `${record.modRevision}`,
-    `${record.version}`,
-  ],
+  row: ({ key, record }) => recordRow(key, record),
   json: ({ key, record, timeLeftMs }) => ({
     ...jsonBytes("key", key),
     ...jsonRecord(record),

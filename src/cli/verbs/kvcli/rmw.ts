@@ -1,8 +1,8 @@
 import type { Modification } from "../../../client/operations.ts";
 import { textIn } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
 import { KEY_OPTIONS, NEW_TTL_OPTION, readValue, WRITE_OPTIONS } from "./data-options.ts";
 import { readNumber, runModify } from "./modify-run.ts";
 
@@ -30,7 +30,7 @@ export const rmwCommand: Command = {
   run: rmw,
 };
 
-async function rmw(run: Run): Promise<ExitCode> {
+async function rmw(run: Run): Promise<Result> {
   const op = OPS.find((name) => name === run.args.text("op"));
   if (op === undefined) throw usageError(`--op is not one of ${OPS.join(", ")}`);
   return runModify(run, await modificationOf(run, op), op === "incr" ? "value" : "table");

@@ -1,8 +1,7 @@
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { notFound } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { CHANGE_OPTIONS, fencedOptionsOf, KEY_OPTIONS, keyOf, ttlOf } from "./data-options.ts";
 
@@ -19,7 +18,7 @@ export const touchCommand: Command = {
   run: touch,
 };
 
-async function touch(run: Run): Promise<ExitCode> {
+async function touch(run: Run): Promise<Result> {
   const key = keyOf(run.args, run.args.text("key"));
   const ttlMs = ttlOf(run.args.text("ttl"), "<ttl>");
   const options = fencedOptionsOf(run.args);
@@ -28,16 +27,10 @@ async function touch(run: Run): Promise<ExitCode> {
   if (!reply.touched) {
     throw notFound(`${showKey(key)}: not found`, jsonBytes("key", key));
   }
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "touch", { ...jsonBytes("key", key), ttl_ms: ttlMs, revision, served_by: servedBy });
-      break;
-    case "table":
-      print(run, `${showKey(key)}  ttl=${run.args.text("ttl")}\n`);
-      break;
-    case "value":
-      print(run, `${ttlMs}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  return {
+    kind: "touch",
+    json: { ...jsonBytes("key", key), ttl_ms: ttlMs, revision, served_by: servedBy },
+    text: `${showKey(key)}  ttl=${run.args.text("ttl")}\n`,
+    value: `${ttlMs}\n`,
+  };
 }

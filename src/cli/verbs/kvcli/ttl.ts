@@ -1,8 +1,8 @@
+import { jsonLeaseId } from "../../data/record-text.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { notFound } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { showDuration } from "../../syntax/duration.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "./data-options.ts";
@@ -17,27 +17,18 @@ export const ttlCommand: Command = {
   run: ttl,
 };
 
-async function ttl(run: Run): Promise<ExitCode> {
+async function ttl(run: Run): Promise<Result> {
   const key = keyOf(run.args, run.args.text("key"));
   const { record, timeLeftMs } = await withClient(run, (client) => client.get(key, readOptionsOf(run)));
   if (record === undefined) {
     throw notFound(`${showKey(key)}: not found`, jsonBytes("key", key));
   }
-  switch (formatOf(run, "table")) {
-    case "json": {
-      const lease = record.leaseId === 0 ? {} : { lease: record.leaseId };
-      printJson(run, "ttl", { ...jsonBytes("key", key), ttl_ms: timeLeftMs ?? null, ...lease });
-      break;
-    }
-    case "table": {
-      const lease = record.leaseId === 0 ? "" : `  lease=${record.leaseId}`;
-      const left = timeLeftMs === undefined ? "stays" : showDuration(timeLeftMs);
-      print(run, `${showKey(key)}  ttl=${left}${lease}\n`);
-      break;
-    }
-    case "value":
-      print(run, `${timeLeftMs ?? -1}\n`);
-      break;
-  }
-  return EXIT_CODES.done;
+  const lease = record.leaseId === 0 ? "" : `  lease=${record.leaseId}`;
+  const left = timeLeftMs === undefined ? "stays" : showDuration(timeLeftMs);
+  return {
+    kind: "ttl",
+    json: { ...jsonBytes("key", key), ttl_ms: timeLeftMs ?? null, ...jsonLeaseId(record) },
+    text: `${showKey(key)}  ttl=${left}${lease}\n`,
+    value: `${timeLeftMs ?? -1}\n`,
+  };
 }

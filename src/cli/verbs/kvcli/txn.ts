@@ -2,15 +2,16 @@ import { present, unreachable } from "../../../base/assert.ts";
 import type { Bytes } from "../../../client/options.ts";
 import type { TxnAnswer, TxnReply } from "../../../client/replies.ts";
 import type { TxnDo, TxnRequest } from "../../../client/txn.ts";
+import { jsonRecord } from "../../data/record-text.ts";
 import { textIn } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
-import { formatOf, print, printJson, withClient } from "../../session/session.ts";
+import type { Json, Result } from "../../program/result.ts";
+import { withClient } from "../../session/session.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../syntax/key-text.ts";
 import { parseTxn } from "../../syntax/txn-text.ts";
-import { CHANGE_OPTIONS, fencedOptionsOf, jsonRecord, readFileOrInput, readValue } from "./data-options.ts";
+import { CHANGE_OPTIONS, fencedOptionsOf, readFileOrInput, readValue } from "./data-options.ts";
 
 /** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: status 1 when the condition did not hold. */
 export const txnCommand: Command = {
@@ -38,12 +39,11 @@ export const txnCommand: Command = {
   run: txn,
 };
 
-async function txn(run: Run): Promise<ExitCode> {
+async function txn(run: Run): Promise<Result> {
   const request = await requestOf(run, await sourceOf(run));
   const options = fencedOptionsOf(run.args);
   const reply = await withClient(run, (client) => client.txn(request, options));
-  show(run, request, reply);
-  return reply.succeeded ? EXIT_CODES.done : EXIT_CODES.negative;
+  return { ...resultOf(request, reply), status: reply.succeeded ? EXIT_CODES.done : EXIT_CODES.negative };
 }
 
 /** Stands for a content until it is read: any value may be 0, and a number. */
@@ -75,33 +75,26 @@ async function sourceOf(run: Run): Promise<string> {
   return textIn(await readFileOrInput(run, path), path);
 }
 
-function show(run: Run, request: TxnRequest, reply: TxnReply): void {
+function resultOf(request: TxnRequest, reply: TxnReply): Result {
   const steps = (reply.succeeded ? request.do : request.else) ?? [];
   const done = reply.answers.map((answer, index) => ({
     answer,
     name: nameOf(present(steps[index], "one answer for each operation")),
   }));
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "txn", {
-        succeeded: reply.succeeded,
-        revision: reply.revision,
-        answers: done.map(({ answer, name }) => ({ ...jsonBytes("key", name), ...jsonAnswer(answer) })),
-        served_by: reply.servedBy,
-      });
-      break;
-    case "table":
-      print(run, `${reply.succeeded ? "then" : "else"}  rev=${reply.revision}\n`);
-      for (const { answer, name } of done) print(run, `${showKey(name)}  ${lineOf(answer)}\n`);
-      break;
-    case "value":
-      for (const { answer } of done) {
-        if (answer.kind !== "get") continue;
-        print(run, answer.record?.value ?? "");
-        print(run, "\n");
-      }
-      break;
-  }
+  return {
+    kind: "txn",
+    json: {
+      succeeded: reply.succeeded,
+      revision: reply.revision,
+      answers: done.map(({ answer, name }) => ({ ...jsonBytes("key", name), ...jsonAnswer(answer) })),
+      served_by: reply.servedBy,
+    },
+    text: [
+      `${reply.succeeded ? "then" : "else"}  rev=${reply.revision}\n`,
+      done.map(({ answer, name }) => `${showKey(name)}  ${lineOf(answer)}\n`),
+    ],
+    value: done.map(({ answer }) => (answer.kind === "get" ? [answer.record?.value ?? "", "\n"] : "")),
+  };
 }
 
 /** The key, or where the range begins. */
@@ -121,7 +114,7 @@ function nameOf(step: TxnDo): Uint8Array {
   return typeof name === "string" ? Buffer.from(name, "utf8") : name;
 }
 
-function jsonAnswer(answer: TxnAnswer): Readonly<Record<string, unknown>> {
+function jsonAnswer(answer: TxnAnswer): Json {
   switch (answer.kind) {
     case "put":
       return { op: "put", create_revision: answer.createRevision, version: answer.version };

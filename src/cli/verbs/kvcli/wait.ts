@@ -3,15 +3,16 @@ import type { Client } from "../../../client/client.ts";
 import type { ReadOptions } from "../../../client/options.ts";
 import type { GetReply } from "../../../client/replies.ts";
 import { pause } from "../../../io/system-timers.ts";
+import { jsonRecord, valueText } from "../../data/record-text.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
-import { formatOf, namedTimeoutOf, print, printJson, printValue, withClient } from "../../session/session.ts";
+import type { Result } from "../../program/result.ts";
+import { namedTimeoutOf, withClient } from "../../session/session.ts";
 import type { Condition } from "../../syntax/condition.ts";
 import { holds, parseCondition } from "../../syntax/condition.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
-import { jsonRecord, KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf, readValue } from "./data-options.ts";
+import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf, readValue } from "./data-options.ts";
 
 const LOOK_MS_MIN = 20;
 const LOOK_MS_MAX = 250;
@@ -37,15 +38,14 @@ export const waitCommand: Command = {
   run: wait,
 };
 
-async function wait(run: Run): Promise<ExitCode> {
+async function wait(run: Run): Promise<Result> {
   const key = keyOf(run.args, run.args.text("key"));
   const condition = await parseCondition(run.args.optionalText("until") ?? "exists", (word) =>
     readValue(run, word),
   );
   const endMs = performance.now() + (namedTimeoutOf(run) ?? Number.POSITIVE_INFINITY);
   const found = await withClient(run, (client) => awaited(run, client, { key, condition, endMs }));
-  show(run, key, found);
-  return EXIT_CODES.done;
+  return resultOf(run, key, found);
 }
 
 interface Awaited {
@@ -83,21 +83,18 @@ async function read(
   }
 }
 
-function show(run: Run, key: Uint8Array, { record, revision }: GetReply): void {
-  switch (formatOf(run, "table")) {
-    case "json":
-      printJson(run, "wait", {
-        ...jsonBytes("key", key),
-        record: record === undefined ? null : jsonRecord(record),
-        revision,
-      });
-      break;
-    case "table":
-      if (record === undefined) print(run, `${showKey(key)}  absent\n`);
-      else print(run, `${showKey(key)}  rev=${record.modRevision}  version=${record.version}\n`);
-      break;
-    case "value":
-      if (record !== undefined) printValue(run, record.value);
-      break;
-  }
+function resultOf(run: Run, key: Uint8Array, { record, revision }: GetReply): Result {
+  return {
+    kind: "wait",
+    json: {
+      ...jsonBytes("key", key),
+      record: record === undefined ? null : jsonRecord(record),
+      revision,
+    },
+    text:
+      record === undefined
+        ? `${showKey(key)}  absent\n`
+        : `${showKey(key)}  rev=${record.modRevision}  version=${record.version}\n`,
+    value: record === undefined ? "" : valueText(run, record.value),
+  };
 }

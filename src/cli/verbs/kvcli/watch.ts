@@ -6,15 +6,16 @@ import type { WatchOptions } from "../../../client/options.ts";
 import type { RangePage, WatchEvent } from "../../../client/replies.ts";
 import type { Watch } from "../../../client/watch.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
-import { printEvent } from "../../data/change-lines.ts";
+import { eventResult } from "../../data/change-lines.ts";
 import { type CommandEnd, runForChange, type ToldChange } from "../../exec/event-command.ts";
 import { replaceFile } from "../../files/replaced-file.ts";
 import type { Arguments, Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
-import { untilInterrupted } from "../../program/until-interrupted.ts";
-import { formatOf, interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
+import { untilInterrupted } from "../../program/signals.ts";
+import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { KEY_OPTIONS, keyBoundOf, keyOf } from "./data-options.ts";
 
 type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
@@ -174,7 +175,7 @@ async function tellChange(run: Run, event: WatchEvent, signal: AbortSignal): Pro
   const command = run.args.optionalText("exec");
   const file = run.args.optionalPath("write");
   if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
-  if (command === undefined || event.kind === "progress") printEvent(run, event, formatOf(run, "table"));
+  if (command === undefined || event.kind === "progress") printResult(run, eventResult(run, event));
   else await execute(run, command, { change: event, signal });
   // Whoever reads slowly slows the watch down, and fills no memory.
   await run.terminal.flushed();

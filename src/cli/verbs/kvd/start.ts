@@ -37,8 +37,8 @@ import { NodeTrace } from "../../daemon/node-trace.ts";
 import { ServiceReport } from "../../daemon/service-report.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../program/exit-codes.ts";
-import { ignoreRotation } from "../../program/log-rotation.ts";
 import { ProgramError } from "../../program/program-error.ts";
+import { ignoreRotation, stopSignal } from "../../program/signals.ts";
 import type { Config } from "../../settings/config.ts";
 import { keysOf, refuseLostKeys } from "../../settings/directory-security.ts";
 import { type HttpConfig, httpOf } from "../../settings/http-config.ts";
@@ -50,8 +50,6 @@ import { withoutLocalhost } from "../../syntax/listen-address.ts";
 import { VERSION } from "../../version.ts";
 import { configOf, SETTING_OPTIONS } from "./config-options.ts";
 import { initMissing } from "./init.ts";
-
-const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
 
 /** `kvd start`: one node, until it is told to stop. */
 export const startCommand: Command = {
@@ -324,18 +322,4 @@ function logFatal({ log, output }: LastWords, reason: string, cause: unknown): v
   const detail = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause ?? "");
   log("error", "fatal", { reason, detail: detail.replaceAll("\n", " | ") });
   output.handOver();
-}
-
-/** The first signal to stop; a second one ends the process at once, and is no failure either. */
-function stopSignal(): Promise<NodeJS.Signals> {
-  let isStopping = false;
-  return new Promise((resolve) => {
-    for (const signal of STOP_SIGNALS) {
-      process.on(signal, () => {
-        if (isStopping) process.exit(EXIT_CODES.done);
-        isStopping = true;
-        resolve(signal);
-      });
-    }
-  });
 }

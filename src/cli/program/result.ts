@@ -1,0 +1,33 @@
+import type { ExitCode } from "./exit-codes.ts";
+
+export type Json = Readonly<Record<string, unknown>>;
+
+/** Pieces of output, printed in order. A `note` goes to stderr. */
+export type Text = string | Uint8Array | { readonly note: string } | readonly Text[];
+
+/** A form that is costly to make, as of a large value, may be a function: it is called only if it is printed. */
+type Lazy<Form> = Form | (() => Form);
+
+/** A verb's answer in every output format. `printResult` picks the one that was asked for. */
+export interface Result {
+  /** The `kind` field of the JSON object. If undefined, `json` is printed without `kind` and `v`. */
+  readonly kind: string | undefined;
+  readonly json: Lazy<Json | readonly Json[]>;
+  /** For `-o jsonl`, if it differs from `json`: one line for each item. */
+  readonly items?: Lazy<Text>;
+  /** For `-o table`, which people read. */
+  readonly text: Lazy<Text>;
+  /** For `-o value` and `-o raw`. Defaults to `text`. */
+  readonly value?: Text;
+  /** The format to use if none is named. Defaults to `table`. */
+  readonly byDefault?: OutputFormat;
+  /** Set when stdout carries other data, such as a snapshot. */
+  readonly toStderr?: boolean;
+  /** The exit status. Defaults to 0. */
+  readonly status?: ExitCode;
+}
+
+/** The formats a user can name. `jsonl` prints one item a line; `raw` prints exact bytes even on a terminal. */
+export const OUTPUT_FORMATS = ["table", "json", "jsonl", "value", "raw"] as const;
+/** The formats that most verbs distinguish. */
+export type OutputFormat = "table" | "json" | "value";
