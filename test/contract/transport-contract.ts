@@ -100,7 +100,9 @@ export function transportContract(t: Test, open: TransportFactory): void {
     const { a } = world.pair();
     world.filter = () => false;
     let count = 0;
-    while (a.endpoint.sendMessage(a.link, new Uint8Array(10_000), { epoch: 1, position: 1 })) count++;
+    // Positions differ, because a link queues only one message for each.
+    const send = () => a.endpoint.sendMessage(a.link, new Uint8Array(10_000), { epoch: 1, position: count });
+    while (count < 4000 && send()) count++;
     t.ok(count > 3000 && count < 3500, `${count} messages of 10,000 bytes`);
     a.endpoint.withdraw(a.link, { epoch: 2, position: 0 });
     t.ok(a.endpoint.sendMessage(a.link, new Uint8Array(10_000)));
