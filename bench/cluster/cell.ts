@@ -1,11 +1,9 @@
 import { assert } from "../../src/base/assert.ts";
-import type { Window } from "./generator.ts";
-import type { Op } from "./plan.ts";
+import type { Load } from "../load/load.ts";
+import type { Cost, Window } from "./window.ts";
 
-/** One op at one count of outstanding requests: medians over its windows. */
-export interface Cell {
-  readonly op: Op;
-  readonly outstanding: number;
+/** The medians of the windows of one load. */
+export interface Figures {
   readonly opsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
@@ -14,73 +12,65 @@ export interface Cell {
   readonly maxMs: number;
   readonly serverCpuUsPerOp: number;
   readonly clientCpuUsPerOp: number;
+  readonly leaderCpuUsPerOp: number;
+  readonly leaderMainUsPerOp: number;
   readonly bytesWrittenPerOp: number;
-  /** Cores that other work on the machine kept busy: above 0.1 or so the figures are not to be trusted. */
+  /** Cores that other work on the machine kept busy. */
   readonly otherCpus: number;
-  /** Of all windows together. */
+  /** The sum of all windows. */
   readonly errors: number;
   readonly rounds: number;
   /** (largest - smallest) / median of the windows' operations per second. */
   readonly spread: number;
 }
 
-/** The cell of one or more windows of the same load. */
-export function cellOf(windows: readonly Window[]): Cell {
-  const [first] = windows;
-  assert(first !== undefined, "a cell has a window");
-  const over = (value: (window: Window) => number): number => median(windows.map(value));
-  const perOp = (value: (window: Window) => number): number =>
-    round(
-      over((window) => value(window) / Math.max(1, window.line.ops)),
-      2,
-    );
-  const rates = windows.map(({ line }) => line.tput);
+/** One load on one cluster. */
+export interface Cell extends Load, Figures {
+  readonly system: string;
+  readonly nodes: number;
+}
+
+export function figuresOf(windows: readonly Window[]): Figures {
+  const over = (value: (window: Window) => number): number => round(median(windows.map(value)), 3);
+  const perOp = (cost: keyof Cost): number => over((window) => window[cost] / window.ops);
+  const rates = windows.map(({ ops, secs }) => ops / secs);
   const opsPerSecond = median(rates);
   return {
-    op: first.line.op,
-    outstanding: first.line.outstanding,
     opsPerSecond: Math.round(opsPerSecond),
-    p50Ms: over(({ line }) => line.p50),
-    p99Ms: over(({ line }) => line.p99),
-    p999Ms: over(({ line }) => line.p999),
-    maxMs: Math.max(...windows.map(({ line }) => line.max)),
-    serverCpuUsPerOp: perOp(({ serverCpuUs }) => serverCpuUs),
-    clientCpuUsPerOp: perOp(({ clientCpuUs }) => clientCpuUs),
-    bytesWrittenPerOp: perOp(({ bytesWritten }) => bytesWritten),
-    otherCpus: round(
-      over(({ otherCpuUs, line }) => otherCpuUs / 1e6 / line.secs),
-      2,
-    ),
-    errors: windows.reduce((sum, { line }) => sum + line.errors, 0),
+    p50Ms: over(({ p50 }) => p50),
+    p99Ms: over(({ p99 }) => p99),
+    p999Ms: over(({ p999 }) => p999),
+    maxMs: Math.max(...windows.map(({ max }) => max)),
+    serverCpuUsPerOp: perOp("serverCpuUs"),
+    clientCpuUsPerOp: perOp("clientCpuUs"),
+    leaderCpuUsPerOp: perOp("leaderCpuUs"),
+    leaderMainUsPerOp: perOp("leaderMainUs"),
+    bytesWrittenPerOp: perOp("bytesWritten"),
+    otherCpus: over(({ otherCpuUs, secs }) => otherCpuUs / 1e6 / secs),
+    errors: windows.reduce((sum, { errors }) => sum + errors, 0),
     rounds: windows.length,
     spread: opsPerSecond === 0 ? 0 : round((Math.max(...rates) - Math.min(...rates)) / opsPerSecond, 3),
   };
 }
 
-/** An encrypted cluster's figures divided by those of a plain one under the same load. */
-export interface Price {
-  readonly op: Op;
-  readonly outstanding: number;
-  readonly opsPerSecond: number;
-  readonly p50: number;
-  readonly p99: number;
-  readonly serverCpu: number;
-  readonly clientCpu: number;
-}
+export type Ratios = Readonly<Record<"opsPerSecond" | "p50" | "p99" | "serverCpu" | "clientCpu", number>>;
 
-export function priceOf(plain: Cell, encrypted: Cell): Price {
+/** Divides each figure by the best that any rival reached in that figure. NaN where there is no rival. */
+export function ratiosOf(own: Figures, rivals: readonly Figures[]): Ratios {
+  // A rival that answered nothing has latencies of 0.
+  const served = rivals.filter(({ opsPerSecond }) => opsPerSecond > 0);
+  const to = (best: typeof Math.max, figure: keyof Figures): number =>
+    served.length === 0 ? Number.NaN : round(own[figure] / best(...served.map((rival) => rival[figure])), 2);
   return {
-    op: plain.op,
-    outstanding: plain.outstanding,
-    opsPerSecond: round(encrypted.opsPerSecond / plain.opsPerSecond, 2),
-    p50: round(encrypted.p50Ms / plain.p50Ms, 2),
-    p99: round(encrypted.p99Ms / plain.p99Ms, 2),
-    serverCpu: round(encrypted.serverCpuUsPerOp / plain.serverCpuUsPerOp, 2),
-    clientCpu: round(encrypted.clientCpuUsPerOp / plain.clientCpuUsPerOp, 2),
+    opsPerSecond: to(Math.max, "opsPerSecond"),
+    p50: to(Math.min, "p50Ms"),
+    p99: to(Math.min, "p99Ms"),
+    serverCpu: to(Math.min, "serverCpuUsPerOp"),
+    clientCpu: to(Math.min, "clientCpuUsPerOp"),
   };
 }
 
-/** Of one value at least; the mean of the two in the middle when their count is even. */
+/** The middle value, or the mean of the two in the middle. */
 export function median(values: readonly number[]): number {
   assert(values.length > 0, "a median needs a value");
   const sorted = values.toSorted((left, right) => left - right);

@@ -7,6 +7,8 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { open } from "lmdb";
 import type { Clock } from "../../src/base/seams.ts";
+import { SystemClock } from "../../src/io/system-clock.ts";
+import { scratchDirectory } from "../systems/processes.ts";
 
 const ECHO_PROGRAM = fileURLToPath(new URL("./udp-echo.js", import.meta.url));
 /** About a put's datagram: a key of 16 bytes, a value of 256 and what is around them. */
@@ -16,7 +18,7 @@ const FILE_PAGES = 4096;
 const RECORD_BYTES = 256;
 const RECORD_KEYS = 10_000;
 /** Measured for this long each: enough for a steady median. */
-const SECONDS = 1;
+const SECONDS = 0.5;
 
 /** Times of one step, in microseconds. */
 export interface StepTimes {
@@ -24,7 +26,7 @@ export interface StepTimes {
   readonly p99Us: number;
 }
 
-/** What this machine takes for the steps that no design can leave out, one at a time. */
+/** This machine's times for the steps that no design can leave out, one at a time. */
 export interface Floor {
   /** A datagram to another process and back. */
   readonly udpRoundTrip: StepTimes;
@@ -36,8 +38,9 @@ export interface Floor {
   readonly lmdbCommit64: StepTimes;
 }
 
-/** Measures in `directory`, which must lie on the disk that the nodes use and is left as it was. */
-export async function measureFloor(directory: string, clock: Clock): Promise<Floor> {
+/** Measures on the disk that the nodes use. */
+export async function measureFloor(): Promise<Floor> {
+  const [directory, clock] = [scratchDirectory(), new SystemClock()];
   return {
     udpRoundTrip: await udpRoundTrip(clock),
     fdatasync: await fdatasync(directory, clock),

@@ -1,9 +1,9 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 /** Linux counts the CPU time that it shows in /proc in units of 1/100 s, whatever the kernel's own clock. */
 const CPU_TICK_US = 10_000;
 
-/** What a process used since it started, all its threads together. */
+/** The usage of all threads of a process since it started. */
 export interface ProcessUsage {
   readonly cpuUs: number;
   /** Bytes of pages that it dirtied in files: what storage will have to write, the journal not counted. */
@@ -21,24 +21,61 @@ export function usageOf(pids: readonly number[]): ProcessUsage {
   return { cpuUs, bytesWritten };
 }
 
+/** The exact CPU time of one thread. A process's id names its main thread. */
+export function threadCpuUs(thread: number): number {
+  return Number.parseInt(readFileSync(`/proc/${thread}/schedstat`, "latin1"), 10) / 1000;
+}
+
+/** The exact CPU time of a process's living threads, and how often one of them slept and was woken. */
+export function activityOf(pid: number): { readonly cpuUs: number; readonly wakeUps: number } {
+  const activity = { cpuUs: 0, wakeUps: 0 };
+  for (const thread of readdirSync(`/proc/${pid}/task`).map(Number)) {
+    activity.cpuUs += threadCpuUs(thread);
+    activity.wakeUps += Number(statusField(thread, "voluntary_ctxt_switches"));
+  }
+  return activity;
+}
+
+/** Resident memory: all of it, and the part that is not mapped from files. */
+export function memoryOf(pid: number): { readonly residentMiB: number; readonly anonymousMiB: number } {
+  const mib = (field: string): number => Number(statusField(pid, field)) / 1024;
+  return { residentMiB: mib("VmRSS"), anonymousMiB: mib("RssAnon") };
+}
+
+/** The numbers of the processors that this process may run on. */
+export function allowedCpus(): readonly number[] {
+  return statusField(process.pid, "Cpus_allowed_list")
+    .split(",")
+    .flatMap((range) => {
+      const [first = 0, last = first] = range.split("-").map(Number);
+      return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+    });
+}
+
+function statusField(id: number, field: string): string {
+  return (
+    new RegExp(`^${field}:\\s+(\\S+)`, "m").exec(readFileSync(`/proc/${id}/status`, "latin1"))?.[1] ?? ""
+  );
+}
+
 /** CPU time of everything on the machine, idle time not counted. */
 export function machineCpuUs(): number {
   return parseMachineCpuUs(readFileSync("/proc/stat", "latin1"));
 }
 
-/** Of /proc/PID/stat: user and system time. Source: proc(5), fields 14 and 15. */
+/** Parses /proc/PID/stat: user and system time. Source: proc(5), fields 14 and 15. */
 export function parseCpuUs(stat: string): number {
   // The program's name, in parentheses, may itself hold spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return (Number(fields[11]) + Number(fields[12])) * CPU_TICK_US;
 }
 
-/** Of /proc/PID/io. Source: proc(5). */
+/** Parses /proc/PID/io. Source: proc(5). */
 export function parseBytesWritten(io: string): number {
   return Number(/^write_bytes: (\d+)$/m.exec(io)?.[1]);
 }
 
-/** Of /proc/stat: user, nice, system, irq, softirq and steal, but not idle and iowait. Source: proc(5). */
+/** Parses /proc/stat: user, nice, system, irq, softirq and steal, but not idle and iowait. Source: proc(5). */
 export function parseMachineCpuUs(stat: string): number {
   const [user, nice, system, , , irq, softirq, steal] = (stat.split("\n", 1)[0] ?? "")
     .trim()

@@ -1,29 +1,35 @@
 import t from "tap";
-import { cellOf, median } from "../../bench/cluster/cell.ts";
-import type { Window } from "../../bench/cluster/generator.ts";
-import { cellTable } from "../../bench/cluster/table.ts";
+import { type Cell, figuresOf, median, ratiosOf } from "../../bench/cluster/cell.ts";
+import type { Window } from "../../bench/cluster/window.ts";
+import { DEFAULT_LOAD } from "../../bench/load/load.ts";
+import { cellTable, ratioTable, warningsOf } from "../../bench/report/cell-tables.ts";
+import { chartsOf } from "../../bench/report/charts.ts";
+import { pageSection } from "../../bench/report/page.ts";
+import { markdownOf } from "../../bench/report/table.ts";
 
-function windowOf(tput: number, more: Partial<Window> = {}): Window {
+const SCHEDULE = { seconds: 2, rounds: 1, warmUpSeconds: 1 };
+
+function windowOf(rate: number): Window {
+  const ops = rate * 2;
   return {
-    line: {
-      op: "put",
-      outstanding: 64,
-      conns: 1,
-      secs: 2,
-      ops: tput * 2,
-      errors: 1,
-      tput,
-      p50: 1,
-      p99: tput / 1000,
-      p999: 3,
-      max: tput / 100,
-    },
-    serverCpuUs: tput * 2 * 30,
-    clientCpuUs: tput * 2 * 5,
+    secs: 2,
+    ops,
+    errors: 1,
+    p50: 1,
+    p99: rate / 1000,
+    p999: 3,
+    max: rate / 100,
+    serverCpuUs: ops * 30,
+    clientCpuUs: ops * 5,
+    leaderCpuUs: ops * 12,
+    leaderMainUs: ops * 8,
     otherCpuUs: 1e6,
-    bytesWritten: tput * 2 * 900,
-    ...more,
+    bytesWritten: ops * 900,
   };
+}
+
+function cellOf(rate: number, system = "A", outstanding = 64): Cell {
+  return { ...DEFAULT_LOAD, system, nodes: 3, outstanding, ...figuresOf([windowOf(rate)]) };
 }
 
 t.test("a median is the value in the middle, or half-way between the two there", async (t) => {
@@ -33,10 +39,8 @@ t.test("a median is the value in the middle, or half-way between the two there",
 });
 
 t.test("a cell shows medians of its windows, costs per operation, and how far they lie apart", async (t) => {
-  const cell = cellOf([windowOf(1000), windowOf(4000), windowOf(2000)]);
+  const cell = figuresOf([windowOf(1000), windowOf(4000), windowOf(2000)]);
   t.strictSame(cell, {
-    op: "put",
-    outstanding: 64,
     opsPerSecond: 2000,
     p50Ms: 1,
     p99Ms: 2,
@@ -44,6 +48,8 @@ t.test("a cell shows medians of its windows, costs per operation, and how far th
     maxMs: 40,
     serverCpuUsPerOp: 30,
     clientCpuUsPerOp: 5,
+    leaderCpuUsPerOp: 12,
+    leaderMainUsPerOp: 8,
     bytesWrittenPerOp: 900,
     otherCpus: 0.5,
     errors: 3,
@@ -53,8 +59,36 @@ t.test("a cell shows medians of its windows, costs per operation, and how far th
 });
 
 t.test("the table's columns line up", async (t) => {
-  const lines = cellTable([cellOf([windowOf(1)]), cellOf([windowOf(123_456)])]).split("\n");
+  const lines = markdownOf(cellTable([cellOf(1), cellOf(123_456)], SCHEDULE)).split("\n");
   t.equal(lines.length, 4);
   t.equal(new Set(lines.map((line) => line.length)).size, 1);
   t.match(lines[3], /123,456/);
+});
+
+t.test("each ratio is to the rival that is best in that figure", async (t) => {
+  t.has(ratiosOf(cellOf(8000), [cellOf(1000), cellOf(4000), cellOf(0)]), { opsPerSecond: 2, p99: 8 });
+  t.ok(Number.isNaN(ratiosOf(cellOf(8000), []).p50));
+});
+
+t.test("ratios and plots pair the cells of two systems by their load", async (t) => {
+  const cells = [cellOf(100, "A", 1), cellOf(50, "B", 1), cellOf(1000, "A"), cellOf(3000, "B")];
+  t.has(ratioTable(cells, "B", "A").rows, [
+    { outstanding: 1, opsPerSecond: 0.5 },
+    { outstanding: 64, opsPerSecond: 3 },
+  ]);
+  const datasets = [
+    { label: "A", data: [100, 1000] },
+    { label: "B", data: [50, 3000] },
+  ];
+  t.has(chartsOf(cellTable(cells, SCHEDULE))[0], { data: { labels: ["1", "64"], datasets } });
+});
+
+t.test("noise and failed requests cause warnings", async (t) => {
+  const clean = { ...cellOf(1), errors: 0, otherCpus: 0.05 };
+  t.strictSame(warningsOf([clean]), []);
+  t.match(warningsOf([clean, cellOf(1)]), [/other work.* 1 of 2/, /failed.* 1 of 2/]);
+});
+
+t.test("names are escaped in the page", async (t) => {
+  t.notMatch(pageSection(cellTable([cellOf(1, "<b>"), cellOf(2)], SCHEDULE)), /<b>/);
 });

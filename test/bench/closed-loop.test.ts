@@ -1,8 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import t from "tap";
-import { runClosedLoop } from "../../bench/cluster/closed-loop.ts";
+import { runClosedLoop } from "../../bench/load/closed-loop.ts";
 
-/** A clock that moves one ms each time somebody looks. */
+/** A clock that moves one ms at each reading. */
 function steppingClock() {
   let ms = 0;
   return { nowMs: () => ++ms, wallMs: () => 0 };
@@ -84,7 +84,7 @@ t.test("percentiles are of the time from sending to the answer", async (t) => {
       nowMs += 4;
     },
   });
-  for (const ms of [result.p50Ms, result.p99Ms, result.p999Ms, result.maxMs]) {
+  for (const ms of [result.p50, result.p99, result.p999, result.max]) {
     t.ok(Math.abs(ms - 4) < 0.01, `${ms} is 4 ms but for the histogram's grain`);
   }
 });

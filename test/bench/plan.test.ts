@@ -1,15 +1,21 @@
 import t from "tap";
-import { PlanError, parsePlan } from "../../bench/cluster/plan.ts";
+import { parsePlan } from "../../bench/cluster/plan.ts";
+import { DEFAULT_LOAD } from "../../bench/load/load.ts";
+
+const loadsOf = (ops: readonly string[], counts: readonly number[]) =>
+  ops.flatMap((op) => counts.map((outstanding) => ({ ...DEFAULT_LOAD, op, outstanding })));
 
 t.test("without options every op runs at every count", async (t) => {
   t.strictSame(parsePlan([]), {
     kind: "cluster",
-    ops: ["put", "get", "sget"],
-    outstanding: [1, 16, 64, 256],
+    loads: loadsOf(["put", "get", "sget"], [1, 16, 64, 256]),
+    nodes: [3],
     seconds: 4,
+    warmUpSeconds: 4,
     rounds: 3,
     json: false,
-    encryption: false,
+    html: undefined,
+    security: "plain",
   });
 });
 
@@ -17,12 +23,14 @@ t.test("scripts can choose the cells, their length and the form", async (t) => {
   const argv = "--json --ops put,get --outstanding 1,64 --seconds 0.5 --rounds 2".split(" ");
   t.strictSame(parsePlan(argv), {
     kind: "cluster",
-    ops: ["put", "get"],
-    outstanding: [1, 64],
+    loads: loadsOf(["put", "get"], [1, 64]),
+    nodes: [3],
     seconds: 0.5,
+    warmUpSeconds: 0.5,
     rounds: 2,
     json: true,
-    encryption: false,
+    html: undefined,
+    security: "plain",
   });
 });
 
@@ -34,7 +42,8 @@ t.test("a running cluster gets one load", async (t) => {
       { host: "127.0.0.1", port: 7400 },
       { host: "::1", port: 7401 },
     ],
-    load: { op: "sget", outstanding: 16, seconds: 2 },
+    load: { ...DEFAULT_LOAD, op: "sget", outstanding: 16 },
+    seconds: 2,
   });
 });
 
@@ -47,10 +56,22 @@ t.test("a command line that cannot be meant is refused with its reason", async (
     ["--rounds 1.5", /--rounds: 1.5 is no whole number/],
     ["--attach 127.0.0.1:7400", /--attach runs one load/],
     ["--attach :7400 --ops put --outstanding 1", /":7400" is not HOST:PORT/],
+    ["--ops mix --reads 101", /--reads: 101/],
+    ["--distribution normal", /none of uniform, zipf/],
     ["--speed fast", /speed/],
   ];
   for (const [line, reason] of refused) {
     t.throws(() => parsePlan(line.split(" ")), { name: "PlanError", message: reason }, line);
   }
-  t.ok(new PlanError("why") instanceof Error);
+});
+
+t.test("lists combine, and large values get fewer keys", async (t) => {
+  t.has(parsePlan("--ops put,mix --reads 90 --value-bytes 16,65536 --rate 500".split(" ")), {
+    loads: [
+      { op: "put", readPercent: 0, valueBytes: 16, keys: 10_000, rate: 500, outstanding: 4096 },
+      { op: "put", valueBytes: 65_536, keys: 1024 },
+      { op: "mix", readPercent: 90, valueBytes: 16 },
+      { op: "mix", readPercent: 90, valueBytes: 65_536 },
+    ],
+  });
 });

@@ -1,0 +1,62 @@
+import type { InferredOptionTypes } from "yargs";
+import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import { choices, positive, whole, wholes } from "../command-line.ts";
+import { KEYS_MAX } from "../load/keys.ts";
+import { DEFAULT_LOAD, DISTRIBUTIONS, keysFor, type Load, OPS } from "../load/load.ts";
+import type { Schedule } from "./rounds.ts";
+
+export const OUTSTANDING_MAX = 65_536;
+export const CONNECTIONS_MAX = 1024;
+export const NODES_MAX = 9;
+const RATE_MAX = 10_000_000;
+const WARM_UP_SECONDS_MAX = 4;
+
+export const SCHEDULE_OPTIONS = {
+  seconds: { type: "number", default: 4, describe: "the length of a measured window" },
+  rounds: { type: "number", default: 3, describe: "windows per cell; the median is shown" },
+  "warm-up": {
+    type: "number",
+    describe: "unrecorded seconds of each op at the start; by default a window, at most 4",
+  },
+} as const;
+
+export function scheduleOf(options: InferredOptionTypes<typeof SCHEDULE_OPTIONS>): Schedule {
+  const seconds = positive("seconds", options.seconds);
+  const warmUpSeconds = positive("warm-up", options["warm-up"] ?? Math.min(WARM_UP_SECONDS_MAX, seconds));
+  return { seconds, rounds: whole("rounds", options.rounds, 1000), warmUpSeconds };
+}
+
+/** Each of these takes a list with commas. */
+export const LOAD_OPTIONS = {
+  ops: { type: "string", default: "put,get,sget", describe: `any of ${OPS.join(",")}` },
+  reads: { type: "string", default: "50,95", describe: "percentages of gets in the op mix" },
+  outstanding: {
+    type: "string",
+    describe: "requests in flight: 1,16,64,256 by default; with --rate their limit, 4096",
+  },
+  rate: { type: "string", describe: "requests per second of an open loop; without it the loop is closed" },
+  "value-bytes": { type: "string", default: "256", describe: "value sizes" },
+  keys: { type: "string", describe: "numbers of keys: 10000 by default, fewer for large values" },
+  distribution: { type: "string", default: "uniform", describe: `any of ${DISTRIBUTIONS.join(",")}` },
+  connections: { type: "string", default: "1", describe: "numbers of clients, each with its own socket" },
+} as const;
+
+/** Returns every combination of the listed values. */
+export function loadsOf(options: InferredOptionTypes<typeof LOAD_OPTIONS>): readonly Load[] {
+  const { rate, keys, outstanding = rate === undefined ? "1,16,64,256" : "4096" } = options;
+  let loads = [DEFAULT_LOAD];
+  const vary = <F extends keyof Load>(field: F, values: (load: Load) => readonly Load[F][]): void => {
+    loads = loads.flatMap((load) => values(load).map((value) => ({ ...load, [field]: value })));
+  };
+  vary("op", () => choices("ops", options.ops, OPS));
+  vary("readPercent", ({ op }) => (op === "mix" ? wholes("reads", options.reads, 100, 0) : [0]));
+  vary("valueBytes", () => wholes("value-bytes", options["value-bytes"], VALUE_BYTES_MAX));
+  vary("keys", ({ valueBytes }) =>
+    keys === undefined ? [keysFor(valueBytes)] : wholes("keys", keys, KEYS_MAX),
+  );
+  vary("distribution", () => choices("distribution", options.distribution, DISTRIBUTIONS));
+  vary("connections", () => wholes("connections", options.connections, CONNECTIONS_MAX));
+  vary("outstanding", () => wholes("outstanding", outstanding, OUTSTANDING_MAX));
+  vary("rate", () => (rate === undefined ? [0] : wholes("rate", rate, RATE_MAX)));
+  return loads;
+}

@@ -1,0 +1,77 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { DEFAULT_LOAD, type Load } from "../load/load.ts";
+import type { Cluster } from "../systems/cluster.ts";
+import { type Cell, figuresOf } from "./cell.ts";
+import { usageOf } from "./process-usage.ts";
+import { measureWindow, timingOf, type Window } from "./window.ts";
+
+const QUIET_MS = 100;
+const QUIET_CPU_US_MAX = 20_000;
+const QUIET_TRIES = 30;
+
+export interface Schedule {
+  /** The length of one window. */
+  readonly seconds: number;
+  readonly rounds: number;
+  /** Each op first runs this long unrecorded on each cluster, for the compilers. */
+  readonly warmUpSeconds: number;
+}
+
+export interface Trial {
+  readonly cluster: Cluster;
+  readonly load: Load;
+}
+
+/**
+ * Returns a cell for each trial. A round gives each trial one window, and every second round runs backwards,
+ * so that a slow minute or a drift of the machine affects all trials alike.
+ */
+export async function measureRounds(trials: readonly Trial[], schedule: Schedule): Promise<readonly Cell[]> {
+  await warmUp(trials, schedule.warmUpSeconds);
+  const runs = trials.map((trial) => ({ ...trial, windows: [] as Window[] }));
+  for (let round = 1; round <= schedule.rounds; round++) {
+    for (const { cluster, load, windows } of round % 2 === 1 ? runs : runs.toReversed()) {
+      const window = await measureWindow(cluster, load, timingOf(schedule.seconds));
+      windows.push(window);
+      const what = `${cluster.system.name}, ${load.op} at ${load.rate === 0 ? load.outstanding : `${load.rate}/s`}`;
+      console.error(
+        `round ${round} of ${schedule.rounds}: ${what}: ${Math.round(window.ops / window.secs)} ops/s`,
+      );
+      await settle(cluster);
+    }
+  }
+  return runs.map(({ cluster: { system }, load, windows }) => ({
+    system: system.name,
+    nodes: system.servers.length,
+    ...load,
+    ...figuresOf(windows),
+  }));
+}
+
+export async function measureCell(trial: Trial, schedule: Schedule): Promise<Cell> {
+  return (await measureRounds([trial], schedule))[0] as Cell;
+}
+
+/** Writes the keys of all trials, and runs each of their ops once on each cluster. */
+export async function warmUp(trials: readonly Trial[], seconds: number): Promise<void> {
+  for (const trial of trials) {
+    const { cluster, load } = trial;
+    await cluster.fill(load);
+    const first = trials.find((other) => other.cluster === cluster && other.load.op === load.op);
+    if (trial !== first || seconds === 0) continue;
+    console.error(`warming up: ${cluster.system.name}, ${load.op}`);
+    const busy = { ...load, rate: 0, outstanding: DEFAULT_LOAD.outstanding };
+    await measureWindow(cluster, busy, { ...timingOf(seconds), warmUpMs: 0 });
+    await settle(cluster);
+  }
+}
+
+/** Waits for the work that a cluster has deferred, which would otherwise slow the next cluster's window. */
+async function settle(cluster: Cluster): Promise<void> {
+  const cpuUs = (): number => usageOf([...cluster.pids(), cluster.generator.pid]).cpuUs;
+  for (let tries = 0; tries < QUIET_TRIES; tries++) {
+    const beforeUs = cpuUs();
+    await sleep(QUIET_MS);
+    if (cpuUs() - beforeUs <= QUIET_CPU_US_MAX) return;
+  }
+}

@@ -1,0 +1,58 @@
+import type { Load, LoadResult, Timing } from "../load/load.ts";
+import type { Cluster } from "../systems/cluster.ts";
+import { machineCpuUs, threadCpuUs, usageOf } from "./process-usage.ts";
+
+const WARM_UP_MS_MAX = 1000;
+
+/** The resources that a window used. */
+export interface Cost {
+  readonly serverCpuUs: number;
+  readonly clientCpuUs: number;
+  /** The time of everything else on the machine. */
+  readonly otherCpuUs: number;
+  readonly leaderCpuUs: number;
+  readonly leaderMainUs: number;
+  readonly bytesWritten: number;
+}
+
+export interface Window extends LoadResult, Cost {}
+
+/** A window follows a warm-up of a quarter of its length. */
+export function timingOf(seconds: number): Timing {
+  const windowMs = Math.ceil(seconds * 1000);
+  return { warmUpMs: Math.min(WARM_UP_MS_MAX, Math.ceil(windowMs / 4)), windowMs };
+}
+
+/** Runs one load. `event` starts with the window, and ends the window when it resolves. */
+export async function measureWindow(
+  cluster: Cluster,
+  load: Load,
+  timing: Timing,
+  event?: () => Promise<void>,
+): Promise<Window> {
+  const { generator, system } = cluster;
+  await cluster.fill(load);
+  const leader = await cluster.leader();
+  generator.send("window", { ...load, ...timing, leader: system.endpoints[leader] as string });
+  await generator.read(timing.warmUpMs);
+  const before = costSoFar(cluster, leader);
+  const [cost] = await Promise.all([
+    generator.read(timing.windowMs).then(() => costSoFar(cluster, leader)),
+    event?.().then(() => generator.mark()),
+  ]);
+  for (const name of Object.keys(cost) as (keyof Cost)[]) cost[name] = Math.max(0, cost[name] - before[name]);
+  return { ...(JSON.parse(await generator.read()) as LoadResult), ...cost };
+}
+
+function costSoFar(cluster: Cluster, leader: number): Record<keyof Cost, number> {
+  const { cpuUs: serverCpuUs, bytesWritten } = usageOf(cluster.pids());
+  const clientCpuUs = usageOf([cluster.generator.pid]).cpuUs;
+  return {
+    serverCpuUs,
+    clientCpuUs,
+    otherCpuUs: machineCpuUs() - serverCpuUs - clientCpuUs,
+    leaderCpuUs: usageOf([cluster.pid(leader)]).cpuUs,
+    leaderMainUs: threadCpuUs(cluster.pid(leader)),
+    bytesWritten,
+  };
+}

@@ -1,0 +1,71 @@
+import { OUTSTANDING_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
+import { allowedCpus } from "../cluster/process-usage.ts";
+import { measureCell, warmUp } from "../cluster/rounds.ts";
+import { commandLine, runCommand, whole } from "../command-line.ts";
+import { DEFAULT_LOAD } from "../load/load.ts";
+import { warningsOf } from "../report/cell-tables.ts";
+import { Report } from "../report/report.ts";
+import type { Cluster } from "../systems/cluster.ts";
+import { startKvd } from "../systems/kvd.ts";
+import { outputOf } from "../systems/processes.ts";
+
+await runCommand(async () => {
+  const options = commandLine(
+    "bench:alone",
+    "Puts of an encrypted node that has cores to itself: alone, and as the leader of three.",
+  )
+    .options(SCHEDULE_OPTIONS)
+    .default({ seconds: 2, "warm-up": 4 })
+    .option("outstanding", { type: "number", default: 1024, describe: "requests in flight" })
+    .option("cores", { type: "number", describe: "the cores that the pinned leader gets; half by default" })
+    .example("$0 --cores 2", "two cores for the leader, the rest for the others")
+    .parseSync();
+  const schedule = scheduleOf(options);
+  const load = { ...DEFAULT_LOAD, outstanding: whole("outstanding", options.outstanding, OUTSTANDING_MAX) };
+  const cpus = allowedCpus();
+  if (cpus.length < 2) throw new Error("pinning needs two cores, and this process may use only one");
+  const cores = whole("cores", options.cores ?? cpus.length >> 1, cpus.length - 1);
+  const report = new Report("kvd: one node on its own cores", options);
+  const rows = [];
+  for (const nodes of [1, 3]) {
+    const cluster = await startKvd({ nodes });
+    await warmUp([{ cluster, load }], schedule.warmUpSeconds);
+    for (const isPinned of [false, true]) {
+      if (isPinned) await pin(cluster, cpus.slice(0, cores), cpus.slice(cores));
+      const cell = await measureCell({ cluster, load }, { ...schedule, warmUpSeconds: 0 });
+      rows.push({
+        layout: `${nodes === 1 ? "single node" : "leader of three"}, ${isPinned ? `pinned to ${cores} of ${cpus.length}` : `sharing ${cpus.length}`} cores`,
+        ...cell,
+        leaderCpus: (cell.leaderCpuUsPerOp * cell.opsPerSecond) / 1e6,
+        bound: 1e6 / cell.leaderMainUsPerOp,
+      });
+    }
+    await cluster.remove();
+  }
+  report.add({
+    title: `Puts at ${load.outstanding} outstanding`,
+    notes: [
+      "The bound is computed, not measured: it is the rate at which the main thread would fill one core.",
+      ...warningsOf(rows),
+    ],
+    columns: {
+      layout: "node",
+      opsPerSecond: "puts/s",
+      spread: "spread",
+      p99Ms: "p99 ms",
+      leaderCpus: "cores used",
+      leaderCpuUsPerOp: "us/put",
+      leaderMainUsPerOp: "main thread us/put",
+      bound: "bound, puts/s",
+    },
+    rows,
+    plots: { x: "layout", y: ["opsPerSecond", "bound"] },
+  });
+});
+
+/** Moves all threads of the leader to `own`, and the followers and the generator to `rest`. */
+async function pin(cluster: Cluster, own: readonly number[], rest: readonly number[]): Promise<void> {
+  const leaderPid = cluster.pid(await cluster.leader());
+  for (const pid of [...cluster.pids(), cluster.generator.pid])
+    await outputOf(["taskset", "-a", "-c", "-p", (pid === leaderPid ? own : rest).join(","), String(pid)]);
+}

@@ -1,0 +1,49 @@
+import { measureFloor } from "../cluster/floor.ts";
+import { LOAD_OPTIONS, loadsOf, NODES_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
+import { measureRounds } from "../cluster/rounds.ts";
+import { commandLine, runCommand, whole } from "../command-line.ts";
+import { cellTable, floorTable, ratioTable } from "../report/cell-tables.ts";
+import { Report } from "../report/report.ts";
+import { builtCheckout } from "../systems/checkout.ts";
+import { startKvd } from "../systems/kvd.ts";
+
+const TWO_SIDES = "name two commits or directories, such as: npm run bench:compare HEAD~1 .";
+
+await runCommand(async () => {
+  const options = commandLine(
+    "bench:compare",
+    "Two versions of kvd in turns. Each is a commit or a built checkout.\n\n$0 A B [options]",
+  )
+    .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
+    .default({ ops: "put,get", seconds: 2 })
+    .option("nodes", { type: "number", default: 3, describe: "the size of both clusters" })
+    .option("encrypted", {
+      type: "boolean",
+      default: false,
+      describe: "encrypt each side that has encryption",
+    })
+    .demandCommand(2, 2, TWO_SIDES, TWO_SIDES)
+    .example("$0 HEAD . --ops put", "the effect of uncommitted changes on puts")
+    .example("$0 . .", "the noise of this machine")
+    .parseSync();
+  const [loads, schedule] = [loadsOf(options), scheduleOf(options)];
+  const shape = { nodes: whole("nodes", options.nodes, NODES_MAX), isEncrypted: options.encrypted };
+  const [a, b] = options._ as [string, string];
+  const [checkoutA, checkoutB] = [await builtCheckout(a), await builtCheckout(b)];
+  const report = new Report(`kvd: ${a} (A) beside ${b} (B)`, options);
+  const floor = await measureFloor();
+  const clusters = [
+    await startKvd({ name: "A", checkout: checkoutA, ...shape }),
+    await startKvd({ name: "B", checkout: checkoutB, ...shape }),
+  ];
+  const cells = await measureRounds(
+    loads.flatMap((load) => clusters.map((cluster) => ({ cluster, load }))),
+    schedule,
+  );
+  const sides = clusters.map(
+    ({ system }) => `${system.name} is ${system.keyFile === undefined ? "plain" : "encrypted"}.`,
+  );
+  report.add({ ...ratioTable(cells, "B", "A"), notes: [sides.join(" ")] });
+  report.add(cellTable(cells, schedule));
+  report.add(floorTable(floor));
+});

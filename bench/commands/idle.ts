@@ -1,0 +1,94 @@
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { median } from "../cluster/cell.ts";
+import { activityOf, memoryOf } from "../cluster/process-usage.ts";
+import { commandLine, positive, runCommand, whole } from "../command-line.ts";
+import { Report } from "../report/report.ts";
+import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
+import type { Cluster } from "../systems/cluster.ts";
+import { type Kvd, startKvd } from "../systems/kvd.ts";
+import { outputOf } from "../systems/processes.ts";
+
+await runCommand(async () => {
+  const options = commandLine(
+    "bench:idle",
+    "The cost of three idle, encrypted nodes, and the time of kvcli get.",
+  )
+    .option("seconds", { type: "number", default: 10, describe: "how long the idle nodes are measured" })
+    .option("settle", { type: "number", default: 10, describe: "seconds to wait before that" })
+    .option("runs", { type: "number", default: 20, describe: "how often kvcli runs" })
+    .option("of", { type: "string", describe: "a commit or built checkout to measure instead of this one" })
+    .example("$0 --of HEAD~1", "the figures of the previous commit")
+    .parseSync();
+  const [seconds, settle] = [positive("seconds", options.seconds), positive("settle", options.settle)];
+  const runs = whole("runs", options.runs, 1000);
+  const checkout = await builtCheckout(options.of ?? REPOSITORY);
+  const report = new Report("kvd at rest", options);
+  const cluster = await startKvd({ checkout });
+  const { client } = cluster.system;
+  await client.put("key", "value");
+  const leader = await cluster.leader();
+  client.close();
+  await sleep(settle * 1000);
+  report.add({
+    title: "Idle nodes",
+    columns: {
+      role: "node",
+      cpuPercent: "% of a processor",
+      wakeUpsPerSecond: "wake-ups/s, all threads",
+      residentMiB: "resident MiB",
+    },
+    rows: await idleRows(cluster, leader, seconds),
+  });
+  report.add({
+    title: "Time from start to exit",
+    columns: { command: "command", medianMs: "median ms", bestMs: "best ms", worstMs: "worst ms" },
+    rows: await commandRows(cluster.system, checkout, runs),
+  });
+});
+
+function idleRows(cluster: Cluster, leader: number, seconds: number) {
+  return Promise.all(
+    cluster.pids().map(async (pid) => {
+      const before = activityOf(pid);
+      await sleep(seconds * 1000);
+      const after = activityOf(pid);
+      return {
+        role: pid === cluster.pid(leader) ? "leader" : "follower",
+        cpuPercent: (after.cpuUs - before.cpuUs) / seconds / 1e4,
+        wakeUpsPerSecond: (after.wakeUps - before.wakeUps) / seconds,
+        ...memoryOf(pid),
+      };
+    }),
+  );
+}
+
+async function commandRows({ endpoints, keyFile }: Kvd, checkout: string, runs: number) {
+  const access = [
+    "--endpoints",
+    endpoints.join(","),
+    ...(keyFile === undefined ? [] : ["--key-file", keyFile]),
+  ];
+  const commands = [
+    {
+      command: "kvcli get",
+      args: [join(checkout, "bin/kvcli"), "get", "key", ...access],
+      ms: [] as number[],
+    },
+    { command: "node -e 0", args: ["-e", "0"], ms: [] as number[] },
+  ];
+  // Run 0 fills the caches.
+  for (let run = 0; run <= runs; run++) {
+    for (const { args, ms } of commands) {
+      const startMs = performance.now();
+      await outputOf([process.execPath, ...args]);
+      if (run > 0) ms.push(performance.now() - startMs);
+    }
+  }
+  return commands.map(({ command, ms }) => ({
+    command,
+    medianMs: median(ms),
+    bestMs: Math.min(...ms),
+    worstMs: Math.max(...ms),
+  }));
+}

@@ -1,0 +1,180 @@
+import { type Cell, median, type Ratios, ratiosOf } from "../cluster/cell.ts";
+import { measureFloor } from "../cluster/floor.ts";
+import { CONNECTIONS_MAX, OUTSTANDING_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
+import { measureOutage } from "../cluster/outage.ts";
+import { measureRounds, type Trial } from "../cluster/rounds.ts";
+import { choices, commandLine, runCommand, whole, wholes } from "../command-line.ts";
+import { DEFAULT_LOAD, type Load, type Op } from "../load/load.ts";
+import { cellTable, floorTable, warningsOf } from "../report/cell-tables.ts";
+import { Report } from "../report/report.ts";
+import type { Cluster } from "../systems/cluster.ts";
+import { ETCD } from "../systems/etcd.ts";
+import { startKvd } from "../systems/kvd.ts";
+import type { Peer } from "../systems/peer.ts";
+import { ZOOKEEPER } from "../systems/zookeeper.ts";
+
+const PEERS = [ETCD, ZOOKEEPER];
+const PEER_NAMES = PEERS.map(({ name }) => name);
+/** Gets run first, because a burst of writes slows the reads of etcd 3.4 until it restarts. */
+const OPS = ["get", "put"] as const;
+const PARTS = [...OPS, "failover"];
+
+await runCommand(async () => {
+  const options = commandLine(
+    "bench:peers",
+    "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
+  )
+    .options(SCHEDULE_OPTIONS)
+    .default({ seconds: 2, "warm-up": 10 })
+    .option("only", { type: "string", default: PARTS.join(","), describe: "the parts to measure" })
+    .option("peers", {
+      type: "string",
+      default: PEER_NAMES.join(","),
+      describe: "the peers to run, if installed",
+    })
+    .option("outstanding", {
+      type: "string",
+      default: "1,16,64,256",
+      describe: "numbers of requests in flight",
+    })
+    .option("peer-connections", {
+      type: "string",
+      default: "1,8",
+      describe: "numbers of connections that each peer tries; its best counts",
+    })
+    .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
+    .example("$0 --html peers.html", "everything, with plots")
+    .example("$0 --peers etcd --only failover", "the time without service")
+    .parseSync();
+  const schedule = scheduleOf(options);
+  const parts = choices("only", options.only, PARTS);
+  const counts = wholes("outstanding", options.outstanding, OUTSTANDING_MAX);
+  const connections = wholes("peer-connections", options.peerConnections, CONNECTIONS_MAX);
+  const kills = whole("kills", options.kills, 1000);
+  const peers = installed(choices("peers", options.peers, PEER_NAMES));
+  const versions = await Promise.all(peers.map(async (peer) => `${peer.name} ${await peer.prepare()}`));
+  const report = new Report(`kvd (encrypted) beside ${versions.join(" and ")} (plain)`, options);
+  const starts = [() => startKvd(), ...peers.map((peer) => () => peer.start())];
+  const ops = OPS.filter((op) => parts.includes(op));
+  if (ops.length > 0) {
+    const floor = await measureFloor();
+    const clusters: Cluster[] = [];
+    for (const start of starts) clusters.push(await start());
+    const cells: Cell[] = [];
+    for (const op of ops) {
+      const trials = counts.flatMap((outstanding) =>
+        trialsOf(clusters, { ...DEFAULT_LOAD, op, outstanding }, connections),
+      );
+      cells.unshift(...(await measureRounds(trials, schedule)));
+    }
+    for (const cluster of clusters) await cluster.remove();
+    reportRatios(report, cells, counts);
+    report.add(cellTable(cells, schedule));
+    report.add(floorTable(floor));
+  }
+  if (parts.includes("failover")) await reportOutages(report, starts, kills);
+});
+
+function installed(names: readonly string[]): readonly Peer[] {
+  const wanted = PEERS.filter(({ name }) => names.includes(name));
+  const missing = wanted.filter((peer) => !peer.isInstalled());
+  for (const { name, packages } of missing)
+    console.error(`${name} is left out. To include it: apt-get install ${packages}`);
+  if (missing.length === wanted.length) throw new Error("no peer is installed");
+  return wanted.filter((peer) => !missing.includes(peer));
+}
+
+function trialsOf(
+  clusters: readonly Cluster[],
+  load: Load,
+  peerConnections: readonly number[],
+): readonly Trial[] {
+  const usable = [...new Set(peerConnections.map((count) => Math.min(count, load.outstanding)))];
+  return clusters.flatMap((cluster) =>
+    (cluster.system.name === "kvd" ? [1] : usable).map((connections) => ({
+      cluster,
+      load: { ...load, connections },
+    })),
+  );
+}
+
+function reportRatios(report: Report, cells: readonly Cell[], counts: readonly number[]): void {
+  const rows = counts.map((outstanding) => {
+    const ratios = (op: Op, rivals: readonly string[]): Ratios | undefined => {
+      const alike = cells.filter((cell) => cell.op === op && cell.outstanding === outstanding);
+      const own = alike.find(({ system }) => system === "kvd");
+      return (
+        own &&
+        ratiosOf(
+          own,
+          alike.filter(({ system }) => rivals.includes(system)),
+        )
+      );
+    };
+    const put = ratios("put", PEER_NAMES);
+    return {
+      outstanding,
+      puts: put?.opsPerSecond,
+      p50: put?.p50,
+      p99: put?.p99,
+      gets: ratios("get", PEER_NAMES)?.opsPerSecond,
+      serverCpu: put?.serverCpu,
+      serverCpuToEtcd: ratios("put", [ETCD.name])?.serverCpu,
+    };
+  });
+  report.add({
+    title: "Ratios of kvd to the best peer in each cell",
+    notes: warningsOf(cells),
+    columns: {
+      outstanding: "outstanding",
+      puts: "puts/s",
+      p50: "p50",
+      p99: "p99",
+      gets: "linearizable gets/s",
+      serverCpu: "server CPU/put",
+      serverCpuToEtcd: "server CPU/put to etcd",
+    },
+    rows,
+  });
+}
+
+/** Each system gets a new cluster, because an empty server restarts quickly. */
+async function reportOutages(
+  report: Report,
+  starts: readonly (() => Promise<Cluster>)[],
+  kills: number,
+): Promise<void> {
+  const rows = [];
+  for (const start of starts) {
+    const cluster = await start();
+    const system = cluster.system.name;
+    const outagesMs: number[] = [];
+    while (outagesMs.length < kills) {
+      outagesMs.push(Math.round(await measureOutage(cluster)));
+      console.error(`kill ${outagesMs.length} of ${kills}: ${system}: ${outagesMs.at(-1)} ms`);
+    }
+    await cluster.remove();
+    rows.push({
+      system,
+      kills,
+      bestMs: Math.min(...outagesMs),
+      medianMs: median(outagesMs),
+      worstMs: Math.max(...outagesMs),
+      outagesMs,
+    });
+  }
+  const ownMs = rows[0]?.medianMs as number;
+  report.add({
+    title: "Time without service after the leader is killed",
+    columns: {
+      system: "system",
+      kills: "kills",
+      bestMs: "best ms",
+      medianMs: "median ms",
+      worstMs: "worst ms",
+      ratio: "kvd's median to this one",
+    },
+    rows: rows.map((row) => ({ ...row, ratio: ownMs / row.medianMs })),
+    plots: { x: "system", y: ["medianMs", "worstMs"] },
+  });
+}

@@ -1,0 +1,87 @@
+import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import type { Cell } from "../cluster/cell.ts";
+import { CONNECTIONS_MAX, NODES_MAX } from "../cluster/options.ts";
+import { memoryOf } from "../cluster/process-usage.ts";
+import { measureCell, type Schedule } from "../cluster/rounds.ts";
+import { KEYS_MAX } from "../load/keys.ts";
+import { keysFor, type Load } from "../load/load.ts";
+import { FIGURE_COLUMNS, SETTING_COLUMNS, warningsOf } from "../report/cell-tables.ts";
+import type { Table } from "../report/table.ts";
+import type { Cluster } from "../systems/cluster.ts";
+import { type Kvd, startKvd } from "../systems/kvd.ts";
+import { rejoin } from "./rejoin.ts";
+
+const RESTART_MS_MAX = 30_000;
+
+/** The setting that each curve varies, its default points, and their bounds. */
+export const CURVES = {
+  keys: { setting: "keys", points: "1e4,1e5,1e6,1e7", min: 1, max: KEYS_MAX },
+  "value-bytes": { setting: "valueBytes", points: "16,256,4096,65536", min: 1, max: VALUE_BYTES_MAX },
+  nodes: { setting: "nodes", points: "1,3,5,7", min: 1, max: NODES_MAX },
+  clients: { setting: "connections", points: "1,16,128,1024", min: 1, max: CONNECTIONS_MAX },
+  watchers: { setting: "watchers", points: "0,100,1000,10000", min: 0, max: 50_000 },
+} as const;
+export type Curve = keyof typeof CURVES;
+
+export interface Growth extends Schedule {
+  readonly load: Load;
+  /** The time for one dimension. */
+  readonly budgetMs: number;
+}
+
+interface Point extends Cell, ReturnType<typeof memoryOf> {
+  readonly restartMs: number | undefined;
+}
+
+/**
+ * Measures each point on a new cluster. When the budget is used up, no further point begins, and a point
+ * that is still writing its keys is measured with the keys that it has.
+ */
+export async function measureCurve(
+  curve: Curve,
+  points: readonly number[],
+  growth: Growth,
+): Promise<Table<Point>> {
+  const { setting } = CURVES[curve];
+  const endMs = performance.now() + growth.budgetMs;
+  const rows: Point[] = [];
+  for (const point of points) {
+    if (performance.now() >= endMs) break;
+    const { nodes, ...load } = { ...growth.load, nodes: 3, [setting]: point };
+    if (setting === "valueBytes") load.keys = keysFor(point);
+    const cluster = await startKvd({ name: `${curve} ${point}`, nodes });
+    if (setting === "keys") load.keys = await cluster.fill(load, Math.max(1000, endMs - performance.now()));
+    const cell = await measureCell({ cluster, load }, growth);
+    const memory = memoryOf(cluster.pid(await cluster.leader()));
+    rows.push({ ...cell, ...memory, restartMs: await measureRestart(cluster) });
+    await cluster.remove();
+  }
+  const missed = points.filter((point, index) => rows[index]?.[setting] !== point);
+  return {
+    title: `Puts against ${curve}`,
+    notes: [
+      ...(missed.length > 0 ? [`Not reached within --budget: ${missed.join(", ")}.`] : []),
+      ...warningsOf(rows),
+    ],
+    columns: {
+      [setting]: SETTING_COLUMNS[setting],
+      ...FIGURE_COLUMNS,
+      residentMiB: "resident MiB",
+      anonymousMiB: "MiB without files",
+      restartMs: "restart ms",
+    },
+    rows,
+    plots: { x: setting, y: ["opsPerSecond", "p99Ms", "anonymousMiB", "restartMs"] },
+  };
+}
+
+/** Kills a follower, and returns the ms from its start until it has applied every write. */
+async function measureRestart(cluster: Cluster<Kvd>): Promise<number | undefined> {
+  const server = await cluster.follower();
+  const slot = await cluster.system.client.operator.watermark({ timeoutMs: RESTART_MS_MAX });
+  await cluster.killServer(server);
+  const startMs = performance.now();
+  return (await rejoin(cluster, server, async () => slot, RESTART_MS_MAX))
+    ? performance.now() - startMs
+    : undefined;
+}

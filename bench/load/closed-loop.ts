@@ -1,0 +1,43 @@
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { Latencies, type Loop, type LoopResult } from "./loop.ts";
+
+/**
+ * Sends a new request for each answer, and counts the answers that arrive within the window. A slow answer
+ * holds back the next request, so the percentiles understate what independent callers would wait.
+ * `signal` ends the window early.
+ */
+export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<LoopResult> {
+  const { clock, request } = loop;
+  const latencies = new Latencies();
+  let phase: "warm-up" | "window" | "over" = "warm-up";
+  let errors = 0;
+  let firstError: unknown;
+  const ask = async (): Promise<void> => {
+    let sentMs = clock.nowMs();
+    while (phase !== "over") {
+      try {
+        await request();
+        const nowMs = clock.nowMs();
+        if (phase === "window") latencies.record(nowMs - sentMs);
+        sentMs = nowMs;
+      } catch (error) {
+        firstError ??= error;
+        if (phase === "window") errors += 1;
+        // A request that is refused at once must not keep the timers from running.
+        await nextTurn();
+        sentMs = clock.nowMs();
+      }
+    }
+  };
+  const askers = Array.from({ length: loop.outstanding }, ask);
+  await sleep(loop.warmUpMs);
+  loop.onStart();
+  const startMs = clock.nowMs();
+  phase = "window";
+  await sleep(loop.windowMs, undefined, { signal }).catch(() => undefined);
+  phase = "over";
+  const secs = (clock.nowMs() - startMs) / 1000;
+  loop.onEnd();
+  await Promise.all(askers);
+  return { secs, ops: latencies.count, errors, ...latencies.percentiles(), firstError };
+}

@@ -1,0 +1,59 @@
+/** A put, a linearizable get, a sequential get, or a mix of puts and linearizable gets. */
+export const OPS = ["put", "get", "sget", "mix"] as const;
+export type Op = (typeof OPS)[number];
+
+export const DISTRIBUTIONS = ["uniform", "zipf"] as const;
+export type Distribution = (typeof DISTRIBUTIONS)[number];
+
+/** The requests that a generator sends. */
+export interface Load {
+  readonly op: Op;
+  /** The share of gets in a mix; 0 for other ops. */
+  readonly readPercent: number;
+  /** Requests in flight: exactly this many in a closed loop, at most this many in an open one. */
+  readonly outstanding: number;
+  /** Requests per second of an open loop; 0 for a closed loop. */
+  readonly rate: number;
+  readonly valueBytes: number;
+  readonly keys: number;
+  readonly distribution: Distribution;
+  /** Clients, each with its own socket. The requests take turns among them. */
+  readonly connections: number;
+  /** Open watches, each of one key. */
+  readonly watchers: number;
+}
+
+export const DEFAULT_LOAD: Load = {
+  op: "put",
+  readPercent: 0,
+  outstanding: 64,
+  rate: 0,
+  valueBytes: 256,
+  keys: 10_000,
+  distribution: "uniform",
+  connections: 1,
+  watchers: 0,
+};
+
+const DATA_BYTES_MAX = 64 * 2 ** 20;
+
+/** The default number of keys: fewer for large values, so that writing them all takes seconds. */
+export function keysFor(valueBytes: number): number {
+  return Math.min(DEFAULT_LOAD.keys, Math.floor(DATA_BYTES_MAX / valueBytes));
+}
+
+export interface Timing {
+  readonly warmUpMs: number;
+  readonly windowMs: number;
+}
+
+/** A generator's result of one window. Latencies are in ms. */
+export interface LoadResult {
+  readonly secs: number;
+  readonly ops: number;
+  readonly errors: number;
+  readonly p50: number;
+  readonly p99: number;
+  readonly p999: number;
+  readonly max: number;
+}

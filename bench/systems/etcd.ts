@@ -1,0 +1,62 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { freePorts } from "../../src/dev/ports.ts";
+import { CACHE, REPOSITORY } from "./checkout.ts";
+import { Cluster } from "./cluster.ts";
+import type { Peer } from "./peer.ts";
+import { type CommandLine, isInstalled, outputOf, scratchDirectory } from "./processes.ts";
+
+const GOPATH = "/usr/share/gocode";
+const GENERATOR = join(CACHE, "etcd-generator");
+/** etcd keeps all history by default, and a long run would exceed its default quota. */
+const QUOTA_BYTES = 8 * 2 ** 30;
+
+export const ETCD: Peer = {
+  name: "etcd",
+  packages: "etcd-server golang-go golang-etcd-server-dev",
+  isInstalled: () => ["etcd", "go"].every(isInstalled) && existsSync(join(GOPATH, "src/go.etcd.io/etcd")),
+
+  async prepare() {
+    const source = join(REPOSITORY, "bench/load/etcd-generator.go");
+    await outputOf(["go", "build", "-o", GENERATOR, source], {
+      env: { GOPATH, GO111MODULE: "off", GOFLAGS: "" },
+    });
+    return /[\d.]+/.exec(await outputOf(["etcd", "--version"]))?.[0] ?? "";
+  },
+
+  async start() {
+    const addresses = (await freePorts(6, "tcp")).map((port) => `127.0.0.1:${port}`);
+    const endpoints = addresses.slice(0, 3);
+    const peerUrls = addresses.slice(3).map((address) => `http://${address}`);
+    return Cluster.start({
+      name: this.name,
+      directory: scratchDirectory(),
+      endpoints,
+      servers: endpoints.map(
+        (endpoint, server): CommandLine => [
+          "etcd",
+          `--name=n${server}`,
+          `--listen-client-urls=http://${endpoint}`,
+          `--advertise-client-urls=http://${endpoint}`,
+          `--listen-peer-urls=${peerUrls[server]}`,
+          `--initial-advertise-peer-urls=${peerUrls[server]}`,
+          `--initial-cluster=${peerUrls.map((url, other) => `n${other}=${url}`).join(",")}`,
+          `--quota-backend-bytes=${QUOTA_BYTES}`,
+          "--logger=zap",
+          "--log-level=error",
+        ],
+      ),
+      generator: [GENERATOR],
+      isLeader: async (server) => {
+        const request = { method: "POST", body: "{}", signal: AbortSignal.timeout(2000) };
+        const response = await fetch(`http://${endpoints[server]}/v3/maintenance/status`, request);
+        const { leader, header } = (await response.json()) as {
+          leader?: string;
+          header: { member_id: string };
+        };
+        if (leader === undefined) throw new Error("the member knows no leader");
+        return leader === header.member_id;
+      },
+    });
+  },
+};

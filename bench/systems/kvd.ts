@@ -1,0 +1,73 @@
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Address } from "../../src/base/seams.ts";
+import type { Client } from "../../src/client/open.ts";
+import { CLIENT_LIBRARY, REPOSITORY } from "./checkout.ts";
+import { Cluster, type System } from "./cluster.ts";
+import { type CommandLine, scratchDirectory } from "./processes.ts";
+
+export interface KvdOptions {
+  readonly name?: string;
+  /** The built checkout that provides the servers and the client library. */
+  readonly checkout?: string;
+  readonly nodes?: number;
+  /** True by default. A checkout that has no encryption runs plain. */
+  readonly isEncrypted?: boolean;
+  /** Node's options, for the servers and the generator. */
+  readonly nodeFlags?: readonly string[];
+  /** A script to run instead of bin/kvd. */
+  readonly program?: string;
+}
+
+export interface Kvd extends System {
+  readonly addresses: readonly Address[];
+  /** Undefined for a plain cluster. */
+  readonly keyFile: string | undefined;
+  /** For requests beside the load. */
+  readonly client: Client;
+}
+
+/** Starts real nodes with default settings. They are children of this process, like the peers' servers. */
+export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> {
+  const { name = "kvd", checkout = REPOSITORY, nodes = 3, isEncrypted = true, nodeFlags = [] } = options;
+  const urlOf = (path: string): string => pathToFileURL(join(checkout, path)).href;
+  const { DevCluster }: typeof import("../../src/dev/cluster.ts") = await import(
+    urlOf("build/src/dev/cluster.js")
+  );
+  const { openClient }: typeof import("../../src/client/open.ts") = await import(urlOf(CLIENT_LIBRARY));
+  const directory = scratchDirectory();
+  const names = Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
+  const made = await DevCluster.create({ dir: directory, names, isEncrypted });
+  const [addresses, keyFile] = [made.addresses(), made.keyFile];
+  const access = { endpoints: addresses, ...(keyFile !== undefined && { keyFile }) };
+  const client = await openClient(access);
+  const node = (...args: string[]): CommandLine => [process.execPath, ...nodeFlags, ...args];
+  return Cluster.start<Kvd>({
+    name,
+    directory,
+    addresses,
+    keyFile,
+    client,
+    endpoints: made.endpoints(),
+    servers: made
+      .list()
+      .map(({ dir, endpoint, url }) =>
+        node(
+          options.program ?? join(checkout, "bin/kvd"),
+          ...["start", "--data-dir", dir, "--listen", endpoint, "--http-listen", new URL(url).host],
+          ...["--security", keyFile === undefined ? "plain" : "encrypted"],
+        ),
+      ),
+    generator: node(
+      join(import.meta.dirname, "../load/kvd-generator.js"),
+      urlOf(CLIENT_LIBRARY),
+      JSON.stringify(access),
+    ),
+    isLeader: async (server) => {
+      const status = await client.status(addresses[server] as Address, { timeoutMs: 1000 });
+      if (status.leader === undefined) throw new Error(`${status.name} knows no leader`);
+      return status.role === "leader" && status.serving;
+    },
+    close: () => client.close(),
+  });
+}
