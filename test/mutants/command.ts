@@ -1,17 +1,16 @@
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { BuildCopy } from "./build-copy.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { type Hunt, hunt } from "./hunt.ts";
-import type { Detector, Mutant } from "./mutant.ts";
+import { CONTROL, type Detector, type Mutant } from "./mutant.ts";
 import { type Case, isAsItShouldBe, lineOf, tableOf } from "./report.ts";
 
 const USAGE = `npm run mutants -- [--only NAME]... [--jobs N] [--list]
 
-Breaks kvd on purpose, one rule at a time, in a copy of the build, and lets the lab, or a test, loose on each:
-every detector that a mutant names has to notice it. The build as it is must be clean under all of them.
+Breaks kvd on purpose, one rule at a time. Every detector that a mutant names has to notice it.
+Without --only, the unchanged code also has to pass all detectors.
 
-Exit codes: 0 all noticed, 1 not so, 2 usage.`;
+Exit codes: 0 all noticed, 1 a mutant was missed, 2 usage.`;
 
 interface Settings {
   readonly mutants: readonly Mutant[];
@@ -51,9 +50,10 @@ function control(mutants: readonly Mutant[]): Mutant {
   const files = new Set(detectors.flatMap((one) => (one.kind === "test" ? [one.file] : [])));
   const swarm: readonly Detector[] = seeds === 0 ? [] : [{ kind: "swarm", seeds }];
   return {
-    name: "control",
+    name: CONTROL,
     breaks: "nothing: every detector has to find this one clean",
-    edits: [],
+    invariants: [],
+    apply() {},
     detectors: [
       ...swarm,
       ...[...scenarios].map((scenario) => ({ kind: "explore", scenario }) as const),
@@ -62,25 +62,20 @@ function control(mutants: readonly Mutant[]): Mutant {
   };
 }
 
-async function probeCluster(mutant: Mutant): Promise<Case> {
-  const copy = new BuildCopy(mutant);
-  try {
-    const hunts: Hunt[] = [];
-    for (const detector of mutant.detectors) hunts.push(await hunt(copy.directory, detector));
-    return { mutant, hunts };
-  } finally {
-    copy.remove();
-  }
+async function examine(mutant: Mutant): Promise<Case> {
+  const hunts: Hunt[] = [];
+  for (const detector of mutant.detectors) hunts.push(await hunt(mutant.name, detector));
+  return { mutant, hunts };
 }
 
 async function examineAll({ mutants, jobs }: Settings): Promise<readonly Case[]> {
   // The control takes longest, so it comes first, and everything else runs beside it.
-  const builds = [...(mutants.length > 1 ? [control(mutants)] : []), ...mutants];
+  const builds = [...(mutants.length === MUTANTS.length ? [control(mutants)] : []), ...mutants];
   const waiting = [...builds];
   const cases: Case[] = [];
   const work = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const done = await probeCluster(next);
+      const done = await examine(next);
       cases.push(done);
       console.log(lineOf(done));
     }

@@ -1,12 +1,14 @@
 import { spawn } from "node:child_process";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
 import { unreachable } from "../../src/base/assert.ts";
 import { type Finding, findingOf, findingOfTest } from "./finding.ts";
-import type { Detector } from "./mutant.ts";
+import { CONTROL, type Detector } from "./mutant.ts";
 
 /** A run without new output for this long is taken for one that does not end. */
 const SILENCE_MS_MAX = 120_000;
+
+const beside = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
 
 /** The result of one detector for one build. */
 export interface Hunt {
@@ -18,31 +20,31 @@ export interface Hunt {
   readonly seconds: number;
 }
 
-/** Runs one detector on the build in `directory`. */
-export async function hunt(directory: string, detector: Detector): Promise<Hunt> {
+/** Runs one detector on the mutant of this name. */
+export async function hunt(mutant: string, detector: Detector): Promise<Hunt> {
   const startMs = performance.now();
-  const { finding, effort } = await detect(directory, detector);
+  const { finding, effort } = await detect(mutant, detector);
   return { detector, finding, effort, seconds: (performance.now() - startMs) / 1000 };
 }
 
-function detect(directory: string, detector: Detector): Promise<Pick<Hunt, "finding" | "effort">> {
+function detect(mutant: string, detector: Detector): Promise<Pick<Hunt, "finding" | "effort">> {
   switch (detector.kind) {
     case "swarm":
-      return huntInSwarm(directory, detector.seeds);
+      return huntInSwarm(mutant, detector.seeds);
     case "explore":
-      return explore(directory, detector.scenario);
+      return explore(mutant, detector.scenario);
     case "test":
-      return runTest(directory, detector.file);
+      return runTest(mutant, detector.file);
     default:
       return unreachable(detector);
   }
 }
 
-async function huntInSwarm(directory: string, seeds: number): Promise<Pick<Hunt, "finding" | "effort">> {
+async function huntInSwarm(mutant: string, seeds: number): Promise<Pick<Hunt, "finding" | "effort">> {
   let ran = 0;
   let failure: string | undefined;
-  const program = join(directory, "build/test/mutants/seeds.js");
-  const end = await run(directory, [program, "1", String(seeds)], (line) => {
+  const program = beside("seeds.js");
+  const end = await run(mutant, [program, "1", String(seeds)], (line) => {
     const result = JSON.parse(line) as { readonly seed: number; readonly failure?: string };
     ran = result.seed;
     failure = result.failure;
@@ -60,10 +62,10 @@ interface Explored {
   readonly violation: string | null;
 }
 
-async function explore(directory: string, scenario: string): Promise<Pick<Hunt, "finding" | "effort">> {
+async function explore(mutant: string, scenario: string): Promise<Pick<Hunt, "finding" | "effort">> {
   let explored: Explored | undefined;
-  const args = [join(directory, "bin/kvlab"), "explore", "--scenario", scenario, "--output", "json"];
-  const end = await run(directory, args, (line) => {
+  const args = [beside("kvlab.js"), "explore", "--scenario", scenario, "--output", "json"];
+  const end = await run(mutant, args, (line) => {
     explored = JSON.parse(line) as Explored;
   });
   if (explored === undefined)
@@ -73,24 +75,25 @@ async function explore(directory: string, scenario: string): Promise<Pick<Hunt, 
   return { finding, effort: `${states} states` };
 }
 
-async function runTest(directory: string, file: string): Promise<Pick<Hunt, "finding" | "effort">> {
+async function runTest(mutant: string, file: string): Promise<Pick<Hunt, "finding" | "effort">> {
   const lines: string[] = [];
-  const program = join(directory, "build/test", `${file}.test.js`);
-  const end = await run(directory, [program], (line) => void lines.push(line));
+  const program = beside(`../${file}.test.js`);
+  const end = await run(mutant, [program], (line) => void lines.push(line));
   const tests = lines.filter((line) => /^(?:not )?ok /.test(line)).length;
   const effort = `${tests} test${tests === 1 ? "" : "s"}`;
   return { finding: end === undefined ? undefined : findingOfTest(lines, end), effort };
 }
 
-/** Runs a program of the copy. Returns how it ended, or undefined when all was well. */
+/** Runs a program with the mutant applied. Returns how it ended, or undefined when all was well. */
 function run(
-  directory: string,
+  mutant: string,
   args: readonly string[],
   onLine: (line: string) => void,
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const env = { ...process.env, TAP_TIMEOUT: String(SILENCE_MS_MAX / 1000) };
-    const child = spawn(process.execPath, args, { cwd: directory, env, stdio: ["ignore", "pipe", "pipe"] });
+    const env = { ...process.env, MUTANT: mutant, TAP_TIMEOUT: String(SILENCE_MS_MAX / 1000) };
+    const preload = mutant === CONTROL ? [] : ["--import", beside("preload.js")];
+    const child = spawn(process.execPath, [...preload, ...args], { env, stdio: ["ignore", "pipe", "pipe"] });
     let errors = "";
     const giveUp = (): void => {
       errors = `nothing new in ${SILENCE_MS_MAX / 1000} s`;

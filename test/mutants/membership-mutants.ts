@@ -1,66 +1,113 @@
-import type { Mutant } from "./mutant.ts";
+import { PeerDisks } from "../../src/node/members/peer-disks.ts";
+import { Configuration } from "../../src/paxos/configuration.ts";
+import { Followers } from "../../src/paxos/followers.ts";
+import * as founding from "../../src/paxos/founding.ts";
+import { MembershipChange } from "../../src/paxos/membership-change.ts";
+import * as membershipStep from "../../src/paxos/membership-step.ts";
+import { PhaseTwo } from "../../src/paxos/phase-two.ts";
+import type { QuorumSystem } from "../../src/paxos/quorum.ts";
+import { MemoryStorage } from "../../src/storage/memory-storage.ts";
+import { explorer, type Mutant, SWARM } from "./mutant.ts";
+import { during, override, overrideGetter, silence } from "./override.ts";
 
-/** Rules of changing the members. */
+/** Rules of founding a cluster and of changing its members. */
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
+  {
+    name: "proposed-above-an-open-membership-entry",
+    breaks: "a leader goes on proposing before its membership entry is chosen",
+    invariants: [10],
+    detectors: [explorer("remove")],
+    apply() {
+      silence("I10");
+      override(PhaseTwo.prototype, "hasRoom", () => () => true);
+      overrideGetter(MembershipChange.prototype, "isUnderWay", () => false);
+    },
+  },
+  {
+    name: "acks-counted-against-an-old-membership",
+    breaks: "quorums are counted among the voters before the change",
+    invariants: [11],
+    detectors: [explorer("grow")],
+    apply() {
+      const first = new WeakMap<Configuration, QuorumSystem>();
+      overrideGetter(Configuration.prototype, "quorum", (quorum, configuration) => {
+        if (!first.has(configuration)) first.set(configuration, quorum);
+        return first.get(configuration) ?? quorum;
+      });
+    },
+  },
   {
     name: "two-voters-swapped-in-one-entry",
     breaks: "an entry takes effect however many members it changes",
-    edits: [
-      {
-        file: "paxos/membership-step.js",
-        find: "if (one === undefined || more !== undefined)\n        return false;",
-        replace: "if (one === undefined)\n        return false;",
-      },
-    ],
-    detectors: [{ kind: "explore", scenario: "swap" }],
+    invariants: [11],
+    detectors: [explorer("swap")],
+    apply() {
+      override(membershipStep, "isStep", () => (current, entry) => entry.replaces === current.epoch);
+    },
+  },
+  {
+    name: "removal-answered-before-it-is-settled",
+    breaks: "a change counts as settled before a majority has its entry on disk",
+    invariants: [12],
+    detectors: [explorer("remove")],
+    apply() {
+      override(
+        Followers.prototype,
+        "reported",
+        (reported) => (quorum, _epoch, own) => reported(quorum, 0, own),
+      );
+    },
+  },
+  {
+    name: "start-not-counted",
+    breaks: "a crash takes back the count of the last start",
+    invariants: [34],
+    detectors: [SWARM],
+    apply() {
+      override(MemoryStorage.prototype, "crash", (crash) => (...args) => {
+        const disk = crash(...args);
+        disk.startCount--;
+        return disk;
+      });
+    },
+  },
+  {
+    name: "node-id-given-again",
+    breaks: "a new member does not use up its id",
+    invariants: [35],
+    detectors: [SWARM],
+    apply() {
+      override(membershipStep, "isStep", () => (current, entry) => entry.replaces === current.epoch);
+      override(membershipStep, "withLearner", (add) => (current, ...rest) => ({
+        ...add(current, ...rest),
+        nextNodeId: current.nextNodeId,
+      }));
+    },
   },
   {
     name: "founding-without-all",
     breaks: "a majority founds a new cluster, whatever the absent member remembers",
-    edits: [
-      {
-        file: "paxos/configuration.js",
-        find: "this.#isFounded = learned > since || !namesNoDisks(membership);",
-        replace: "this.#isFounded = true;",
-      },
-    ],
-    detectors: [{ kind: "swarm", seeds: 100 }],
+    invariants: [45],
+    detectors: [SWARM],
+    apply() {
+      const isCheckingEntry = during(membershipStep, "namesDisksOf");
+      override(founding, "namesNoDisks", (original) => (isCheckingEntry() ? original : () => false));
+    },
   },
   {
-    name: "acks-counted-against-an-old-membership",
-    breaks: "promises, acceptances and answers are counted by the voters before the change",
-    edits: [
-      {
-        file: "paxos/configuration.js",
-        find: "this.#governing = governing;\n        this.#quorum = new QuorumSystem(membership);",
-        replace: "this.#governing = governing;",
-      },
-    ],
-    detectors: [{ kind: "explore", scenario: "grow" }],
-  },
-  {
-    name: "removal-answered-before-it-is-settled",
-    breaks: "a removed member is told so before a majority of the others has the entry on disk",
-    edits: [
-      {
-        file: "paxos/membership-change.js",
-        find: "if (!quorum.isQuorum(followers.reported(quorum, epoch, ownEpoch)))\n            return;",
-        replace: "",
-      },
-    ],
-    detectors: [{ kind: "explore", scenario: "remove" }],
-  },
-  {
-    name: "proposed-above-an-open-membership-entry",
-    breaks: "a leader goes on above its entry before that is chosen",
-    edits: [
-      { file: "paxos/phase-two.js", find: 'this.#isBarred = value.kind === "membership";', replace: "" },
-      {
-        file: "paxos/membership-change.js",
-        find: 'return this.#state.kind !== "none";',
-        replace: "return false;",
-      },
-    ],
-    detectors: [{ kind: "explore", scenario: "remove" }],
+    name: "forgetful-disk-admitted",
+    breaks: "members let in a disk that was wiped, or an old copy of one",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(
+        PeerDisks.prototype,
+        "judge",
+        (judge) =>
+          (...args) =>
+            void judge(...args),
+      );
+      override(PeerDisks.prototype, "isOfEarlierStart", () => () => false);
+    },
   },
 ];

@@ -1,13 +1,5 @@
 import { unreachable } from "../../src/base/assert.ts";
 
-/** One change to one compiled file. `find` must occur in it exactly once. */
-export interface Edit {
-  /** The path below build/src. */
-  readonly file: string;
-  readonly find: string;
-  readonly replace: string;
-}
-
 /** A way to notice a mutant. */
 export type Detector =
   /** Seeds 1, 2, ... of the swarm. The seed with this number must notice it at the latest. */
@@ -16,6 +8,14 @@ export type Detector =
   | { readonly kind: "explore"; readonly scenario: string }
   /** A test file, by its path below test/ without `.test.ts`. */
   | { readonly kind: "test"; readonly file: string };
+
+/** Any change of the code gives the seeds other worlds, so the bound is ample. */
+export const SWARM: Detector = { kind: "swarm", seeds: 100 };
+export const explorer = (scenario: string): Detector => ({ kind: "explore", scenario });
+export const testFile = (file: string): Detector => ({ kind: "test", file });
+
+/** The name of the run with nothing broken. */
+export const CONTROL = "control";
 
 /** A short name for a detector. */
 export function nameOf(detector: Detector): string {
@@ -36,30 +36,10 @@ export interface Mutant {
   readonly name: string;
   /** The rule that is broken, and how. */
   readonly breaks: string;
-  readonly edits: readonly Edit[];
+  /** The numbers in the table of docs/PROTOCOL.md; empty for a rule without a number. */
+  readonly invariants: readonly number[];
   /** Each of these has to notice it. */
   readonly detectors: readonly Detector[];
-}
-
-/** An edit that does not fit the file that it is for. */
-export class EditError extends Error {
-  override readonly name = "EditError";
-}
-
-/** The file's text with the edit made. Throws EditError unless `find` stands in it exactly once. */
-export function applyEdit(text: string, edit: Edit): string {
-  const parts = text.split(edit.find);
-  if (parts.length !== 2) {
-    throw new EditError(`${edit.file} holds ${parts.length - 1} times, not once: ${edit.find}`);
-  }
-  return parts.join(edit.replace);
-}
-
-/** The changed files by their path below build/src; `read` gives the text of one. Throws EditError. */
-export function mutatedFiles(mutant: Mutant, read: (file: string) => string): ReadonlyMap<string, string> {
-  const files = new Map<string, string>();
-  for (const edit of mutant.edits) {
-    files.set(edit.file, applyEdit(files.get(edit.file) ?? read(edit.file), edit));
-  }
-  return files;
+  /** Breaks the rule in this process, for good. */
+  apply(): void;
 }

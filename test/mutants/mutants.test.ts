@@ -1,54 +1,45 @@
 import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { REPOSITORY, readBuilt } from "./build-copy.ts";
+import { REPOSITORY } from "../tidy/source-files.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { findingOf, findingOfTest } from "./finding.ts";
-import { applyEdit, EditError, mutatedFiles } from "./mutant.ts";
+import { hunt } from "./hunt.ts";
+import { CONTROL, testFile } from "./mutant.ts";
 import { isAsItShouldBe, lineOf } from "./report.ts";
 
-/** Reads modules from its input, parses them without running any, and prints those that do not parse. */
-const PARSER = `
-  const { SourceTextModule } = require("node:vm");
-  for (const { name, text } of JSON.parse(require("node:fs").readFileSync(0, "utf8"))) {
-    try {
-      new SourceTextModule(text);
-    } catch (error) {
-      console.log(name + ": " + error.message);
-    }
-  }
-`;
-
-t.test("every mutant's edits fit the present build, and leave modules that parse", async (t) => {
-  const modules: { name: string; text: string }[] = [];
-  for (const mutant of MUTANTS) {
-    const files = mutatedFiles(mutant, readBuilt);
-    for (const [file, text] of files) {
-      t.not(text, readBuilt(file), `${mutant.name} changes ${file}`);
-      modules.push({ name: `${mutant.name} in ${file}`, text });
-    }
-  }
-  const args = ["--experimental-vm-modules", "--no-warnings", "-e", PARSER];
-  const { stdout, status } = spawnSync(process.execPath, args, { input: JSON.stringify(modules) });
-  t.equal(status, 0);
-  t.equal(stdout.toString(), "");
+t.test("every mutant finds what it overrides", async (t) => {
+  const env = { MUTANT: MUTANTS.map(({ name }) => name).join(",") };
+  const preload = join(REPOSITORY, "build/test/mutants/preload.js");
+  const { status, stderr } = spawnSync(process.execPath, [preload], { env, encoding: "utf8" });
+  t.equal(status, 0, stderr);
 });
 
-t.test("every mutant has a name of its own, and somebody to notice it", async (t) => {
+t.test("a mutant takes effect in the process of its detector", async (t) => {
+  t.equal((await hunt("prefix-not-checked", testFile("kv/rights"))).finding?.kind, "rule");
+});
+
+t.test("every invariant that an oracle watches has a mutant", async (t) => {
+  const covered = new Set(MUTANTS.flatMap(({ invariants }) => invariants));
+  const table = readFileSync(join(REPOSITORY, "docs/PROTOCOL.md"), "utf8");
+  const watched = [...table.matchAll(/^\| (I\d[I\d, ]*)\|(?!.*\| none)/gm)].flatMap(
+    ([, names = ""]) => names.match(/\d+/g) ?? [],
+  );
+  t.ok(watched.length >= 40);
+  t.same(
+    watched.filter((number) => !covered.has(Number(number))),
+    [],
+  );
+});
+
+t.test("every mutant has a name of its own, and a detector", async (t) => {
   t.equal(new Set(MUTANTS.map(({ name }) => name)).size, MUTANTS.length);
   for (const { name, detectors } of MUTANTS) t.ok(detectors.length > 0, name);
   const files = MUTANTS.flatMap(({ detectors }) =>
     detectors.flatMap((one) => ("file" in one ? [one.file] : [])),
   );
   for (const file of files) t.ok(existsSync(join(REPOSITORY, "build/test", `${file}.test.js`)), file);
-});
-
-t.test("an edit that fits nowhere, or in two places, is an error", async (t) => {
-  const edit = { file: "a.js", find: "one", replace: "two" };
-  t.equal(applyEdit("it is one", edit), "it is two");
-  t.throws(() => applyEdit("it is two", edit), EditError);
-  t.throws(() => applyEdit("one and one", edit), EditError);
 });
 
 t.test("a finding names the rule that was broken; a crash proves nothing", async (t) => {
@@ -72,8 +63,8 @@ t.test("a mutant has to be noticed by all its detectors, the build as it is by n
   const finding = { kind: "rule", rule: "I1 one value per slot", text: "" } as const;
   const seen = { detector, finding, effort: "1 seed", seconds: 1 };
   const unseen = { ...seen, finding: undefined };
-  const mutant = { name: "m", breaks: "b", edits: [{ file: "", find: "", replace: "" }], detectors: [] };
-  const control = { ...mutant, edits: [] };
+  const mutant = { name: "m", breaks: "b", invariants: [], apply() {}, detectors: [] };
+  const control = { ...mutant, name: CONTROL };
   t.ok(isAsItShouldBe({ mutant, hunts: [seen, seen] }));
   t.notOk(isAsItShouldBe({ mutant, hunts: [seen, unseen] }));
   t.notOk(isAsItShouldBe({ mutant, hunts: [{ ...seen, finding: { kind: "crash", text: "" } }] }));

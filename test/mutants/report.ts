@@ -1,5 +1,5 @@
 import type { Hunt } from "./hunt.ts";
-import { type Mutant, nameOf } from "./mutant.ts";
+import { CONTROL, type Mutant, nameOf } from "./mutant.ts";
 
 /** A build, broken or not, and the results of its detectors. */
 export interface Case {
@@ -13,7 +13,7 @@ export interface Case {
  * none.
  */
 export function isAsItShouldBe({ mutant, hunts }: Case): boolean {
-  if (mutant.edits.length === 0) return hunts.every(({ finding }) => finding === undefined);
+  if (mutant.name === CONTROL) return hunts.every(({ finding }) => finding === undefined);
   return hunts.every(({ finding }) => finding?.kind === "rule");
 }
 

@@ -1,0 +1,90 @@
+import { slot } from "../../src/base/ids.ts";
+import * as call from "../../src/client/call.ts";
+import { PastRecord } from "../../src/kv/past-record.ts";
+import { Replies } from "../../src/node/replies.ts";
+import { Reads } from "../../src/node/requests/reads.ts";
+import { Staleness } from "../../src/node/requests/staleness.ts";
+import { WatchPage } from "../../src/node/requests/watch-page.ts";
+import { type Mutant, SWARM } from "./mutant.ts";
+import { override } from "./override.ts";
+
+/** Rules of the answers that clients get. */
+export const ANSWER_MUTANTS: readonly Mutant[] = [
+  {
+    name: "follower-reads-too-early",
+    breaks: "a node answers a linearizable read before it has applied up to the index",
+    invariants: [21],
+    detectors: [SWARM],
+    apply() {
+      override(Reads.prototype, "onOutcome", (onOutcome) => (id, index) => onOutcome(id, index && slot(1)));
+    },
+  },
+  {
+    name: "forgotten-means-absent",
+    breaks: "a read of the past shows a forgotten record as absent",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      override(PastRecord.prototype, "run", (run) => (effort) => {
+        const found = run(effort);
+        return found?.kind === "forgotten" ? { kind: "known", record: undefined } : found;
+      });
+    },
+  },
+  {
+    name: "session-token-ignored",
+    breaks: "a node answers a sequential read although it is behind the session",
+    invariants: [23],
+    detectors: [SWARM],
+    apply() {
+      override(Reads.prototype, "begin", (begin) => (origin, request) => {
+        const { consistency } = request;
+        if (consistency.level !== "sequential") return begin(origin, request);
+        begin(origin, { ...request, consistency: { ...consistency, token: slot(1) } });
+      });
+    },
+  },
+  {
+    name: "stale-beyond-its-bound",
+    breaks: "a node takes its state for fresh, however old it is",
+    invariants: [28],
+    detectors: [SWARM],
+    apply() {
+      override(Staleness.prototype, "ageMs", (ageMs) => (nowMs) => ageMs(nowMs) && 0);
+    },
+  },
+  {
+    name: "node-calls-unknown-refused",
+    breaks: "a node reports a request of unknown outcome as not applied",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(
+        Replies.prototype,
+        "refuse",
+        (refuse) => (origin, reason) => refuse(origin, { ...reason, outcome: "not_applied" }),
+      );
+    },
+  },
+  {
+    name: "client-calls-unknown-refused",
+    breaks: "the client reports a change that timed out as not applied",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(call, "timeUp", (timeUp) => (...args) => ({ ...timeUp(...args), outcome: "not_applied" }));
+    },
+  },
+  {
+    name: "watch-leaves-one-out",
+    breaks: "a page of events claims to include the revision after them",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(WatchPage.prototype, "answer", (answer, page) => () => {
+        const body = answer();
+        return body.kind === "events" && !page.isEmpty ? { ...body, next: body.next + 1 } : body;
+      });
+    },
+  },
+];

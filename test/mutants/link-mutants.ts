@@ -1,0 +1,113 @@
+import { createDecipheriv } from "node:crypto";
+import * as rights from "../../src/kv/rights.ts";
+import { PeerDisks } from "../../src/node/members/peer-disks.ts";
+import { Roster } from "../../src/node/members/roster.ts";
+import { Inbox } from "../../src/transport/inbox.ts";
+import { Link } from "../../src/transport/link.ts";
+import { Outbox } from "../../src/transport/outbox.ts";
+import { SlidingWindow } from "../../src/transport/sliding-window.ts";
+import * as requestRights from "../../src/wire/request-rights.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
+import { during, override, silence } from "./override.ts";
+
+/** Rules of the transport, of its encryption and of rights. The lab does not simulate rights. */
+export const LINK_MUTANTS: readonly Mutant[] = [
+  {
+    name: "message-delivered-twice",
+    breaks: "a retransmitted message is delivered again",
+    invariants: [38],
+    detectors: [SWARM],
+    apply() {
+      override(Inbox.prototype, "isNewWhole", () => () => true);
+    },
+  },
+  {
+    name: "lost-message-not-sent-again",
+    breaks: "the messages of a lost packet are not sent again",
+    invariants: [38, 42],
+    detectors: [SWARM],
+    apply() {
+      override(Outbox.prototype, "onLost", () => () => {});
+    },
+  },
+  {
+    name: "queue-unbounded",
+    breaks: "a link never reports that its queue is full",
+    invariants: [39],
+    detectors: [testFile("transport/outbox")],
+    apply() {
+      override(
+        Outbox.prototype,
+        "submit",
+        (submit) =>
+          (...args) =>
+            submit(...args) || true,
+      );
+    },
+  },
+  {
+    name: "tag-not-checked",
+    breaks: "an encrypted packet is taken whatever its tag says",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      const decipher: { final(): Buffer } = Object.getPrototypeOf(
+        createDecipheriv("aes-256-gcm", Buffer.alloc(32), Buffer.alloc(12)),
+      );
+      override(decipher, "final", () => () => Buffer.alloc(0));
+    },
+  },
+  {
+    name: "replay-taken",
+    breaks: "an encrypted link takes a packet a second time",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      silence("a number is added once");
+      // The first window that a link asks is the one of packet numbers.
+      let isSkipped = false;
+      override(Link.prototype, "receive", (receive, link) => {
+        isSkipped = link.peer.protection.newestOpened >= 0;
+        return receive;
+      });
+      override(SlidingWindow.prototype, "isSeen", (isSeen) => {
+        if (!isSkipped) return isSeen;
+        isSkipped = false;
+        return () => false;
+      });
+    },
+  },
+  {
+    name: "removed-member-let-in",
+    breaks: "the handshake of a removed member succeeds",
+    invariants: [],
+    detectors: [testFile("node/members/peer-links")],
+    apply() {
+      const isJudging = during(PeerDisks.prototype, "judge");
+      override(Roster.prototype, "isRemoved", (isRemoved) => (node) => !isJudging() && isRemoved(node));
+    },
+  },
+  {
+    name: "right-not-checked",
+    breaks: "the router lets every principal do everything",
+    invariants: [],
+    detectors: [testFile("node/requests/router")],
+    apply() {
+      override(requestRights, "forbiddenRequest", () => () => undefined);
+      override(requestRights, "forbiddenChange", () => () => undefined);
+    },
+  },
+  {
+    name: "prefix-not-checked",
+    breaks: "a principal with a prefix may access all keys",
+    invariants: [],
+    detectors: [testFile("kv/rights"), testFile("node/requests/router")],
+    apply() {
+      override(
+        rights,
+        "keyRefusal",
+        (refusal) => (own, access) => refusal({ ...own, prefix: new Uint8Array(0) }, access),
+      );
+    },
+  },
+];

@@ -1,0 +1,158 @@
+import { BALLOT_ZERO, slot } from "../../src/base/ids.ts";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { Overlay } from "../../src/kv/overlay.ts";
+import { CatchUp } from "../../src/paxos/catch-up.ts";
+import { Learner } from "../../src/paxos/learner.ts";
+import { Log } from "../../src/paxos/log.ts";
+import { Outbox } from "../../src/paxos/outbox.ts";
+import { PhaseOne } from "../../src/paxos/phase-one.ts";
+import { Truncation } from "../../src/paxos/truncation.ts";
+import { LogSummary } from "../../src/storage/log-summary.ts";
+import { MemoryStorage } from "../../src/storage/memory-storage.ts";
+import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
+import { during, override, silence } from "./override.ts";
+
+/** Rules of learning, recovering and truncating the log. */
+export const LOG_MUTANTS: readonly Mutant[] = [
+  {
+    name: "digest-forgotten",
+    breaks: "a restart begins the chain of digests anew",
+    invariants: [2],
+    detectors: [SWARM],
+    apply() {
+      override(Learner.prototype, "contradicts", () => () => false);
+      override(MemoryStorage.prototype, "recoverLog", (recover) => (group) => ({
+        ...recover(group),
+        digest: 0,
+      }));
+    },
+  },
+  {
+    name: "page-put-one-slot-early",
+    breaks: "a fetched page of chosen values is stored one slot too low",
+    invariants: [1],
+    detectors: [SWARM],
+    apply() {
+      override(
+        CatchUp.prototype,
+        "onChosen",
+        (onChosen) =>
+          (from, page, ...rest) =>
+            onChosen(from, { ...page, from: slot(Math.max(1, page.from - 1)) }, ...rest),
+      );
+    },
+  },
+  {
+    name: "suffix-forgotten",
+    breaks: "a restart forgets the entries that are not known to be chosen",
+    invariants: [8],
+    detectors: [SWARM],
+    apply() {
+      override(MemoryStorage.prototype, "recoverLog", (recover) => (group) => ({
+        ...recover(group),
+        accepted: [],
+      }));
+    },
+  },
+  {
+    name: "state-ahead-of-the-log",
+    breaks: "the state is flushed beyond what the log durably knows as chosen",
+    invariants: [14],
+    detectors: [SWARM],
+    apply() {
+      override(Overlay.prototype, "nextSlice", (nextSlice) => () => nextSlice(slot(2 ** 40)));
+    },
+  },
+  {
+    name: "learned-falls",
+    breaks: "every tenth learned watermark is written too low",
+    invariants: [15],
+    detectors: [SWARM],
+    apply() {
+      silence("I15");
+      override(
+        Outbox.prototype,
+        "writeLearned",
+        (write) => (watermark, digest) =>
+          write(watermark % 10 === 0 ? slot(watermark - 5) : watermark, digest),
+      );
+    },
+  },
+  {
+    name: "fetched-not-written",
+    breaks: "a value that was fetched as chosen is learned and never written",
+    invariants: [16],
+    detectors: [SWARM],
+    apply() {
+      silence("I16");
+      override(
+        Outbox.prototype,
+        "writeEntry",
+        (write) => (entry) => (entry.chosen ? undefined : write(entry)),
+      );
+    },
+  },
+  {
+    name: "truncates-above-own-state",
+    breaks: "a node drops slots of its log that its durable state does not hold",
+    invariants: [17],
+    detectors: [SWARM],
+    apply() {
+      override(
+        Truncation.prototype,
+        "onStateDurable",
+        (onDurable) => (watermark) => onDurable(slot(watermark + 1000)),
+      );
+    },
+  },
+  {
+    name: "install-lowers-the-promise",
+    breaks: "installing a snapshot forgets the promise",
+    invariants: [19],
+    detectors: [SWARM],
+    apply() {
+      override(LogSummary.prototype, "onInstall", (onInstall, summary) => {
+        summary.promised = BALLOT_ZERO;
+        return onInstall;
+      });
+    },
+  },
+  {
+    name: "learns-at-another-ballot",
+    breaks: "a watermark concludes an entry that was accepted at another ballot",
+    invariants: [31],
+    detectors: [SWARM, explorer("watermark")],
+    apply() {
+      const isConcluding = during(Learner.prototype, "advance");
+      override(Log.prototype, "entry", (entryAt) => (at) => {
+        const entry = entryAt(at);
+        return entry && isConcluding() ? { ...entry, chosen: true } : entry;
+      });
+    },
+  },
+  {
+    name: "damaged-counts-as-empty",
+    breaks: "a new leader takes a damaged slot for an empty one",
+    invariants: [32],
+    detectors: [SWARM, explorer("damage")],
+    apply() {
+      const isSelecting = during(PhaseOne.prototype, "select");
+      override(Log.prototype, "isDamaged", (isDamaged) => (at) => !isSelecting() && isDamaged(at));
+      override(
+        PhaseOne.prototype,
+        "onPromise",
+        (onPromise) => (voter, page) =>
+          onPromise(voter, { ...page, reports: page.reports.filter(({ kind }) => kind !== "damaged") }),
+      );
+    },
+  },
+  {
+    name: "checksum-not-checked",
+    breaks: "every record passes its checksum",
+    invariants: [44],
+    detectors: [testFile("storage/bit-flips")],
+    apply() {
+      override(SystemCrypto.prototype, "crc32", () => () => 0);
+    },
+  },
+];

@@ -1,0 +1,10 @@
+// `MUTANT=NAME node --import ./build/test/mutants/preload.js PROGRAM` runs a program with one rule broken.
+import { register } from "node:module";
+
+register("./replaceable-exports.js", import.meta.url);
+const { MUTANTS } = await import("./catalogue.ts");
+for (const name of process.env["MUTANT"]?.split(",") ?? []) {
+  const mutant = MUTANTS.find((one) => one.name === name);
+  if (mutant === undefined) throw new Error(`no mutant is named ${name}: see npm run mutants -- --list`);
+  mutant.apply();
+}

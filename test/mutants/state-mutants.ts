@@ -1,0 +1,127 @@
+import { RESULT_GRACE_MS } from "../../src/base/limits.ts";
+import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
+import { Draft } from "../../src/kv/draft.ts";
+import { ExactlyOnce } from "../../src/kv/exactly-once.ts";
+import { Expiries } from "../../src/kv/expiries.ts";
+import { Generation } from "../../src/kv/generation.ts";
+import { Machine } from "../../src/kv/machine.ts";
+import * as condition from "../../src/kv/operations/condition.ts";
+import { Compaction } from "../../src/node/requests/compaction.ts";
+import * as memoryRows from "../../src/storage/memory-rows.ts";
+import { type Mutant, SWARM } from "./mutant.ts";
+import { override, overrideGetter } from "./override.ts";
+
+/** Rules of the state machine and of what it stores. */
+export const STATE_MUTANTS: readonly Mutant[] = [
+  {
+    name: "expiries-not-flushed",
+    breaks: "a flush leaves out when keys expire",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(Generation.prototype, "slice", (slice) => () => {
+        const whole = slice();
+        return { ...whole, rows: whole.rows.filter(({ table }) => table !== "expiries") };
+      });
+    },
+  },
+  {
+    name: "snapshot-without-results",
+    breaks: "a snapshot leaves out the exactly-once table",
+    invariants: [18],
+    detectors: [SWARM],
+    apply() {
+      override(
+        memoryRows,
+        "memoryRows",
+        (rows) =>
+          function* (state, table) {
+            if (table !== "executed") yield* rows(state, table);
+          },
+      );
+    },
+  },
+  {
+    name: "duplicates-executed",
+    breaks: "a repeated request is executed again",
+    invariants: [20],
+    detectors: [SWARM],
+    apply() {
+      override(ExactlyOnce.prototype, "record", () => () => {});
+    },
+  },
+  {
+    name: "condition-ignored",
+    breaks: "a change is made whether its condition holds or not",
+    invariants: [21],
+    detectors: [SWARM],
+    apply() {
+      override(condition, "conditionFailure", () => () => undefined);
+    },
+  },
+  {
+    name: "refused-not-taken-back",
+    breaks: "the steps of a transaction before a refused one stay done",
+    invariants: [22],
+    detectors: [SWARM],
+    apply() {
+      override(Draft.prototype, "undo", () => () => {});
+    },
+  },
+  {
+    name: "result-forgotten-at-the-deadline",
+    breaks: "a result is kept only until the deadline of its request",
+    invariants: [24],
+    detectors: [SWARM],
+    apply() {
+      override(ExactlyOnce.prototype, "record", (record) => (at, history, executed) => {
+        const deadlineMs = executed.identity.deadlineMs - RESULT_GRACE_MS;
+        record(at, history, { ...executed, identity: { ...executed.identity, deadlineMs } });
+      });
+    },
+  },
+  {
+    name: "expires-early",
+    breaks: "keys and leases expire 50 ms early",
+    invariants: [25],
+    detectors: [SWARM],
+    apply() {
+      overrideGetter(Expiries.prototype, "first", (due) => due && { ...due, atMs: due.atMs - 50 });
+    },
+  },
+  {
+    name: "new-leader-ahead",
+    breaks: "the clock of a new leader begins ten seconds ahead",
+    invariants: [25],
+    detectors: [SWARM],
+    apply() {
+      override(
+        ClusterTimeEstimate.prototype,
+        "successionMs",
+        (timeMs) => (nowMs) => timeMs(nowMs) && timeMs(nowMs) + 10_000,
+      );
+    },
+  },
+  {
+    name: "nothing-due-while-idle",
+    breaks: "keys and leases do not expire in an idle cluster",
+    invariants: [25],
+    detectors: [SWARM],
+    apply() {
+      overrideGetter(Machine.prototype, "dueMs", () => Number.POSITIVE_INFINITY);
+    },
+  },
+  {
+    name: "history-forgotten-too-early",
+    breaks: "a compaction also drops the changes that must be kept",
+    invariants: [],
+    detectors: [SWARM],
+    apply() {
+      override(
+        Compaction.prototype,
+        "due",
+        (due) => (nowMs, store, compacted) => due(nowMs, store, compacted) && store.revision,
+      );
+    },
+  },
+];
