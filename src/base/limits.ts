@@ -93,7 +93,7 @@ export const EVENT_ROW_BYTES_MAX = 1900;
  * Slices are large because a row that is overwritten before its slice closes is never written: with slices of
  * a thousand rows, random writes to ten thousand keys were measured to dirty twenty times the pages.
  */
-export const SLICE_ROWS_MAX = 8192;
+export const SLICE_ROWS_MAX = 16_384;
 export const SLICE_BYTES_MAX = 16 * MIB;
 /**
  * Applied effects that are not yet on disk. At this many bytes a node stops applying, and a leader refuses

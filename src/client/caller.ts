@@ -70,8 +70,11 @@ export class Caller {
     const reply = await this.#mutate(operation, options);
     const { result, repeated } = expectBody(reply, "result");
     if (result.kind !== operation.kind) throw surprising(reply);
-    const answered = repeated === undefined ? {} : { repeated };
-    return { ...(result as Extract<Result, { kind: Kind }>), servedBy: reply.servedBy, ...answered };
+    // The result was decoded for this caller, so it can be extended in place. A copy took a tenth of a put's time.
+    const answer = result as Extract<Result, { kind: Kind }> & { servedBy: string; repeated?: true };
+    answer.servedBy = reply.servedBy;
+    if (repeated !== undefined) answer.repeated = repeated;
+    return answer;
   }
 
   #mutate(wanted: Operation, options: ChangeOptions): Promise<Reply> {

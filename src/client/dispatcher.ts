@@ -4,6 +4,7 @@ import { failure } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
 import { TICK_MS } from "../base/limits.ts";
 import type { Address, Random, Timer } from "../base/seams.ts";
+import { SerialMap } from "../base/serial-map.ts";
 import type { LinkId } from "../transport/service.ts";
 import { encodeRequest } from "../wire/client-codec.ts";
 import type { Reply } from "../wire/client-messages.ts";
@@ -39,7 +40,7 @@ export class Dispatcher implements LinksHandler {
   readonly #random: Random;
   readonly #ticker: Timer;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
-  readonly #attempts = new Map<number, Call>();
+  readonly #attempts = new SerialMap<Call>();
   #parked: Call[] = [];
   #backingOff: Call[] = [];
   #lastId = 0;
@@ -122,7 +123,7 @@ export class Dispatcher implements LinksHandler {
     if (this.#isClosed) return;
     const nowMs = this.#deps.clock.nowMs();
     const stranded: Call[] = [];
-    for (const [id, call] of this.#attempts) {
+    for (const [id, call] of this.#attempts.entries()) {
       if (call.phase.kind === "sent" && call.phase.id === id && call.phase.node === node) stranded.push(call);
     }
     for (const call of stranded) this.#tryElsewhere(call, node, nowMs);
@@ -321,7 +322,7 @@ export class Dispatcher implements LinksHandler {
 
   #unsettledCalls(): readonly Call[] {
     const calls: Call[] = [];
-    for (const [id, call] of this.#attempts) {
+    for (const [id, call] of this.#attempts.entries()) {
       if (call.phase.kind === "sent" && call.phase.id === id) calls.push(call);
     }
     for (const call of this.#parked) if (call.phase.kind === "parked") calls.push(call);

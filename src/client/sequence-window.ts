@@ -31,7 +31,8 @@ export class SequenceWindow {
   finish(sequence: number): void {
     assert(sequence <= this.#last, "I20: only a sequence that was handed out can finish");
     assert(sequence > this.#acknowledged, "I20: a sequence finishes once");
-    this.#finished.add(sequence);
+    if (sequence === this.#acknowledged + 1) this.#acknowledged = sequence;
+    else this.#finished.add(sequence);
     while (this.#finished.delete(this.#acknowledged + 1)) this.#acknowledged += 1;
   }
 

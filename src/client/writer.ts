@@ -96,6 +96,7 @@ export class Writer {
       // A caller's patience may have a fraction, such as what is left of another; a deadline has none.
       deadlineMs: Math.ceil(this.#time.at(this.#clock.nowMs()) + mutation.repeatableMs),
     };
-    return encodeCommand({ ...mutation.id, acknowledged }, mutation.operation);
+    const { client, sequence, deadlineMs } = mutation.id;
+    return encodeCommand({ client, sequence, acknowledged, deadlineMs }, mutation.operation);
   }
 }

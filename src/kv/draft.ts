@@ -5,7 +5,6 @@ import { cutEvents } from "./event-rows.ts";
 import type { Expiries } from "./expiries.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
-import type { BatchMemory } from "./owned-bytes.ts";
 import type { Principals } from "./principals.ts";
 import type { ChangeReader, Expiry, StateReader, StateRow, TombstoneRow } from "./state.ts";
 
@@ -58,7 +57,6 @@ export type DraftReader = StateReader & Pick<ChangeReader, "tombstone">;
  */
 export class Draft {
   readonly #reader: DraftReader;
-  readonly #memory: BatchMemory;
   /** In order of their first change. */
   readonly #changed = new Map<string, ChangedKey>();
   /** Most slots neither delete a key nor make one again. */
@@ -76,9 +74,8 @@ export class Draft {
   #hasRevision = false;
   #undoing: Undoing | undefined;
 
-  constructor(reader: DraftReader, memory: BatchMemory, start: DraftStart) {
+  constructor(reader: DraftReader, start: DraftStart) {
     this.#reader = reader;
-    this.#memory = memory;
     this.leaderLeaseMs = start.leaderLeaseMs;
     this.#revision = start.revision;
     this.#keyCount = start.keyCount;
@@ -187,7 +184,7 @@ export class Draft {
     for (const { key, record } of own.slice(next)) if (record !== undefined) yield [key, record];
   }
 
-  /** `value` must be memory that may be kept: see `keep`. Without an `expiry` the key stays. */
+  /** Without an `expiry` the key stays. */
   put(
     key: Uint8Array,
     value: Uint8Array,
@@ -206,10 +203,10 @@ export class Draft {
     };
     this.#noteUndo(text, changed);
     this.expiries.set(text, expiry);
-    const kept = this.#note(text, key, changed, record);
-    const previousRevision = previous?.modRevision ?? this.#recall(text, kept);
+    this.#note(text, key, changed, record);
+    const previousRevision = previous?.modRevision ?? this.#recall(text, key);
     if (previous === undefined) this.#keyCount++;
-    this.#events.push({ key: kept, revision, record, previousRevision });
+    this.#events.push({ key, revision, record, previousRevision });
     return { record, previous };
   }
 
@@ -227,36 +224,20 @@ export class Draft {
     this.#erase(key, keyText(key), modRevision);
   }
 
-  /** Bytes of the batch in memory that may be kept. */
-  keep(bytes: Uint8Array): Uint8Array {
-    return this.#memory.keep(bytes);
-  }
-
   #erase(key: Uint8Array, text: string, previousRevision: number): void {
     const changed = this.#changed.get(text);
     const revision = this.#takeRevision();
     this.#keyCount--;
     this.#noteUndo(text, changed);
     this.expiries.set(text, undefined);
-    const kept = this.#note(text, key, changed, undefined);
-    this.#setTombstone(text, { table: "tombstones", key: kept, revision });
-    this.#events.push({ key: kept, revision, record: undefined, previousRevision });
+    this.#note(text, key, changed, undefined);
+    this.#setTombstone(text, { table: "tombstones", key, revision });
+    this.#events.push({ key, revision, record: undefined, previousRevision });
   }
 
-  /** Puts down how a key stands now; the key in memory that may be kept. */
-  #note(
-    text: string,
-    key: Uint8Array,
-    changed: ChangedKey | undefined,
-    record: KeyRecord | undefined,
-  ): Uint8Array {
-    if (changed !== undefined) {
-      changed.record = record;
-      return changed.key;
-    }
-    const kept = this.#memory.keep(key);
-    this.#changed.set(text, { table: "keys", key: kept, record });
-    return kept;
+  #note(text: string, key: Uint8Array, changed: ChangedKey | undefined, record: KeyRecord | undefined): void {
+    if (changed === undefined) this.#changed.set(text, { table: "keys", key, record });
+    else changed.record = record;
   }
 
   /** The revision at which a key was deleted that is made again now; 0 when that is not known. */

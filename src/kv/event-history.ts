@@ -63,8 +63,9 @@ export class EventHistory implements EventReader {
     }
     let looked = SEEK_COST;
     for (const row of this.#state.eventRows(revision)) {
-      looked += row.events.length;
-      const found = row.events.find((event) => event.revision === revision && equalBytes(event.key, key));
+      const { events } = row;
+      looked += events.length;
+      const found = events.find((event) => event.revision === revision && equalBytes(event.key, key));
       if (found !== undefined) {
         effort?.spend(looked);
         if (looked > NARROW_CHANGES) this.#remember(revision, effort);

@@ -3,6 +3,7 @@ import { copyBytes, equalBytes } from "../base/bytes.ts";
 import { failure, type Outcome } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
 import { RESULT_GRACE_MS } from "../base/limits.ts";
+import { SerialMap } from "../base/serial-map.ts";
 import type { RequestIdentity } from "./command.ts";
 import { Heap } from "./heap.ts";
 import { keyText } from "./key-text.ts";
@@ -14,6 +15,9 @@ const ROWS_DROPPED_PER_SLOT_MAX = 16;
 
 /** Rows whose time is over wait so long for a slot that comes anyway, before one is made for them. */
 const ROWS_OVERDUE_MS = 60_000;
+
+/** Looking up this many sequences in vain costs less than listing a client's results. */
+const SKIPPED_SEQUENCES_MAX = 64;
 
 /** The records of one slot, as long as any of them may count. */
 interface ExecutedRow {
@@ -35,7 +39,7 @@ interface HeldRecord {
 interface ClientHistory {
   readonly text: string;
   readonly client: Uint8Array;
-  readonly results: Map<number, HeldRecord>;
+  readonly results: SerialMap<HeldRecord>;
   latest: ExecutedRecord | undefined;
 }
 
@@ -86,7 +90,7 @@ export class ExactlyOnce {
   }
 
   /** Tells, in this order: a repeat, an acknowledged sequence, a deadline that has passed, or leave to execute (I20). */
-  probeCluster(identity: RequestIdentity, payloadHash: number, timeMs: number): Verdict {
+  examine(identity: RequestIdentity, payloadHash: number, timeMs: number): Verdict {
     const history = this.#historyOf(identity.client);
     const { latest } = history;
     const isPresent = latest !== undefined && timeMs <= latest.clientKeepUntilMs;
@@ -154,7 +158,7 @@ export class ExactlyOnce {
     const text = keyText(client);
     const known = this.#clients.get(text);
     if (known === undefined)
-      return { text, client: copyBytes(client), results: new Map(), latest: undefined };
+      return { text, client: copyBytes(client), results: new SerialMap(), latest: undefined };
     this.#recent = known;
     return known;
   }
@@ -186,14 +190,16 @@ export class ExactlyOnce {
   /** Lets go of the results in (after, through]. */
   #release(history: ClientHistory, after: number, through: number): void {
     const { results } = history;
-    if (through - after > results.size) {
-      for (const sequence of results.keys()) if (sequence <= through) this.#releaseOne(results, sequence);
+    // A client may skip any number of sequences.
+    if (through - after > results.size + SKIPPED_SEQUENCES_MAX) {
+      for (const [sequence] of results.entries())
+        if (sequence <= through) this.#releaseOne(results, sequence);
       return;
     }
     for (let sequence = after + 1; sequence <= through; sequence++) this.#releaseOne(results, sequence);
   }
 
-  #releaseOne(results: Map<number, HeldRecord>, sequence: number): void {
+  #releaseOne(results: SerialMap<HeldRecord>, sequence: number): void {
     const held = results.get(sequence);
     if (held === undefined) return;
     results.delete(sequence);

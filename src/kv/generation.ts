@@ -1,20 +1,24 @@
 import { assert, unreachable } from "../base/assert.ts";
+import { copyBytes } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
 import { SLICE_BYTES_MAX, SLICE_ROWS_MAX } from "../base/limits.ts";
+import { SerialMap } from "../base/serial-map.ts";
 import { firstEventRow } from "./event-rows.ts";
 import { keyText } from "./key-text.ts";
-import { rowBytes, type StateSlice } from "./slice.ts";
+import { PackedChanges } from "./packed-changes.ts";
+import { resultBytes } from "./result-memory.ts";
+import type { StateSlice } from "./slice.ts";
 import type { Row, SlotEffects } from "./slot-effects.ts";
 import type { EventRow, MachineMeta, TombstoneRow } from "./state.ts";
 
 /** What a slot takes in memory besides its rows, roughly. */
 const SLOT_BYTES = 300;
 
-/** A key's row as one slot left it, with the key as text. */
-export interface UnflushedKey {
-  readonly text: string;
-  readonly row: Extract<Row, { table: "keys" }>;
-}
+/** The memory of a row without its key, and of an executed command without its answer, roughly. */
+const ROW_BYTES = 200;
+const EXECUTED_BYTES = 250;
+
+type ExecutedRow = Extract<Row, { table: "executed" }>;
 
 /**
  * The merged effects of consecutive whole slots, each row as the last of them left it. Merged while they
@@ -23,13 +27,12 @@ export interface UnflushedKey {
  */
 export class Generation {
   readonly from: Slot;
-  readonly #keys = new Map<string, UnflushedKey>();
-  readonly #executed = new Map<Slot, Row>();
+  readonly changes = new PackedChanges();
+  readonly #executed = new SerialMap<ExecutedRow>();
   readonly #leases = new Map<number, Row>();
   readonly #expiries = new Map<string, Row>();
   readonly #principals = new Map<string, Row>();
   readonly #tombstones = new Map<string, TombstoneRow>();
-  readonly #events: EventRow[] = [];
   #watermark: Slot;
   #meta: MachineMeta | undefined;
   #bytes = 0;
@@ -44,18 +47,9 @@ export class Generation {
     return this.#watermark;
   }
 
-  get keys(): ReadonlyMap<string, UnflushedKey> {
-    return this.#keys;
-  }
-
-  /** The revision of the first change in it; undefined when there is none. */
-  get firstRevision(): number | undefined {
-    return this.#events[0]?.events[0]?.revision;
-  }
-
   /** Rows of revision `from` and later, ascending. */
   *eventRows(from: number): Iterable<EventRow> {
-    const rows = this.#events;
+    const { rows } = this.changes;
     for (let index = firstEventRow(rows, from); index < rows.length; index++) yield rows[index] as EventRow;
   }
 
@@ -64,40 +58,33 @@ export class Generation {
     return this.#tombstones.get(text);
   }
 
-  /**
-   * What it holds in memory at most. Overwritten rows count too: a row that is left of a batch keeps the
-   * memory of the whole batch.
-   */
+  /** The memory in use, roughly. */
   get bytes(): number {
-    return this.#bytes;
+    return this.#bytes + this.changes.bytes;
   }
 
-  /** Whether no further slot should go in: a slot is never cut, so it may be past its bounds. */
+  /** Whether no further slot should go in. A slot is never cut, so a generation may be past its bounds. */
   get isFull(): boolean {
+    const { keyCount, rows } = this.changes;
     const others = this.#executed.size + this.#leases.size + this.#expiries.size + this.#principals.size;
-    // Changes go to the end of their table, a page after the other: they cost less than rows all over it.
-    const isLong = this.#keys.size + others > SLICE_ROWS_MAX || this.#events.length > SLICE_ROWS_MAX;
-    return isLong || this.#bytes > SLICE_BYTES_MAX;
+    // Changes are appended to their table, which costs less than rows all over it, so they count apart.
+    const isLong = keyCount + others > SLICE_ROWS_MAX || rows.length > SLICE_ROWS_MAX;
+    return isLong || this.bytes > SLICE_BYTES_MAX;
   }
 
-  /** `keys` are the key rows of `effects`. */
-  add(effects: SlotEffects, keys: readonly UnflushedKey[]): void {
-    assert(effects.slot === this.#watermark, `I14: slot ${effects.slot} where ${this.#watermark} is next`);
+  /** Keeps no reference to the memory of the slot's batch. */
+  add(effects: SlotEffects): void {
+    assert(effects.slot === this.#watermark, "I14: a generation holds consecutive slots");
     this.#watermark = (effects.slot + 1) as Slot;
     this.#meta = effects.meta;
     this.#bytes += SLOT_BYTES;
-    for (const key of keys) this.#keys.set(key.text, key);
-    for (const row of effects.rows) {
-      this.#bytes += rowBytes(row);
-      this.#addRow(row);
-    }
+    for (const row of effects.rows) this.#addRow(row);
   }
 
   slice(): StateSlice {
     const meta = this.#meta;
     assert(meta !== undefined, "I14: a slice holds at least one slot");
-    const rows: Row[] = [];
-    for (const { row } of this.#keys.values()) rows.push(row);
+    const rows: Row[] = this.changes.keyRows();
     for (const table of [this.#executed, this.#leases, this.#expiries, this.#principals])
       for (const row of table.values()) rows.push(row);
     this.#addChanges(rows, meta.compacted);
@@ -111,38 +98,53 @@ export class Generation {
       const isForgotten = revision !== undefined && revision <= compacted;
       rows.push(isForgotten ? { table, key, revision: undefined } : row);
     }
-    for (const row of this.#events) if (row.revision > compacted) rows.push(row);
+    for (const row of this.changes.rows) if (row.revision > compacted) rows.push(row);
   }
 
   #addRow(row: Row): void {
     switch (row.table) {
       case "keys":
+        // The key's last change in the slot says the same.
         return;
+      case "events":
+        return this.changes.add(row);
       case "executed":
         return this.#addExecuted(row);
       case "leases":
-        this.#leases.set(row.id, row);
-        return;
+        return this.#set(this.#leases, row.id, row);
       case "expiries":
-        this.#expiries.set(keyText(row.key), row);
-        return;
+        return this.#set(this.#expiries, keyText(row.key), row);
       case "principals":
-        this.#principals.set(row.id, row);
-        return;
+        return this.#set(this.#principals, row.id, row);
       case "tombstones":
-        this.#tombstones.set(keyText(row.key), row);
-        return;
-      case "events":
-        this.#events.push(row);
-        return;
+        return this.#set(this.#tombstones, keyText(row.key), { ...row, key: copyBytes(row.key) });
       default:
         unreachable(row);
     }
   }
 
-  #addExecuted(row: Extract<Row, { table: "executed" }>): void {
-    // Written and dropped within the generation: it never needs to reach the disk.
-    if (row.records === undefined && row.slot >= this.from) this.#executed.delete(row.slot);
-    else this.#executed.set(row.slot, row);
+  #set<Id, Kept extends Row>(table: Map<Id, Kept>, id: Id, row: Kept): void {
+    table.set(id, row);
+    this.#bytes += ROW_BYTES + ("key" in row ? row.key.length : 0);
   }
+
+  #addExecuted(row: ExecutedRow): void {
+    const written = this.#executed.get(row.slot);
+    if (written === undefined) {
+      this.#executed.set(row.slot, row);
+      this.#bytes += executedBytes(row);
+      return;
+    }
+    assert(row.records === undefined, "I14: a slot is executed once");
+    // The row was written and dropped within this generation, so it never needs to reach the disk.
+    this.#executed.delete(row.slot);
+    this.#bytes -= executedBytes(written);
+  }
+}
+
+function executedBytes({ records = [] }: ExecutedRow): number {
+  let bytes = ROW_BYTES;
+  for (const { outcome } of records)
+    bytes += EXECUTED_BYTES + (outcome.kind === "result" ? resultBytes(outcome.result) : 0);
+  return bytes;
 }

@@ -7,11 +7,10 @@ import { Draft, type DraftReader } from "./draft.ts";
 import { ExactlyOnce } from "./exactly-once.ts";
 import { Expiries } from "./expiries.ts";
 import { invalidIdentityReason } from "./invalid-reason.ts";
-import { changedKeysMax, keptBytes } from "./operation-size.ts";
+import { changedKeysMax } from "./operation-size.ts";
 import { execute } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
-import { BatchMemory } from "./owned-bytes.ts";
 import type { Principal } from "./principal.ts";
 import { Principals } from "./principals.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "./slot-effects.ts";
@@ -124,7 +123,7 @@ export class Machine {
     // leader, brought back behind its successor's, may be ahead of that: what began since would end early by it.
     if (batch.reign >= this.#reign) this.#timeMs = Math.max(this.#timeMs, batch.stampMs);
     this.#reign = batch.reign > this.#reign ? batch.reign : this.#reign;
-    const draft = new Draft(this.#reader, new BatchMemory(keptByBatch(batch)), {
+    const draft = new Draft(this.#reader, {
       revision: this.#revision,
       keyCount: this.#keyCount,
       lastLeaseId: this.#lastLeaseId,
@@ -154,7 +153,7 @@ export class Machine {
 
   #advance(slot: Slot): void {
     const isNext = this.#lastSlot === undefined || slot === this.#lastSlot + 1;
-    assert(isNext, `I14: slot ${slot} applied after slot ${this.#lastSlot}`);
+    assert(isNext, "I14: slots are applied in order, without a gap");
     this.#lastSlot = slot;
   }
 
@@ -164,7 +163,7 @@ export class Machine {
     if (wrongIdentity !== undefined) return { kind: "failure", failure: wrongIdentity };
     const payloadHash = this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;
-    const verdict = this.#executed.probeCluster(identity, payloadHash, timeMs);
+    const verdict = this.#executed.examine(identity, payloadHash, timeMs);
     if (verdict.kind === "answered") return verdict.outcome;
     const outcome = execute(command.operation, draft);
     this.#executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
@@ -194,12 +193,6 @@ export class Machine {
     };
     return { slot, rows, meta };
   }
-}
-
-function keptByBatch(batch: Batch): number {
-  let bytes = 0;
-  for (const { operation } of batch.commands) bytes += keptBytes(operation);
-  return bytes;
 }
 
 function keysChangedMax(batch: Batch): number {

@@ -1,10 +1,5 @@
 import { declarationOf, type Operation } from "./command.ts";
 
-/** Keys and values of the operation that the store may keep, in bytes. */
-export function keptBytes(operation: Operation): number {
-  return declarationOf(operation).keptBytes(operation);
-}
-
 /** Keys that the operation changes at most: a batch takes no more of them than fit into its slot. */
 export function changedKeysMax(operation: Operation): number {
   return declarationOf(operation).changedKeysMax(operation);

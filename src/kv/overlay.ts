@@ -1,32 +1,29 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
-import { Generation, type UnflushedKey } from "./generation.ts";
+import { Generation } from "./generation.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
+import type { PackedChanges } from "./packed-changes.ts";
 import type { StateSlice } from "./slice.ts";
-import type { Row, SlotEffects } from "./slot-effects.ts";
-import { SortedKeys } from "./sorted-keys.ts";
-import type { AppliedState, EventRow } from "./state.ts";
+import type { SlotEffects } from "./slot-effects.ts";
+import type { AppliedState, EventRow, KeyRow } from "./state.ts";
 
-type KeyRow = Extract<Row, { table: "keys" }>;
-
-const NO_KEYS: ReadonlyMap<string, UnflushedKey> = new Map();
+/** Keys with their content, ascending. */
+type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
 
 /**
- * Applied effects that are not yet in the durable state, before the state itself: reads see both as one.
- * They gather in generations of whole slots, which leave one by one, oldest first, once they are durable.
+ * Holds the applied effects that are not yet on disk, in front of the state on disk: reads see both as one. Effects
+ * gather in generations of whole slots, which leave one by one, oldest first, once they are durable.
  */
 export class Overlay implements AppliedState {
   readonly #base: AppliedState;
-  readonly #newest = new Map<string, UnflushedKey>();
-  readonly #order = new SortedKeys((text) => this.#newest.has(text));
-  /** What slots are still added to. */
+  /** Ascending and contiguous. */
+  readonly #generations: Generation[] = [];
+  /** The last generation, while slots are still added to it. All others are sealed. */
   #open: Generation | undefined;
-  /** Closed, ascending, contiguous: they wait to become durable. */
-  readonly #sealed: Generation[] = [];
-  /** Keys of the generation that became durable last: as the base has them, but read without the disk. */
-  #recent = NO_KEYS;
+  /** The generation that became durable last. It equals the base, and is faster to read. */
+  #recent: PackedChanges | undefined;
   #watermark: Slot;
   #next: Slot;
   #bytes = 0;
@@ -38,7 +35,7 @@ export class Overlay implements AppliedState {
     this.#next = watermark;
   }
 
-  /** Memory held, counted generously; 0 only when there is no unflushed slot. */
+  /** The memory of the unflushed slots, roughly; 0 only without any. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -49,123 +46,116 @@ export class Overlay implements AppliedState {
   }
 
   add(effects: SlotEffects): void {
-    assert(effects.slot === this.#next, `I14: effects of slot ${effects.slot} where ${this.#next} is next`);
+    assert(effects.slot === this.#next, "I14: effects come in the order of their slots");
     this.#next = (effects.slot + 1) as Slot;
-    const keys: UnflushedKey[] = [];
-    for (const row of effects.rows) if (row.table === "keys") keys.push(this.#addKey(row));
-    this.#open ??= new Generation(effects.slot);
+    if (this.#open === undefined) {
+      this.#open = new Generation(effects.slot);
+      this.#generations.push(this.#open);
+    }
     const generation = this.#open;
     const bytesBefore = generation.bytes;
-    generation.add(effects, keys);
+    generation.add(effects);
     this.#bytes += generation.bytes - bytesBefore;
     if (generation.isFull) this.seal();
   }
 
   /** Closes the open generation, if there is one, so that it can be flushed. */
   seal(): void {
-    if (this.#open === undefined) return;
-    this.#sealed.push(this.#open);
     this.#open = undefined;
   }
 
   get(key: Uint8Array, text = keyText(key)): KeyRecord | undefined {
-    const held = this.#newest.get(text) ?? this.#recent.get(text);
-    return held === undefined ? this.#base.get(key) : held.row.record;
+    for (let index = this.#generations.length - 1; index >= 0; index--) {
+      const row = this.#generations[index]?.changes.get(text);
+      if (row !== undefined) return row.record;
+    }
+    const recent = this.#recent?.get(text);
+    return recent === undefined ? this.#base.get(key) : recent.record;
   }
 
-  range(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, KeyRecord]> {
+  range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
     return this.#merged(this.#base.range(start, end), { start, end }, ({ record }) => record);
   }
 
   tombstone(key: Uint8Array): number | undefined {
     const text = keyText(key);
-    const open = this.#open?.tombstone(text);
-    if (open !== undefined) return open.revision;
-    for (let index = this.#sealed.length - 1; index >= 0; index--) {
-      const sealed = this.#sealed[index]?.tombstone(text);
-      if (sealed !== undefined) return sealed.revision;
+    for (let index = this.#generations.length - 1; index >= 0; index--) {
+      const row = this.#generations[index]?.tombstone(text);
+      if (row !== undefined) return row.revision;
     }
     return this.#base.tombstone(key);
   }
 
-  tombstones(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]> {
+  tombstones(start: Uint8Array, end: Uint8Array | undefined): Items<number> {
     return this.#merged(this.#base.tombstones(start, end), { start, end }, ({ key, record }) =>
       record === undefined ? this.tombstone(key) : undefined,
     );
   }
 
   *eventRows(from: number): Iterable<EventRow> {
-    const generations = this.#open === undefined ? this.#sealed : [...this.#sealed, this.#open];
-    const first = generations.find(({ firstRevision }) => firstRevision !== undefined)?.firstRevision;
-    // What watches ask for is mostly newer than all that is on disk.
+    const first = this.#generations.find(({ changes }) => changes.keyCount > 0)?.changes.firstRevision;
+    // Watches mostly ask for changes that are newer than all on disk.
     if (first === undefined || from < first) yield* this.#base.eventRows(from);
-    for (const generation of generations) yield* generation.eventRows(from);
+    for (const generation of this.#generations) yield* generation.eventRows(from);
   }
 
   /**
-   * The next slice to flush: the oldest sealed generation, when none of its slots is at or above `limit`,
-   * which is what the log holds durably. Changes nothing.
+   * The next slice to flush: the oldest generation, once it is sealed and all of its slots are below `limit`, up to
+   * which the log is durable. Changes nothing.
    */
   nextSlice(limit: Slot): StateSlice | undefined {
-    const [oldest] = this.#sealed;
-    return oldest === undefined || oldest.watermark > limit ? undefined : oldest.slice();
+    const [oldest] = this.#generations;
+    return oldest === undefined || oldest === this.#open || oldest.watermark > limit
+      ? undefined
+      : oldest.slice();
   }
 
-  /** The slice up to `watermark` is durable in the base, and the base's reads see it. */
+  /** Call when the slice up to `watermark` is durable in the base, and the base's reads see it. */
   flushed(watermark: Slot): void {
-    const generation = this.#sealed.shift();
-    assert(generation?.watermark === watermark, `I18: flushed up to ${watermark}, which was not sealed`);
-    for (const key of generation.keys.values()) {
-      // A later slot wrote the row again: then that one stays, for reads and for its own slice.
-      if (this.#newest.get(key.text) !== key) continue;
-      this.#newest.delete(key.text);
-      this.#order.remove(key.text);
-    }
-    this.#recent = generation.keys;
+    const generation = this.#generations.shift();
+    assert(
+      generation !== this.#open && generation?.watermark === watermark,
+      `I18: flushed up to ${watermark}, which was not sealed`,
+    );
+    this.#recent = generation.changes;
     this.#bytes -= generation.bytes;
     this.#watermark = watermark;
   }
 
-  #addKey(row: KeyRow): UnflushedKey {
-    const text = keyText(row.key);
-    const key: UnflushedKey = { text, row };
-    const heldBefore = this.#newest.size;
-    this.#newest.set(text, key);
-    if (this.#newest.size > heldBefore) this.#order.add(text);
-    return key;
-  }
-
-  /** What the base has in the interval, but for keys that an unflushed slot changed: of those `contentOf` tells. */
-  *#merged<Content>(
-    base: Iterable<readonly [Uint8Array, Content]>,
-    { start, end }: KeyInterval,
+  #merged<Content>(
+    base: Items<Content>,
+    interval: KeyInterval,
     contentOf: (row: KeyRow) => Content | undefined,
-  ): Iterable<readonly [Uint8Array, Content]> {
-    const overlaid = this.#overlaid(start, end)[Symbol.iterator]();
-    let own = overlaid.next();
-    for (const item of base) {
-      let order = 1;
-      for (; own.done !== true; own = overlaid.next()) {
-        order = compareBytes(own.value.key, item[0]);
-        if (order >= 0) break;
-        const content = contentOf(own.value);
-        if (content !== undefined) yield [own.value.key, content];
-      }
-      const isHidden = own.done !== true && order === 0;
-      if (!isHidden) yield item;
-    }
-    for (; own.done !== true; own = overlaid.next()) {
-      const content = contentOf(own.value);
-      if (content !== undefined) yield [own.value.key, content];
-    }
+  ): Items<Content> {
+    return this.#generations.reduce(
+      (older, { changes }) => overlaid(older, changes.within(interval), contentOf),
+      base,
+    );
   }
+}
 
-  *#overlaid(start: Uint8Array, end: Uint8Array | undefined): Iterable<KeyRow> {
-    const endText = end === undefined ? undefined : keyText(end);
-    for (const text of this.#order.from(keyText(start))) {
-      if (endText !== undefined && text >= endText) return;
-      const newest = this.#newest.get(text);
-      if (newest !== undefined) yield newest.row;
+/** Merges newer rows into older items. A row hides the item of its key, and is left out if it has no content. */
+function* overlaid<Content>(
+  older: Items<Content>,
+  newer: Iterable<KeyRow>,
+  contentOf: (row: KeyRow) => Content | undefined,
+): Items<Content> {
+  const rows = newer[Symbol.iterator]();
+  let own = rows.next();
+  for (const item of older) {
+    let order = 1;
+    for (; own.done !== true; own = rows.next()) {
+      const { key } = own.value;
+      order = compareBytes(key, item[0]);
+      if (order >= 0) break;
+      const content = contentOf(own.value);
+      if (content !== undefined) yield [key, content];
     }
+    const isHidden = own.done !== true && order === 0;
+    if (!isHidden) yield item;
+  }
+  for (; own.done !== true; own = rows.next()) {
+    const content = contentOf(own.value);
+    if (content !== undefined) yield [own.value.key, content];
   }
 }

@@ -18,13 +18,15 @@ export type Expiry =
   | { readonly kind: "lease"; readonly leaseId: number };
 
 /** A row that operations change. */
-export type StateRow =
-  | { readonly table: "keys"; readonly key: Uint8Array; readonly record: KeyRecord | undefined }
-  | LeaseRow
-  | ExpiryRow
-  | PrincipalRow
-  | TombstoneRow
-  | EventRow;
+export type StateRow = KeyRow | LeaseRow | ExpiryRow | PrincipalRow | TombstoneRow | EventRow;
+
+/** A key as its last change left it. */
+export interface KeyRow {
+  readonly table: "keys";
+  readonly key: Uint8Array;
+  /** Undefined: the key was deleted. */
+  readonly record: KeyRecord | undefined;
+}
 
 export interface LeaseRow {
   readonly table: "leases";
@@ -62,6 +64,8 @@ export interface EventRow {
   readonly part: number;
   /** At least one, in the order in which they were made. */
   readonly events: readonly KeyEvent[];
+  /** The result of `encodeEvents`, if the row has it already. Each read of `events` then decodes it. */
+  readonly encoded?: Uint8Array;
 }
 
 /** What the machine is besides its rows; written with every slice. */

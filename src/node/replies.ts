@@ -83,8 +83,7 @@ export class Replies {
   #isSent({ link, id }: Origin, body: ReplyBody, freshness?: Freshness): boolean {
     const { applied, revision, leader } = this.head;
     const { name: servedBy, transport } = this.#deps;
-    const reply = { id, body, applied, revision, leader, servedBy };
-    const payload = encodeReply(freshness === undefined ? reply : { ...reply, freshness });
+    const payload = encodeReply({ id, body, applied, revision, leader, servedBy, freshness });
     return transport.sendMessage(link, payload, undefined, body.kind === "chunk" ? "background" : "prompt");
   }
 

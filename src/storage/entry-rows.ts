@@ -1,11 +1,11 @@
 import { assert } from "../base/assert.ts";
 import { type Ballot, type GroupId, isBallot, type Slot } from "../base/ids.ts";
+import { getSafeInteger, putSafeInteger, putU32 } from "../base/layout.ts";
 import { LOG_ROW_BYTES_MAX } from "../base/limits.ts";
+import { newBytes } from "../base/new-bytes.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { LogEntry } from "../paxos/log-reader.ts";
 import type { ValueKind } from "../paxos/value.ts";
-import { getSafeInteger, putSafeInteger } from "./layout.ts";
-import { newBytes } from "./new-bytes.ts";
 import { checksumOf, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE, sealRecord } from "./record.ts";
 import { entryKey, readChunk } from "./schema.ts";
 
@@ -55,7 +55,7 @@ export function cutEntry(crypto: Crypto, group: GroupId, entry: LogEntry, rows: 
   const headKey = entryKey(group, entry.slot, 0);
   rows.push({ key: headKey, value: head });
 
-  const checksums = new DataView(new ArrayBuffer((count - 1) * 4));
+  const checksums = new Uint8Array((count - 1) * 4);
   let taken = headBytes;
   let offset = head.length;
   for (let chunk = 1; chunk < count; chunk++) {
@@ -63,12 +63,12 @@ export function cutEntry(crypto: Crypto, group: GroupId, entry: LogEntry, rows: 
     const row = memory.subarray(offset, offset + RECORD_HEADER_BYTES + part.length);
     row.set(part, RECORD_HEADER_BYTES);
     const key = entryKey(group, entry.slot, chunk);
-    checksums.setUint32((chunk - 1) * 4, sealRecord(crypto, RECORD_TYPE.entryRest, key, row));
+    putU32(checksums, (chunk - 1) * 4, sealRecord(crypto, RECORD_TYPE.entryRest, key, row));
     rows.push({ key, value: row });
     taken += part.length;
     offset += row.length;
   }
-  writeHead(head, entry, crypto.crc32(new Uint8Array(checksums.buffer)));
+  writeHead(head, entry, crypto.crc32(checksums));
   return sealRecord(crypto, RECORD_TYPE.entryHead, headKey, head);
 }
 
@@ -117,7 +117,7 @@ export function joinEntry(crypto: Crypto, slot: Slot, rows: readonly EntryRow[])
 
 /** Fills `target` from the rows after the first. False when a row is missing, damaged or one too many. */
 function joinRest(crypto: Crypto, rest: readonly EntryRow[], target: Uint8Array, checksum: number): boolean {
-  const checksums = new DataView(new ArrayBuffer(rest.length * 4));
+  const checksums = new Uint8Array(rest.length * 4);
   let offset = 0;
   for (const [index, row] of rest.entries()) {
     if (readChunk(row.key) !== index + 1) return false;
@@ -125,7 +125,7 @@ function joinRest(crypto: Crypto, rest: readonly EntryRow[], target: Uint8Array,
     if (part === undefined || offset + part.length > target.length) return false;
     target.set(part, offset);
     offset += part.length;
-    checksums.setUint32(index * 4, checksumOf(row.value));
+    putU32(checksums, index * 4, checksumOf(row.value));
   }
-  return offset === target.length && crypto.crc32(new Uint8Array(checksums.buffer)) === checksum;
+  return offset === target.length && crypto.crc32(checksums) === checksum;
 }

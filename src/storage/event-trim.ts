@@ -1,8 +1,8 @@
 import { assert } from "../base/assert.ts";
+import { countDeletes, decodeEvents } from "../kv/event-layout.ts";
 import { keyText } from "../kv/key-text.ts";
 import type { Row } from "../kv/slot-effects.ts";
 import type { EventRow } from "../kv/state.ts";
-import { countDeletes, decodeEvents } from "./event-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import type { ChangeCounts } from "./snapshot.ts";
 import type { Slice } from "./storage.ts";

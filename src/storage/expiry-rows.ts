@@ -1,6 +1,6 @@
 import { unreachable } from "../base/assert.ts";
+import { FieldReader, FieldWriter } from "../base/layout.ts";
 import type { Expiry, Lease } from "../kv/state.ts";
-import { FieldReader, FieldWriter } from "./layout.ts";
 
 /** Bodies of the records of leases and of keys that expire. Decoders throw LayoutError. */
 

@@ -2,11 +2,11 @@ import { assert } from "../base/assert.ts";
 import { concatBytes } from "../base/bytes.ts";
 import type { GroupId, Slot } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import { decodeEvents } from "../kv/event-layout.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { Principal } from "../kv/principal.ts";
 import type { ExecutedRecord, Row as StateRow } from "../kv/slot-effects.ts";
 import type { EventRow, Expiry, Lease } from "../kv/state.ts";
-import { decodeEvents, decodeTombstone } from "./event-rows.ts";
 import { EventTrim, type StoredChanges } from "./event-trim.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
 import type { HangGuard } from "./hang-guard.ts";
@@ -38,6 +38,7 @@ import { stateOperation } from "./state-operation.ts";
 import { decodeExecuted, decodeKeyRecord, encodeStateMark } from "./state-rows.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
 import { openStoredRow } from "./stored-row.ts";
+import { decodeTombstone } from "./tombstone-rows.ts";
 
 export interface GroupStateDeps {
   readonly environment: LmdbEnvironment;

@@ -1,4 +1,4 @@
-import { FieldReader, FieldWriter } from "./layout.ts";
+import { FieldReader, FieldWriter } from "../base/layout.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import { readNode } from "./node-field.ts";
 import type { Identity, PeerRecord } from "./storage.ts";

@@ -1,8 +1,8 @@
 import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
+import { FieldReader, FieldWriter } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
 import { DataDirectoryError, REPLACE_NODE_ADVICE } from "./data-directory-error.ts";
 import { decodeCount, decodeIdentity, decodePeer, encodeCount } from "./identity-record.ts";
-import { FieldReader, FieldWriter } from "./layout.ts";
 import { checkLmdbFile } from "./lmdb-check.ts";
 import { LmdbEnvironment, type RowOperation, STORAGE_OPTIONS } from "./lmdb-environment.ts";
 import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";

@@ -1,8 +1,8 @@
 import type { GroupId } from "../base/ids.ts";
 import { slot } from "../base/ids.ts";
+import { FieldReader, FieldWriter, LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { GoverningMembership, Member, MemberRole, Membership } from "../paxos/membership.ts";
-import { FieldReader, FieldWriter, LayoutError } from "./layout.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { readNode } from "./node-field.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";

@@ -2,10 +2,10 @@ import { unreachable } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
 import type { GroupId, NodeId, Slot } from "../base/ids.ts";
 import { slot } from "../base/ids.ts";
+import { eventRowBytes } from "../kv/event-layout.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import { keyText } from "../kv/key-text.ts";
 import type { Principal } from "../kv/principal.ts";
-import { rowBytes } from "../kv/slice.ts";
 import type { ExecutedRecord, Row } from "../kv/slot-effects.ts";
 import { type EventRow, type Expiry, FRESH_META, type Lease, type MachineMeta } from "../kv/state.ts";
 import type { Write } from "../paxos/effects.ts";
@@ -190,7 +190,7 @@ export class MemoryState {
     let count = 0;
     for (const row of this.events) {
       if (row.revision > slice.meta.compacted || allowance.isSpent) break;
-      allowance.take(rowBytes(row));
+      allowance.take(eventRowBytes(row.events));
       count++;
       for (const { key, revision } of row.events) {
         const text = keyText(key);
@@ -217,7 +217,7 @@ export class MemoryState {
       case "tombstones":
         return setRow(this.tombstones, keyText(row.key), row.revision);
       case "events":
-        this.events.push(row);
+        this.events.push({ table: "events", revision: row.revision, part: row.part, events: row.events });
         return;
       default:
         return unreachable(row);

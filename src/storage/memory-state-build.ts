@@ -1,5 +1,5 @@
+import { LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
-import { LayoutError } from "./layout.ts";
 import { type MemorySnapshot, MemoryState } from "./memory-disk.ts";
 import { readChunk, readRevision } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";

@@ -1,5 +1,5 @@
 import { isNodeId, type NodeId } from "../base/ids.ts";
-import { type FieldReader, LayoutError } from "./layout.ts";
+import { type FieldReader, LayoutError } from "../base/layout.ts";
 
 /** Throws LayoutError. */
 export function readNode(reader: FieldReader): NodeId {

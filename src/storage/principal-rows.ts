@@ -1,7 +1,7 @@
 import { copyBytes } from "../base/bytes.ts";
+import { FieldReader, FieldWriter } from "../base/layout.ts";
 import type { Principal } from "../kv/principal.ts";
 import { ROLES } from "../kv/principal.ts";
-import { FieldReader, FieldWriter } from "./layout.ts";
 
 /** The body of a principal's record; a role is stored as its index in ROLES. */
 export function encodePrincipal({ role, prefix, verifier, former }: Principal): Uint8Array {

@@ -1,5 +1,7 @@
+import { getU32, putU32 } from "../base/layout.ts";
+import { newBytes } from "../base/new-bytes.ts";
 import type { Crypto } from "../base/seams.ts";
-import { newBytes } from "./new-bytes.ts";
+import type { ROW_HEADER_BYTES } from "../kv/event-layout.ts";
 
 /**
  * LMDB has no checksums, so every record carries its own:
@@ -11,7 +13,7 @@ import { newBytes } from "./new-bytes.ts";
  *
  * The key (group included) enters the checksum, so a record found under another key fails its check (I44).
  */
-export const RECORD_HEADER_BYTES = 9;
+export const RECORD_HEADER_BYTES = 9 satisfies typeof ROW_HEADER_BYTES;
 const CRC_OFFSET = 0;
 const LENGTH_OFFSET = 4;
 const TYPE_OFFSET = 8;
@@ -50,14 +52,6 @@ export function sealRecord(crypto: Crypto, type: RecordType, key: Uint8Array, re
   return checksum;
 }
 
-/** Big-endian. This runs for every record, and a DataView for four bytes would cost more than writing them. */
-function putU32(bytes: Uint8Array, offset: number, value: number): void {
-  bytes[offset] = value >>> 24;
-  bytes[offset + 1] = value >>> 16;
-  bytes[offset + 2] = value >>> 8;
-  bytes[offset + 3] = value;
-}
-
 /** Makes a sealed record with a copy of `body`, in new memory. */
 export function makeRecord(crypto: Crypto, type: RecordType, key: Uint8Array, body: Uint8Array): Uint8Array {
   const record = newBytes(RECORD_HEADER_BYTES + body.length);
@@ -74,14 +68,12 @@ export function openRecord(
   record: Uint8Array,
 ): Uint8Array | undefined {
   if (record.length < RECORD_HEADER_BYTES) return undefined;
-  const view = new DataView(record.buffer, record.byteOffset, record.length);
-  if (view.getUint32(LENGTH_OFFSET) !== record.length || view.getUint8(TYPE_OFFSET) !== type)
-    return undefined;
+  if (getU32(record, LENGTH_OFFSET) !== record.length || record[TYPE_OFFSET] !== type) return undefined;
   const checksum = crypto.crc32(record.subarray(LENGTH_OFFSET), crypto.crc32(key));
-  return checksum === view.getUint32(CRC_OFFSET) ? record.subarray(RECORD_HEADER_BYTES) : undefined;
+  return checksum === getU32(record, CRC_OFFSET) ? record.subarray(RECORD_HEADER_BYTES) : undefined;
 }
 
 /** Reads the checksum in a record's header. */
 export function checksumOf(record: Uint8Array): number {
-  return new DataView(record.buffer, record.byteOffset, record.length).getUint32(CRC_OFFSET);
+  return getU32(record, CRC_OFFSET);
 }

@@ -1,10 +1,10 @@
 import { assert, unreachable } from "../base/assert.ts";
+import { type FieldReader, type FieldWriter, LayoutError } from "../base/layout.ts";
 import type { Result } from "../kv/command.ts";
 import type { FieldTypes, StoredType } from "../kv/fields.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { StepAnswer } from "../kv/operation-parts.ts";
 import { OPERATIONS } from "../kv/operations/all.ts";
-import { type FieldReader, type FieldWriter, LayoutError } from "./layout.ts";
 
 /** Results of executed commands as they lie in the exactly-once rows. Readers throw LayoutError; arrays are views. */
 

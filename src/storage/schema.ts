@@ -1,5 +1,6 @@
-import type { GroupId, NodeId, Slot } from "../base/ids.ts";
-import { getSafeInteger, putSafeInteger } from "./layout.ts";
+import { assert } from "../base/assert.ts";
+import { type GroupId, isSlot, type NodeId, type Slot } from "../base/ids.ts";
+import { getSafeInteger, putU32 } from "../base/layout.ts";
 
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
@@ -84,7 +85,7 @@ export const PEER_KEYS = { start: textKey(PEER_PREFIX), end: textKey("peer.") };
 
 export function groupKey(group: GroupId): Uint8Array {
   const key = new Uint8Array(GROUP_BYTES);
-  new DataView(key.buffer).setUint32(0, group);
+  putU32(key, 0, group);
   return key;
 }
 
@@ -95,9 +96,7 @@ export function readGroupKey(key: Uint8Array): GroupId {
 /** (group, slot), big-endian, so that byte order is slot order. */
 export function slotKey(group: GroupId, slot: Slot): Uint8Array {
   const key = new Uint8Array(SLOT_KEY_BYTES);
-  const view = new DataView(key.buffer);
-  view.setUint32(0, group);
-  putSafeInteger(view, GROUP_BYTES, slot);
+  putGroupAndSlot(key, group, slot);
   return key;
 }
 
@@ -134,10 +133,9 @@ export function readPrincipalId(key: Uint8Array): string {
 /** (group, slot, chunk), big-endian. */
 export function entryKey(group: GroupId, slot: Slot, chunk: number): Uint8Array {
   const key = new Uint8Array(ENTRY_KEY_BYTES);
-  const view = new DataView(key.buffer);
-  view.setUint32(0, group);
-  putSafeInteger(view, GROUP_BYTES, slot);
-  view.setUint16(GROUP_BYTES + SLOT_BYTES, chunk);
+  putGroupAndSlot(key, group, slot);
+  key[SLOT_KEY_BYTES] = chunk >>> 8;
+  key[SLOT_KEY_BYTES + 1] = chunk;
   return key;
 }
 
@@ -154,12 +152,7 @@ export function readSlot(key: Uint8Array): Slot {
 /** (group, key of a user). */
 export function userKey(group: GroupId, key: Uint8Array): Uint8Array {
   const prefixed = new Uint8Array(GROUP_BYTES + key.length);
-  // Written byte by byte: this runs for every read and row, and a DataView for four bytes would cost more
-  // than all the rest.
-  prefixed[0] = group >>> 24;
-  prefixed[1] = group >>> 16;
-  prefixed[2] = group >>> 8;
-  prefixed[3] = group;
+  putU32(prefixed, 0, group);
   prefixed.set(key, GROUP_BYTES);
   return prefixed;
 }
@@ -167,6 +160,13 @@ export function userKey(group: GroupId, key: Uint8Array): Uint8Array {
 /** The user's key inside a row's key, as a view. */
 export function readUserKey(key: Uint8Array): Uint8Array {
   return key.subarray(GROUP_BYTES);
+}
+
+function putGroupAndSlot(key: Uint8Array, group: GroupId, slot: Slot): void {
+  assert(isSlot(slot), "a stored number is a safe integer >= 0");
+  putU32(key, 0, group);
+  putU32(key, GROUP_BYTES, Math.floor(slot / 2 ** 32));
+  putU32(key, GROUP_BYTES + 4, slot);
 }
 
 function textKey(text: string): Uint8Array {

@@ -1,8 +1,8 @@
 import { assert } from "../base/assert.ts";
 import { concatBytes } from "../base/bytes.ts";
 import { GROUP_ZERO, type Slot } from "../base/ids.ts";
+import { LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
-import { LayoutError } from "./layout.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
 import { ROW_TABLES, type RowTable, slotKey } from "./schema.ts";

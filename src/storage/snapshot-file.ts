@@ -1,6 +1,6 @@
 import { concatBytes, equalBytes } from "../base/bytes.ts";
+import { LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
-import { LayoutError } from "./layout.ts";
 import { FORMAT_VERSION, FORMAT_VERSION_OLDEST, isKnownFormat } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import { CHUNK_BYTES, ChunkChain, openChunk } from "./snapshot-chunks.ts";

@@ -1,6 +1,6 @@
 import { equalBytes } from "../base/bytes.ts";
+import { FieldReader, FieldWriter, LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
-import { FieldReader, FieldWriter, LayoutError } from "./layout.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import { readStateMark, writeStateMark } from "./state-rows.ts";
 

@@ -1,5 +1,5 @@
+import { LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
-import { LayoutError } from "./layout.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import { RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
 import { SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";

@@ -1,6 +1,6 @@
 import { equalBytes } from "../base/bytes.ts";
+import { LayoutError } from "../base/layout.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
-import { LayoutError } from "./layout.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import { ChunkChain, openChunk, RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
 import { openStoredRow } from "./stored-row.ts";

@@ -1,27 +1,29 @@
 import { unreachable } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
+import { encodeEvents } from "../kv/event-layout.ts";
 import type { Row } from "../kv/slot-effects.ts";
-import { encodeEvents, encodeTombstone } from "./event-rows.ts";
 import { encodeExpiry, encodeLease } from "./expiry-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { encodePrincipal } from "./principal-rows.ts";
 import { makeRecord, RECORD_HEADER_BYTES, RECORD_TYPE, type RecordType, sealRecord } from "./record.ts";
 import { eventKey, leaseKey, principalKey, slotKey, userKey } from "./schema.ts";
 import { encodeExecuted, encodeKeyRecord } from "./state-rows.ts";
+import { encodeTombstone } from "./tombstone-rows.ts";
 
-/** The operation that writes or removes a row of the state. Its value is in new memory. */
+/** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */
 export function stateOperation(crypto: Crypto, group: GroupId, row: Row): RowOperation {
   switch (row.table) {
     case "keys": {
       const key = userKey(group, row.key);
-      const value = row.record && encodeKeyRecord(row.record, RECORD_HEADER_BYTES);
+      const { record } = row;
+      const value = record && encodeKeyRecord(record, RECORD_HEADER_BYTES);
       if (value !== undefined) sealRecord(crypto, RECORD_TYPE.key, key, value);
       return { table: "keys", key, value };
     }
     case "events": {
       const key = eventKey(group, row.revision, row.part);
-      const value = encodeEvents(row.events, RECORD_HEADER_BYTES);
+      const value = row.encoded ?? encodeEvents(row.events);
       sealRecord(crypto, RECORD_TYPE.events, key, value);
       // Revisions only rise, and group 0 is the only group, so this is the last row of the table.
       return { table: "events", key, value, isLast: group === GROUP_ZERO };

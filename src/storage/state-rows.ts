@@ -1,9 +1,9 @@
 import { unreachable } from "../base/assert.ts";
 import type { Conflict, ErrorCode, Failure, Outcome } from "../base/errors.ts";
 import { type Ballot, isBallot, isSlot } from "../base/ids.ts";
+import { FieldReader, FieldWriter, LayoutError } from "../base/layout.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { ExecutedRecord, StoredOutcome } from "../kv/slot-effects.ts";
-import { FieldReader, FieldWriter, LayoutError } from "./layout.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import { readKeyRecord, readResult, writeKeyRecord, writeResult } from "./result-rows.ts";
 import type { RowTable } from "./schema.ts";

@@ -1,9 +1,9 @@
 import { unreachable } from "../base/assert.ts";
+import { LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
+import { decodeEvents } from "../kv/event-layout.ts";
 import type { Row } from "../kv/slot-effects.ts";
-import { decodeEvents, decodeTombstone } from "./event-rows.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
-import { LayoutError } from "./layout.ts";
 import { decodePrincipal } from "./principal-rows.ts";
 import { openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
@@ -17,6 +17,7 @@ import {
 } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 import { decodeExecuted, decodeKeyRecord } from "./state-rows.ts";
+import { decodeTombstone } from "./tombstone-rows.ts";
 
 const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   keys: RECORD_TYPE.key,

@@ -1,4 +1,4 @@
-import { rowBytes } from "../kv/slice.ts";
+import { eventRowBytes } from "../kv/event-layout.ts";
 import type { Slice } from "./storage.ts";
 
 /** A slice may remove this much even if it adds nothing. */
@@ -17,7 +17,7 @@ export class TrimAllowance {
     for (const row of slice.rows) {
       if (row.table !== "events") continue;
       this.#rows += 2;
-      this.#bytes += 2 * rowBytes(row);
+      this.#bytes += 2 * (row.encoded?.length ?? eventRowBytes(row.events));
     }
   }
 

@@ -323,7 +323,7 @@ export interface Reply {
   /** The name of the node that answered the client. */
   readonly servedBy: string;
   /** With the answer to a read. */
-  readonly freshness?: Freshness;
+  readonly freshness?: Freshness | undefined;
 }
 
 export interface PeerStatus {

@@ -16,9 +16,8 @@ export function freshnessBody(freshness: Freshness | undefined): FreshnessBody {
   return { level, aged: ageMs !== undefined, ageMs: ageMs ?? 0 };
 }
 
-/** As a property of a reply. */
-export function freshnessField(body: FreshnessBody): { readonly freshness?: Freshness } {
-  if (body.level === 0) return {};
+export function freshnessField(body: FreshnessBody): Freshness | undefined {
+  if (body.level === 0) return undefined;
   const level = wordField(READ_LEVELS, body.level, "level");
-  return { freshness: body.aged ? { level, ageMs: amountField(body.ageMs, "age") } : { level } };
+  return body.aged ? { level, ageMs: amountField(body.ageMs, "age") } : { level };
 }

@@ -78,7 +78,11 @@ export function withHead(head: HeadRead, body: ReplyBody): Reply {
 
 /** The same of the answer to a read. */
 export function withFreshness(head: HeadRead & FreshnessBody, body: ReplyBody): Reply {
-  return { ...withHead(head, body), ...freshnessField(head) };
+  const reply = withHead(head, body);
+  const freshness = freshnessField(head);
+  if (freshness === undefined) return reply;
+  const { id, applied, revision, leader, servedBy } = reply;
+  return { id, body, applied, revision, leader, servedBy, freshness };
 }
 
 /** As hot as a put's result: field by field, because spread objects were measured to encode ten times slower. */

@@ -45,26 +45,26 @@ export function readTimed<Kind extends "members" | "stand" | "refetch">(
 export function readMutate(reader: protobuf.Reader): Request {
   const body = kvd.MutateRequest.decode(reader);
   if (body.command.length === 0) malformed("the command is missing");
-  return {
+  const request = {
     kind: "mutate",
     id: countField(body.id, "id"),
     timeoutMs: amountField(body.timeoutMs, "time-out"),
     command: body.command,
     forwarded: body.forwarded,
-    ...(body.principal === "" ? {} : { principal: principalIdField(body.principal) }),
-  };
+  } as const;
+  return body.principal === "" ? request : { ...request, principal: principalIdField(body.principal) };
 }
 
 export function readGet(reader: protobuf.Reader): Request {
   const body = kvd.GetRequest.decode(reader);
-  return {
+  const request = {
     kind: "get",
     id: countField(body.id, "id"),
     timeoutMs: amountField(body.timeoutMs, "time-out"),
     key: bytesField(body.key),
     consistency: consistencyField(body),
-    ...(body.revision === 0 ? {} : { revision: positiveField(body.revision, "revision") }),
-  };
+  } as const;
+  return body.revision === 0 ? request : { ...request, revision: positiveField(body.revision, "revision") };
 }
 
 export function readRangeRequest(reader: protobuf.Reader): Request {
@@ -275,7 +275,8 @@ function consistencyField(body: ConsistencyBody): Consistency {
   return minRevision === 0 ? level : { ...level, minRevision };
 }
 
-function levelField({ token, staleBounded, maxStalenessMs, ...body }: ConsistencyBody): Consistency {
+function levelField(body: ConsistencyBody): Consistency {
+  const { token, staleBounded, maxStalenessMs } = body;
   const level = wordField(READ_LEVELS, body.level, "consistency");
   switch (level) {
     case "linearizable":

@@ -4,8 +4,8 @@ import { cpSync, mkdirSync, openSync, rmSync, truncateSync, writeFileSync, write
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { present } from "../../src/base/assert.ts";
+import { FieldWriter } from "../../src/base/layout.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { FieldWriter } from "../../src/storage/layout.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
 import { makeRecord, RECORD_TYPE } from "../../src/storage/record.ts";
 import { FORMAT_KEY, LOG_TABLES } from "../../src/storage/schema.ts";

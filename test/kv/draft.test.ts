@@ -5,7 +5,6 @@ import { Draft } from "../../src/kv/draft.ts";
 import type { KeyEvent } from "../../src/kv/event.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
-import { BatchMemory } from "../../src/kv/owned-bytes.ts";
 import { Principals } from "../../src/kv/principals.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { TestState } from "./test-state.ts";
@@ -31,7 +30,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     };
     state.keys.set(key, [text(key), record]);
   }
-  const draft = new Draft(state, new BatchMemory(0), {
+  const draft = new Draft(state, {
     revision,
     keyCount: revision,
     lastLeaseId: 0,

@@ -1,7 +1,7 @@
 import t from "tap";
 import { EVENT_ROW_BYTES_MAX } from "../../src/base/limits.ts";
+import { encodeEvents } from "../../src/kv/event-layout.ts";
 import { cutEvents, firstEventRow } from "../../src/kv/event-rows.ts";
-import { encodeEvents } from "../../src/storage/event-rows.ts";
 import { record } from "./test-rows.ts";
 import { text } from "./test-state.ts";
 
@@ -34,7 +34,7 @@ t.test("changes of a slot share small rows in their order, and a large one has i
 
 t.test("a shared row is no larger on disk than it may be", async (t) => {
   for (const row of cutEvents(Array.from({ length: 100 }, (_, index) => event(1, 7 * index)))) {
-    if (row.events.length > 1) t.ok(encodeEvents(row.events).length <= EVENT_ROW_BYTES_MAX + 8);
+    if (row.events.length > 1) t.ok(encodeEvents(row.events).subarray(9).length <= EVENT_ROW_BYTES_MAX + 8);
   }
 });
 

@@ -1,9 +1,10 @@
 import t from "tap";
-import { ballot, nodeId, type Slot } from "../../src/base/ids.ts";
+import { ballot, nodeId, type Slot, slot } from "../../src/base/ids.ts";
 import { Machine } from "../../src/kv/machine.ts";
+import { Overlay } from "../../src/kv/overlay.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import { Bench, code } from "./test-bench.ts";
-import { batch, command, del, put, testCrypto, text } from "./test-state.ts";
+import { batch, command, del, put, TestState, testCrypto, text } from "./test-state.ts";
 
 t.test("each change takes one revision; versions count from the key's creation", async (t) => {
   const bench = new Bench();
@@ -110,15 +111,18 @@ t.test("what is kept does not pin the datagram it came in", async (t) => {
   const made = command({ kind: "put", key, value, previous: false }, { sequence: 1 });
   const identity = { ...made.identity, client: datagram.subarray(0, 16) };
   const bench = new Bench();
-  const { effects } = bench.apply(0, { ...made, identity });
-  for (const row of effects.rows) {
-    if (row.table !== "keys" && row.table !== "executed" && row.table !== "events") continue;
-    const kept: (Uint8Array | undefined)[] = [];
-    if (row.table === "keys") kept.push(row.key, row.record?.value);
-    else if (row.table === "executed") kept.push(row.records?.[0]?.client);
-    else kept.push(row.events[0]?.key, row.events[0]?.record?.value);
-    for (const bytes of kept) t.ok((bytes?.buffer.byteLength ?? 0) < 2000);
-  }
+  const overlay = new Overlay(new TestState(), slot(1));
+  overlay.add(bench.apply(0, { ...made, identity }).effects);
+  overlay.seal();
+  const kept = overlay.nextSlice(slot(2))?.rows.flatMap((row) => {
+    if (row.table === "keys") return [row.key, row.record?.value];
+    if (row.table === "executed") return [row.records?.[0]?.client];
+    return row.table === "events" ? [row.events[0]?.key, row.events[0]?.record?.value] : [];
+  });
+  t.same(
+    kept?.map((bytes) => bytes?.buffer === datagram.buffer),
+    [false, false, false, false, false],
+  );
   datagram.fill(0);
-  t.same(bench.state.get(text("aaa"))?.value, text("b".repeat(256)));
+  t.same(overlay.get(text("aaa"))?.value, text("b".repeat(256)));
 });

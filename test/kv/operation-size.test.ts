@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import type { Operation } from "../../src/kv/command.ts";
-import { changedKeysMax, keptBytes, needsSpace } from "../../src/kv/operation-size.ts";
+import { changedKeysMax, needsSpace } from "../../src/kv/operation-size.ts";
 import { txnBytes } from "../../src/kv/operations/invalid-txn-reason.ts";
 import { encodeOperation } from "../../src/wire/operation-codec.ts";
 import { operation } from "../wire/operation-arbitraries.ts";
@@ -15,19 +15,18 @@ const steps = [
 ] as const;
 const range = { kind: "delete-range", start: text("a"), end: undefined } as const;
 
-t.test("what may be kept and what may be changed is counted for every operation", async (t) => {
-  const table: readonly (readonly [Operation, kept: number, changed: number])[] = [
-    [put("ab", "12345"), 7, 1],
-    [del("ab"), 2, 1],
-    [delRange("a", "b", { kind: "up-to", keys: 50 }), 0, 50],
-    [delRange("a", "b", { kind: "exactly", keys: 0 }), 0, 0],
-    [putAll({ ab: "1", c: "2" }), 5, 2],
-    [modify("ab", { kind: "append", argument: value }), 7, 1],
-    [txn({ steps }), 10, 2],
-    [txn({ steps, otherwise: [range] }), 10, 10_000],
+t.test("the keys that may change are counted for every operation", async (t) => {
+  const table: readonly (readonly [Operation, changed: number])[] = [
+    [put("ab", "12345"), 1],
+    [del("ab"), 1],
+    [delRange("a", "b", { kind: "up-to", keys: 50 }), 50],
+    [delRange("a", "b", { kind: "exactly", keys: 0 }), 0],
+    [putAll({ ab: "1", c: "2" }), 2],
+    [modify("ab", { kind: "append", argument: value }), 1],
+    [txn({ steps }), 2],
+    [txn({ steps, otherwise: [range] }), 10_000],
   ];
-  for (const [made, kept, changed] of table) {
-    t.equal(keptBytes(made), kept, made.kind);
+  for (const [made, changed] of table) {
     t.equal(changedKeysMax(made), changed, made.kind);
   }
 });

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { Overlay } from "../../src/kv/overlay.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
-import { at, effects, keyRow, record } from "./test-rows.ts";
+import { at, changeRows, effects, record } from "./test-rows.ts";
 import { TestState, text } from "./test-state.ts";
 
 const someKey = fc.oneof(
@@ -30,10 +30,17 @@ t.test("reads see overlay and state as one, whatever was flushed", async () => {
       let flushedTo = 1;
       for (const [index, { rows, seals, flushes, limit, interval }] of steps.entries()) {
         const slot = index + 1;
-        const made = rows.flatMap(([bytes, lives]): Row[] => {
+        const made = rows.flatMap(([bytes, lives], part): Row[] => {
           const key = new Uint8Array(bytes);
+          const event = {
+            key,
+            revision: slot,
+            record: lives ? record(slot) : undefined,
+            previousRevision: 0,
+          };
           return [
-            { table: "keys", key, record: lives ? record(slot) : undefined },
+            { table: "keys", key, record: event.record },
+            { table: "events", revision: slot, part, events: [event] },
             { table: "tombstones", key, revision: lives ? undefined : slot },
           ];
         });
@@ -71,7 +78,7 @@ t.test("there is a slice once slots are sealed, and all of them lie below the li
   const overlay = new Overlay(new TestState(), at(5));
   overlay.seal();
   t.equal(overlay.nextSlice(at(9)), undefined, "nothing to seal");
-  overlay.add(effects(5, keyRow("a", record(1))));
+  overlay.add(effects(5, ...changeRows("a", record(1))));
   overlay.add(effects(6));
   t.equal(overlay.nextSlice(at(9)), undefined, "more may be merged into it");
   overlay.seal();
@@ -83,9 +90,9 @@ t.test("there is a slice once slots are sealed, and all of them lie below the li
 
 t.test("slices are flushed one by one, oldest first", async (t) => {
   const overlay = new Overlay(new TestState(), at(1));
-  overlay.add(effects(1, keyRow("a", record(1))));
+  overlay.add(effects(1, ...changeRows("a", record(1))));
   overlay.seal();
-  overlay.add(effects(2, keyRow("a", record(2))));
+  overlay.add(effects(2, ...changeRows("a", record(2))));
   overlay.seal();
   t.match(overlay.nextSlice(at(9)), { from: 1, watermark: 2 });
   t.throws(() => overlay.flushed(at(3)), /I18/);
@@ -93,12 +100,12 @@ t.test("slices are flushed one by one, oldest first", async (t) => {
 
 t.test("what was flushed last is read without the disk, until something newer hides it", async (t) => {
   const overlay = new Overlay(new TestState(), at(1));
-  overlay.add(effects(1, keyRow("a", record(1)), keyRow("b", undefined)));
+  overlay.add(effects(1, ...changeRows("a", record(1)), ...changeRows("b", undefined)));
   overlay.seal();
   overlay.flushed(at(2));
   t.match(overlay.get(text("a")), { modRevision: 1 }, "the disk of this test was not even written");
   t.equal(overlay.get(text("b")), undefined);
-  overlay.add(effects(2, keyRow("a", record(2))));
+  overlay.add(effects(2, ...changeRows("a", record(2))));
   t.match(overlay.get(text("a")), { modRevision: 2 });
   overlay.seal();
   overlay.flushed(at(3));

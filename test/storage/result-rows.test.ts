@@ -1,7 +1,7 @@
 import { deepStrictEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { FieldReader, FieldWriter, LayoutError } from "../../src/storage/layout.ts";
+import { FieldReader, FieldWriter, LayoutError } from "../../src/base/layout.ts";
 import { readResult, writeResult } from "../../src/storage/result-rows.ts";
 import { result } from "../wire/arbitraries.ts";
 

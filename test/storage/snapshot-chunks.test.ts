@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import { LayoutError } from "../../src/storage/layout.ts";
+import { LayoutError } from "../../src/base/layout.ts";
 import { ROW_TABLES } from "../../src/storage/schema.ts";
 import {
   CHUNK_BYTES,

@@ -12,7 +12,6 @@ export const deleteKey = operation({
   result: { deleted: flag(10), previous: previous(11) },
   access: ({ key }) => [keyAccess("write", key)],
   changedKeysMax: () => 1,
-  keptBytes: ({ key }) => key.length,
   apply(operation, draft) {
     const { key, condition } = operation;
     const failed = condition === undefined ? undefined : conditionFailure(condition, draft.get(key));

@@ -3,7 +3,6 @@ import { concatBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { decimalText, parseDecimal, within64Bits } from "../decimal.ts";
-import type { Draft } from "../draft.ts";
 import { fence, field, flag, key, previous } from "../fields.ts";
 import { invalidChangeReason } from "../invalid-change-reason.ts";
 import { mergeJson } from "../json-merge.ts";
@@ -46,12 +45,11 @@ export const modify = operation({
   },
   access: ({ key }) => [keyAccess("write", key)],
   changedKeysMax: () => 1,
-  keptBytes: ({ key, change }) => key.length + change.argument.length,
   needsSpace: () => true,
   apply(operation, draft) {
     const { key, returnsValue } = operation;
     const previous = draft.get(key);
-    const next = nextValue(operation.change, previous, draft);
+    const next = nextValue(operation.change, previous);
     if (next.kind === "refused") return { kind: "failure", failure: next.failure };
     const changed = next.kind === "value";
     const { value, createRevision, modRevision, version } = changed
@@ -74,7 +72,7 @@ export const modify = operation({
 });
 
 /** The value that a change makes of the present one. */
-export function nextValue(change: Change, present: KeyRecord | undefined, draft: Draft): Next {
+export function nextValue(change: Change, present: KeyRecord | undefined): Next {
   const { argument } = change;
   switch (change.kind) {
     case "incr":
@@ -86,14 +84,10 @@ export function nextValue(change: Change, present: KeyRecord | undefined, draft:
     case "prepend":
       return joined([argument, present?.value ?? EMPTY_BYTES]);
     case "set-if-absent":
-      return present === undefined
-        ? { kind: "value", value: draft.keep(argument) }
-        : { kind: "same", record: present };
+      return present === undefined ? { kind: "value", value: argument } : { kind: "same", record: present };
     case "cas": {
       const failed = valueFailure(change.expected, present);
-      return failed === undefined
-        ? { kind: "value", value: draft.keep(argument) }
-        : { kind: "refused", failure: failed };
+      return failed === undefined ? { kind: "value", value: argument } : { kind: "refused", failure: failed };
     }
     case "json-merge":
       return merged(present, argument);

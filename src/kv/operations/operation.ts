@@ -37,8 +37,6 @@ interface Traits<Asked> {
   invalidReason(operation: Asked): Failure | undefined;
   /** Keys that it changes at most. */
   changedKeysMax(operation: Asked): number;
-  /** Keys and values in it that the store may keep, in bytes. */
-  keptBytes(operation: Asked): number;
   /** Whether it is about a lease. A principal that may access only some keys finds no leases but its own. */
   namesLease(operation: Asked): boolean;
   /** Whether there may be more leases, or more keys that do not stay, after it. */
@@ -50,7 +48,6 @@ interface Traits<Asked> {
 const PLAIN: Traits<unknown> = {
   invalidReason: () => undefined,
   changedKeysMax: () => 0,
-  keptBytes: () => 0,
   namesLease: () => false,
   addsExpiries: () => false,
   needsSpace: () => false,

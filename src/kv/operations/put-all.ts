@@ -20,11 +20,6 @@ export const putAll = operation({
   access: ({ entries }) => entries.map(({ key }) => keyAccess("write", key)),
   namesLease: ({ entries }) => entries.some(({ lifetime }) => lifetime?.kind === "lease"),
   changedKeysMax: ({ entries }) => entries.length,
-  keptBytes({ entries }) {
-    let bytes = 0;
-    for (const { key, value } of entries) bytes += key.length + value.length;
-    return bytes;
-  },
   addsExpiries: ({ entries }) => entries.some(({ lifetime }) => lifetime !== undefined),
   needsSpace: () => true,
   apply({ entries, owner }, draft) {
@@ -35,7 +30,7 @@ export const putAll = operation({
         draft.undo();
         return { kind: "failure", failure: failed };
       }
-      draft.put(key, draft.keep(value), expiryOf(lifetime, key, draft));
+      draft.put(key, value, expiryOf(lifetime, key, draft));
     }
     return { kind: "result", result: { kind: "put-all", revision: draft.revision, count: entries.length } };
   },

@@ -19,7 +19,6 @@ export const put = operation({
   access: ({ key }) => [keyAccess("write", key)],
   namesLease: ({ lifetime }) => lifetime?.kind === "lease",
   changedKeysMax: () => 1,
-  keptBytes: ({ key, value }) => key.length + value.length,
   addsExpiries: ({ lifetime }) => lifetime !== undefined,
   needsSpace: () => true,
   apply(operation, draft) {
@@ -27,7 +26,7 @@ export const put = operation({
     const unmet = condition === undefined ? undefined : conditionFailure(condition, draft.get(key));
     const failed = unmet ?? lifetimeFailure(lifetime, owner, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
-    const { record, previous } = draft.put(key, draft.keep(operation.value), expiryOf(lifetime, key, draft));
+    const { record, previous } = draft.put(key, operation.value, expiryOf(lifetime, key, draft));
     const { createRevision, modRevision, version } = record;
     const answered = operation.previous ? previous : undefined;
     return {

@@ -19,13 +19,6 @@ export function changedBySteps(steps: readonly TxnStep[]): number {
   return keys;
 }
 
-/** Keys and values of the steps that the store may keep, in bytes. */
-export function keptBySteps(steps: readonly TxnStep[]): number {
-  let bytes = 0;
-  for (const step of steps) if (step.kind !== "get" && step.kind !== "delete-range") bytes += stepBytes(step);
-  return bytes;
-}
-
 export function stepBytes(step: TxnStep): number {
   switch (step.kind) {
     case "put":

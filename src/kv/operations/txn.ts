@@ -13,7 +13,7 @@ import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { nextValue } from "./modify.ts";
 import { operation } from "./operation.ts";
 import { rangeKeys } from "./range-keys.ts";
-import { changedBySteps, keptBySteps, stepAccess, stepsOf } from "./txn-steps.ts";
+import { changedBySteps, stepAccess, stepsOf } from "./txn-steps.ts";
 
 /** If all compares hold the steps are done, in order, otherwise the others: all of a list or nothing. */
 export const txn = operation({
@@ -35,7 +35,6 @@ export const txn = operation({
   namesLease: (operation) =>
     stepsOf(operation).some((step) => step.kind === "put" && step.lifetime?.kind === "lease"),
   changedKeysMax: ({ steps, otherwise }) => Math.max(changedBySteps(steps), changedBySteps(otherwise)),
-  keptBytes: ({ steps, otherwise }) => Math.max(keptBySteps(steps), keptBySteps(otherwise)),
   addsExpiries: (operation) =>
     stepsOf(operation).some(
       (step) =>
@@ -80,7 +79,7 @@ function perform(step: TxnStep, draft: Draft, { owner, keysLeft }: Terms): Perfo
       const { key, value, lifetime } = step;
       const failure = lifetimeFailure(lifetime, owner, draft);
       if (failure !== undefined) return { kind: "refused", failure };
-      const { record, previous } = draft.put(key, draft.keep(value), expiryOf(lifetime, key, draft));
+      const { record, previous } = draft.put(key, value, expiryOf(lifetime, key, draft));
       const { createRevision, version } = record;
       return { kind: "put", createRevision, version, previous: step.previous ? previous : undefined };
     }
@@ -103,7 +102,7 @@ function perform(step: TxnStep, draft: Draft, { owner, keysLeft }: Terms): Perfo
 function modify(step: Extract<TxnStep, { kind: "modify" }>, draft: Draft): Performed {
   const { key, newTtlMs } = step;
   const present = draft.get(key);
-  const next = nextValue(step.change, present, draft);
+  const next = nextValue(step.change, present);
   if (next.kind === "refused") return next;
   const { createRevision, version } =
     next.kind === "same"

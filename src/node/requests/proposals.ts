@@ -1,6 +1,7 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../base/limits.ts";
+import { SerialMap } from "../../base/serial-map.ts";
 import type { Batch } from "../../kv/command.ts";
 import { changedKeysMax } from "../../kv/operation-size.ts";
 import type { Value } from "../../paxos/value.ts";
@@ -39,7 +40,7 @@ export class Proposals {
   #queue: Admitted[] = [];
   #head = 0;
   #queuedBytes = 0;
-  readonly #bySlot = new Map<Slot, ProposedBatch>();
+  #bySlot = new SerialMap<ProposedBatch>();
 
   get isFull(): boolean {
     return this.queued >= QUEUED_COMMANDS_MAX || this.#queuedBytes >= QUEUED_BYTES_MAX;
@@ -107,7 +108,7 @@ export class Proposals {
     this.#queue = [];
     this.#head = 0;
     this.#queuedBytes = 0;
-    this.#bySlot.clear();
+    this.#bySlot = new SerialMap();
     return { queued, proposed };
   }
 }

@@ -1,4 +1,5 @@
 import type { Slot } from "../../base/ids.ts";
+import { SerialMap } from "../../base/serial-map.ts";
 import type { Rights } from "../../kv/rights.ts";
 import type { Request } from "../../wire/client-messages.ts";
 import type { Origin } from "../replies.ts";
@@ -45,7 +46,7 @@ export const WAITING_READS_MAX = 65_536;
  */
 export class WaitingReads {
   #arrived: WaitingRead[] = [];
-  readonly #confirming = new Map<number, Question>();
+  readonly #confirming = new SerialMap<Question>();
   readonly #applying: { readonly floor: Floor; readonly reads: readonly WaitingRead[] }[] = [];
   #nextId = 1;
   #count = 0;
@@ -126,7 +127,7 @@ export class WaitingReads {
       taken.push({ read, confirmed });
       return false;
     };
-    for (const [id, { askedMs, reads }] of this.#confirming) {
+    for (const [id, { askedMs, reads }] of this.#confirming.entries()) {
       const live = reads.filter(isLeft(false));
       if (live.length !== reads.length) {
         this.#count -= reads.length - live.length;

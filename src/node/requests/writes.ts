@@ -60,10 +60,10 @@ export class Writes {
   }
 
   /** Admits a command, or answers why not. */
-  admit(origin: Origin, encoded: EncodedCommand): void {
+  admit(origin: Origin, { bytes, command }: EncodedCommand): void {
     const { state, time, space, replies } = this.#deps;
     const { machine } = state;
-    const refusal = admissionRefusal(encoded.command, {
+    const refusal = admissionRefusal(command, {
       timeMs: time.timeMs,
       isFull: this.#proposals.isFull || !state.hasRoom,
       results: machine.tableSize,
@@ -71,7 +71,7 @@ export class Writes {
       principals: machine.principals.size,
       noSpace: space.refusal,
     });
-    if (refusal === undefined) this.#proposals.enqueue({ origin, ...encoded });
+    if (refusal === undefined) this.#proposals.enqueue({ origin, bytes, command });
     else replies.refuse(origin, refusal);
   }
 

@@ -1,11 +1,11 @@
 import { toHex } from "../../../base/bytes.ts";
 import { KvdError } from "../../../base/errors.ts";
 import { type Slot, slot } from "../../../base/ids.ts";
+import { LayoutError } from "../../../base/layout.ts";
 import type { Address } from "../../../base/seams.ts";
 import type { Client } from "../../../client/client.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
-import { LayoutError } from "../../../storage/layout.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import { SnapshotFileWriter } from "../../../storage/snapshot-file.ts";
 import { decodeManifest } from "../../../storage/snapshot-manifest.ts";

@@ -1,5 +1,5 @@
 import t from "tap";
-import { newBytes } from "../../src/storage/new-bytes.ts";
+import { newBytes } from "../../src/base/new-bytes.ts";
 
 t.test("memory for a record has its length, is zero, and belongs to no other record", async (t) => {
   // Enough for several blocks, with lengths on both sides of what is shared.

@@ -1,6 +1,7 @@
 import t from "tap";
-import { countDeletes, decodeEvents, decodeTombstone, encodeEvents } from "../../src/storage/event-rows.ts";
-import { LayoutError } from "../../src/storage/layout.ts";
+import { LayoutError } from "../../src/base/layout.ts";
+import { countDeletes, decodeEvents, encodeEvents } from "../../src/kv/event-layout.ts";
+import { decodeTombstone } from "../../src/storage/tombstone-rows.ts";
 
 const EVENTS = [
   {
@@ -21,7 +22,7 @@ const EVENTS = [
 t.test(
   "changes are read as they were written, and their deletes are counted without reading them",
   async (t) => {
-    const row = encodeEvents(EVENTS, 9);
+    const row = encodeEvents(EVENTS);
     t.same(row.subarray(0, 9), new Uint8Array(9));
     const body = row.subarray(9);
     t.same(decodeEvents(body), EVENTS);
@@ -30,7 +31,7 @@ t.test(
 );
 
 t.test("a body that ends early, or late, is refused", async (t) => {
-  const body = encodeEvents(EVENTS);
+  const body = encodeEvents(EVENTS).subarray(9);
   for (let length = 0; length < body.length; length++)
     t.throws(() => decodeEvents(body.subarray(0, length)), LayoutError);
   t.throws(() => decodeEvents(Uint8Array.of(...body, 0)), LayoutError);

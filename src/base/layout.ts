@@ -1,4 +1,5 @@
-import { assert } from "../base/assert.ts";
+import { assert } from "./assert.ts";
+import { EMPTY_BYTES } from "./bytes.ts";
 import { newBytes } from "./new-bytes.ts";
 
 /** The bytes of a record do not have the layout that its type demands. */
@@ -8,13 +9,32 @@ export class LayoutError extends Error {
 
 const TWO_TO_32 = 2 ** 32;
 
+/**
+ * Writes the low 32 bits, big-endian. A DataView for a few bytes would cost more than writing them: it also moves a
+ * small array out of the heap.
+ */
+export function putU32(bytes: Uint8Array, offset: number, value: number): void {
+  bytes[offset] = value >>> 24;
+  bytes[offset + 1] = value >>> 16;
+  bytes[offset + 2] = value >>> 8;
+  bytes[offset + 3] = value;
+}
+
+/** Reads what `putU32` wrote. The caller checks the bounds. */
+export function getU32(bytes: Uint8Array, offset: number): number {
+  let value = 0;
+  for (let index = 0; index < 4; index++) value = (value << 8) | (bytes[offset + index] as number);
+  return value >>> 0;
+}
+
 /** Writes a safe integer >= 0 as 8 bytes, big-endian, so that byte order is number order. */
 export function putSafeInteger(view: DataView, offset: number, value: number): void {
   // Here and below the message does not name the value: building the text would cost more than the write
   // itself.
   assert(Number.isSafeInteger(value) && value >= 0, "a stored number is a safe integer >= 0");
   view.setUint32(offset, Math.floor(value / TWO_TO_32));
-  view.setUint32(offset + 4, value % TWO_TO_32);
+  // The store keeps the low 32 bits.
+  view.setUint32(offset + 4, value);
 }
 
 /** Reads a number that `putSafeInteger` wrote. Throws LayoutError when it is no safe integer. */
@@ -34,6 +54,22 @@ export class FieldWriter {
     this.#length = start;
     this.#bytes = newBytes(Math.max(capacity, start));
     this.#view = viewOf(this.#bytes);
+  }
+
+  /** The offset of the next field. */
+  get length(): number {
+    return this.#length;
+  }
+
+  /** All of the writer's memory. The writer replaces it only when a field does not fit. */
+  get memory(): Uint8Array {
+    return this.#bytes;
+  }
+
+  /** Leaves `count` bytes as zeros. */
+  skip(count: number): this {
+    this.#reserve(count);
+    return this;
   }
 
   u8(value: number): this {
@@ -77,7 +113,7 @@ export class FieldWriter {
 
   /** The written bytes. They belong to the caller, so the writer must not be used afterwards. */
   finish(): Uint8Array {
-    return this.#bytes.subarray(0, this.#length);
+    return this.#length === this.#bytes.length ? this.#bytes : this.#bytes.subarray(0, this.#length);
   }
 
   /** Makes room for `count` bytes and returns their offset. Replaces the memory when it has to grow. */
@@ -105,6 +141,17 @@ export class FieldReader {
     this.#view = viewOf(bytes);
   }
 
+  /** Goes on reading at `offset`. */
+  seek(offset: number): this {
+    this.#offset = offset;
+    return this;
+  }
+
+  skip(count: number): this {
+    this.#take(count);
+    return this;
+  }
+
   u8(): number {
     return this.#view.getUint8(this.#take(1));
   }
@@ -124,6 +171,8 @@ export class FieldReader {
   /** A view of the bytes that the reader was given. */
   bytes(): Uint8Array {
     const length = this.u32();
+    // An empty view would keep all of the memory alive.
+    if (length === 0) return EMPTY_BYTES;
     const offset = this.#take(length);
     return this.#bytes.subarray(offset, offset + length);
   }

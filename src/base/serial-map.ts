@@ -1,0 +1,79 @@
+/**
+ * A map for keys that count upwards and leave soon, such as the numbers of requests under way. Keys are safe
+ * integers from 0 on.
+ *
+ * A `Map` that is used like this keeps replacing its table, and V8 links each old table to the next. Once one of them
+ * is in the old generation, all later tables and their deleted values follow it there. This map uses one ring of
+ * cells again and again instead.
+ */
+export class SerialMap<Value extends object> {
+  /** A key's cell is the key modulo their length, which is a power of two. */
+  #keys: number[] = [0];
+  #values: (Value | undefined)[] = [undefined];
+  /** Entries that stayed until a later key needed their cell. */
+  #displaced: Map<number, Value> | undefined;
+  #size = 0;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  get(key: number): Value | undefined {
+    const cell = this.#cellOf(key);
+    return this.#keys[cell] === key ? this.#values[cell] : this.#displaced?.get(key);
+  }
+
+  set(key: number, value: Value): void {
+    this.delete(key);
+    if (this.#size * 2 > this.#keys.length) this.#grow();
+    this.#place(key, value);
+    this.#size++;
+  }
+
+  delete(key: number): void {
+    if (this.get(key) === undefined) return;
+    const cell = this.#cellOf(key);
+    if (this.#keys[cell] === key) this.#values[cell] = undefined;
+    else this.#displaced?.delete(key);
+    this.#size--;
+  }
+
+  /** A copy of the entries, ascending by key. */
+  entries(): (readonly [number, Value])[] {
+    if (this.#size === 0) return [];
+    const entries = [...(this.#displaced ?? [])];
+    this.#values.forEach((value, cell) => {
+      if (value !== undefined) entries.push([this.#keys[cell] as number, value]);
+    });
+    return entries.sort((left, right) => left[0] - right[0]);
+  }
+
+  /** A copy of the values, ascending by key. */
+  values(): Value[] {
+    return this.entries().map(([, value]) => value);
+  }
+
+  #cellOf(key: number): number {
+    return key & (this.#keys.length - 1);
+  }
+
+  #place(key: number, value: Value): void {
+    const cell = this.#cellOf(key);
+    const present = this.#values[cell];
+    if (present !== undefined) {
+      this.#displaced ??= new Map();
+      this.#displaced.set(this.#keys[cell] as number, present);
+    }
+    this.#keys[cell] = key;
+    this.#values[cell] = value;
+  }
+
+  #grow(): void {
+    const entries = this.entries();
+    const length = 2 * this.#keys.length;
+    this.#keys = new Array<number>(length).fill(0);
+    this.#values = new Array<Value | undefined>(length).fill(undefined);
+    this.#displaced = undefined;
+    for (const [key, value] of entries) this.#place(key, value);
+  }
+}

@@ -1,0 +1,95 @@
+import { FieldReader, FieldWriter } from "../base/layout.ts";
+import type { KeyEvent } from "./event.ts";
+import type { KeyRecord } from "./key-record.ts";
+
+/**
+ * The bytes of a row of changes, which are the same in memory and on disk. Readers throw LayoutError, and the
+ * arrays that they return are views.
+ *
+ *   row     header of the storage, number of changes, number of deletes among them, changes
+ *   change  1 for a put or 0 for a delete, key, revision, previous revision
+ *           and for a put: create revision, version, lease id, value
+ */
+
+/** Each row begins with this many zeros, so that the storage can add its checksum without a copy. */
+export const ROW_HEADER_BYTES = 9;
+const COUNTS_BYTES = 8;
+const CHANGE_BYTES = 21;
+const RECORD_BYTES = 28;
+const REVISION_BYTES = 8;
+
+/** The length of the row that holds these changes. */
+export function eventRowBytes(events: readonly KeyEvent[]): number {
+  let bytes = ROW_HEADER_BYTES + COUNTS_BYTES;
+  for (const { key, record } of events)
+    bytes += CHANGE_BYTES + key.length + (record === undefined ? 0 : RECORD_BYTES + record.value.length);
+  return bytes;
+}
+
+/** Begins a row. Call `writeEvent` for each of its changes afterwards. */
+export function writeRowHead(writer: FieldWriter, events: readonly KeyEvent[]): void {
+  let deletes = 0;
+  for (const { record } of events) if (record === undefined) deletes++;
+  writer.skip(ROW_HEADER_BYTES).u32(events.length).u32(deletes);
+}
+
+export function writeEvent(writer: FieldWriter, { key, revision, previousRevision, record }: KeyEvent): void {
+  writer.u8(record === undefined ? 0 : 1).bytes(key);
+  writer.safeInteger(revision).safeInteger(previousRevision);
+  if (record === undefined) return;
+  writer.safeInteger(record.createRevision).safeInteger(record.version);
+  writer.safeInteger(record.leaseId).bytes(record.value);
+}
+
+/** A whole row, in new memory. */
+export function encodeEvents(events: readonly KeyEvent[]): Uint8Array {
+  const writer = new FieldWriter(eventRowBytes(events));
+  writeRowHead(writer, events);
+  for (const event of events) writeEvent(writer, event);
+  return writer.finish();
+}
+
+/** `body` is a row without its header. */
+export function decodeEvents(body: Uint8Array): KeyEvent[] {
+  const reader = new FieldReader(body);
+  const count = reader.u32();
+  reader.u32();
+  const events: KeyEvent[] = [];
+  for (let index = 0; index < count; index++) events.push(readEvent(reader));
+  reader.finish();
+  return events;
+}
+
+/** The number of deletes in the body of a row, read without decoding the changes. */
+export function countDeletes(body: Uint8Array): number {
+  const reader = new FieldReader(body);
+  reader.u32();
+  return reader.u32();
+}
+
+/** Reads only the key of a change. */
+export function readEventKey(reader: FieldReader): Uint8Array {
+  return reader.skip(1).bytes();
+}
+
+/** Reads only the record of a change; undefined for a delete. */
+export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
+  if (reader.u8() !== 1) return undefined;
+  const revision = reader.skip(reader.u32()).safeInteger();
+  return readRecord(reader.skip(REVISION_BYTES), revision);
+}
+
+function readEvent(reader: FieldReader): KeyEvent {
+  const isPresent = reader.u8() === 1;
+  const key = reader.bytes();
+  const revision = reader.safeInteger();
+  const previousRevision = reader.safeInteger();
+  return { key, revision, record: isPresent ? readRecord(reader, revision) : undefined, previousRevision };
+}
+
+function readRecord(reader: FieldReader, modRevision: number): KeyRecord {
+  const createRevision = reader.safeInteger();
+  const version = reader.safeInteger();
+  const leaseId = reader.safeInteger();
+  return { value: reader.bytes(), createRevision, modRevision, version, leaseId };
+}

@@ -1,0 +1,176 @@
+import { assert } from "../base/assert.ts";
+import { FieldReader, FieldWriter } from "../base/layout.ts";
+import type { KeyEvent } from "./event.ts";
+import {
+  decodeEvents,
+  eventRowBytes,
+  ROW_HEADER_BYTES,
+  readEventKey,
+  readEventRecord,
+  writeEvent,
+  writeRowHead,
+} from "./event-layout.ts";
+import type { KeyInterval, KeyRecord } from "./key-record.ts";
+import { keyText } from "./key-text.ts";
+import { SortedKeys } from "./sorted-keys.ts";
+import type { EventRow, KeyRow } from "./state.ts";
+
+/** Blocks grow between these sizes, so that a quiet node needs little memory and a busy one few allocations. */
+const BLOCK_BYTES_MIN = 8 * 1024;
+const BLOCK_BYTES_MAX = 128 * 1024;
+/** The heap memory of a row's object, or of an entry in the index without its text, roughly. */
+const ENTRY_BYTES = 80;
+
+/**
+ * The place of a change: its block's number times BLOCK_BYTES_MAX, plus its offset. A block that is larger holds
+ * only one change.
+ */
+type Position = number;
+
+/**
+ * Consecutive changes of keys, packed into blocks in the layout that they have on disk, and an index of each key's
+ * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
+ * and then mark it again and again, which took a fifth of a busy node's processor time.
+ */
+export class PackedChanges {
+  readonly #blocks: FieldReader[] = [];
+  readonly #rows: EventRow[] = [];
+  readonly #index = new Map<string, Position>();
+  /** Made for the first range: most generations never see one. */
+  #order: SortedKeys | undefined;
+  #writer: FieldWriter | undefined;
+  #firstRevision: number | undefined;
+  #bytes = 0;
+
+  /** Ascending. */
+  get rows(): readonly EventRow[] {
+    return this.#rows;
+  }
+
+  /** Undefined before the first change. */
+  get firstRevision(): number | undefined {
+    return this.#firstRevision;
+  }
+
+  /** The number of different keys. */
+  get keyCount(): number {
+    return this.#index.size;
+  }
+
+  /** The memory in use, roughly. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Copies the changes, so the caller's memory is free afterwards. */
+  add(row: EventRow): void {
+    const { events } = row;
+    const writer = this.#writerFor(eventRowBytes(events));
+    const start = writer.length;
+    const block = (this.#blocks.length - 1) * BLOCK_BYTES_MAX;
+    writeRowHead(writer, events);
+    for (const event of events) {
+      assert(writer.length < BLOCK_BYTES_MAX, "a large change has a row of its own");
+      this.#point(keyText(event.key), block + writer.length);
+      writeEvent(writer, event);
+    }
+    this.#rows.push(new PackedEventRow(row, writer.memory, start, writer.length));
+    this.#firstRevision ??= events[0]?.revision;
+    this.#bytes += ENTRY_BYTES;
+  }
+
+  /** The row of a key, by its text; undefined when none of the changes is of this key. */
+  get(text: string): KeyRow | undefined {
+    const position = this.#index.get(text);
+    return position === undefined ? undefined : this.#keyRow(position);
+  }
+
+  /** The rows of all keys, in the order of their first changes. */
+  keyRows(): KeyRow[] {
+    return Array.from(this.#index.values(), (position) => this.#keyRow(position));
+  }
+
+  /** The rows of the keys in an interval, ascending. */
+  *within({ start, end }: KeyInterval): Iterable<KeyRow> {
+    if (this.#order === undefined) {
+      this.#order = new SortedKeys(() => true);
+      for (const text of this.#index.keys()) this.#order.add(text);
+    }
+    const endText = end && keyText(end);
+    for (const text of this.#order.from(keyText(start))) {
+      if (endText !== undefined && text >= endText) return;
+      yield this.get(text) as KeyRow;
+    }
+  }
+
+  #point(text: string, position: Position): void {
+    const countBefore = this.#index.size;
+    this.#index.set(text, position);
+    if (this.#index.size === countBefore) return;
+    this.#order?.add(text);
+    this.#bytes += ENTRY_BYTES + text.length;
+  }
+
+  #keyRow(position: Position): KeyRow {
+    const block = this.#blocks[Math.floor(position / BLOCK_BYTES_MAX)] as FieldReader;
+    return new PackedKeyRow(block, position % BLOCK_BYTES_MAX);
+  }
+
+  #writerFor(rowBytes: number): FieldWriter {
+    const last = this.#writer;
+    if (last !== undefined && last.length + rowBytes <= last.memory.length) return last;
+    const usualBytes = Math.min(BLOCK_BYTES_MIN + this.#bytes, BLOCK_BYTES_MAX);
+    // A multiple of the row's length wastes nothing when all rows are alike.
+    const writer = new FieldWriter(Math.max(1, Math.floor(usualBytes / rowBytes)) * rowBytes);
+    this.#writer = writer;
+    this.#blocks.push(new FieldReader(writer.memory));
+    this.#bytes += writer.memory.length;
+    return writer;
+  }
+}
+
+/** A row of changes that is decoded only when it is read. */
+class PackedEventRow implements EventRow {
+  readonly table = "events";
+  readonly revision: number;
+  readonly part: number;
+  readonly #block: Uint8Array;
+  readonly #start: number;
+  readonly #end: number;
+
+  constructor({ revision, part }: EventRow, block: Uint8Array, start: number, end: number) {
+    this.revision = revision;
+    this.part = part;
+    this.#block = block;
+    this.#start = start;
+    this.#end = end;
+  }
+
+  get encoded(): Uint8Array {
+    return this.#block.subarray(this.#start, this.#end);
+  }
+
+  get events(): readonly KeyEvent[] {
+    return decodeEvents(this.#block.subarray(this.#start + ROW_HEADER_BYTES, this.#end));
+  }
+}
+
+/** A key's row, read in place from its last change. */
+class PackedKeyRow implements KeyRow {
+  readonly table = "keys";
+  readonly #block: FieldReader;
+  readonly #offset: number;
+
+  constructor(block: FieldReader, offset: number) {
+    this.#block = block;
+    this.#offset = offset;
+  }
+
+  get key(): Uint8Array {
+    return readEventKey(this.#block.seek(this.#offset));
+  }
+
+  get record(): KeyRecord | undefined {
+    return readEventRecord(this.#block.seek(this.#offset));
+  }
+}
