@@ -2,9 +2,9 @@ import { unreachable } from "../base/assert.ts";
 import type { Failure } from "../base/errors.ts";
 import { failure } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
-import { TICK_MS } from "../base/limits.ts";
-import type { Address, Random, Timer } from "../base/seams.ts";
+import type { Address, Random } from "../base/seams.ts";
 import { SerialMap } from "../base/serial-map.ts";
+import { Ticker } from "../base/ticker.ts";
 import type { LinkId } from "../transport/service.ts";
 import { encodeRequest } from "../wire/client-codec.ts";
 import type { Reply } from "../wire/client-messages.ts";
@@ -22,7 +22,9 @@ export const OUTSTANDING_MAX = 65_536;
 /** Outstanding calls are looked over this often: one timer for all of them. */
 const SWEEP_MS = 50;
 /** A tick this late means that the process itself was held up. */
-const LATE_TICK_MS = 100;
+const LATE_TICK_MS = 90;
+/** Without calls, ticks only keep the links alive. */
+const REST_MS = 250;
 /** A node that lives but does not answer an attempt for this long has it tried elsewhere; doubles with each. */
 const ATTEMPT_PATIENCE_MS = 2_000;
 /** The same for a node that has to pass the request on to a leader: that one may be the dead one. */
@@ -38,14 +40,13 @@ export class Dispatcher implements LinksHandler {
   readonly links: Links;
   readonly #deps: LinksDeps;
   readonly #random: Random;
-  readonly #ticker: Timer;
+  readonly #ticker: Ticker;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
   readonly #attempts = new SerialMap<Call>();
   #parked: Call[] = [];
   #backingOff: Call[] = [];
   #lastId = 0;
   #unsettled = 0;
-  #lastTickMs: number;
   /** A process whose ticks all come late is not forgiven each of them: its requests would never be over. */
   #wasLate = false;
   #lastSweepMs: number;
@@ -61,9 +62,9 @@ export class Dispatcher implements LinksHandler {
     this.#deps = deps;
     this.#random = deps.random;
     this.links = new Links({ directory: this.directory, time: this.time, handler: this }, deps);
-    this.#lastTickMs = deps.clock.nowMs();
-    this.#lastSweepMs = this.#lastTickMs;
-    this.#ticker = deps.timers.every(TICK_MS, () => this.#tick());
+    this.#lastSweepMs = deps.clock.nowMs();
+    this.#ticker = new Ticker(deps, (lateMs) => this.#tick(lateMs));
+    this.#ticker.start();
   }
 
   start(options: CallOptions): Call {
@@ -77,6 +78,7 @@ export class Dispatcher implements LinksHandler {
       );
       return call;
     }
+    this.#ticker.wake();
     this.#unsettled += 1;
     if (call.target.kind === "replica") this.#replicaReads += 1;
     this.#dispatch(call, this.#deps.clock.nowMs());
@@ -94,7 +96,7 @@ export class Dispatcher implements LinksHandler {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#ticker.cancel();
+    this.#ticker.stop();
     for (const call of this.#unsettledCalls()) this.abandon(call, "the client was closed");
     this.links.close();
   }
@@ -269,21 +271,22 @@ export class Dispatcher implements LinksHandler {
     call.fail(final);
   }
 
-  #tick(): void {
+  #tick(lateMs: number): void {
     const nowMs = this.#deps.clock.nowMs();
-    this.#wasLate = nowMs - this.#lastTickMs > LATE_TICK_MS && !this.#wasLate;
+    this.#wasLate = lateMs > LATE_TICK_MS && !this.#wasLate;
     if (this.#wasLate) {
       // What arrived meanwhile is read before anyone is judged.
       this.links.forgiveSilence(nowMs);
       this.#lastSweepMs = nowMs;
     }
-    this.#lastTickMs = nowMs;
     this.#wakeBackedOff(nowMs);
     if (nowMs - this.#lastSweepMs >= SWEEP_MS) {
       this.#lastSweepMs = nowMs;
       this.#sweep(nowMs);
     }
     this.links.tick(nowMs);
+    if (this.#unsettled > 0) this.#ticker.wake();
+    else this.#ticker.rest(REST_MS);
   }
 
   #wakeBackedOff(nowMs: number): void {

@@ -89,11 +89,7 @@ export class Group {
 
   /** Tells the protocol one thing that happened, and does all that follows from it. */
   step(input: Input): void {
-    this.#perform(this.#take(input));
-    const { role, settled, epoch } = this.consensus.view;
-    // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
-    if (role === "follower") this.writes.stopLeading();
-    if (this.#roster.update(this.consensus.membership, settled === epoch)) this.#noteLeader();
+    this.#follow(this.#take(input));
   }
 
   /** These writes are on disk, and all that were made before them. */
@@ -118,14 +114,23 @@ export class Group {
     return this.queries.run() || isBehind;
   }
 
-  tick(): void {
-    this.step({ kind: "tick" });
+  /** Whether a leader is known and nothing is under way. */
+  get isIdle(): boolean {
+    const { leader, chosen, end, damaged, needed } = this.consensus.view;
+    return leader !== NOBODY && chosen === end && damaged === 0 && needed === undefined;
+  }
+
+  /** Checks all time-outs. True when this node leads and has sent its heartbeat. */
+  tick(): boolean {
+    const effects = this.#take({ kind: "tick" });
+    this.#follow(effects);
     const nowMs = this.#clock.nowMs();
     this.queries.expire();
     this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
     this.state.flush(nowMs, this.#onFlushed);
+    return effects.messages.some(({ message }) => message.kind === "heartbeat");
   }
 
   /** Gives leadership up, to `to` or to the best follower. */
@@ -139,6 +144,14 @@ export class Group {
     return effects;
   }
 
+  #follow(effects: Effects): void {
+    this.#perform(effects);
+    const { role, settled, epoch } = this.consensus.view;
+    // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
+    if (role === "follower") this.writes.stopLeading();
+    if (this.#roster.update(this.consensus.membership, settled === epoch)) this.#noteLeader();
+  }
+
   #perform(effects: Effects): void {
     for (const notice of effects.notices) {
       if (notice.kind === "serving") this.writes.onServing(this.consensus.view.chosen);
@@ -148,7 +161,8 @@ export class Group {
     if (!this.#commits.add(this.consensus.group, effects)) this.#mail.send(effects.messagesAfterWrites);
     if (effects.chosen.length > 0) {
       this.state.add(effects.chosen);
-      this.#apply();
+      // Other slots wait for the end of the turn, so that the next write of the log can begin first.
+      if (this.writes.isWaiting) this.#apply();
     }
     for (const { id, index } of effects.reads) this.queries.onOutcome(id, index);
   }

@@ -2,10 +2,12 @@ import { GROUP_ZERO } from "../base/ids.ts";
 import {
   ELECTION_TIMEOUT_MS_MAX,
   ELECTION_TIMEOUT_MS_MIN,
+  HEARTBEAT_MS,
   MESSAGE_BYTES_MAX,
   TICK_MS,
 } from "../base/limits.ts";
-import type { Timer } from "../base/seams.ts";
+import type { Address } from "../base/seams.ts";
+import { Ticker } from "../base/ticker.ts";
 import type { PrincipalTable } from "../kv/principal.ts";
 import type { ChangeRefusal } from "../paxos/change-refusal.ts";
 import type { LogTailBounds } from "../paxos/log-tail.ts";
@@ -37,7 +39,11 @@ import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
 import { State } from "./state/state.ts";
 
 /** A tick that comes later than this first takes the datagrams that wait: they may prove that a peer is alive. */
-const LATE_TICK_MS = 50;
+const LATE_TICK_MS = 40;
+/** An idle leader wakes for its heartbeats. The margin is for timers that fire early. */
+const LEADER_REST_MS = HEARTBEAT_MS + TICK_MS / 2;
+/** An idle follower ticks with each heartbeat, and wakes by itself only when one is overdue. */
+const FOLLOWER_REST_MS = LEADER_REST_MS + 2 * TICK_MS;
 const LINKS_MAX = 2048;
 const LINK_IDLE_MS = 30_000;
 /** A quarter of the shortest election time-out: from here on a leader's own writes are slow. */
@@ -75,8 +81,9 @@ export class KvdNode {
   readonly #group: Group;
   readonly #router: Router;
   readonly #status: Status;
-  #ticking: Timer | undefined;
-  #lastTickMs: number;
+  readonly #ticker: Ticker;
+  /** The heartbeat or acknowledgement in the datagram that is being received. */
+  #beat: "heartbeat" | "heartbeat-ack" | undefined;
   #isTurnScheduled = false;
   #isStopped = false;
 
@@ -86,7 +93,7 @@ export class KvdNode {
     const { identity } = storage;
     const { name } = ownMember(identity);
     this.#deps = deps;
-    this.#lastTickMs = clock.nowMs();
+    this.#ticker = new Ticker(deps, (lateMs) => this.#onTimer(lateMs));
     const health = new Health(deps, options.space, options.settings);
     const { counters, measures } = health;
     const consensus = new Consensus(GROUP_ZERO, deps, options.tail);
@@ -145,14 +152,8 @@ export class KvdNode {
 
   /** Listens and takes part. What the log holds above the state is applied meanwhile, in short turns. */
   start(): void {
-    const { network, clock, timers } = this.#deps;
-    network.onDatagram((datagram, from) => {
-      if (this.#isStopped) return;
-      this.#transport.receive(datagram, from, clock.nowMs());
-      this.#scheduleTurn();
-    });
-    this.#lastTickMs = clock.nowMs();
-    this.#ticking = timers.every(TICK_MS, () => this.#onTimer());
+    this.#deps.network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
+    this.#ticker.start();
     this.#scheduleTurn();
   }
 
@@ -164,7 +165,7 @@ export class KvdNode {
       this.#scheduleTurn();
       await this.#until(() => !this.#isLeading, 2 * ELECTION_TIMEOUT_MS_MAX);
     }
-    this.#ticking?.cancel();
+    this.#ticker.stop();
     this.#isStopped = true;
     const isQuiet = (): boolean => !this.#commits.isWriting && !this.#group.state.isFlushing;
     const isClosable = await this.#until(isQuiet, STOP_WRITES_MS_MAX);
@@ -226,12 +227,19 @@ export class KvdNode {
     });
   }
 
-  #onTimer(): void {
-    const { clock, timers } = this.#deps;
-    const nowMs = clock.nowMs();
-    const isLate = nowMs - this.#lastTickMs > LATE_TICK_MS;
-    this.#lastTickMs = nowMs;
-    if (isLate) timers.soon(() => this.#tick());
+  #onDatagram(datagram: Uint8Array, from: Address): void {
+    if (this.#isStopped) return;
+    const nowMs = this.#deps.clock.nowMs();
+    this.#transport.receive(datagram, from, nowMs);
+    const beat = this.#beat;
+    this.#beat = undefined;
+    if (beat === undefined) this.#ticker.wake();
+    if (beat === "heartbeat" && !this.#isLeading) this.#ticker.follow(FOLLOWER_REST_MS);
+    this.#scheduleTurn();
+  }
+
+  #onTimer(lateMs: number): void {
+    if (lateMs > LATE_TICK_MS) this.#deps.timers.soon(() => this.#tick());
     else this.#tick();
   }
 
@@ -244,13 +252,16 @@ export class KvdNode {
       this.#health.space.look({ logBytes: storage.logBytes(), stateBytes: group.state.bytes });
     this.#transport.tick(nowMs);
     this.#members.peers.tick(nowMs);
-    group.tick();
+    const hasBeaten = group.tick();
     this.#change(this.#members.founding.tick());
     this.#members.mail.withdraw(group.consensus.view);
     this.#router.tick();
     this.#change(this.#members.upkeep.tick());
     this.#principalsCopy.tick();
     this.#endTurn();
+    // Resting only makes time-outs less exact. Elections, writes and transfers of snapshots need exact ones.
+    if (!group.isIdle || this.#commits.isWriting) this.#ticker.wake();
+    else if (hasBeaten || this.#roster.members.length === 1) this.#ticker.rest(LEADER_REST_MS);
   }
 
   /** Has the leader propose this membership, if there is one. */
@@ -269,6 +280,8 @@ export class KvdNode {
   }
 
   #endTurn(): void {
+    // A follower's disk works on the new slots while this thread applies the chosen ones.
+    if (!this.#isLeading) this.#beginCommit();
     const hasMore = this.#group.endTurn();
     this.#members.peers.followRoster();
     // Accepts leave before the own write begins. Messages that must not are held by the commit queue.
@@ -304,7 +317,9 @@ export class KvdNode {
   #onPayload(link: LinkId, payload: Uint8Array): void {
     // Once the log names the disks of the members, nothing counts that another disk says.
     this.#members.peers.followRoster();
-    switch (payloadKind(payload)) {
+    const kind = payloadKind(payload);
+    if (kind !== "peer") this.#ticker.wake();
+    switch (kind) {
       case "peer":
         return this.#onPeerMessage(link, payload);
       case "snapshot":
@@ -329,6 +344,8 @@ export class KvdNode {
     if (!this.#members.peers.hears(from, message))
       return this.#health.counters.add("peer_message_from_newcomer");
     const group = this.#group;
+    if (message.kind === "heartbeat" || message.kind === "heartbeat-ack") this.#beat = message.kind;
+    else this.#ticker.wake();
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= group.consensus.view.promised)
       group.time.hear(timeMs, message.ballot);

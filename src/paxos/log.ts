@@ -3,8 +3,13 @@ import type { Slot } from "../base/ids.ts";
 import { PAGE_BYTES_MAX } from "../base/limits.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
 
-/** Chosen and durable entries stay in memory up to this many bytes, for members that are slightly behind. */
-const TAIL_BYTES_MAX = 8 * 1024 * 1024;
+/**
+ * Chosen and durable entries stay in memory up to this many bytes, for members that are slightly behind. A longer
+ * tail would outlive the young generation of the heap, and only a full collection would free it.
+ */
+const TAIL_BYTES_MAX = 256 * 1024;
+/** Chosen entries that may wait in memory for the disk. */
+const UNWRITTEN_BYTES_MAX = 16 * 1024 * 1024;
 /** Memory that an entry takes besides its bytes, for the objects around them. */
 const ENTRY_OVERHEAD_BYTES = 128;
 
@@ -88,7 +93,7 @@ export class Log {
 
   /** Whether memory holds far more than the tail, because the disk is slower than the network. */
   get isCrowded(): boolean {
-    return this.#heldBytes - this.#aheadBytes > 2 * TAIL_BYTES_MAX + PAGE_BYTES_MAX;
+    return this.#heldBytes - this.#aheadBytes > UNWRITTEN_BYTES_MAX + PAGE_BYTES_MAX;
   }
 
   isDamaged(slot: Slot): boolean {

@@ -64,7 +64,8 @@ export class LmdbStorage implements Storage {
   readonly #groups = new Map<GroupId, LogGroup>();
   readonly #groupDeps: LogGroupDeps;
   readonly #guard: HangGuard;
-  readonly #sweeping: Timer;
+  /** Runs only while there are rows to remove. */
+  #sweeping: Timer | undefined;
   #swept: Promise<unknown> = Promise.resolve();
   #isSweeping = false;
   #isClosing = false;
@@ -82,7 +83,6 @@ export class LmdbStorage implements Storage {
     this.#peers = log.peers;
     this.#groupDeps = { environment: log.environment, crypto, fatal };
     this.#guard = new HangGuard(parts.timers, fatal, "log");
-    this.#sweeping = parts.timers.every(QUIET_MS, () => this.#sweep());
     this.#snapshots = new LmdbSnapshots(
       {
         ...parts,
@@ -97,6 +97,7 @@ export class LmdbStorage implements Storage {
     for (const [group, found] of log.groups) {
       this.#groups.set(group, new LogGroup(this.#groupDeps, group, found));
     }
+    this.#watchGarbage();
   }
 
   get peers(): readonly PeerRecord[] {
@@ -136,6 +137,7 @@ export class LmdbStorage implements Storage {
         this.#guard.end();
         this.#writing = false;
         for (const group of touched) group.onDurable();
+        this.#watchGarbage();
         if (state !== undefined) this.#replaceState(state);
         done();
       },
@@ -162,7 +164,7 @@ export class LmdbStorage implements Storage {
 
   async close(): Promise<void> {
     assert(!this.#writing, "nothing is under way at close");
-    this.#sweeping.cancel();
+    this.#sweeping?.cancel();
     this.#isClosing = true;
     await this.#swept;
     await this.#snapshots.close();
@@ -174,6 +176,11 @@ export class LmdbStorage implements Storage {
     await this.#lock.release();
   }
 
+  #watchGarbage(): void {
+    for (const group of this.#groups.values())
+      if (group.hasGarbage) this.#sweeping ??= this.#parts.timers.every(QUIET_MS, () => this.#sweep());
+  }
+
   /**
    * Removes garbage while no log write is under way. A write that comes meanwhile waits for one small commit.
    */
@@ -183,7 +190,11 @@ export class LmdbStorage implements Storage {
     if (!wasQuiet || this.#writing || this.#isSweeping || this.#isClosing) return;
     const operations: RowOperation[] = [];
     for (const group of this.#groups.values()) if (group.hasGarbage) group.planRemoval(operations);
-    if (operations.length === 0) return;
+    if (operations.length === 0) {
+      this.#sweeping?.cancel();
+      this.#sweeping = undefined;
+      return;
+    }
     this.#isSweeping = true;
     this.#guard.begin();
     this.#swept = this.#environment.commit(operations).then(

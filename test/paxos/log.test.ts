@@ -24,7 +24,7 @@ t.test("storing heals a damaged slot", async (t) => {
 t.test("what is not on disk stays in memory, what is beyond the tail is read", async (t) => {
   const disk = new Map<number, LogEntry>();
   const log = new Log({ read: (at) => disk.get(at) }, FRESH_LOG);
-  const value = { kind: "batch", bytes: new Uint8Array(1024 * 1024) } as const;
+  const value = { kind: "batch", bytes: new Uint8Array(32 * 1024) } as const;
   for (let at = 1; at <= 12; at++) {
     log.store(entryOf(at, b(1, 1), value), at);
     log.advance();

@@ -59,6 +59,11 @@ export class Writes {
     return this.#compaction.lastBefore(this.#deps.time.timeMs - ageMs);
   }
 
+  /** Whether any command waits for its answer. */
+  get isWaiting(): boolean {
+    return !this.#proposals.isEmpty;
+  }
+
   /** Admits a command, or answers why not. */
   admit(origin: Origin, { bytes, command }: EncodedCommand): void {
     const { state, time, space, replies } = this.#deps;

@@ -1,0 +1,79 @@
+import { TICK_MS } from "./limits.ts";
+import type { Clock, Timer, Timers } from "./seams.ts";
+
+/** Ticks go on this long after the last event, for its acknowledgements and first retransmissions. */
+const AWAKE_TICKS = 10;
+
+export interface TickerDeps {
+  readonly clock: Pick<Clock, "nowMs">;
+  readonly timers: Pick<Timers, "after" | "every">;
+}
+
+/** Ticks every TICK_MS while something happens, and less often at rest: an idle process pays mostly for waking up. */
+export class Ticker {
+  readonly #deps: TickerDeps;
+  readonly #onTick: (lateMs: number) => void;
+  #state: "stopped" | "awake" | "resting" = "stopped";
+  #timer: Timer | undefined;
+  #dueMs = 0;
+  #quietTicks = 0;
+
+  /** `onTick` is told how long after its time the tick came. */
+  constructor(deps: TickerDeps, onTick: (lateMs: number) => void) {
+    this.#deps = deps;
+    this.#onTick = onTick;
+  }
+
+  start(): void {
+    this.#timer?.cancel();
+    this.#state = "awake";
+    this.#dueMs = this.#deps.clock.nowMs() + TICK_MS;
+    this.#timer = this.#deps.timers.every(TICK_MS, this.#tick);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#state = "stopped";
+  }
+
+  /** Call for each event that may set a time-out. */
+  wake(): void {
+    this.#quietTicks = 0;
+    // A tick that is due sooner stays as it is.
+    if (this.#state === "resting" && this.#dueMs - this.#deps.clock.nowMs() > TICK_MS) this.start();
+  }
+
+  /** Puts the next tick off until `delayMs` from now, unless something has happened lately. */
+  rest(delayMs: number): void {
+    if (this.#state === "stopped" || this.#quietTicks < AWAKE_TICKS) return;
+    this.#timer?.cancel();
+    this.#state = "resting";
+    this.#dueMs = this.#deps.clock.nowMs() + delayMs;
+    this.#timer = this.#deps.timers.after(delayMs, this.#tick);
+  }
+
+  /**
+   * Call for a regular event that wakes the process anyway. At rest it takes the timer's place, until it fails to
+   * come within `delayMs`.
+   */
+  follow(delayMs: number): void {
+    if (this.#quietTicks < AWAKE_TICKS) return;
+    if (this.#state !== "resting") return this.rest(delayMs);
+    const sinceMs = this.#deps.clock.nowMs() - (this.#dueMs - delayMs);
+    // An overdue timer is about to fire, and tells the owner how late it is.
+    if (sinceMs < TICK_MS || sinceMs > delayMs) return;
+    this.rest(delayMs);
+    this.#onTick(0);
+  }
+
+  readonly #tick = (): void => {
+    const nowMs = this.#deps.clock.nowMs();
+    const lateMs = nowMs - this.#dueMs;
+    const ended = this.#timer;
+    this.#dueMs = nowMs + TICK_MS;
+    this.#quietTicks++;
+    this.#onTick(lateMs);
+    // A rest lasts for one tick, unless the owner has asked for another.
+    if (this.#state === "resting" && this.#timer === ended) this.start();
+  };
+}
