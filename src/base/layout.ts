@@ -50,9 +50,10 @@ export class FieldWriter {
   #view: DataView;
   #length: number;
 
-  constructor(capacity = 128, start = 0) {
+  /** `room`: the memory to write into, or how many bytes to begin with. */
+  constructor(room: Uint8Array | number = 128, start = 0) {
     this.#length = start;
-    this.#bytes = newBytes(Math.max(capacity, start));
+    this.#bytes = typeof room === "number" ? newBytes(Math.max(room, start)) : room;
     this.#view = viewOf(this.#bytes);
   }
 
@@ -66,7 +67,7 @@ export class FieldWriter {
     return this.#bytes;
   }
 
-  /** Leaves `count` bytes as zeros. */
+  /** Leaves `count` bytes as they are. */
   skip(count: number): this {
     this.#reserve(count);
     return this;

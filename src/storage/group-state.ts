@@ -10,6 +10,7 @@ import type { EventRow, Expiry, Lease } from "../kv/state.ts";
 import { EventTrim, type StoredChanges } from "./event-trim.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
 import type { HangGuard } from "./hang-guard.ts";
+import type { GrowingCommit, LargeCommits } from "./large-commits.ts";
 import {
   failStop,
   type LmdbEnvironment,
@@ -39,9 +40,11 @@ import { decodeExecuted, decodeKeyRecord, encodeStateMark } from "./state-rows.t
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
 import { openStoredRow } from "./stored-row.ts";
 import { decodeTombstone } from "./tombstone-rows.ts";
+import { takeForTurn } from "./turn-rows.ts";
 
 export interface GroupStateDeps {
   readonly environment: LmdbEnvironment;
+  readonly commits: LargeCommits;
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
   readonly guard: HangGuard;
@@ -52,16 +55,11 @@ export interface GroupStateDeps {
 
 const ZERO_BYTE = new Uint8Array(1);
 
-/** Encoding a whole slice at once would hold up everything else for tens of milliseconds. */
-const ROWS_ENCODED_PER_TURN_MAX = 256;
-
 /** A flush between its start and its durable commit. */
 interface Flush {
   readonly slice: Slice;
   readonly done: () => void;
   readonly trim: EventTrim;
-  /** The rows encoded so far, in the slice's order. */
-  readonly operations: RowOperation[];
 }
 
 /** The applied state of one group in LMDB. */
@@ -139,7 +137,7 @@ export class GroupState implements StateStorage, WalkedState {
       counts: this.#mark.counts,
       revision: this.#mark.machine.revision,
     });
-    this.#flush = { slice, done, trim, operations: [] };
+    this.#flush = { slice, done, trim };
     this.#trim(this.#flush);
   }
 
@@ -166,25 +164,32 @@ export class GroupState implements StateStorage, WalkedState {
   }
 
   #trim(flush: Flush): void {
-    if (flush.trim.step()) this.#deps.timers.soon(() => this.#trim(flush));
-    else this.#encode(flush);
+    const { timers, commits } = this.#deps;
+    const { trim, slice } = flush;
+    if (trim.step()) return timers.soon(() => this.#trim(flush));
+    const operations = this.#operations(flush, (row) => trim.count(row));
+    this.#encode(flush, operations, commits.begin(trim.operations.length + slice.rows.length));
   }
 
-  #encode(flush: Flush): void {
-    const { rows } = flush.slice;
-    const { operations } = flush;
-    const end = Math.min(rows.length, operations.length + ROWS_ENCODED_PER_TURN_MAX);
-    for (let index = operations.length; index < end; index++) {
-      const row = rows[index] as StateRow;
-      operations.push(stateOperation(this.#deps.crypto, this.#group, row));
-      flush.trim.count(row);
+  /** All that a flush writes, encoded as it is read. Kept until the commit, it would burden the garbage collector. */
+  *#operations({ trim, slice }: Flush, onRow?: (row: StateRow) => void): Generator<RowOperation> {
+    yield* trim.operations;
+    for (const row of slice.rows) {
+      onRow?.(row);
+      yield stateOperation(this.#deps.crypto, this.#group, row);
     }
-    if (end < rows.length) this.#deps.timers.soon(() => this.#encode(flush));
-    else if (this.writer === undefined) this.#commit(flush);
-    else this.writer.whenRedone(() => this.#commit(flush));
   }
 
-  #commit({ slice, done, trim, operations }: Flush): void {
+  #encode(flush: Flush, operations: Iterator<RowOperation>, growing: GrowingCommit): void {
+    const { taken, hasEnded } = takeForTurn(operations);
+    growing.add(taken);
+    if (!hasEnded) this.#deps.timers.soon(() => this.#encode(flush, operations, growing));
+    else if (this.writer === undefined) this.#commit(flush, growing);
+    else this.writer.whenRedone(() => this.#commit(flush, growing));
+  }
+
+  #commit(flush: Flush, growing: GrowingCommit): void {
+    const { slice, done, trim } = flush;
     const { environment, guard, fatal } = this.#deps;
     const key = groupKey(this.#group);
     const { watermark, meta: machine, digest, stateHash, membership } = slice;
@@ -194,15 +199,15 @@ export class GroupState implements StateStorage, WalkedState {
     const snapshot = this.#reading(() => environment.pin("meta", key));
     this.#snapshot = snapshot;
     guard.begin();
-    const rows = [...trim.operations, ...operations];
-    environment.commit([...rows, { table: "meta", key, value }]).then(
+    growing.add([{ table: "meta", key, value }]);
+    growing.commit().then(
       () => {
         guard.end();
         environment.unpin(snapshot);
         this.#snapshot = undefined;
         this.#flush = undefined;
         this.#mark = mark;
-        this.writer?.onFlushed(rows);
+        this.writer?.onFlushed(this.#operations(flush));
         done();
       },
       (error: unknown) => failStop("state", fatal, error),

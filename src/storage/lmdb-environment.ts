@@ -74,11 +74,13 @@ export type ReadTransaction = ReturnType<Table["useReadTransaction"]>;
 
 /** An LMDB environment with its tables. Reads throw the errors of lmdb; the caller decides what they mean. */
 export class LmdbEnvironment {
+  readonly options: EnvironmentOptions;
   readonly #root: RootDatabase<Uint8Array, Uint8Array>;
   readonly #tables = new Map<string, Table>();
 
   /** Throws when the environment or a table cannot be opened. */
   constructor(options: EnvironmentOptions) {
+    this.options = options;
     mapSize ??= mapBytes();
     const noSync = options.unsafeNoSync === true ? { noSync: true } : {};
     this.#root = open<Uint8Array, Uint8Array>({
@@ -150,15 +152,15 @@ export class LmdbEnvironment {
    * Starts one atomic commit. Resolves when it is durable. After a rejection the environment must not be
    * used.
    */
-  commit(operations: readonly RowOperation[]): Promise<unknown> {
+  commit(operations: Iterable<RowOperation>): Promise<unknown> {
     // The promises of the single puts resolve earlier, so only that of the batch counts.
-    return this.#root.batch(() => {
-      for (const { table, key, value, isLast } of operations) {
-        if (value === undefined) this.#table(table).remove(key);
-        else if (isLast === true) this.#table(table).put(key, value, APPEND);
-        else this.#table(table).put(key, value);
-      }
-    });
+    return this.#root.batch(() => this.#write(operations));
+  }
+
+  /** Like `commit`, but blocks the thread until the commit is durable, and throws when it fails. */
+  commitNow(operations: Iterable<RowOperation>): void {
+    // The callback must return nothing: for a promise, lmdb would commit later.
+    this.#root.transactionSync(() => this.#write(operations));
   }
 
   /** Number of rows in the table, from LMDB's own statistics. */
@@ -187,8 +189,16 @@ export class LmdbEnvironment {
     for (const [name, database] of OPENED) if (own.has(database)) OPENED.delete(name);
   }
 
+  #write(operations: Iterable<RowOperation>): void {
+    for (const { table, key, value, isLast } of operations) {
+      if (value === undefined) this.#table(table).remove(key);
+      else if (isLast === true) this.#table(table).put(key, value, APPEND);
+      else this.#table(table).put(key, value);
+    }
+  }
+
   #table(name: string): Table {
-    return present(this.#tables.get(name), `table ${name} is open`);
+    return present(this.#tables.get(name), "a table is opened with its environment");
   }
 }
 

@@ -9,6 +9,7 @@ import type { DirectoryLock } from "./directory-lock.ts";
 import { Fingerprint } from "./fingerprint.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { encodePeer } from "./identity-record.ts";
+import type { OpenCommitThread } from "./large-commits.ts";
 import { failStop, type LmdbEnvironment, type RowOperation } from "./lmdb-environment.ts";
 import { LmdbSnapshots } from "./lmdb-snapshots.ts";
 import { countOperation, metaOperation, type OpenedLog } from "./log-directory.ts";
@@ -32,6 +33,8 @@ export interface StorageDeps {
   readonly crypto: Crypto;
   readonly timers: Timers;
   readonly fatal: Fatal;
+  /** Absent: all rows of the state are written from this thread. */
+  readonly openCommitThread?: OpenCommitThread;
 }
 
 /** The parts of an opened data directory. The storage owns them from then on. */

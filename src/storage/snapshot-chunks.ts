@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { concatBytes } from "../base/bytes.ts";
 import { GROUP_ZERO, type Slot } from "../base/ids.ts";
-import { LayoutError } from "../base/layout.ts";
+import { LayoutError, putU32 } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
@@ -99,13 +99,10 @@ export class ChunkCutter {
   /** Copies the row into the stream. */
   add(row: RowOperation): void {
     const header = new Uint8Array(HEADER_BYTES);
-    const view = new DataView(header.buffer);
     const table = ROW_TABLES.indexOf(row.table as RowTable);
     assert(table >= 0, "I18: a snapshot has rows of the state's tables");
-    view.setUint8(0, table);
-    view.setUint8(1, row.value === undefined ? 0 : 1);
-    view.setUint16(2, row.key.length);
-    view.setUint32(4, row.value?.length ?? 0);
+    header.set([table, row.value === undefined ? 0 : 1, row.key.length >>> 8, row.key.length]);
+    putU32(header, 4, row.value?.length ?? 0);
     this.#append(header);
     this.#append(row.key);
     if (row.value !== undefined) this.#append(row.value);
@@ -127,7 +124,7 @@ export class ChunkCutter {
     let from = 0;
     while (from < bytes.length) {
       const count = Math.min(bytes.length - from, CHUNK_BYTES - this.#length);
-      this.#open.set(bytes.subarray(from, from + count), this.#length);
+      this.#open.set(count === bytes.length ? bytes : bytes.subarray(from, from + count), this.#length);
       this.#length += count;
       from += count;
       if (this.#length === CHUNK_BYTES) this.#close();

@@ -6,10 +6,7 @@ import { ROW_TABLES, type RowTable } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
 import { ChunkCutter, type StoredRow, sealChunk } from "./snapshot-chunks.ts";
 import { makeManifest } from "./snapshot-manifest.ts";
-
-/** Bounds for one turn, which then takes a few milliseconds at most, hashing included. */
-const ROWS_PER_TURN_MAX = 256;
-const BYTES_PER_TURN_MAX = 256 * 1024;
+import { takeForTurn } from "./turn-rows.ts";
 
 /** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
 const CHUNKS_WAITING_MAX = 4;
@@ -56,8 +53,8 @@ export class SnapshotWriter {
   readonly #deps: SnapshotWriterDeps;
   readonly #cutter: ChunkCutter;
   #position: Position = { kind: "walking", table: 0, after: undefined };
-  /** Rows written behind the walk that are not in the stream yet. They come from one slice at most. */
-  #redo: RowOperation[] = [];
+  /** The rows of the last flush that are still to be looked at. The walk stands still meanwhile. */
+  #redo: Iterator<RowOperation> | undefined;
   #onRedone: (() => void) | undefined;
   #isSinkBusy = false;
   #isTurnDue = false;
@@ -72,24 +69,24 @@ export class SnapshotWriter {
   /** Runs `action` once the rows of the last flush are in the stream, which may be at once. */
   whenRedone(action: () => void): void {
     assert(this.#onRedone === undefined, "one flush at a time");
-    if (this.#redo.length === 0 || this.#isDropped) action();
+    if (this.#redo === undefined || this.#isDropped) action();
     else this.#onRedone = action;
   }
 
   /**
    * Call in the turn in which readers begin to see these rows of a flush. Their order is that of the flush.
    */
-  onFlushed(operations: readonly RowOperation[]): void {
-    assert(this.#redo.length === 0, "I18: a flush waits until the one before is in the stream");
+  onFlushed(operations: Iterable<RowOperation>): void {
+    assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
     const { kind } = this.#position;
     if (kind === "ended" || this.#isDropped) return;
-    this.#redo = operations.filter((operation) => this.#isPassed(operation));
+    this.#redo = operations[Symbol.iterator]();
   }
 
   /** Stops the writer for good. */
   drop(): void {
     this.#isDropped = true;
-    this.#redo = [];
+    this.#redo = undefined;
     this.#releaseFlush();
   }
 
@@ -112,7 +109,7 @@ export class SnapshotWriter {
 
   #turn(): void {
     this.#addRedo();
-    if (this.#redo.length === 0) {
+    if (this.#redo === undefined) {
       // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the
       // same place for ever.
       this.#walk();
@@ -123,15 +120,10 @@ export class SnapshotWriter {
   }
 
   #addRedo(): void {
-    let bytes = 0;
-    let count = 0;
-    for (const row of this.#redo) {
-      if (count === ROWS_PER_TURN_MAX || bytes > BYTES_PER_TURN_MAX) break;
-      this.#cutter.add(row);
-      bytes += sizeOf(row);
-      count++;
-    }
-    this.#redo.splice(0, count);
+    if (this.#redo === undefined) return;
+    const { taken, hasEnded } = takeForTurn(this.#redo);
+    for (const row of taken) if (this.#isPassed(row)) this.#cutter.add(row);
+    if (hasEnded) this.#redo = undefined;
   }
 
   #releaseFlush(): void {
@@ -149,23 +141,13 @@ export class SnapshotWriter {
       this.#position = { kind: "ended", mark: this.#deps.state.mark };
       return;
     }
-    let bytes = 0;
-    let count = 0;
-    let { after } = position;
-    let isAtEnd = true;
-    for (const row of this.#deps.state.storedRows(table, after)) {
-      if (count === ROWS_PER_TURN_MAX || bytes > BYTES_PER_TURN_MAX) {
-        isAtEnd = false;
-        break;
-      }
-      this.#cutter.add(row);
-      after = row.key;
-      bytes += sizeOf(row);
-      count++;
-    }
-    this.#position = isAtEnd
+    const rows = this.#deps.state.storedRows(table, position.after)[Symbol.iterator]();
+    const { taken, hasEnded } = takeForTurn(rows);
+    rows.return?.();
+    for (const row of taken) this.#cutter.add(row);
+    this.#position = hasEnded
       ? { kind: "walking", table: position.table + 1, after: undefined }
-      : { kind: "walking", table: position.table, after };
+      : { kind: "walking", table: position.table, after: taken.at(-1)?.key };
   }
 
   #write(): void {
@@ -193,8 +175,4 @@ export class SnapshotWriter {
     const { count: chunks, bytes, chain } = this.#cutter;
     onEnd(makeManifest(crypto, { ...mark, clusterId, chunks, bytes, chain }));
   }
-}
-
-function sizeOf({ key, value }: RowOperation): number {
-  return key.length + (value?.length ?? 0);
 }

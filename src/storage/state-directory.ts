@@ -20,6 +20,7 @@ import { emptyState, type FoundingState } from "./founding-state.ts";
 import { GroupState, type GroupStateDeps } from "./group-state.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { decodeIdentity } from "./identity-record.ts";
+import { LargeCommits, type OpenCommitThread } from "./large-commits.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, LmdbEnvironment } from "./lmdb-environment.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
@@ -44,6 +45,7 @@ export interface StateDirectoryDeps {
   readonly timers: Timers;
   /** The encoded identity. A state with another one belongs to another data directory, and is refused. */
   readonly identity: Uint8Array;
+  readonly openCommitThread?: OpenCommitThread;
   readonly unsafeNoSync?: boolean;
 }
 
@@ -73,6 +75,7 @@ export class StateDirectory {
       writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
     this.#deps = {
       environment,
+      commits: new LargeCommits(environment, deps.openCommitThread),
       crypto: deps.crypto,
       timers: deps.timers,
       guard: this.#guard,
@@ -119,6 +122,7 @@ export class StateDirectory {
 
   async close(): Promise<void> {
     this.#guard.stop();
+    await this.#deps.commits.close();
     await this.#environment.close();
   }
 

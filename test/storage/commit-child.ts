@@ -1,12 +1,28 @@
 import { writeSync } from "node:fs";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
+import { openCommitThread } from "../../src/cli/daemon/commit-thread.ts";
 import { openStorage } from "../../src/storage/data-directory.ts";
-import { deps, entryWrite, group, learned, pattern, promise } from "../contract/storage-fixture.ts";
+import { SMALL_COMMIT_ROWS_MAX } from "../../src/storage/large-commits.ts";
+import {
+  bytesOf,
+  deps,
+  entryWrite,
+  flush,
+  group,
+  keyRow,
+  learned,
+  pattern,
+  promise,
+  record,
+  sliceOf,
+  write,
+} from "../contract/storage-fixture.ts";
 
 /**
  * A process of its own that commits one slot after another and prints each number once it is durable:
- * `commit-child.js DIRECTORY COUNT [nosync]`. It is there to be killed and traced.
+ * `commit-child.js DIRECTORY COUNT [nosync|slices]`. With `slices` it writes large slices of the state instead. It is
+ * there to be killed and traced.
  */
 const [directory = "", count = "1", mode] = process.argv.slice(2);
 const fatal: Fatal = (reason) => {
@@ -14,7 +30,7 @@ const fatal: Fatal = (reason) => {
   process.exit(1);
 };
 const options = mode === "nosync" ? { unsafeNoSync: true } : {};
-const storage = await openStorage(directory, { ...deps, fatal }, options);
+const storage = await openStorage(directory, { ...deps, fatal, openCommitThread }, options);
 const { end } = storage.recoverLog(GROUP_ZERO);
 
 function next(at: number, last: number): void {
@@ -29,5 +45,23 @@ function next(at: number, last: number): void {
   });
 }
 
-process.stdout.write("ready\n");
-next(end, end + Number(count) - 1);
+/** Each slice gives all keys a new value. The log has to hold its slot first. */
+async function flushSlices(last: number): Promise<void> {
+  for (let at = 1; at <= last + 1; at++)
+    await write(storage, promise(1), entryWrite(at, pattern(1, at)), learned(at + 1));
+  process.stdout.write("ready\n");
+  for (let at = 1; at <= last; at++) {
+    const rows = Array.from({ length: SMALL_COMMIT_ROWS_MAX + 1 }, (_, index) =>
+      keyRow(bytesOf(`${index}`), record(pattern(20, at), at)),
+    );
+    await flush(storage.state(GROUP_ZERO), sliceOf(at, at + 1, rows, rows.length));
+    process.stdout.write(`${at}\n`);
+  }
+  await storage.close();
+}
+
+if (mode === "slices") await flushSlices(Number(count));
+else {
+  process.stdout.write("ready\n");
+  next(end, end + Number(count) - 1);
+}

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import { SMALL_COMMIT_ROWS_MAX } from "../../src/storage/large-commits.ts";
 import { deps, entryAt, pattern, plain } from "../contract/storage-fixture.ts";
 import { initialised } from "./scratch.ts";
 
@@ -11,9 +12,9 @@ const CHILD = join(import.meta.dirname, "commit-child.js");
 const KILL_ROUNDS = 10;
 
 /** Runs a child that commits until it is killed, after it said `commits` of them; answers the last one said. */
-function commitAndKill(directory: string, commits: number): Promise<number> {
+function commitAndKill(directory: string, commits: number, words = ["1000000"]): Promise<number> {
   return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [CHILD, directory, "1000000"], {
+    const child = spawn(process.execPath, [CHILD, directory, ...words], {
       stdio: ["ignore", "pipe", "inherit"],
     });
     let text = "";
@@ -49,17 +50,29 @@ t.test("after kill -9 every acknowledged commit is there, and nothing half-writt
   }
 });
 
+t.test("after kill -9 a large slice of the state is there whole or not at all", async (t) => {
+  const directory = await initialised(t);
+  const acknowledged = await commitAndKill(directory, 3, ["30", "slices"]);
+  const storage = await openDataDirectory(directory, deps);
+  const state = storage.state(GROUP_ZERO);
+  const { watermark } = state.recovered;
+  t.ok(acknowledged >= 3 && watermark > acknowledged);
+  const revisions = [...state.range(new Uint8Array(0), undefined)].map(([, record]) => record.modRevision);
+  t.same([revisions.length, ...new Set(revisions)], [SMALL_COMMIT_ROWS_MAX + 1, watermark]);
+  await storage.close();
+});
+
 const CALLS = "trace=fdatasync,fsync,pwrite64,pwritev,write,writev,openat,msync";
 
-/** The child's system calls that touch the log's file, and what it says on its standard output, in order. */
-function traceCommits(directory: string, mode: readonly string[]): string[] {
+/** The child's system calls that touch one environment's file, and what it says on its standard output, in order. */
+function traceCommits(directory: string, mode: readonly string[], environment = "log"): string[] {
   const trace = `${directory}.trace`;
   const args = ["-f", "-y", "-o", trace, "-e", CALLS, process.execPath, CHILD, directory, "5", ...mode];
   const run = spawnSync("strace", args, { encoding: "utf8" });
   if (run.status !== 0) throw new Error(`strace: ${run.stderr}`);
   const lines = readFileSync(trace, "utf8").split("\n");
   return lines.filter(
-    (line) => line.includes("log/data.mdb") || /write\(1</.test(line) || line.includes("resumed"),
+    (line) => line.includes(`${environment}/data.mdb`) || /write\(1</.test(line) || line.includes("resumed"),
   );
 }
 
@@ -120,5 +133,20 @@ t.test(
       t.ok(storage.recoverLog(GROUP_ZERO).end > (said.at(-1) ?? 0), "what was acknowledged before is there");
       await storage.close();
     }
+  },
+);
+
+t.test(
+  "the thread for large slices syncs as the log does, and its failure ends the process",
+  { skip: hasStrace ? false : "strace is not installed" },
+  async (t) => {
+    t.ok(isSynced(traceCommits(await initialised(t), ["slices"], "state-1")));
+    const directory = await initialised(t);
+    const only = ["-P", join(directory, "state-1", "data.mdb"), "-e", "trace=fdatasync"];
+    const args = ["-f", "-o", "/dev/null", ...only, "-e", "inject=fdatasync:error=EIO:when=3+"];
+    const child = [process.execPath, CHILD, directory, "9", "slices"];
+    const run = spawnSync("strace", [...args, ...child], { encoding: "utf8", timeout: 60_000 });
+    t.same([run.status, run.stdout], [1, "ready\n1\n2\n"], "one thread makes all of these commits");
+    t.match(run.stderr, /state: a commit failed: Input\/output error/);
   },
 );

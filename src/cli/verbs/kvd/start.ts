@@ -26,6 +26,7 @@ import { readMovedMembers } from "../../../storage/moved-file.ts";
 import { writeSecrets } from "../../../storage/secrets-file.ts";
 import type { Storage } from "../../../storage/storage.ts";
 import { Endpoint } from "../../../transport/endpoint.ts";
+import { openCommitThread } from "../../daemon/commit-thread.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
 import { isJournalStream } from "../../daemon/journal.ts";
@@ -171,7 +172,7 @@ function newInsider(random: Random): Insider & { readonly key: string } {
 
 async function openDirectory(path: string, deps: OpenDeps): Promise<Storage> {
   try {
-    return await openDataDirectory(path, deps);
+    return await openDataDirectory(path, { ...deps, openCommitThread });
   } catch (error) {
     throw dataDirectoryProblem(error);
   }

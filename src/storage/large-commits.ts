@@ -1,0 +1,60 @@
+import type { EnvironmentOptions, LmdbEnvironment, RowOperation } from "./lmdb-environment.ts";
+import { packOperations, unpackOperations } from "./packed-operations.ts";
+
+/** lmdb takes this many rows in about two milliseconds. */
+export const SMALL_COMMIT_ROWS_MAX = 2048;
+
+/** Another thread that has the same environment open. */
+export interface CommitThread {
+  /** Takes over these results of `packOperations`, and resolves when all are durable in one commit. */
+  commit(pieces: ArrayBuffer[]): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Resolves to undefined when the system grants no thread. Commits are as safe without one. */
+export type OpenCommitThread = (options: EnvironmentOptions) => Promise<CommitThread | undefined>;
+
+/** One atomic commit whose rows are added over several turns. */
+export interface GrowingCommit {
+  add(operations: readonly RowOperation[]): void;
+  /** Resolves when all rows are durable. After a rejection the environment must not be used. */
+  commit(): Promise<unknown>;
+}
+
+/**
+ * Makes the large commits of an environment in a thread. lmdb takes all rows of a commit in one call, which would
+ * hold up heartbeats and the log for tens of milliseconds. The thread starts with the first large commit, so a quiet
+ * node never has one.
+ */
+export class LargeCommits {
+  readonly #environment: LmdbEnvironment;
+  readonly #openThread: OpenCommitThread | undefined;
+  #thread: Promise<CommitThread | undefined> | undefined;
+
+  constructor(environment: LmdbEnvironment, openThread: OpenCommitThread | undefined) {
+    this.#environment = environment;
+    this.#openThread = openThread;
+  }
+
+  /** Begins a commit of about this many rows. The one before it must have ended. */
+  begin(rows: number): GrowingCommit {
+    const environment = this.#environment;
+    if (rows <= SMALL_COMMIT_ROWS_MAX || this.#openThread === undefined) {
+      const all: RowOperation[] = [];
+      return { add: (operations) => all.push(...operations), commit: () => environment.commit(all) };
+    }
+    this.#thread ??= this.#openThread(environment.options);
+    const { tables } = environment.options;
+    const pieces: ArrayBuffer[] = [];
+    return {
+      add: (operations) => pieces.push(packOperations(tables, operations)),
+      commit: async () =>
+        (await this.#thread)?.commit(pieces) ?? environment.commit(unpackOperations(tables, pieces)),
+    };
+  }
+
+  /** Call before the environment is closed. */
+  async close(): Promise<void> {
+    await (await this.#thread)?.close();
+  }
+}

@@ -1,0 +1,21 @@
+import type { RowOperation } from "./lmdb-environment.ts";
+
+/** Encoding or hashing this much takes about a millisecond. */
+const ROWS_MAX = 256;
+const BYTES_MAX = 256 * 1024;
+
+/** Takes as many rows as one turn of the loop may work on. The iterator stays open for the next turn. */
+export function takeForTurn(rows: Iterator<RowOperation>): {
+  readonly taken: readonly RowOperation[];
+  readonly hasEnded: boolean;
+} {
+  const taken: RowOperation[] = [];
+  let bytes = 0;
+  while (taken.length < ROWS_MAX && bytes <= BYTES_MAX) {
+    const { done, value: row } = rows.next();
+    if (done === true) return { taken, hasEnded: true };
+    taken.push(row);
+    bytes += row.key.length + (row.value?.length ?? 0);
+  }
+  return { taken, hasEnded: false };
+}

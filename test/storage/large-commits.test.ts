@@ -1,0 +1,67 @@
+import { spawnSync } from "node:child_process";
+import t from "tap";
+import { openCommitThread } from "../../src/cli/daemon/commit-thread.ts";
+import { LargeCommits, SMALL_COMMIT_ROWS_MAX } from "../../src/storage/large-commits.ts";
+import { createEnvironment } from "../../src/storage/lmdb-environment.ts";
+import { scratch } from "./scratch.ts";
+
+const byte = (value: number) => Uint8Array.of(value);
+const LARGE = SMALL_COMMIT_ROWS_MAX + 1;
+
+t.test("small and large commits take turns, and a pinned reader sees neither", async (t) => {
+  const environment = await createEnvironment(scratch(t), ["a", "b"]);
+  const madeHere = t.capture(environment, "commit", environment.commit);
+  const commits = new LargeCommits(environment, openCommitThread);
+  const all = { start: byte(0), end: byte(255) };
+  for (const [round, rows] of [1, LARGE, 1, LARGE].entries()) {
+    const pinned = environment.pin("a", byte(0));
+    const growing = commits.begin(rows);
+    growing.add([{ table: "a", key: byte(round + 1), value: byte(round), isLast: true }]);
+    growing.add([]);
+    growing.add([
+      { table: "a", key: byte(round), value: undefined },
+      { table: "b", key: byte(round), value: byte(7) },
+    ]);
+    await growing.commit();
+    t.equal(environment.get("a", byte(round + 1), pinned), undefined);
+    environment.unpin(pinned);
+    t.same(
+      [...environment.range("a", all)].map(({ key, value }) => [...key, ...value]),
+      [[round + 1, round]],
+    );
+    t.equal(environment.count("b", all), round + 1);
+    t.equal(madeHere().length, rows === LARGE ? 0 : 1);
+  }
+  await commits.close();
+  await environment.close();
+});
+
+t.test("without a thread a large commit is made all the same, with a warning", async (t) => {
+  const environment = await createEnvironment(scratch(t), ["a"]);
+  const warning = new Promise((resolve) => process.once("warning", resolve));
+  const commits = new LargeCommits(environment, (options) =>
+    openCommitThread({ ...options, tables: ["missing"] }),
+  );
+  const growing = commits.begin(LARGE);
+  growing.add([{ table: "a", key: byte(1), value: byte(2) }]);
+  await growing.commit();
+  t.equal(environment.get("a", byte(1))?.[0], 2);
+  t.match(await warning, { message: /their thread did not start/ });
+  await commits.close();
+  await environment.close();
+});
+
+t.test("a process can exit in the middle of a large commit", async (t) => {
+  const script = `
+    import { openCommitThread } from "../../src/cli/daemon/commit-thread.js";
+    import { LargeCommits } from "../../src/storage/large-commits.js";
+    import { createEnvironment } from "../../src/storage/lmdb-environment.js";
+    const commits = new LargeCommits(await createEnvironment(process.argv[1], ["a"]), openCommitThread);
+    await commits.begin(${LARGE}).commit();
+    const growing = commits.begin(${LARGE});
+    growing.add(Array.from({ length: 50_000 }, (_, at) => ({ table: "a", key: Buffer.from(String(at)), value: Buffer.of(1) })));
+    growing.commit();
+    setTimeout(() => process.exit(3), 10);`;
+  const options = { cwd: import.meta.dirname, timeout: 60_000 };
+  t.equal(spawnSync(process.execPath, ["--input-type=module", "-e", script, scratch(t)], options).status, 3);
+});
