@@ -18,16 +18,16 @@ export type CallPhase =
     }
   | { readonly kind: "settled" };
 
-/** What a caller wants, before the first attempt. Times in ms on the client's monotonic clock. */
+/** Describes a call. Times are in ms on the client's monotonic clock. */
 export interface CallOptions {
   readonly target: Target;
   /** Whether it changes data: then a lost attempt leaves the outcome unknown. */
   readonly changes: boolean;
   readonly timeoutMs: number;
   readonly giveUpMs: number;
-  /** For how long whoever is asked may wait before it answers; 0 by default. */
+  /** How long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
-  /** A retryable refusal that will stand for longer than anybody waits: the call ends with it. */
+  /** A retryable refusal that ends the call anyway, because it would outlast any time-out. */
   readonly lastingCode?: ErrorCode | undefined;
   /** The request of one attempt; every attempt of a change carries the same command. */
   readonly request: (id: number, timeoutMs: number) => Request;
@@ -43,7 +43,7 @@ export interface Call extends CallOptions {
   retries: number;
   /** Redirects followed since the last back-off. */
   redirects: number;
-  /** Whether some attempt may have been executed although nobody said so. */
+  /** Whether an attempt without an answer may have been executed. */
   isDoubtful: boolean;
   /** Why the last attempt failed. */
   lastFailure: Failure | undefined;
@@ -101,7 +101,7 @@ export function verdict(call: Call, refusal: Failure): Failure {
   return { ...refusal, outcome: "unknown" };
 }
 
-/** The last word on a call whose caller's patience has ended; `reason` says why nothing came. */
+/** The final failure of a call that has timed out. `reason` says why no answer came. */
 export function timeUp(call: Call, reason: string): Failure {
   const isDoubtful = call.isDoubtful || call.phase.kind === "sent";
   const patience = `within ${Math.round(call.timeoutMs)} ms`;

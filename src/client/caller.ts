@@ -16,7 +16,7 @@ import type { Target } from "./target.ts";
 import type { Mutation, Writer } from "./writer.ts";
 
 const TIMEOUT_MS = 5_000;
-/** The clock of the cluster may be a little behind what this client takes it for. */
+/** Leaves a margin, because this client's estimate of cluster time may be ahead. */
 const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks differ in rate: cluster time older than this is asked for again before a deadline rests on it. */
 const TIME_AGE_MS_MAX = 60_000;
@@ -28,7 +28,7 @@ export interface CallerDeps {
   readonly writer: Writer;
   readonly clock: Clock;
   readonly options: ClientOptions;
-  /** Of whom it asks for; undefined: all there are. */
+  /** The rights that requests are restricted to; undefined: no restriction. */
   readonly rights: Rights | undefined;
 }
 
@@ -39,9 +39,9 @@ interface AskOptions extends RequestOptions {
   readonly lastingCode?: ErrorCode;
 }
 
-/** Takes one request after another to its answer, as a promise; refuses here what needs no cluster to refuse. */
+/** Turns requests into promises of their answers. Refuses invalid ones without asking the cluster. */
 export class Caller {
-  /** A request's patience when it names none. */
+  /** The default time-out of a request. */
   readonly timeoutMs: number;
   readonly #deps: CallerDeps;
   #refreshing: Promise<void> | undefined;
@@ -155,12 +155,12 @@ export class Caller {
     });
   }
 
-  /** Takes cluster time from the leader; what fails is not worth a word, the old estimate stands. */
+  /** Asks the leader for cluster time. On failure the old estimate stays. */
   #refreshTime(): Promise<void> {
     this.#refreshing ??= this.ask({ kind: "leader" }, (id) => ({ kind: "status", id }), { timeoutMs: 1_000 })
       .then((reply) => {
         const { status } = expectBody(reply, "status");
-        // Whoever hears a leader hears its time.
+        // A node that knows a leader has that leader's time.
         this.#deps.dispatcher.time.learn(
           status.timeMs,
           this.#deps.clock.nowMs(),

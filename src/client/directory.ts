@@ -40,10 +40,10 @@ export type Choice =
 
 const WAIT: Choice = { kind: "wait" };
 
-/** Who is there, who leads as far as is known, and whom to ask next. */
+/** Knows the nodes and the leader, and chooses the node to ask next. */
 export class Directory {
   readonly #nodes = new Map<string, KnownNode>();
-  /** By the IP address and port that a node was last sought at. */
+  /** Keyed by the IP address and port that a node's name last resolved to. */
   readonly #places = new Map<string, KnownNode>();
   #rotation = 0;
   leader: KnownNode | undefined;
@@ -52,7 +52,7 @@ export class Directory {
 
   #onlySeeds = false;
 
-  /** `onlySeeds`: who is learnt of later is known, and never asked. */
+  /** With `onlySeeds`, nodes that are discovered later are never asked. */
   constructor(seeds: readonly Address[], onlySeeds = false) {
     for (const seed of seeds) this.add(seed);
     this.#onlySeeds = onlySeeds;
@@ -99,7 +99,7 @@ export class Directory {
     return [...this.#nodes.values()].every(({ refusals }) => refusals >= REFUSALS_MIN);
   }
 
-  /** Whom to ask for `target` now; `avoid` only when there is nobody else. */
+  /** Chooses a node for `target`. It takes `avoid` only when no other is available. */
   choose(target: Target, avoid: KnownNode | undefined, nowMs: number): Choice {
     switch (target.kind) {
       case "node":

@@ -27,13 +27,13 @@ const LATE_TICK_MS = 90;
 const REST_MS = 250;
 /** A node that lives but does not answer an attempt for this long has it tried elsewhere; doubles with each. */
 const ATTEMPT_PATIENCE_MS = 2_000;
-/** The same for a node that has to pass the request on to a leader: that one may be the dead one. */
+/** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_PATIENCE_MS = 500;
 const REDIRECTS_MAX = 2;
 /** Replica reads in one sweep from which a link to every member pays. */
 const SPREAD_READS_MIN = 4;
 
-/** Takes each call to whoever can answer it, again and again until someone did or its time is up. */
+/** Sends each call to a node that can answer it, and retries until it is answered or times out. */
 export class Dispatcher implements LinksHandler {
   readonly directory: Directory;
   readonly time = new ClusterTime();
@@ -53,7 +53,7 @@ export class Dispatcher implements LinksHandler {
   #isClosed = false;
   /** Replica reads since the last sweep: worth a link to every member. */
   #replicaReads = 0;
-  /** The highest applied slot that any answer named: what this session has seen. */
+  /** The session's token: the highest applied slot in any answer. */
   token = 0 as Slot;
 
   /** `onlySeeds`: no node is asked but these, whatever they say of others. */
@@ -163,7 +163,7 @@ export class Dispatcher implements LinksHandler {
     }
   }
 
-  /** Whoever was asked to wait before it answers need not wait any longer. */
+  /** Tells a node that holds a request open to drop it. */
   #cancel({ phase, waitMs }: Call): void {
     if (phase.kind !== "sent" || waitMs === 0 || this.#isClosed) return;
     const { id, node } = phase;
@@ -195,7 +195,7 @@ export class Dispatcher implements LinksHandler {
       this.#backOff(call, node.fullUntilMs);
       return;
     }
-    // So far nobody waited for its answer, or nobody expected one soon.
+    // The node's silence counts from here, because no prompt answer was due before.
     if (node.outstanding === node.patient) node.quietSinceMs = nowMs;
     node.outstanding += 1;
     if (call.waitMs > 0) node.patient += 1;
@@ -211,7 +211,7 @@ export class Dispatcher implements LinksHandler {
     this.#backingOff.push(call);
   }
 
-  /** The attempt at `node` got no answer: nobody knows what became of it. */
+  /** The attempt at `node` got no answer, so its outcome is unknown. */
   #tryElsewhere(call: Call, node: KnownNode, nowMs: number): void {
     if (call.phase.kind !== "sent") return;
     call.abandoned.push(call.phase.id);
@@ -275,7 +275,7 @@ export class Dispatcher implements LinksHandler {
     const nowMs = this.#deps.clock.nowMs();
     this.#wasLate = lateMs > LATE_TICK_MS && !this.#wasLate;
     if (this.#wasLate) {
-      // What arrived meanwhile is read before anyone is judged.
+      // Datagrams that arrived meanwhile must be read before a node counts as silent.
       this.links.forgiveSilence(nowMs);
       this.#lastSweepMs = nowMs;
     }
@@ -295,7 +295,7 @@ export class Dispatcher implements LinksHandler {
     this.#backingOff = [];
     for (const call of waiting) {
       if (call.phase.kind !== "backing-off") continue;
-      // An attempt whose answer nobody waits for would only leave the outcome in doubt.
+      // An attempt after the time-out would only make the outcome unknown.
       if (nowMs >= call.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
       else if (call.phase.untilMs > nowMs) this.#backingOff.push(call);
       else this.#dispatch(call, nowMs);
@@ -338,7 +338,7 @@ export class Dispatcher implements LinksHandler {
     if (refusal !== undefined) return `: ${refusal}`;
     if (this.directory.members.length > 0) return "";
     const asked = [...this.directory.nodes()].map((node) => node.endpoint).join(", ");
-    // Nothing is said to who proves itself by no key that is known there.
+    // A node does not answer a key that it does not know.
     const isKeyed = this.#deps.credentials !== undefined;
     return ` from ${asked}: is kvd running there${isKeyed ? ", and was this key not revoked" : ""}?`;
   }

@@ -24,7 +24,7 @@ const LINKS_MAX = 1024;
 const IDLE_TIMEOUT_MS = 5_000;
 /** Silence that a probe is sent into, and after which a node that has not answered that either is taken for dead. */
 const PRESSING = { probeMs: 150, silenceMs: 400 };
-/** The same where nobody expects an answer soon: thousands of watchers are not to keep a node busy with probes. */
+/** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
 const PATIENT = { probeMs: 500, silenceMs: 1_300 };
 /** A node that went silent is not tried again before this. */
 const REOPEN_MS = 200;
@@ -44,13 +44,13 @@ export interface LinksDeps {
   readonly crypto: Crypto;
   /** Absent where hosts are IP addresses only. */
   readonly lookup?: Lookup;
-  /** Of an encrypted cluster; absent, the links are plain. */
+  /** The key for an encrypted cluster. Without it the links are plain. */
   readonly credentials?: Credentials | undefined;
   /** The largest datagram that leaves this machine in one piece; absent: the size that every path carries. */
   readonly unfragmentedBytes?: (to: Address) => number;
 }
 
-/** What the owner of the links does when something happens on them. */
+/** Receives the events of the links. */
 export interface LinksHandler {
   onReply(reply: Reply, node: KnownNode): void;
   /** A link came up: requests that waited for one may leave. */
@@ -77,7 +77,7 @@ export class Links implements LinkHandler {
   #isFlushDue = false;
   /** Empty until the first welcome: from then on no node of another cluster is listened to. */
   clusterId: Uint8Array = EMPTY_BYTES;
-  /** What the last node that refused this client said. */
+  /** The reason of the last node that refused this client. */
   lastRefusal: string | undefined;
 
   constructor(options: LinksOptions, deps: LinksDeps) {
@@ -158,7 +158,7 @@ export class Links implements LinkHandler {
     }
   }
 
-  /** This process itself was held up: what arrived meanwhile has not been read, so nobody was silent. */
+  /** Call after a pause of this process. Answers may still be unread, so no node counts as silent. */
   forgiveSilence(nowMs: number): void {
     for (const node of this.#directory.nodes()) node.quietSinceMs = nowMs;
   }
@@ -208,7 +208,7 @@ export class Links implements LinkHandler {
     if (reason === "no_answer" || reason === "silent") this.#names.doubt(node.address);
     if (reason === "refused") this.lastRefusal = `${node.endpoint} refused: ${refusalText(detail)}`;
     if (reason === "hint") this.lastRefusal = `${node.endpoint} ${hintText(detail)}`;
-    // A node that has just joined says no to everybody, and soon no more.
+    // A node that has just joined refuses every client until it has learned the principals.
     const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);
     if (isRefusal) node.refusals++;
     this.#forget(node, link, this.#deps.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
@@ -238,7 +238,7 @@ export class Links implements LinkHandler {
 
   #learn(welcome: Welcome, node: KnownNode, nowMs: number): void {
     this.clusterId = welcome.clusterId;
-    // Whoever answers is where it answers, wherever the members believe it to be.
+    // The address that a node answers from counts more than the one in the membership.
     const placed = (hint: LeaderHint): LeaderHint =>
       hint.name === welcome.node ? { name: hint.name, ...node.address } : hint;
     this.#directory.members = welcome.members.map(placed);

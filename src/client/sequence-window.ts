@@ -7,9 +7,9 @@ interface Doubtful {
 }
 
 /**
- * Hands out sequences and tells the cluster which answers it may forget: `acknowledged` is the largest n
- * such that no sequence up to n will ever be asked about again. A request whose outcome stayed unknown
- * may be repeated by its id until the cluster itself forgets it, so it holds `acknowledged` back so long.
+ * Hands out sequences and tells the cluster which answers it may forget: `acknowledged` is the largest n such that no
+ * sequence up to n will be asked about again. A request with an unknown outcome may be repeated by its id, so it
+ * holds `acknowledged` back until the cluster forgets it.
  */
 export class SequenceWindow {
   #last = 0;

@@ -23,7 +23,7 @@ export interface Mutation {
   isDatedAnew: boolean;
 }
 
-/** Gives each change of one client its request id, and tells which of them nobody will ask about again. */
+/** Gives each change of one client its request id, and tracks which results the cluster may forget. */
 export class Writer {
   readonly #client: Uint8Array;
   readonly #time: ClusterTime;
@@ -51,7 +51,7 @@ export class Writer {
     };
   }
 
-  /** One attempt's request; only once cluster time is known. */
+  /** The request of one attempt. Call only once cluster time is known. */
   request(mutation: Mutation, id: number, timeoutMs: number): Request {
     mutation.command ??= this.#encode(mutation);
     return { kind: "mutate", id, timeoutMs, command: mutation.command, forwarded: false };
@@ -82,7 +82,7 @@ export class Writer {
     }
   }
 
-  /** What to repeat the change with; undefined when it never left. */
+  /** The id for repeating the change; undefined if it was never sent. */
   requestIdText(mutation: Mutation): string | undefined {
     return mutation.id === undefined ? undefined : formatRequestId(mutation.id);
   }
@@ -93,7 +93,7 @@ export class Writer {
     mutation.id ??= {
       client: mutation.chosen?.client ?? this.#client,
       sequence: mutation.chosen?.sequence ?? mutation.sequence ?? 0,
-      // A caller's patience may have a fraction, such as what is left of another; a deadline has none.
+      // A time-out may have a fraction, but a deadline is an integer.
       deadlineMs: Math.ceil(this.#time.at(this.#clock.nowMs()) + mutation.repeatableMs),
     };
     const { client, sequence, deadlineMs } = mutation.id;

@@ -32,16 +32,15 @@ export class LeaderClock {
 }
 
 /**
- * Cluster time as a node that does not lead can tell it: what it heard last, plus monotonic time since.
- * Good for suggesting and checking deadlines, and for a new leader to go on from; the machine itself uses
- * stamps alone.
+ * A follower's estimate of cluster time: the last time that it heard, plus monotonic time since. It serves to suggest
+ * and check deadlines, and a new leader goes on from it. The state machine uses only stamps.
  */
 export class ClusterTimeEstimate {
   #heardMs: number;
   #atMs: number;
-  /** Of the leader whose word it was. */
+  /** The ballot of the leader that reported the time. */
   #ballot: Ballot = BALLOT_ZERO;
-  /** What somebody else's batch made of cluster time, after the last word of a leader. */
+  /** Cluster time after another node's batch, if one was applied since a leader last reported the time. */
   #stamped: { readonly timeMs: number; readonly atMs: number } | undefined;
 
   constructor(timeMs: number, nowMs: number) {
@@ -50,8 +49,8 @@ export class ClusterTimeEstimate {
   }
 
   /**
-   * Takes in a leader's word. One that says less than an earlier one of the same leader was only late; that
-   * of an earlier leader may be ahead of its successor, who began with what it had heard. 0 is no word.
+   * Takes a leader's report of the time; 0 reports nothing. A smaller time from the same leader was only delayed. An
+   * earlier leader may be ahead of its successor, which began with the last time that it had heard.
    */
   hear(timeMs: number, ballot: Ballot, nowMs: number): void {
     if (timeMs === 0) return;

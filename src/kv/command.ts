@@ -6,10 +6,10 @@ import type { Declaration } from "./operations/operation.ts";
 type AskedIn<Declared> = Declared extends Declaration<infer Asked, infer _> ? Asked : never;
 type AnswerIn<Declared> = Declared extends Declaration<infer _, infer Answer> ? Answer : never;
 
-/** What a client wants done to the data; each takes at most one revision. */
+/** A change that a client asks for. Each takes at most one revision. */
 export type Operation = AskedIn<(typeof OPERATIONS)[number]>;
 
-/** What an executed operation answers. `revision` is the store's revision after it. */
+/** The answer of an executed operation. `revision` is the store's revision after it. */
 export type Result = AnswerIn<(typeof OPERATIONS)[number]>;
 
 /** The operation of one kind. */
@@ -19,7 +19,7 @@ const BY_KIND = new Map<string, Declaration<Operation, Result>>(OPERATIONS.map((
 
 export const OPERATION_KINDS = OPERATIONS.map(({ kind }) => kind as Operation["kind"]);
 
-/** What its file in operations/ declares of an operation. */
+/** The operation's declaration in operations/. */
 export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Operation, Result> {
   const declared = BY_KIND.get(kind);
   assert(declared !== undefined, "every operation is declared");
@@ -27,9 +27,9 @@ export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Op
 }
 
 /**
- * Who asks, so that a repeat is recognised however often and wherever it arrives. `client` is 16 random
- * bytes, new per client object; `sequence` counts from 1; results up to and including `acknowledged` will
- * never be asked for again; `deadlineMs` is a point in cluster time, fixed with the payload.
+ * Identifies a request, so that any node recognises a repeat. `client` is 16 random bytes, new for each client
+ * object. `sequence` counts from 1. The client will never ask again for results up to and including `acknowledged`.
+ * `deadlineMs` is a point in cluster time, fixed with the payload.
  */
 export interface RequestIdentity {
   readonly client: Uint8Array;
@@ -41,15 +41,15 @@ export interface RequestIdentity {
 export interface Command {
   readonly identity: RequestIdentity;
   readonly operation: Operation;
-  /** The operation as the client encoded it: what is hashed to tell a repeat from a reused sequence. */
+  /** The operation as the client encoded it. Its hash tells a repeat from a reused sequence. */
   readonly payload: Uint8Array;
 }
 
-/** The content of one slot. An empty one moves cluster time alone. */
+/** The content of one slot. An empty batch only moves cluster time. */
 export interface Batch {
   /** Cluster time that the leader proposes, ms; a smaller one than the last is legal and has no effect. */
   readonly stampMs: number;
-  /** The leader's wall clock, ms since 1970: for people alone. */
+  /** The leader's wall clock, in ms since 1970. It is only shown to people. */
   readonly wallMs: number;
   /** The ballot at which its stamp was given. A batch brought back behind a later leader's has no effect on time. */
   readonly reign: Ballot;

@@ -1,12 +1,12 @@
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
-/** As many as the longest number has, its sign included. */
+/** The length of the longest number, including its sign. */
 const CHARACTERS_MAX = 20;
 const DECIMAL = /^(?:0|-?[1-9][0-9]*)$/;
 
 const encoder = new TextEncoder();
 
-/** The number that decimal text stands for, without a plus, leading zeros or blanks; undefined when it is none of 64 bits. */
+/** Parses a signed 64-bit integer without a plus, leading zeros or blanks. Undefined for any other text. */
 export function parseDecimal(text: Uint8Array): bigint | undefined {
   if (text.length > CHARACTERS_MAX) return undefined;
   const characters = String.fromCharCode(...text);

@@ -33,7 +33,7 @@ interface Undoing {
   readonly undos: Undo[];
 }
 
-/** What stands in the store besides the keys. */
+/** The state of the store at the start of the slot, apart from the keys. */
 export interface DraftStart {
   /** The store's revision before the slot. */
   readonly revision: number;
@@ -48,12 +48,12 @@ export interface DraftStart {
   readonly principals: Principals;
 }
 
-/** What a draft reads of the state before its slot. */
+/** The state before the draft's slot. */
 export type DraftReader = StateReader & Pick<ChangeReader, "tombstone">;
 
 /**
- * The keys as one slot leaves them: its changes before the state. All operations work on it, so what one
- * request changed is what the next one sees. A request takes its revision with its first change.
+ * The changes of one slot, in front of the state. All operations work on the draft, so each request sees the changes
+ * of the one before it. A request takes its revision with its first change.
  */
 export class Draft {
   readonly #reader: DraftReader;
@@ -210,7 +210,7 @@ export class Draft {
     return { record, previous };
   }
 
-  /** What was deleted; nothing to delete is no change. */
+  /** Returns the deleted record. Deleting an absent key is no change. */
   delete(key: Uint8Array): KeyRecord | undefined {
     const text = keyText(key);
     const changed = this.#changed.get(text);
@@ -244,7 +244,7 @@ export class Draft {
   #recall(text: string, key: Uint8Array): number {
     const own = this.#tombstones?.get(text);
     const revision = (own === undefined ? this.#reader.tombstone(key) : own.revision) ?? 0;
-    // One that is forgotten may be there or not: what a slot makes of the state must not depend on that.
+    // A node may or may not have removed a compacted tombstone, so the slot's effects must not depend on it.
     const isKnown = revision > this.#compacted;
     if (isKnown || own !== undefined)
       this.#setTombstone(text, { table: "tombstones", key, revision: undefined });

@@ -1,4 +1,4 @@
-/** How much may still be looked at before others have their turn: in changes of keys, or what costs as much. */
+/** A budget of work for one turn of the loop, measured in changes looked at. */
 export class Effort {
   readonly #most: number;
   #spent = 0;
@@ -15,7 +15,7 @@ export class Effort {
     return this.#spent >= this.#most;
   }
 
-  /** What is done is counted afterwards, so the last of it may go beyond it. */
+  /** Work is counted after it is done, so the last piece may exceed the budget. */
   spend(amount: number): void {
     this.#spent += amount;
   }

@@ -11,11 +11,11 @@ export interface EventMarks {
   readonly compacted: number;
 }
 
-/** What it takes to find a row by its revision, in changes looked at. */
+/** The cost of finding a row by its revision, in changes looked at. */
 const SEEK_COST = 8;
 /** A revision of which more changes than these had to be looked at for one of them is remembered by key. */
 const NARROW_CHANGES = 64;
-/** A range that is deleted has 10,000 keys, each with a past of its own: what made them comes by turns. */
+/** A deleted range has up to 10,000 keys, and reading their past alternates between the revisions that made them. */
 const WIDE_REVISIONS_MAX = 4;
 
 /** The changes of one revision by their keys, as texts. */
@@ -24,7 +24,7 @@ interface WideRevision {
   readonly changes: ReadonlyMap<string, KeyEvent>;
 }
 
-/** The changes of the retained window, read from the rows of the state; what is forgotten never shows. */
+/** Reads the changes of the retained window from the rows of the state. It never returns a compacted change. */
 export class EventHistory implements EventReader {
   readonly #state: AppliedState;
   readonly #marks: EventMarks;

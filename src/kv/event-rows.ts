@@ -2,10 +2,10 @@ import { EVENT_ROW_BYTES_MAX } from "../base/limits.ts";
 import type { KeyEvent } from "./event.ts";
 import type { EventRow } from "./state.ts";
 
-/** What a change takes in its row besides its key and value, in bytes. */
+/** The bytes of a change in its row, without its key and value. */
 const EVENT_BYTES = 50;
 
-/** The changes of one slot, in their order, as rows of at most so many bytes, or of one change. */
+/** Cuts the changes of one slot into rows of at most EVENT_ROW_BYTES_MAX. A larger change gets a row of its own. */
 export function cutEvents(events: readonly KeyEvent[]): EventRow[] {
   const rows: EventRow[] = [];
   let from = 0;
@@ -32,7 +32,7 @@ function rowOf(events: readonly KeyEvent[], part: number): EventRow {
   return { table: "events", revision: last.revision, part, events };
 }
 
-/** The index of the first row of revision `from` or later; their number when there is none. */
+/** The index of the first row of revision `from` or later; `rows.length` without such a row. */
 export function firstEventRow(rows: readonly EventRow[], from: number): number {
   let low = 0;
   let high = rows.length;

@@ -1,20 +1,20 @@
 import type { Effort } from "./effort.ts";
 import type { KeyRecord } from "./key-record.ts";
 
-/** A change of one key: what a watch tells, and what the history keeps. */
+/** A change of one key, as watches report it and the history keeps it. */
 export interface KeyEvent {
   readonly key: Uint8Array;
   /** Shared by all changes of one request. */
   readonly revision: number;
-  /** As it is after the change; undefined: the key was deleted, or its time was over. */
+  /** The record after the change; undefined when the key was deleted or has expired. */
   readonly record: KeyRecord | undefined;
   /** The revision of the change of this key before it, a delete included; 0 when none is known. */
   readonly previousRevision: number;
 }
 
 /**
- * The changes of the retained window, as of the last applied slot. Nothing may be applied while one of
- * the iterations is under way: consume it within the turn, and leave it early at will.
+ * The changes of the retained window, as of the last applied slot. Nothing may be applied during an iteration, so
+ * finish or abandon it within the turn.
  */
 export interface EventReader {
   /** The store's revision: that of the last change. */

@@ -13,7 +13,7 @@ import type { ExecutedRecord } from "./slot-effects.ts";
 /** More rows than a slot adds, so that a backlog shrinks; few enough that no slot is slow. */
 const ROWS_DROPPED_PER_SLOT_MAX = 16;
 
-/** Rows whose time is over wait so long for a slot that comes anyway, before one is made for them. */
+/** Expired rows wait this long for a slot that comes anyway, before the leader proposes one for them. */
 const ROWS_OVERDUE_MS = 60_000;
 
 /** Looking up this many sequences in vain costs less than listing a client's results. */
@@ -35,7 +35,7 @@ interface HeldRecord {
   readonly row: ExecutedRow;
 }
 
-/** All that is known of one client: what its last record says, and the results not acknowledged. */
+/** One client's latest record, and the results that it has not acknowledged. */
 interface ClientHistory {
   readonly text: string;
   readonly client: Uint8Array;
@@ -49,10 +49,10 @@ export type Verdict =
   | { readonly kind: "execute"; readonly history: ClientHistory };
 
 /**
- * Recognises what was executed before. Whether a record counts depends on cluster time alone, never on
- * whether it is still stored, so dropping it late changes no answer. Each record carries its client's
- * running acknowledgement and keep-time: the rows still stored rebuild this table exactly, because a row
- * is dropped only when later rows supersede all of it, or when it is the oldest and its time is over.
+ * Recognises requests that were executed before. Only cluster time decides whether a record counts, so dropping a
+ * record late changes no answer. Each record carries its client's acknowledgement and keep-time so far. The stored
+ * rows therefore rebuild this table exactly: a row is dropped only when later rows supersede all of it, or when it is
+ * the oldest and has expired.
  */
 export class ExactlyOnce {
   readonly #clients = new Map<string, ClientHistory>();
@@ -81,8 +81,8 @@ export class ExactlyOnce {
   }
 
   /**
-   * Cluster time from which on the oldest row ought to go, even if nothing else moves time; infinite when
-   * there is no row. That has no hurry, and many go at once.
+   * The cluster time at which a slot should be proposed to drop the oldest row; infinite without rows. It is late on
+   * purpose, so that many rows go at once.
    */
   get dueMs(): number {
     const row = this.#oldestRow();
@@ -136,8 +136,8 @@ export class ExactlyOnce {
       const row = this.#superseded.pop();
       if (row !== undefined && !row.dropped) slots.push(this.#drop(row));
     }
-    // Only the oldest goes by age: a younger one may be what says that records of an older row are
-    // acknowledged, and a table rebuilt without it would forget that.
+    // Only the oldest row goes by age. A younger row may hold the acknowledgement of an older row's records, and a
+    // table rebuilt without it would forget that.
     while (slots.length < ROWS_DROPPED_PER_SLOT_MAX) {
       const row = this.#oldestRow();
       if (row === undefined || timeMs <= row.expiresMs) break;

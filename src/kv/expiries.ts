@@ -4,7 +4,7 @@ import { keyText, textBytes } from "./key-text.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 import type { Expiry, ExpiryRows, Lease, StateRow } from "./state.ts";
 
-/** What ends first. Entries whose time was changed since are stale, and are passed over. */
+/** An entry in the queue of expiries. It is stale, and is skipped, when its time has changed since. */
 export type Due =
   | { readonly kind: "key"; readonly atMs: number; readonly text: string }
   | { readonly kind: "lease"; readonly atMs: number; readonly id: number };
@@ -21,8 +21,8 @@ interface HeldLease {
 const STALE_MIN = 64;
 
 /**
- * The leases, and what ends keys by themselves, in memory: as many as the limits allow. The order in which
- * things end depends on the rows alone, so a table that was rebuilt from them goes on in the same order.
+ * Holds all leases and expiries of keys in memory. The order in which they end depends only on the rows, so a table
+ * that is rebuilt from the rows keeps that order.
  */
 export class Expiries {
   readonly #keys = new Map<string, Expiry>();
@@ -53,7 +53,7 @@ export class Expiries {
     return this.#keys.size + this.#leases.size;
   }
 
-  /** What ends the key, by its text; undefined: it stays. */
+  /** The expiry of a key, by its text; undefined for a permanent key. */
   of(text: string): Expiry | undefined {
     return this.#keys.get(text);
   }
@@ -74,7 +74,7 @@ export class Expiries {
     held.keys.add(text);
   }
 
-  /** The lease, which may have to end; undefined when there is none of the id. */
+  /** The lease with this id, even if it is overdue. */
   lease(id: number): Lease | undefined {
     return this.#leases.get(id)?.lease;
   }
@@ -136,7 +136,7 @@ export class Expiries {
     }
   }
 
-  /** What is to end first, of all that is to end at all. */
+  /** The lease or key that expires next. */
   get first(): Due | undefined {
     for (let due = this.#due.first; due !== undefined; due = this.#due.first) {
       if (this.#counts(due)) return due;
@@ -178,7 +178,7 @@ function newHeap(): Heap<Due> {
   return new Heap(endsBefore);
 }
 
-/** By time; at one time leases by id, then keys by their bytes. */
+/** Orders by time. At equal times leases come first, by id, and then keys, by their bytes. */
 function endsBefore(left: Due, right: Due): boolean {
   if (left.atMs !== right.atMs) return left.atMs < right.atMs;
   if (left.kind === "lease") return right.kind === "key" || left.id < right.id;

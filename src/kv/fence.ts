@@ -3,7 +3,7 @@ import type { Operation } from "./command.ts";
 import { badRequest, invalidKeyReason } from "./invalid-key-reason.ts";
 import type { Fence } from "./operation-parts.ts";
 
-/** On what lock an operation depends, if on any. */
+/** The lock that an operation depends on, if any. */
 export function fenceOf(operation: Operation): Fence | undefined {
   return "fence" in operation ? operation.fence : undefined;
 }

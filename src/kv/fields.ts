@@ -45,9 +45,12 @@ export interface FieldTypes {
 
 export interface Field<Type extends keyof FieldTypes = keyof FieldTypes> {
   readonly type: Type;
-  /** Its number in the message, for ever. A type that is sent as several numbers takes those that follow, too. */
+  /**
+   * The field's number in the message, which never changes. A type with several scalars also takes the following
+   * numbers.
+   */
   readonly number: number;
-  /** What it is called when it is malformed. */
+  /** The field's name in error messages. */
   readonly title: string;
   /** Why no store accepts the value; absent: any will do. */
   invalidReason?(value: FieldTypes[Type]): Failure | undefined;
@@ -55,7 +58,7 @@ export interface Field<Type extends keyof FieldTypes = keyof FieldTypes> {
 
 export type Fields = Readonly<Record<string, Field>>;
 
-/** Those that a result may have: it is stored, so that a repeat of its request is answered the same. */
+/** The types that a result may have. Results are stored, so that a repeated request gets the same answer. */
 export type StoredType = "flag" | "count" | "positive" | "bytesIfAny" | "record" | "answers";
 export type StoredFields = Readonly<Record<string, Field<StoredType>>>;
 
@@ -98,7 +101,7 @@ export function leaseId(number: number): Field<"count"> {
   return field("count", number, "lease id", invalidLeaseIdReason);
 }
 
-/** What must hold of a key; takes three numbers. */
+/** A condition on a key. It takes three numbers. */
 export function condition(number: number): Field<"condition"> {
   return field("condition", number, "revision", (condition) =>
     condition.kind === "value" ? invalidValueReason(condition.value) : undefined,

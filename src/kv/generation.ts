@@ -11,7 +11,7 @@ import type { StateSlice } from "./slice.ts";
 import type { Row, SlotEffects } from "./slot-effects.ts";
 import type { EventRow, MachineMeta, TombstoneRow } from "./state.ts";
 
-/** What a slot takes in memory besides its rows, roughly. */
+/** The memory of a slot without its rows, roughly. */
 const SLOT_BYTES = 300;
 
 /** The memory of a row without its key, and of an executed command without its answer, roughly. */
@@ -53,7 +53,7 @@ export class Generation {
     for (let index = firstEventRow(rows, from); index < rows.length; index++) yield rows[index] as EventRow;
   }
 
-  /** What the slots made of a key's tombstone, by the key's text; undefined: nothing. */
+  /** A key's tombstone row, by the key's text; undefined when these slots did not change it. */
   tombstone(text: string): TombstoneRow | undefined {
     return this.#tombstones.get(text);
   }
@@ -91,7 +91,7 @@ export class Generation {
     return { from: this.from, watermark: this.#watermark, rows, meta };
   }
 
-  /** What is forgotten already never needs to reach the disk. */
+  /** Leaves out the changes that are compacted already. */
   #addChanges(rows: Row[], compacted: number): void {
     for (const row of this.#tombstones.values()) {
       const { table, key, revision } = row;

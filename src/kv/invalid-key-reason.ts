@@ -17,7 +17,7 @@ export function invalidValueReason(value: Uint8Array): Failure | undefined {
 
 /** Why [start, end) cannot be read as an interval of keys; an empty start is the first key. */
 export function invalidIntervalReason(start: Uint8Array, end: Uint8Array | undefined): Failure | undefined {
-  // One more than a key may have: what comes right after the longest key is that key and a zero byte.
+  // The bound right after the longest key is that key plus a zero byte.
   const bytesMax = KEY_BYTES_MAX + 1;
   if (start.length > bytesMax) return tooLarge("range's start", start.length, bytesMax, "key_bytes_max");
   if (end === undefined || end.length <= bytesMax) return undefined;

@@ -19,7 +19,7 @@ export function invalidLifetimeReason(lifetime: Lifetime | undefined): Failure |
   }
 }
 
-/** The same of a time for new keys only, which may be 0: none. */
+/** Checks a time to live that applies only to new keys. 0 means that they are permanent. */
 export function invalidNewTtlReason(newTtlMs: number): Failure | undefined {
   return newTtlMs === 0 ? undefined : invalidTtlReason(newTtlMs);
 }

@@ -1,6 +1,6 @@
 import type { Json, Member } from "./json-text.ts";
 
-/** The document as the patch leaves it; `target` undefined: there is none yet. Source: RFC 7386, section 2. */
+/** Applies a merge patch. `target` is undefined when no document exists yet. Source: RFC 7386, section 2. */
 export function mergeJson(target: Json | undefined, patch: Json): Json {
   if (patch.kind !== "object") return patch;
   const members = new Map<string, Member>(target?.kind === "object" ? target.members : []);

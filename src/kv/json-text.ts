@@ -23,7 +23,7 @@ class JsonError extends Error {
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
-/** What becomes of a name that an object has twice. */
+/** How to treat a name that occurs twice in an object. */
 export type TwiceNamed = "last counts" | "refused";
 
 /** The document that the bytes hold, or why they hold none (RFC 8259). */

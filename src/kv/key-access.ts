@@ -1,6 +1,6 @@
 import type { KeyInterval } from "./key-record.ts";
 
-/** What a request does to which keys. */
+/** The keys that a request reads or writes. */
 export interface KeyAccess extends KeyInterval {
   readonly access: "read" | "write";
 }

@@ -1,4 +1,4 @@
-/** A key's current state. Revisions count from 1; `leaseId` 0 is none. */
+/** A key's current state. Revisions count from 1. `leaseId` is 0 without a lease. */
 export interface KeyRecord {
   readonly value: Uint8Array;
   readonly createRevision: number;

@@ -16,7 +16,7 @@ import { Principals } from "./principals.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "./slot-effects.ts";
 import type { ExpiryRows, MachineMeta } from "./state.ts";
 
-/** What a machine starts from: the state's meta and all its rows but those of the keys. */
+/** The stored state that a machine starts from: its meta and all rows except those of keys. */
 export interface RecoveredMachine extends ExpiryRows {
   readonly meta: MachineMeta;
   /** Ascending by slot. */
@@ -81,7 +81,7 @@ export class Machine {
     return this.#compacted;
   }
 
-  /** How long the leader's lease is, ms; 0: there is none. */
+  /** The duration of the leader lease in ms; 0 when it is off. */
   get leaderLeaseMs(): number {
     return this.#leaderLeaseMs;
   }
@@ -101,12 +101,12 @@ export class Machine {
     return this.#executed.size;
   }
 
-  /** The leases, and what ends keys by themselves, after the last applied slot. */
+  /** The leases and the expiries of keys after the last applied slot. */
   get expiries(): Pick<Expiries, "of" | "lease" | "leasesFrom" | "keysHeld" | "keysOf" | "size"> {
     return this.#expiries;
   }
 
-  /** Who may use the cluster, after the last applied slot. */
+  /** The principals after the last applied slot. */
   get principals(): Pick<Principals, "get" | "entries" | "size" | "changes"> {
     return this.#principals;
   }
@@ -119,8 +119,8 @@ export class Machine {
   /** Executes a batch; slots come ascending, without a gap (I14). */
   apply(slot: Slot, batch: Batch): AppliedSlot {
     this.#advance(slot);
-    // A smaller stamp is legal: a new leader's clock may be behind what was chosen before it. One of an outlived
-    // leader, brought back behind its successor's, may be ahead of that: what began since would end early by it.
+    // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
+    // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
     if (batch.reign >= this.#reign) this.#timeMs = Math.max(this.#timeMs, batch.stampMs);
     this.#reign = batch.reign > this.#reign ? batch.reign : this.#reign;
     const draft = new Draft(this.#reader, {
@@ -133,7 +133,7 @@ export class Machine {
       expiries: this.#expiries,
       principals: this.#principals,
     });
-    // First of all, so that no command of the slot sees what its time has ended.
+    // This comes first, so that no command of the slot sees an expired key.
     expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     const outcomes: CommandOutcome[] = [];
     for (const command of batch.commands) outcomes.push(this.#answer(slot, command, draft));
@@ -170,7 +170,7 @@ export class Machine {
     return outcome;
   }
 
-  /** `rows` are those of the keys and their changes; what else the slot changes is added to them. */
+  /** Adds the slot's other rows to `rows`, which holds those of the keys and their changes. */
   #effects(slot: Slot, rows: Row[]): SlotEffects {
     const records = this.#executed.closeSlot();
     if (records !== undefined) rows.push({ table: "executed", slot, records });

@@ -4,14 +4,14 @@ import type { KeyInterval, KeyRecord } from "./key-record.ts";
 export type Lifetime =
   /** So long in cluster time, by itself. */
   | { readonly kind: "ttl"; readonly ttlMs: number }
-  /** As long as the lease. */
+  /** The key ends with the lease. */
   | { readonly kind: "lease"; readonly leaseId: number }
-  /** As long as it would have lived before. A key that is made by the put lives `newTtlMs`; 0: it stays. */
+  /** The key keeps its expiry. A new key lives for `newTtlMs`, or permanently if that is 0. */
   | { readonly kind: "kept"; readonly newTtlMs: number };
 
-/** What must hold of a key, or it is left alone. */
+/** A key is changed only if its condition holds. */
 export type Condition =
-  /** The record was changed last at this revision; 0: there is none. */
+  /** The key was last changed at this revision; 0: the key is absent. */
   | { readonly kind: "revision"; readonly revision: number }
   /** There is a record, with exactly this value. */
   | { readonly kind: "value"; readonly value: Uint8Array };
@@ -29,9 +29,9 @@ export interface Fenced {
 
 /** How much of a range goes in one request, 10,000 keys at most. */
 export type Extent =
-  /** The first so many keys; the answer says whether there are more. */
+  /** At most this many keys. The answer says whether there are more. */
   | { readonly kind: "up-to"; readonly keys: number }
-  /** The whole range if it holds so many keys, and otherwise nothing. */
+  /** The whole range if it holds exactly this many keys, and otherwise nothing. */
   | { readonly kind: "exactly"; readonly keys: number };
 
 export interface Entry {
@@ -70,7 +70,7 @@ export type Compare =
       readonly number: number;
     };
 
-/** One operation of a transaction; a range goes whole. */
+/** One operation of a transaction. A range is deleted whole. */
 export type TxnStep =
   | {
       readonly kind: "put";
@@ -91,7 +91,7 @@ export type TxnStep =
   | ({ readonly kind: "delete-range" } & KeyInterval)
   | { readonly kind: "get"; readonly key: Uint8Array };
 
-/** What is asked of a transaction. No list changes a key twice. */
+/** A transaction. Neither of its lists may change a key twice. */
 export interface Txn extends Fenced {
   readonly compares: readonly Compare[];
   readonly steps: readonly TxnStep[];
@@ -99,7 +99,7 @@ export interface Txn extends Fenced {
   readonly owner?: string;
 }
 
-/** What a step of a transaction answers. */
+/** The answer of one step of a transaction. */
 export type StepAnswer =
   | {
       readonly kind: "put";

@@ -6,13 +6,13 @@ import type { OutcomeOf } from "./operations/operation.ts";
 import { ownedResult, resultBytes } from "./result-memory.ts";
 import type { StoredOutcome } from "./slot-effects.ts";
 
-/** What the one who asked is told. */
+/** The answer to a command. */
 export type CommandOutcome = OutcomeOf<Result>;
 
-/** What a result takes besides the values in it, generously. */
+/** An upper estimate of a result's size without its values. */
 const RESULT_FIXED_BYTES = 64;
 
-/** What is kept of an outcome for a repeat: it owns its memory, and large answers are left out. */
+/** The outcome as it is kept for a repeat. It owns its memory, and a large answer is left out. */
 export function storedOutcome(outcome: CommandOutcome): StoredOutcome {
   if (outcome.kind === "failure") return outcome;
   const { result } = outcome;

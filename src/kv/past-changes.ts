@@ -7,7 +7,7 @@ export class PastChanges {
   readonly #events: EventReader;
   readonly #key: Uint8Array;
   readonly #first: NextChange;
-  /** Of the change that comes next; undefined until the first one is found. */
+  /** The revision of the next change; undefined until the first one is found. */
   #revision: number | undefined;
 
   /** `upTo` is `compacted` or above it, and must be so at each run. */

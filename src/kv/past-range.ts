@@ -6,7 +6,7 @@ import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts"
 import { type RangeAnswer, RangePage, type RangeQuery } from "./read-range.ts";
 import type { ChangeReader, StateReader } from "./state.ts";
 
-/** What it takes to come to the next key, in changes. */
+/** The cost of moving to the next key, in changes looked at. */
 const KEY_COST = 4;
 const ZERO_BYTE = new Uint8Array(1);
 
@@ -19,10 +19,9 @@ export interface PastRangeQuery extends RangeQuery {
 export type KnownKeys = StateReader & Pick<ChangeReader, "tombstones">;
 
 /**
- * An interval as it was after a revision of the window: one page, worked out over turns. It walks the keys
- * that are there and those of which a delete is known; what was not changed since the revision is taken as it
- * is, and each other key is followed into its own past. Nothing that happens between two turns can change the
- * page, since it lies behind.
+ * Computes one page of an interval as of a past revision, over several turns. It walks the present keys and the
+ * tombstones. A key that has not changed since the revision is taken as it is; any other is looked up in its history.
+ * The past does not change, so writes between two turns cannot affect the page.
  */
 export class PastRange {
   readonly #source: PastSource<KnownKeys>;
@@ -30,7 +29,7 @@ export class PastRange {
   readonly #page: RangePage;
   /** The keys below are done. */
   #start: Uint8Array;
-  /** That of the key at `#start`, once its search took longer than a turn. */
+  /** The search for the key at `#start`, if it takes more than one turn. */
   #search: PastRecord | undefined;
 
   constructor(source: PastSource<KnownKeys>, query: PastRangeQuery) {

@@ -4,7 +4,7 @@ import type { KeyRecord } from "./key-record.ts";
 import { NextChange } from "./next-change.ts";
 import type { StateReader } from "./state.ts";
 
-/** What the past is read from. */
+/** The state and the changes that a read of the past needs. */
 export interface PastSource<State = Pick<StateReader, "get">> {
   readonly state: State;
   readonly events: EventReader;

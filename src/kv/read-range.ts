@@ -1,7 +1,7 @@
 import type { KeyRecord } from "./key-record.ts";
 import type { StateReader } from "./state.ts";
 
-/** What an item takes in a reply besides its key and value, roughly. */
+/** The bytes of an item in a reply without its key and value, roughly. */
 const ITEM_BYTES = 48;
 const NO_VALUE = new Uint8Array(0);
 

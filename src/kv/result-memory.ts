@@ -6,12 +6,12 @@ import type { StepAnswer } from "./operation-parts.ts";
 import { OPERATIONS } from "./operations/all.ts";
 import { ownedBytes } from "./owned-bytes.ts";
 
-/** What a record takes in an answer besides its value, generously. */
+/** An upper estimate of a record's size in an answer, without its value. */
 const RECORD_BYTES = 3 * ITEM_BYTES;
 
 interface Memory<Value> {
   bytes(value: Value): number;
-  /** The same value, which pins no memory but its own. */
+  /** An equal value that keeps no larger buffer alive. */
   owned(value: Value): Value;
 }
 
@@ -32,7 +32,7 @@ const MEMORY: { readonly [Type in StoredType]?: Memory<FieldTypes[Type]> } = {
   },
 };
 
-/** By the kind of a result, those of its fields that hold values and records. */
+/** The fields that hold values and records, for each kind of result. */
 const HOLDING = new Map(
   OPERATIONS.map(({ kind, result }) => [
     kind,
@@ -51,7 +51,7 @@ export function resultBytes(result: Result): number {
   return bytes;
 }
 
-/** The same result, whose values pin no memory but their own. */
+/** An equal result that keeps no larger buffer alive. */
 export function ownedResult(result: Result): Result {
   const owned: Record<string, unknown> = { ...result };
   for (const { name, memory } of HOLDING.get(result.kind) ?? []) owned[name] = memory.owned(owned[name]);

@@ -5,7 +5,7 @@ import { type KeyAccess, keyAccess } from "./key-access.ts";
 import type { KeyInterval } from "./key-record.ts";
 import type { Role } from "./principal.ts";
 
-/** What a principal may do, and which one it is. */
+/** A principal's id and permissions. */
 export interface Rights {
   readonly id: string;
   /** Undefined: there is no such principal any more, and it may do nothing. */
@@ -14,7 +14,7 @@ export interface Rights {
   readonly prefix: Uint8Array;
 }
 
-/** Why nobody may do anything under this name; undefined while there is such a principal. */
+/** The refusal for a principal that no longer exists; undefined while it does. */
 export function strangerRefusal({ id, role }: Rights): string | undefined {
   return role === undefined
     ? `principal ${id} was revoked, or has another secret now: this takes a key that is valid`
@@ -31,7 +31,7 @@ export function keyRefusal(rights: Rights, { access, start, end }: KeyAccess): s
   return `principal ${id} may touch only keys that start with ${shown(prefix)}, and this request reaches others`;
 }
 
-/** Why a principal may not look after the cluster; a prefix says that it has to do with some keys alone. */
+/** Why a principal may not manage the cluster. An admin with a prefix may not. */
 export function adminRefusal(rights: Rights): string | undefined {
   const { id, role, prefix } = rights;
   if (role === "admin" && prefix.length === 0) return undefined;
@@ -61,15 +61,14 @@ export function mayRead(rights: Rights, key: Uint8Array): boolean {
   return keyRefusal(rights, keyAccess("read", key)) === undefined;
 }
 
-/** Whose leases a principal finds; undefined: anybody's. Who may touch only some keys has leases of its own. */
+/** The owner whose leases a principal sees; undefined: it sees all. A principal with a prefix sees only its own. */
 export function leaseOwner({ id, prefix }: Rights): string | undefined {
   return prefix.length === 0 ? undefined : id;
 }
 
 /**
- * The operation as the principal may have it done, the same object when that is as it is. Who may touch only some
- * keys has leases of its own: revoking another's would delete keys that it may not touch, and a key put with
- * another's would fill that up.
+ * Restricts an operation to the principal's own leases if it has a prefix, and otherwise returns the same object.
+ * Revoking another's lease would delete keys outside of the prefix, and attaching keys to it could fill it up.
  */
 export function narrowed(rights: Rights, operation: Operation): Operation {
   const owner = leaseOwner(rights);

@@ -3,7 +3,7 @@ import type { Slot } from "../base/ids.ts";
 import type { Result } from "./command.ts";
 import type { MachineMeta, StateRow } from "./state.ts";
 
-/** What became of an executed command, as it is kept for a repeat. */
+/** The outcome of an executed command, as it is kept for a repeat. */
 export type StoredOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly failure: Failure }

@@ -1,7 +1,6 @@
 /**
- * A set of texts that is put in order only when somebody asks. Additions gather until then; removals of
- * ordered ones are noticed while walking, by asking `isPresent`, and swept out once they are the half. It
- * never holds more than twice what is present, whether anybody asks or not.
+ * A set of texts that is sorted only when it is read. Additions gather until then. Removed texts are swept out, by
+ * `isPresent`, once they are half of the sorted ones, so the set never holds more than twice its size.
  */
 export class SortedKeys {
   readonly #isPresent: (text: string) => boolean;

@@ -12,10 +12,10 @@ const HIGH_BITS = 21;
 const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "too-large"];
 
 /**
- * The hash of a state: h(s+1) is made of h(s) and of all that slot s does to the state. Members with equal hashes at a
- * watermark have, but for accidents of 53 bits, made the same of every slot below, whatever a bug, another build or
- * bad memory may do to one of them; the digest of the log tells only that they were given the same slots. A hash that
- * once differs goes on differing. It proves nothing against somebody who wants it to match.
+ * The hash of a state: h(s+1) combines h(s) with all effects of slot s. Members with equal hashes at a watermark have
+ * applied every slot below it alike, apart from collisions of 53 bits. This finds bugs, incompatible builds and bad
+ * memory; the digest of the log shows only that the slots were the same. Hashes that differ once stay different. It
+ * does not withstand forgery.
  */
 export class StateHash {
   readonly #crypto: Pick<Crypto, "crc32">;
@@ -43,13 +43,13 @@ export class StateHash {
     switch (row.table) {
       case "keys":
       case "tombstones":
-        // Each is what the last change of its key in the slot left.
+        // These rows follow from the slot's changes, which are hashed.
         return;
       case "events":
         for (const event of row.events) this.#event(event);
         return;
       case "executed":
-        // Which rows that count no more a node drops first is its own affair.
+        // Dropped rows are left out, because nodes may drop them in different orders.
         for (const record of row.records ?? []) this.#executed(record);
         return;
       case "leases":
@@ -157,7 +157,7 @@ export class StateHash {
   }
 }
 
-/** As many of four bytes as there are, little-endian. */
+/** Reads up to four bytes, little-endian. */
 function wordAt(bytes: Uint8Array, at: number): number {
   const low = (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
   return low | ((bytes[at + 2] ?? 0) << 16) | ((bytes[at + 3] ?? 0) << 24);
@@ -169,7 +169,7 @@ function finish(value: number): number {
   return hash ^ (hash >>> 16);
 }
 
-/** As people compare them: 14 digits. */
+/** Formats a hash as 14 hexadecimal digits. */
 export function formatStateHash(hash: number): string {
   return hash.toString(16).padStart(14, "0");
 }

@@ -8,11 +8,11 @@ export interface Lease {
   readonly ttlMs: number;
   /** 0: revoked; its last keys are about to go. */
   readonly expiresMs: number;
-  /** The principal that it belongs to, when that may touch some keys alone. */
+  /** The principal that granted it, if that principal has a prefix. */
   readonly owner?: string;
 }
 
-/** What ends a key by itself: its own time in cluster ms, or its lease. */
+/** When a key expires: at a point in cluster time, or with its lease. */
 export type Expiry =
   | { readonly kind: "ttl"; readonly expiresMs: number }
   | { readonly kind: "lease"; readonly leaseId: number };
@@ -34,7 +34,7 @@ export interface LeaseRow {
   readonly lease: Lease | undefined;
 }
 
-/** One for each key that does not stay. */
+/** Each key that expires has such a row. */
 export interface ExpiryRow {
   readonly table: "expiries";
   readonly key: Uint8Array;
@@ -47,18 +47,18 @@ export interface PrincipalRow {
   readonly principal: Principal | undefined;
 }
 
-/** One for each absent key whose last change, its delete, may still be known. */
+/** Each deleted key has such a row until its delete is compacted. */
 export interface TombstoneRow {
   readonly table: "tombstones";
   readonly key: Uint8Array;
-  /** Of the delete; undefined: the key is there again. */
+  /** The revision of the delete; undefined: the key exists again. */
   readonly revision: number | undefined;
 }
 
 /** Consecutive changes of one slot. Rows come in the order of (revision, part), and are never changed. */
 export interface EventRow {
   readonly table: "events";
-  /** Of the last change in it. */
+  /** The revision of the row's last change. */
   readonly revision: number;
   /** Counts the rows of the slot from 0. */
   readonly part: number;
@@ -68,7 +68,7 @@ export interface EventRow {
   readonly encoded?: Uint8Array;
 }
 
-/** What the machine is besides its rows; written with every slice. */
+/** The machine's state apart from its rows. Every slice writes it. */
 export interface MachineMeta {
   readonly revision: number;
   readonly timeMs: number;
@@ -84,7 +84,7 @@ export interface MachineMeta {
   readonly principalCount: number;
   /** The greatest revision whose changes are forgotten; 0 when none are. */
   readonly compacted: number;
-  /** How long the leader's lease is, ms; 0: there is none. */
+  /** The duration of the leader lease in ms; 0 when it is off. */
   readonly leaderLeaseMs: number;
 }
 
@@ -108,7 +108,7 @@ export interface ExpiryRows {
   expiries(): Iterable<{ readonly key: Uint8Array; readonly expiry: Expiry }>;
 }
 
-/** The keys as of some slot. Returned arrays are the caller's to read, nobody's to change. */
+/** The keys as of some slot. The returned arrays must not be changed. */
 export interface StateReader {
   /** `text`: the key as text, for a caller that has it already. */
   get(key: Uint8Array, text?: string): KeyRecord | undefined;
@@ -117,13 +117,13 @@ export interface StateReader {
 }
 
 /**
- * The changes that are kept, as of the same slot as the keys. What is at or below `compacted` may still be
- * there or not: nodes remove it when it suits them.
+ * The retained changes, as of the same slot as the keys. Changes at or below `compacted` may still be there, because
+ * each node removes them at its own pace.
  */
 export interface ChangeReader {
   /** The revision at which an absent key was deleted; undefined when that is not known any more. */
   tombstone(key: Uint8Array): number | undefined;
-  /** The same of all absent keys in [start, end) of which it is known, ascending. Consume it within the turn. */
+  /** The tombstones in [start, end), ascending. Consume them within the turn. */
   tombstones(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, number]>;
   /** Rows of revision `from` and later, ascending. Consume it within the turn. */
   eventRows(from: number): Iterable<EventRow>;

@@ -38,7 +38,7 @@ export function decodeManifest(crypto: Pick<Crypto, "sha256">, bytes: Uint8Array
   return { ...mark, clusterId, chunks, bytes: total, chain, encoded, hash: crypto.sha256(encoded) };
 }
 
-/** Decodes the manifest that a peer sent. Undefined when it is none, or when it is of another cluster. */
+/** Decodes the manifest that a peer sent. Undefined when it is malformed or of another cluster. */
 export function manifestOf(
   crypto: Pick<Crypto, "sha256">,
   clusterId: Uint8Array,

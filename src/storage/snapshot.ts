@@ -56,7 +56,7 @@ export interface SnapshotStorage {
    * latest snapshot any more.
    */
   readChunk(index: number): Uint8Array | undefined;
-  /** Decodes the manifest that a peer sent. Undefined when it is none, or when it is of another cluster. */
+  /** Decodes the manifest that a peer sent. Undefined when it is malformed or of another cluster. */
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined;
   /** The snapshot that is being received, or that was when the previous process ended. */
   readonly receiving: SnapshotReceiver | undefined;

@@ -39,14 +39,14 @@ export function encodeRequest(request: Request): Uint8Array {
 }
 
 /**
- * The request, whose arrays are views of `payload`, or the reason why it is none. Never throws. Sizes of
- * keys are left to the one who can answer with the limit's name.
+ * Decodes a request, whose arrays are views of `payload`, or says why it is malformed. Never throws. The node checks
+ * the sizes of keys later, so that it can name the limit in its answer.
  */
 export function decodeRequest(payload: Uint8Array): Request | string {
   return decodeBytes(payload, readRequest);
 }
 
-/** By the type of the request. */
+/** Indexed by the type of the request. */
 const READERS: ((reader: protobuf.Reader) => Request)[] = [];
 for (const { type, read } of Object.values(REQUESTS)) READERS[type] = read;
 
@@ -134,7 +134,7 @@ export function encodeReply(reply: Reply): Uint8Array {
   }
 }
 
-/** The reply, whose arrays are views of `payload`, or the reason why it is none. Never throws. */
+/** Decodes a reply, whose arrays are views of `payload`, or says why it is malformed. Never throws. */
 export function decodeReply(payload: Uint8Array): Reply | string {
   return decodeBytes(payload, readReply);
 }

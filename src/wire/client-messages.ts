@@ -8,9 +8,8 @@ import type { ValueKind } from "../paxos/value.ts";
 import type { ChangeMembersRequest, MembersView } from "./member-messages.ts";
 
 /**
- * How fresh a read must be, and the least revision that the store must have then. `token` is the session's: an
- * applied slot that it has seen. `maxStalenessMs`: everything that was acknowledged so long before; without
- * it whatever is there.
+ * How fresh a read must be, and the least revision that it must see. `token` is an applied slot that the session has
+ * seen. With `maxStalenessMs`, the read sees every write that was acknowledged at least that long ago.
  */
 export type Consistency = (
   | { readonly level: "linearizable" }
@@ -20,17 +19,14 @@ export type Consistency = (
 
 export type ReadLevel = Consistency["level"];
 
-/** The level that a read was given, which may be better than what it asked for. */
+/** The level that a read was given, which may be stronger than the one it asked for. */
 export interface Freshness {
   readonly level: ReadLevel;
-  /**
-   * Of a read that could be stale: everything that was acknowledged more than so long before the answer is
-   * in it. Absent when the node cannot tell.
-   */
+  /** For a read that may be stale: it saw every write acknowledged longer ago than this. Absent when unknown. */
   readonly ageMs?: number;
 }
 
-/** `id` is the asker's, unique per link; the reply repeats it. `timeoutMs` is the caller's patience. */
+/** The client chooses `id`, unique for each link, and the reply repeats it. `timeoutMs` is how long it will wait. */
 export type Request =
   | {
       readonly kind: "mutate";
@@ -38,7 +34,7 @@ export type Request =
       readonly timeoutMs: number /** An encoded command. */;
       readonly command: Uint8Array;
       readonly forwarded: boolean;
-      /** For whom a member forwards it; absent: for itself, or for somebody who may do everything. */
+      /** The principal for which a member forwards the request. Absent: the request has all rights. */
       readonly principal?: string;
     }
   | {
@@ -68,7 +64,7 @@ export type Request =
       readonly kind: "leases";
       readonly id: number;
       readonly timeoutMs: number;
-      /** Leases with this id and greater ones, ascending; so many at most. */
+      /** Lists leases from this id on, ascending, up to `limit`. */
       readonly from: number;
       readonly limit: number;
       /** So many keys are named at most, of all leases together. */
@@ -81,9 +77,9 @@ export type Request =
       readonly id: number;
       readonly timeoutMs: number;
       readonly key: Uint8Array;
-      /** Changes below this revision alone; 0: all. */
+      /** Only changes below this revision; 0: all. */
       readonly before: number;
-      /** At most so many events and about so many bytes; `more` in the reply tells. */
+      /** Bounds the events exactly and the bytes roughly. The reply's `more` says whether any were left out. */
       readonly limit: number;
       readonly bytesMax: number;
       readonly consistency: Consistency;
@@ -96,13 +92,13 @@ export type Request =
     }
   | { readonly kind: "status"; readonly id: number }
   | { readonly kind: "ping"; readonly id: number }
-  /** Asks the node to send some packets to each member, so that what it then says of the paths is of now. */
+  /** Asks the node to send some packets to each member, so that its figures of the paths are current. */
   | { readonly kind: "measure"; readonly id: number }
   /** The asker awaits no answer to the watch request `id` any more, and none to this. */
   | { readonly kind: "cancel"; readonly id: number }
   /** Asks the leader to hand over, to the named node or, when empty, to the best. */
   | { readonly kind: "hand-over"; readonly id: number; readonly timeoutMs: number; readonly to: string }
-  /** Asks the leader who is in the cluster. */
+  /** Asks the leader for the members. */
   | { readonly kind: "members"; readonly id: number; readonly timeoutMs: number }
   | ChangeMembersRequest
   /** Asks the node to stand for election, because no leader answers. */
@@ -145,7 +141,7 @@ export interface ChangeKeysRequest {
   readonly change: KeyChange;
 }
 
-/** What is in the node's log from this slot on, `limit` slots at most? */
+/** Asks for at most `limit` slots of the node's log. */
 export interface LogRequest {
   readonly kind: "log";
   readonly id: number;
@@ -176,9 +172,9 @@ export interface WatchRequest {
   readonly from: number;
   /** So many events of `from` in the interval were had before. */
   readonly skip: number;
-  /** Whether events tell what was there before. */
+  /** Whether events include the previous record. */
   readonly previous: boolean;
-  /** At most so many events and about so many bytes. */
+  /** Bounds the events exactly and the bytes roughly. */
   readonly limit: number;
   readonly bytesMax: number;
   /** How long to wait when there is nothing yet; then the reply has no events. */
@@ -189,13 +185,13 @@ export interface WatchRequest {
 export interface RangeItem {
   readonly key: Uint8Array;
   readonly record: KeyRecord;
-  /** Of a key that does not stay, until it ends: ms, as exact as the node knows cluster time. */
+  /** The ms until the key expires, by the node's estimate of cluster time. Absent for a permanent key. */
   readonly timeLeftMs?: number;
 }
 
 /** A change of a key as a reply tells it. */
 export interface EventItem extends KeyEvent {
-  /** What was there before, if it was asked for, was there, and is still known. */
+  /** The previous record, if it was asked for and is still in the history. */
   readonly previous: KeyRecord | undefined;
 }
 
@@ -203,17 +199,17 @@ export interface EventItem extends KeyEvent {
 export interface LeaseItem {
   readonly id: number;
   readonly ttlMs: number;
-  /** Until it ends, if nobody keeps it alive: as exact as the node knows cluster time. */
+  /** The ms until the lease expires without a keep-alive, by the node's estimate of cluster time. */
   readonly timeLeftMs: number;
   /** Keys that live as long as it. */
   readonly keyCount: number;
   /** The first of them, ascending, if they were asked for. */
   readonly keys: readonly Uint8Array[];
-  /** The principal that it belongs to, when that may touch some keys alone. */
+  /** The principal that granted it, if that principal has a prefix. */
   readonly owner?: string;
 }
 
-/** A principal without what is made of its secret. */
+/** A principal without its verifier. */
 export interface PrincipalItem {
   readonly id: string;
   readonly role: Role;
@@ -244,7 +240,7 @@ export type ReplyBody =
   | { readonly kind: "status"; readonly status: NodeStatus }
   | { readonly kind: "pong" }
   | { readonly kind: "handed-over"; readonly to: string }
-  /** What is below will be dropped, as soon as the node's own state has it on disk. */
+  /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }
   /** The last revision that is surely so old; 0: none is known to be. */
   | { readonly kind: "age"; readonly last: number }
@@ -259,7 +255,7 @@ export type ReplyBody =
   | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array }
   | { readonly kind: "failure"; readonly failure: Failure };
 
-/** What a node knows of the hash of its state. */
+/** The hash of a node's state. */
 export interface HashAnswer {
   /** Up to which all is applied. */
   readonly watermark: Slot;
@@ -273,34 +269,34 @@ export interface HashAnswer {
 export interface LogPage {
   /** The first slot that the log keeps. */
   readonly firstKept: Slot;
-  /** Every slot below is known to be chosen; from there on slots are accepted alone, or empty. */
+  /** Every slot below is known to be chosen. Later slots are only accepted, or empty. */
   readonly chosen: Slot;
   /** One past the last slot that was accepted. */
   readonly end: Slot;
-  /** Where the next page begins; at `end` there is none. */
+  /** The first slot of the next page; `end` after the last page. */
   readonly next: Slot;
   /** Ascending; empty slots are left out. */
   readonly slots: readonly SlotItem[];
 }
 
-/** What is told of a slot of the log: neither keys nor values. */
+/** A summary of one slot of the log, without keys or values. */
 export interface SlotItem {
   readonly slot: Slot;
-  /** Of the proposal that it holds; zero when it is damaged. */
+  /** The ballot of the slot's proposal; zero when the slot is damaged. */
   readonly ballot: Ballot;
   readonly kind: ValueKind | "damaged";
   readonly bytes: number;
   /** Commands in a batch. */
   readonly commands: number;
-  /** By the name of an operation, how many commands are such. */
+  /** The number of commands of each kind of operation. */
   readonly operations: ReadonlyMap<string, number>;
 }
 
 /** A snapshot that a node hands out. */
 export interface OfferedSnapshot {
-  /** As storage encodes it. */
+  /** In the encoding of the storage. */
   readonly manifest: Uint8Array;
-  /** Of the manifest: what its chunks are asked for by. */
+  /** The hash of the manifest. Requests for chunks name it. */
   readonly hash: Uint8Array;
   readonly chunks: number;
 }
@@ -318,11 +314,11 @@ export interface Reply {
   readonly applied: Slot;
   /** The store's revision when it answered. */
   readonly revision: number;
-  /** Who leads, as far as the node that answered knows. */
+  /** The leader, as far as the answering node knows. */
   readonly leader: LeaderHint | undefined;
   /** The name of the node that answered the client. */
   readonly servedBy: string;
-  /** With the answer to a read. */
+  /** Only answers to reads have this. */
   readonly freshness?: Freshness | undefined;
 }
 
@@ -332,11 +328,11 @@ export interface PeerStatus {
   readonly rttMs: number;
   /** 0..1 */
   readonly loss: number;
-  /** Of a link that is up; older nodes do not tell. */
+  /** Absent while the link is down, and from older nodes. */
   readonly path?: PathStatus;
 }
 
-/** What a node has seen of the way to a member since their link is up. */
+/** A node's measurements of the path to a member since their link came up. */
 export interface PathStatus {
   /** The largest datagram that is sent there. */
   readonly datagramBytes: number;
@@ -345,18 +341,18 @@ export interface PathStatus {
   readonly lost: number;
   /** Large packets lost since one of them arrived. */
   readonly largeLost: number;
-  /** What may be in flight, and what waits to be sent. */
+  /** The bytes that may be in flight, and those that wait to be sent. */
   readonly windowBytes: number;
   readonly queuedBytes: number;
   /** How long the link's present keys have been in use; a plain link has none, and older nodes do not tell. */
   readonly keysAgeMs?: number;
 }
 
-/** What a node measures of itself and of its machine. */
+/** A node's measurements of itself and of its machine. */
 export interface NodeMeasures {
   /** Its wall clock when it answered, ms since 1970. */
   readonly wallMs: number;
-  /** By name, its unit last: `disk_free_bytes`, `uptime_ms`. */
+  /** Names end in their unit: `disk_free_bytes`, `uptime_ms`. */
   readonly figures: ReadonlyMap<string, number>;
   /** Settings that all members should have alike, by the names of the configuration. */
   readonly settings: ReadonlyMap<string, string>;
@@ -364,7 +360,7 @@ export interface NodeMeasures {
   readonly timings: ReadonlyMap<string, readonly number[]>;
 }
 
-/** What `kvadm status` shows of one node. */
+/** The status of one node, as `kvadm status` shows it. */
 export interface NodeStatus {
   readonly id: NodeId;
   readonly name: string;

@@ -8,7 +8,7 @@ import { kvd } from "./schema.generated.js";
 
 const CLIENT_BYTES = 16;
 
-/** A command as it travels and is stored. Retries send these very bytes: the content is hashed to recognise them. */
+/** Encodes a command as it is sent and stored. A retry must send the same bytes, because their hash identifies it. */
 export function encodeCommand(identity: RequestIdentity, operation: Operation): Uint8Array {
   const payload = encodeOperation(operation);
   const { client, sequence, acknowledged, deadlineMs } = identity;

@@ -16,12 +16,12 @@ interface Placed {
 /** Writes and reads the fields of a message as they are declared, in the order of their numbers. */
 export class DeclaredFields {
   readonly #fields: readonly Placed[];
-  /** By number; some numbers may be free. */
+  /** Indexed by field number, with gaps. */
   readonly #scalars: (Scalar | undefined)[] = [];
   readonly #empty: unknown[] = [];
   readonly #countMax: number;
 
-  /** Those of `options` may be absent from the message. */
+  /** The fields in `options` may be absent from the message. */
   constructor(fields: Fields, options: Fields = {}) {
     this.#fields = Object.entries({ ...fields, ...options }).map(([name, { type, number, title }]) => {
       const codec = CODECS[type] as Codec<unknown>;
@@ -57,7 +57,7 @@ export class DeclaredFields {
     return this.take(this.receive(reader), made);
   }
 
-  /** The last value of each number. What a later version may have added is passed over. */
+  /** Reads the last value of each field number. Skips unknown fields, which a later version may have added. */
   receive(reader: protobuf.Reader): readonly unknown[] {
     const received = this.#empty.slice();
     while (reader.pos < reader.len) {
@@ -71,7 +71,7 @@ export class DeclaredFields {
     return received;
   }
 
-  /** Adds the fields to `made`, of what was received for them and maybe for others. */
+  /** Adds the declared fields to `made`. `received` may hold other fields as well. */
   take(received: readonly unknown[], made: Record<string, unknown>): object {
     for (const { name, title, number, codec, isOptional } of this.#fields) {
       const { length } = codec.scalars;

@@ -29,7 +29,7 @@ export function readEvents(reader: protobuf.Reader): readonly [kvd.EventsReply, 
   return [body, { kind: "events", events: body.events.map(eventField), next, skip }];
 }
 
-/** The same for a page of a key's history. */
+/** Reads a page of a key's history. */
 export function readHistoryReply(reader: protobuf.Reader): readonly [kvd.HistoryReply, HistoryAnswer] {
   refuseCrowded(reader, EVENTS_PAGE_MAX + OTHER_FIELDS_MAX);
   const body = kvd.HistoryReply.decode(reader);

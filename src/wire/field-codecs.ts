@@ -23,7 +23,7 @@ import {
 import { kvd } from "./schema.generated.js";
 import { answerBody, answerField, compareBody, compareField, stepBody, stepField } from "./txn-fields.ts";
 
-/** How a field travels: as so many scalars, with numbers that follow each other. */
+/** Sends a field as one or more scalars with consecutive numbers. */
 export interface Codec<Value> {
   readonly scalars: readonly Scalar[];
   /** A message with more fields is refused before it costs the memory that decoding it would take. */
@@ -49,7 +49,7 @@ function codec<Value, const Values extends readonly unknown[]>(
 const CONDITIONS: readonly Condition["kind"][] = ["revision", "value"];
 const EXTENTS: readonly Extent["kind"][] = ["up-to", "exactly"];
 
-// Of lists, one more is read than there may be, so that the limit is explained and not only met.
+// Lists are read one item past their limit, so that validation can name the limit in its answer.
 
 export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Type]> } = {
   bytes: codec(

@@ -74,7 +74,7 @@ export function refuseCrowded(reader: protobuf.Reader, fieldsMax: number): void 
   }
 }
 
-/** An absent field reads as the schema's own empty buffer; the rest of kvd knows plain arrays alone. */
+/** Replaces the schema's empty Buffer for an absent field, because the rest of kvd uses only plain arrays. */
 export function bytesField(value: Uint8Array | null | undefined): Uint8Array {
   return value === null || value === undefined || value.length === 0 ? EMPTY_BYTES : value;
 }

@@ -45,7 +45,7 @@ export function encodeHello(hello: Hello): Uint8Array {
   }
 }
 
-/** The hello, whose arrays are views of `body`, or the reason why it is none. Never throws. */
+/** Decodes a hello, whose arrays are views of `body`, or says why it is malformed. Never throws. */
 export function decodeHello(body: Uint8Array): Hello | string {
   return decodeBytes(body, readHello);
 }
@@ -67,7 +67,7 @@ export function encodeHelloReply(reply: HelloReply): Uint8Array {
   }
 }
 
-/** The answer, whose arrays are views of `body`, or the reason why it is none. Never throws. */
+/** Decodes the answer to a hello, whose arrays are views of `body`, or says why it is malformed. Never throws. */
 export function decodeHelloReply(body: Uint8Array): HelloReply | string {
   return decodeBytes(body, readHelloReply);
 }

@@ -9,7 +9,7 @@ export function leaderHintField(body: kvd.LeaderHint.$Properties | null | undefi
   return body === null || body === undefined ? undefined : presentHint(body);
 }
 
-/** One where it must not be missing. */
+/** Reads a hint that must be present. */
 export function presentHint(body: kvd.LeaderHint.$Properties): LeaderHint {
   const name = textField(body.name ?? "", NAME_CHARACTERS_MAX, "name");
   const host = textField(body.host ?? "", NAME_CHARACTERS_MAX, "host");

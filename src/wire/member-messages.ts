@@ -1,7 +1,7 @@
 import type { Address } from "../base/seams.ts";
 import type { Membership } from "../paxos/membership.ts";
 
-/** One change of who is in the cluster. Members are named as people name them. */
+/** One change of the membership. Members are given by name. */
 export type MemberStep =
   | {
       readonly kind: "add";
@@ -15,7 +15,7 @@ export type MemberStep =
   /** A learner gets a vote. */
   | { readonly kind: "promote"; readonly name: string }
   | { readonly kind: "remove"; readonly name: string }
-  /** A member moves, gets another public key, or both; what is absent stays. */
+  /** Changes a member's address, its public key, or both. An absent field stays as it is. */
   | {
       readonly kind: "update";
       readonly name: string;
@@ -28,14 +28,14 @@ export interface ChangeMembersRequest {
   readonly kind: "change-members";
   readonly id: number;
   readonly timeoutMs: number;
-  /** Of the membership that the asker has seen: under any other it is not made. 0: whichever is in force. */
+  /** The change is made only under the membership of this epoch; 0: under any. */
   readonly epoch: number;
   readonly step: MemberStep;
-  /** Whether only to say what would be. */
+  /** Whether only to report the result, without making the change. */
   readonly dryRun: boolean;
 }
 
-/** Who is in the cluster, as its leader knows it. */
+/** The members, as the leader knows them. */
 export interface MembersView {
   /** 32 bytes. */
   readonly clusterId: Uint8Array;
@@ -44,8 +44,8 @@ export interface MembersView {
   /** Whether a majority has it on disk: only then may it be changed. */
   readonly settled: boolean;
   /**
-   * What all members of an encrypted cluster share, the one in force first: told to whoever has added a member or given
-   * it a key, to make its node of.
+   * The cluster keys, the current one first. An admin gets them after adding a member or giving it a key, to write
+   * that node's file.
    */
   readonly clusterKeys?: readonly Uint8Array[] | undefined;
 }

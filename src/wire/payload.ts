@@ -72,7 +72,7 @@ export const MESSAGE_TYPE = {
 
 export type PayloadKind = "peer" | "snapshot" | "request" | "reply";
 
-/** Whose codec a payload belongs to, by its first byte alone; undefined when nobody's. */
+/** Tells by the first byte which codec reads a payload; undefined for an unknown type. */
 export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   const type = payload[0] ?? 0;
   if (type >= MESSAGE_TYPE.prepare && type <= MESSAGE_TYPE["read-index-reply"]) return "peer";
@@ -82,12 +82,12 @@ export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   return undefined;
 }
 
-/** What the generated schema offers for each message, as far as it is used. */
+/** The part of a generated message type that kvd uses. */
 export interface Body<Properties> {
   encode(message: Properties, writer: protobuf.Writer): protobuf.Writer;
 }
 
-// One for all: it stays at the size of the largest message so far, and `finish` gives away a copy.
+// All messages share this writer. It keeps the size of the largest so far, and `finish` returns a copy.
 const writer = new protobuf.Writer();
 
 /** The message after its type byte, in memory of its own. */
@@ -101,7 +101,7 @@ export function encodePayload<Properties>(
   return body.encode(message, writer).finish();
 }
 
-/** The message alone, in memory of its own. */
+/** Encodes a message without a type byte, in memory of its own. */
 export function encodeBody<Properties>(body: Body<Properties>, message: Properties): Uint8Array {
   writer.reset();
   return body.encode(message, writer).finish();
@@ -119,7 +119,7 @@ export function decodeBytes<T extends object>(
   try {
     return decode(new protobuf.Reader(bytes));
   } catch (error) {
-    // What the protobuf reader throws is not told apart by type: cut short, bad tag, bad text.
+    // The protobuf reader throws plain errors for truncated input, bad tags and bad text.
     return error instanceof MalformedError ? error.message : `not protobuf: ${String(error)}`;
   }
 }

@@ -48,7 +48,7 @@ export function encodePeer(group: GroupId, message: Message, timeMs: number, sta
   }
 }
 
-/** The message, whose values are views of `payload`, or the reason why it is none. Never throws. */
+/** Decodes a member's message, whose values are views of `payload`, or says why it is malformed. Never throws. */
 export function decodePeer(payload: Uint8Array): Received | string {
   return decodeBytes(payload, readPeer);
 }

@@ -46,7 +46,7 @@ export function decodeAccepted(reader: protobuf.Reader): Received {
   });
 }
 
-/** `timeMs` is the leader's cluster time, `state` what a majority has made. */
+/** `timeMs` is the leader's cluster time. `state` is a hash of the state that a majority agrees on. */
 export function encodeHeartbeat(
   group: GroupId,
   message: HeartbeatMessage,
@@ -73,7 +73,7 @@ export function decodeHeartbeat(reader: protobuf.Reader): Received {
   return received(body.group, message, amountField(body.timeMs, "cluster time"), stateField(body));
 }
 
-/** `state` is what the sender has made. */
+/** `state` is the hash of the sender's state. */
 export function encodeHeartbeatAck(
   group: GroupId,
   message: HeartbeatAckMessage,

@@ -8,13 +8,13 @@ export interface StatePoint {
   readonly hash: number;
 }
 
-/** What a member sent. */
+/** A decoded message of a member. */
 export interface Received {
   readonly group: GroupId;
   readonly message: Message;
   /** The sender's cluster time, ms: with a heartbeat; otherwise 0. */
   readonly timeMs: number;
-  /** With a heartbeat: what a majority has; with its acknowledgement: what the sender has. Otherwise undefined. */
+  /** The majority's hash in a heartbeat, the sender's in its acknowledgement, and otherwise undefined. */
   readonly state: StatePoint | undefined;
 }
 
@@ -32,7 +32,7 @@ export function stateBody(state: StatePoint | undefined): StateBody {
   return { stateAt: state?.at ?? 0, stateHash: state?.hash ?? 0 };
 }
 
-/** What `stateBody` was given. */
+/** The inverse of `stateBody`. */
 export function stateField({ stateAt, stateHash }: StateBody): StatePoint | undefined {
   if (stateAt === 0) return undefined;
   return { at: slotField(stateAt, "watermark"), hash: countField(stateHash, "state hash") };

@@ -2,7 +2,7 @@ import type { KeyRecord } from "../kv/key-record.ts";
 import { bytesField, countField, malformed, positiveField } from "./fields.ts";
 import type { kvd } from "./schema.generated.js";
 
-/** A record nested in a reply, or undefined where there is none. */
+/** Reads an optional record inside a reply. */
 export function recordField(body: kvd.Record.$Properties | null | undefined): KeyRecord | undefined {
   return body === null || body === undefined ? undefined : presentRecord(body);
 }

@@ -51,7 +51,7 @@ const ERROR_CODES = Object.keys({
   unsafe: true,
 } satisfies Record<ErrorCode, true>) as readonly ErrorCode[];
 
-/** What every reply has, as its first five fields; `null` is not written. */
+/** The first five fields of every reply. `null` is not written. */
 export interface ReplyHead {
   readonly id: number;
   readonly applied: number;
@@ -76,7 +76,7 @@ export function withHead(head: HeadRead, body: ReplyBody): Reply {
   };
 }
 
-/** The same of the answer to a read. */
+/** Like `withHead`, for the answer to a read. */
 export function withFreshness(head: HeadRead & FreshnessBody, body: ReplyBody): Reply {
   const reply = withHead(head, body);
   const freshness = freshnessField(head);
@@ -85,7 +85,7 @@ export function withFreshness(head: HeadRead & FreshnessBody, body: ReplyBody): 
   return { id, body, applied, revision, leader, servedBy, freshness };
 }
 
-/** As hot as a put's result: field by field, because spread objects were measured to encode ten times slower. */
+/** Spelled out field by field, because spread objects were measured to encode ten times slower. */
 export function recordBody(
   head: ReplyHead,
   { record, timeLeftMs }: RecordAnswer,

@@ -21,7 +21,7 @@ import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { principalIdField } from "./principal-fields.ts";
 import { kvd } from "./schema.generated.js";
 
-/** Of an X25519 key, and of the cluster's. */
+/** The length of an X25519 key and of a cluster key. */
 export const KEY_BYTES = 32;
 
 /** Reads a request that has only an id. */

@@ -4,12 +4,12 @@ import { operationRefusal, type Rights } from "../kv/rights.ts";
 import type { Request } from "./client-messages.ts";
 import { declarationOf } from "./requests.ts";
 
-/** Why a request is refused to somebody with these rights. What changes something takes what its operation takes. */
+/** Why these rights do not allow a request. `forbiddenChange` checks the operation of a write. */
 export function forbiddenRequest(rights: Rights, request: Request): Failure | undefined {
   return forbidden(declarationOf(request).refusal(rights, request));
 }
 
-/** Why an operation is refused to somebody with these rights. */
+/** Why these rights do not allow an operation. */
 export function forbiddenChange(rights: Rights, operation: Operation): Failure | undefined {
   return forbidden(operationRefusal(rights, operation));
 }

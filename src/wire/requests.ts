@@ -47,7 +47,7 @@ interface Declaration<Asked> {
 type Refusal<Asked> = Declaration<Asked>["refusal"];
 type Read = Declaration<never>["read"];
 
-/** A request whose message has its very fields. */
+/** Declares a request that has the same fields as its message. */
 function plain<Asked>(
   type: number,
   body: Body<Asked>,
@@ -77,15 +77,15 @@ const readsInterval: Refusal<KeyInterval> = (rights, { start, end }) =>
 
 const TYPE = MESSAGE_TYPE;
 
-/** What each request is on the wire, and what it takes to ask it: for the node as for the client. */
+/** The codec of each request and the rights that it needs. Nodes and clients both use this table. */
 export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<RequestOf<Kind>> } = {
-  // It takes what its operation takes, which is decoded by those who need it: see `forbiddenChange`.
+  // The rights depend on the operation, which is decoded later: see `forbiddenChange`.
   mutate: plain(TYPE.mutateRequest, kvd.MutateRequest, readMutate, allowed),
   get: made(TYPE.getRequest, [kvd.GetRequest, getBody], readGet, readsKey),
   history: made(TYPE.historyRequest, [kvd.HistoryRequest, historyBody], readHistory, readsKey),
   range: made(TYPE.rangeRequest, [kvd.RangeRequest, rangeBody], readRangeRequest, readsInterval),
   watch: made(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
-  // Who may access only some keys is shown only its own leases: see `leaseOwner`.
+  // A principal with a prefix sees only its own leases: see `leaseOwner`.
   leases: made(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),
   status: plain(TYPE.statusRequest, kvd.StatusRequest, readAsked("status"), strangerRefusal),
   ping: plain(TYPE.pingRequest, kvd.PingRequest, readAsked("ping"), allowed),

@@ -13,8 +13,8 @@ import { kvd } from "./schema.generated.js";
 
 type ResultAnswer = Extract<ReplyBody, { kind: "result" }>;
 
-// A ResultReply has what kvd.proto declares, and the fields that the operation declares of its result. Most results are
-// those of puts: these are written and read by the generated code alone, in half the time.
+// A ResultReply has the fields in kvd.proto and those that the operation declares for its result. Most results are
+// those of puts, which only the generated code handles, in half the time.
 
 const RESULTS = OPERATIONS.map(({ kind, resultType, result }) => {
   // `repeated` is among the numbers of the fields, so it is written with them.

@@ -1,7 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EMPTY_BYTES } from "../base/bytes.ts";
 
-/** One number of a message and what it stands for, as protobuf's third version has it: what is empty is not sent. */
+/** One protobuf field. As in proto3, an empty value is not sent. */
 export interface Scalar<Value = unknown> {
   /** How protobuf delimits it: 0 a varint, 1 eight bytes, 2 bytes with their length. */
   readonly wireType: 0 | 1 | 2;
@@ -10,7 +10,7 @@ export interface Scalar<Value = unknown> {
   readonly empty: Value;
   /** `tag` holds number and wire type. */
   write(writer: protobuf.Writer, tag: number, value: Value): void;
-  /** `before`: what the same number stood for earlier in the message. */
+  /** `before` is the value that the same field had earlier in the message. */
   read(reader: protobuf.Reader, before: Value, wireType: number): Value;
 }
 
@@ -79,7 +79,7 @@ export const DOUBLES: Scalar<readonly number[]> = {
     wireType === 1 ? added(before, reader.double()) : reader.doubles(added(before)),
 };
 
-/** What the generated schema offers for a message inside another. */
+/** The part of a generated type that a nested message needs. */
 interface Inner<Properties> {
   encode(message: Properties, writer: protobuf.Writer): protobuf.Writer;
   decode(
@@ -91,7 +91,7 @@ interface Inner<Properties> {
   ): Properties;
 }
 
-/** A message that may be missing. One that comes twice is merged. */
+/** An optional nested message. If it occurs twice, the two are merged. */
 export function message<Properties>(body: Inner<Properties>): Scalar<Properties | undefined> {
   return {
     wireType: 2,

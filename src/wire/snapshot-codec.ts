@@ -6,16 +6,16 @@ import { bytesField, groupField, malformed, sizedField, slotField, wordField, wo
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "./payload.ts";
 import { kvd } from "./schema.generated.js";
 
-/** What members say to each other about snapshots. A snapshot is named by the hash of its manifest. */
+/** Messages between members about snapshots. The hash of its manifest identifies a snapshot. */
 export type SnapshotMessage =
-  /** Whoever lacks what no log has: is there a snapshot of all slots below `least`, or above? */
+  /** Asks for a snapshot that covers at least the slots below `least`, because no log has them any more. */
   | {
       readonly kind: "snapshot-ask";
       readonly least: Slot;
       /** Only this one, of which chunks are here already; undefined: any. */
       readonly hash: Uint8Array | undefined;
     }
-  /** Its manifest; or it is being made, ask again; or there is none. */
+  /** The answer: a manifest, or that a snapshot is being made, or that the member has none. */
   | { readonly kind: "snapshot-offer"; readonly answer: "offered"; readonly manifest: Uint8Array }
   | { readonly kind: "snapshot-offer"; readonly answer: "making" | "none" }
   | { readonly kind: "chunk-ask"; readonly hash: Uint8Array; readonly index: number }
@@ -61,7 +61,7 @@ export function encodeSnapshotMessage(group: GroupId, message: SnapshotMessage):
   }
 }
 
-/** The message, whose bytes are views of `payload`, or the reason why it is none. Never throws. */
+/** Decodes a message, whose bytes are views of `payload`, or says why it is malformed. Never throws. */
 export function decodeSnapshotMessage(payload: Uint8Array): ReceivedSnapshotMessage | string {
   return decodeBytes(payload, readMessage);
 }

@@ -21,7 +21,7 @@ const LIST_MAX = 1024;
 
 type StatusBody = Omit<kvd.StatusReply.$Properties, "id" | "applied" | "revision" | "servedBy" | "leader">;
 
-/** The body of a status reply, but for what all replies have. */
+/** The body of a status reply without the common head. */
 export function statusBody(status: NodeStatus): StatusBody {
   const { id, role, leader, applied, revision, alarms, voters, peers, counters, measures, ...same } = status;
   return {

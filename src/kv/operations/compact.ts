@@ -6,7 +6,7 @@ export const compact = operation({
   kind: "compact",
   type: 11,
   resultType: 14,
-  // One that is not reached yet counts as the last one.
+  // A future revision counts as the current one.
   fields: { revision: count(1, "revision") },
   // The greatest revision whose changes are forgotten.
   result: { compacted: count(23, "revision") },

@@ -3,7 +3,7 @@ import { compareBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { Compare, Relation } from "../operation-parts.ts";
 
-/** Whether what a transaction asks about a key is so. */
+/** Whether a transaction's comparison is true of a key. */
 export function holds(compare: Compare, present: KeyRecord | undefined): boolean {
   switch (compare.target) {
     case "exists":

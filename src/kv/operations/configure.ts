@@ -4,7 +4,7 @@ import { count, field } from "../fields.ts";
 import { badRequest } from "../invalid-key-reason.ts";
 import { operation } from "./operation.ts";
 
-/** Sets what holds for the whole cluster, from the next slot on. No key changes, so it takes no revision. */
+/** Changes a setting of the cluster from the next slot on. No key changes, so it takes no revision. */
 export const configure = operation({
   kind: "configure",
   type: 12,

@@ -5,7 +5,7 @@ import { invalidReason } from "../invalid-reason.ts";
 import type { CommandOutcome } from "../outcome.ts";
 import { fenceFailure } from "./fence.ts";
 
-/** Does what one request wants to the draft; a failure has changed nothing. */
+/** Executes one operation on the draft. A failure changes nothing. */
 export function execute(operation: Operation, draft: Draft): CommandOutcome {
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return { kind: "failure", failure: invalid };

@@ -3,7 +3,7 @@ import { RANGE_READ_BYTES_MAX } from "../../base/limits.ts";
 import type { Draft } from "../draft.ts";
 import { textBytes } from "../key-text.ts";
 
-/** What may still end in a slot: so many keys and leases together, as far as their values may be read. */
+/** Bounds the expiries of one slot: the keys and leases together, and the bytes of values that are read. */
 export interface Allowance {
   count: number;
   bytes: number;
@@ -14,8 +14,8 @@ export function newAllowance(count: number): Allowance {
 }
 
 /**
- * Ends what is due, earliest first, in one change of at most `limit` keys and leases together. What is left
- * over goes first in the next slot: a lease that has begun to end keeps its time.
+ * Expires due keys and leases, earliest first, at most `limit` of them in one change. The rest goes first in the next
+ * slot, because a lease that has begun to end keeps its time.
  */
 export function expireDue(draft: Draft, limit: number): void {
   const { expiries, timeMs } = draft;

@@ -36,7 +36,7 @@ export function invalidTxnReason(txn: Txn): Failure | undefined {
   return bytes <= TXN_BYTES_MAX ? undefined : tooLarge("transaction", bytes, TXN_BYTES_MAX, "txn_bytes_max");
 }
 
-/** What counts towards the limit of a transaction: each key and value of it, and a little for each. */
+/** The size of a transaction for its limit: all keys and values, plus a few bytes for each. */
 export function txnBytes({ compares, steps, otherwise, owner = "", fence }: Txn): number {
   // A UTF-16 unit takes three bytes of UTF-8 at most.
   let bytes = owner === "" ? 0 : ITEM_BYTES + 3 * owner.length;

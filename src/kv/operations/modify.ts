@@ -14,7 +14,7 @@ import type { Change } from "../operation-parts.ts";
 import { valueFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
 
-/** What becomes of the value. */
+/** The effect of a change on the value. */
 export type Next =
   | { readonly kind: "value"; readonly value: Uint8Array }
   /** It may stay; there is a record. */

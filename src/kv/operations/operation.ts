@@ -3,7 +3,7 @@ import type { Draft } from "../draft.ts";
 import type { Fields, StoredFields, ValuesOf } from "../fields.ts";
 import type { KeyAccess } from "../key-access.ts";
 
-/** What becomes of a request: what it answers, or why it changed nothing. */
+/** A request's answer, or the reason why it changed nothing. */
 export type OutcomeOf<Answer> =
   | {
       readonly kind: "result";
@@ -13,27 +13,27 @@ export type OutcomeOf<Answer> =
     }
   | { readonly kind: "failure"; readonly failure: Failure };
 
-/** All that kvd knows of an operation. `Asked` is what clients send, `Answer` what they get. */
+/** Everything that kvd knows about an operation. Clients send `Asked` and get `Answer`. */
 export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly kind: string;
-  /** Its number on the wire, for ever. */
+  /** Its number on the wire, which never changes. */
   readonly type: number;
-  /** The number of its result, on the wire and less one on disk, for ever. New operations use `type` for both. */
+  /** Its result's number on the wire, which never changes; on disk it is one less. New operations use `type`. */
   readonly resultType: number;
   readonly fields: Fields;
   /** Fields that may be absent. */
   readonly options: Fields;
-  /** What the answer has besides the revision. Numbers are those of the message ResultReply; the order is that on disk. */
+  /** The answer's fields besides the revision. They are numbered within ResultReply, and stored in this order. */
   readonly result: StoredFields;
-  /** What a principal has to be allowed: to access these keys, to have leases, or to look after the cluster. */
+  /** The rights that it needs: access to these keys, to leases, or those of an admin. */
   access(operation: Asked): readonly KeyAccess[] | "leases" | "admin";
   /** Does it to the draft. A failure has changed nothing. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer>;
 }
 
-/** What need not be declared when it is as in `PLAIN`. */
+/** Properties that have a default in `PLAIN`. */
 interface Traits<Asked> {
-  /** Why it is refused whatever the store holds. What a field refuses by itself need not be declared again. */
+  /** Why the operation is invalid, whatever the store holds. The checks of its fields are added to this. */
   invalidReason(operation: Asked): Failure | undefined;
   /** Keys that it changes at most. */
   changedKeysMax(operation: Asked): number;

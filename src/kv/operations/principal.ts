@@ -5,7 +5,7 @@ import { badRequest, tooLarge } from "../invalid-key-reason.ts";
 import { ownedBytes } from "../owned-bytes.ts";
 import { operation } from "./operation.ts";
 
-// Who may use the cluster. No key is changed by that, so these operations take no revision.
+// These operations manage principals. They change no key, so they take no revision.
 
 /** Nothing that a token, a header or a shell reads as more than a name; no dot, which ends it in a token. */
 const ID_PATTERN = /^[A-Za-z0-9_-]{1,64}$/;

@@ -21,7 +21,7 @@ export function rangeKeys(draft: Draft, interval: KeyInterval, keysMax: number):
   for (const [key, record] of draft.range(interval)) {
     if (keys.length === keysMax) return { keys, end: "keys" };
     bytes += record.value.length;
-    // The first one always goes: otherwise nobody would get on.
+    // The first key is always taken, so that every step makes progress.
     if (bytes > RANGE_READ_BYTES_MAX && keys.length > 0) return { keys, end: "bytes" };
     keys.push({ key, modRevision: record.modRevision });
   }

@@ -4,7 +4,7 @@ import { keyAccess } from "../key-access.ts";
 import { keyText } from "../key-text.ts";
 import { operation } from "./operation.ts";
 
-/** Gives a key so long to live from now on. It is not changed by that, so it takes no revision. */
+/** Sets a key's time to live, counted from now. The record does not change, so it takes no revision. */
 export const touch = operation({
   kind: "touch",
   type: 7,

@@ -68,7 +68,7 @@ type Performed =
   | { readonly kind: "refused"; readonly failure: Failure };
 
 interface Terms {
-  /** Whose leases alone may be named; undefined: anybody's. */
+  /** Only this principal's leases may be named; undefined: any lease. */
   readonly owner: string | undefined;
   readonly keysLeft: number;
 }
@@ -111,7 +111,7 @@ function modify(step: Extract<TxnStep, { kind: "modify" }>, draft: Draft): Perfo
   return { kind: "put", createRevision, version, previous: step.previous ? present : undefined };
 }
 
-/** One more than there is room for is counted, so that it shows. */
+/** Counts one key more than fits, to detect a range that is too large. */
 function deleteAll(interval: KeyInterval, draft: Draft, keysLeft: number): Performed {
   const { keys, end } = rangeKeys(draft, interval, keysLeft + 1);
   if (end === "bytes") return { kind: "too-large" };
