@@ -2,6 +2,10 @@
 const ROUNDS = 10;
 const GROWTH = 1.25;
 const STALLED_ROUNDS = 3;
+/** After this many round trips without growth, a larger window is tried again. */
+const RETRY_ROUNDS = 12;
+/** A round trip that delivered less than this had an idle sender, and shows no limit of the path. */
+const BUSY_BYTES_MIN = 8192;
 
 /** What arrived in each of the last round trips: so much surely fits the path, whatever was lost. */
 export class Deliveries {
@@ -30,7 +34,8 @@ export class Deliveries {
   }
 
   #endRound(): void {
-    if (this.#bytes >= this.#fullBytes * GROWTH) {
+    const startsOver = this.#bytes < BUSY_BYTES_MIN || this.#stalled >= RETRY_ROUNDS;
+    if (startsOver || this.#bytes >= this.#fullBytes * GROWTH) {
       this.#fullBytes = this.#bytes;
       this.#stalled = 0;
     } else this.#stalled++;

@@ -242,6 +242,7 @@ export class Link {
     this.#nowMs = nowMs;
     if (ackBlock.count > 0) this.#onAckBlock(ackBlock, nowMs);
     const isEliciting = kind === "eliciting";
+    this.#tally.onReceived(number > this.#acknowledger.largest + 1);
     this.#acknowledger.onReceived(number, { bytes: datagram.length, isEliciting }, nowMs);
     if (this.#acknowledger.isDue(nowMs)) this.#context.wantsFlush(this);
     return this.#deliver(payload, frames);
@@ -408,11 +409,16 @@ export class Link {
     const isPing = this.#isPingDue || isMeasure;
     if (isPing) room.offset = writePing(buffer, room.offset);
     this.#isPingDue = false;
+    const hasDatagrams = this.#datagrams.length > 0;
     this.#packDatagrams(room);
     if (carries) this.#pack(room, record, isBackground ? "background" : "prompt");
     if (isMeasure) this.#fill(room);
     if (isLast) room.offset = writeClose(buffer, room.offset);
-    this.#transmit(room.offset, record, isPing || record.messages.length > 0);
+    const isEliciting = isPing || record.messages.length > 0;
+    // Heartbeats and acknowledgements are never retransmitted, and a few lost in a row depose a leader.
+    // The peer's replay window drops the second copy when both arrive.
+    const isDoubled = this.#tally.isLossy && (hasDatagrams || !isEliciting);
+    this.#transmit(room.offset, record, isEliciting, isDoubled);
     return !isLast;
   }
 
@@ -462,7 +468,7 @@ export class Link {
     }
   }
 
-  #transmit(length: number, record: SentPacket, isEliciting: boolean): void {
+  #transmit(length: number, record: SentPacket, isEliciting: boolean, isDoubled = false): void {
     const { buffer, transmit } = this.#context;
     const number = this.#sent.next;
     assert(number < U48_LIMIT, "packet numbers never run out");
@@ -478,7 +484,9 @@ export class Link {
       this.#sent.add(undefined);
       this.#recycle(record);
     }
-    transmit(this.peer.address, this.peer.protection.seal(buffer, length));
+    const datagram = this.peer.protection.seal(buffer, length);
+    transmit(this.peer.address, datagram);
+    if (isDoubled) transmit(this.peer.address, datagram);
   }
 
   #isBackgroundsTurn(hasPrompt: boolean): boolean {

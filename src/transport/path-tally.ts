@@ -3,6 +3,10 @@ import type { SentPacket } from "./retransmit.ts";
 import type { LinkStats } from "./service.ts";
 
 const LOSS_SMOOTHING = 1 / 64;
+/** Above this loss, in either direction, a path counts as lossy. */
+const LOSSY_SHARE = 0.025;
+/** It stays so for this many received packets, since the copies sent over a lossy path hide its gaps. */
+const LOSSY_PACKETS = 512;
 /** Packets from here on are those that a path with a small MTU does not let through. */
 const LARGE_BYTES = (DATAGRAM_BYTES_SAFE * 3) / 4;
 
@@ -11,6 +15,9 @@ export class PathTally {
   /** Above it a packet was never sure to arrive. */
   readonly #sureBytes: number;
   #loss = 0;
+  /** Smoothed share of the peer's packets that arrived behind a gap. */
+  #gaps = 0;
+  #lossyPackets = 0;
   #acked = 0;
   #lost = 0;
   #largeLost = 0;
@@ -24,8 +31,19 @@ export class PathTally {
     return this.#loss;
   }
 
+  /** An idle link sends nothing that is acknowledged, so only gaps in what it receives show the loss. */
+  get isLossy(): boolean {
+    return this.#lossyPackets > 0;
+  }
+
   get figures(): Pick<LinkStats, "loss" | "acked" | "lost" | "largeLost"> {
     return { loss: this.#loss, acked: this.#acked, lost: this.#lost, largeLost: this.#largeLost };
+  }
+
+  onReceived(isBehindGap: boolean): void {
+    this.#gaps += ((isBehindGap ? 1 : 0) - this.#gaps) * LOSS_SMOOTHING;
+    if (Math.max(this.#loss, this.#gaps) > LOSSY_SHARE) this.#lossyPackets = LOSSY_PACKETS;
+    else if (this.#lossyPackets > 0) this.#lossyPackets--;
   }
 
   onAcked(packet: SentPacket): void {

@@ -1,7 +1,7 @@
 import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "./packet.ts";
 
 /** Half of the receive buffer is shared out to this many busy links; losses make the others back off. */
-const BUSY_LINKS = 4;
+export const BUSY_LINKS = 4;
 /** A window holds at least this many datagrams of the safe size, however small the buffer. */
 const WINDOW_DATAGRAMS_MIN = 6;
 /** A window holds at least this many of the largest datagrams sent into it: one lost is found by the next. */

@@ -37,6 +37,11 @@ export class RttEstimator {
     return this.#smoothedMs;
   }
 
+  /** The shortest round trip of the last seconds; 0 before the first sample. */
+  get smallestMs(): number {
+    return Number.isFinite(this.#presentMs) ? Math.min(this.#presentMs, this.#formerMs) : 0;
+  }
+
   /** Whether packets wait somewhere on the path, because it is given more than it carries. */
   get isQueueing(): boolean {
     return this.#smoothedMs > QUEUE_FACTOR * Math.min(this.#presentMs, this.#formerMs) + QUEUE_MS_MIN;

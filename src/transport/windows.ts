@@ -1,7 +1,8 @@
+import { TICK_MS } from "../base/limits.ts";
 import { CongestionWindow } from "./congestion.ts";
 import { Deliveries } from "./deliveries.ts";
 import { Pace } from "./pace.ts";
-import { chargeOf } from "./path.ts";
+import { BUSY_LINKS, chargeOf } from "./path.ts";
 import type { PathTally } from "./path-tally.ts";
 import type { SentPacket, SentPackets } from "./retransmit.ts";
 import type { RttEstimator } from "./rtt.ts";
@@ -120,6 +121,8 @@ export class Windows {
   #hasRoom(share: number): boolean {
     if (this.#sent.oldest === undefined) return true;
     if (this.#sent.bytes >= this.#congestion.windowBytes * share) return false;
-    return this.#sent.charge + chargeOf(this.#datagramBytes) <= this.#peerBytes * share;
+    // On a long path most packets are on the wire, not in the peer's buffer, which is read at least every tick.
+    const stretch = Math.max(1, Math.min(BUSY_LINKS, this.#rtt.smallestMs / TICK_MS));
+    return this.#sent.charge + chargeOf(this.#datagramBytes) <= this.#peerBytes * stretch * share;
   }
 }

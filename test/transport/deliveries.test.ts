@@ -27,3 +27,15 @@ t.test("growth is over when three round trips in a row bring no more", async (t)
   round(deliveries, 6, 80);
   t.ok(deliveries.isGrowing);
 });
+
+t.test("growth starts over after an idle round trip, and after twelve without growth", async (t) => {
+  for (const packets of [[1], Array<number>(10).fill(40)]) {
+    const deliveries = new Deliveries();
+    for (let index = 0; index < 4; index++) round(deliveries, index, 40);
+    for (const [index, count] of packets.entries()) {
+      t.notOk(deliveries.isGrowing);
+      round(deliveries, 4 + index, count);
+    }
+    t.ok(deliveries.isGrowing);
+  }
+});

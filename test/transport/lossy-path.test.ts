@@ -1,4 +1,5 @@
 import t from "tap";
+import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../src/base/limits.ts";
 import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
 
 /** A batch of puts. */
@@ -79,8 +80,15 @@ function transfer(world: LossyWorld, { a, b }: { a: Host; b: Host }, seconds: nu
 t.test("losses by chance leave a snapshot most of its speed", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0.05, duplicate: 0, delayMs: [50, 50] };
-  const rate = transfer(world, world.pair(), 10);
-  t.ok(rate > 500, `${rate} KiB/s`);
+  const pair = world.pair();
+  // A member's link has carried small messages long before a snapshot is asked for.
+  for (let count = 0; count < 10; count++) {
+    pair.a.endpoint.sendMessage(pair.a.link, numbered(count, 60));
+    world.run(200);
+  }
+  pair.b.payloads.length = 0;
+  const rate = transfer(world, pair, 6);
+  t.ok(rate > 2500, `${rate} KiB/s`);
 });
 
 t.test("a queue too short to show by round trips is found by what it lets through", async (t) => {
@@ -102,4 +110,31 @@ t.test("a queue too short to show by round trips is found by what it lets throug
   const rate = transfer(world, pair, 10);
   t.ok(rate > 3000, `${rate} KiB/s`);
   t.ok(dropped / sent < 0.05, `${dropped} of ${sent} lost`);
+});
+
+t.test("at 20 % loss a leader hears an answer to its heartbeats within every time-out", async (t) => {
+  const world = new LossyWorld(1);
+  const { a, b } = world.pair();
+  const beat = (count: number): void => {
+    for (let index = 0; index < count; index++) {
+      a.endpoint.sendDatagram(a.link, numbered(index, 40));
+      world.run(HEARTBEAT_MS);
+    }
+  };
+  let heardMs = world.nowMs;
+  let silenceMsMax = 0;
+  b.onMessage = (link, payload) => b.endpoint.sendDatagram(link, payload);
+  a.onMessage = () => {
+    silenceMsMax = Math.max(silenceMsMax, world.nowMs - heardMs);
+    heardMs = world.nowMs;
+  };
+  world.faults = { loss: 0.2, duplicate: 0, delayMs: [50, 50] };
+  beat(2000);
+  t.ok(silenceMsMax < ELECTION_TIMEOUT_MS_MIN, `${silenceMsMax} ms`);
+  t.equal(new Set(b.payloads.map(indexOf)).size, b.payloads.length, "no heartbeat is delivered twice");
+  world.faults = { ...world.faults, loss: 0 };
+  beat(700);
+  const before = world.transmitted;
+  beat(100);
+  t.equal(world.transmitted - before, 200, "a path that has recovered gets no copies");
 });
