@@ -1,8 +1,8 @@
 import { readU16, readU48, writeU16, writeU48 } from "./octets.ts";
 
 /**
- * Older ranges are forgotten: what they held was acknowledged in many packets before. A sender that heard
- * none of those sends again, and the message filter sorts it out.
+ * Older ranges are forgotten, since many earlier packets acknowledged them. A sender that missed all of those
+ * retransmits, and the inbox drops the duplicates.
  */
 export const ACK_RANGES_MAX = 16;
 

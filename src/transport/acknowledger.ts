@@ -43,7 +43,7 @@ export class Acknowledger {
     this.#bytes += packet.bytes;
   }
 
-  /** Whether a packet of its own is due for the acknowledgement. */
+  /** Whether the acknowledgement must leave now, even in an otherwise empty packet. */
   isDue(nowMs: number): boolean {
     if (this.#packets === 0) return false;
     if (this.#isGapSeen || this.#packets >= PACKETS_MAX || this.#bytes >= this.#bytesMax) return true;

@@ -2,7 +2,7 @@ import type { Address } from "../base/seams.ts";
 import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
 import type { LinkId } from "./service.ts";
 
-/** Forged wishes are not to make a flood of hellos. */
+/** Bounds the extra hellos that forged cookies can cause. */
 const RENEWALS_MAX = 2;
 
 /** A handshake that this side started: when to repeat the hello, and when to give up. `Opening` reads the answer. */
@@ -37,10 +37,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     return this.opening.hello;
   }
 
-  /**
-   * The hello has changed at the responder's wish: it goes out again with the next flush, unless that has happened
-   * often before.
-   */
+  /** Call when the hello has got a cookie. The next flush sends it again, at most RENEWALS_MAX times. */
   renew(): void {
     if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
   }
@@ -49,7 +46,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
     return nowMs - this.#startedMs >= HANDSHAKE_TIMEOUT_MS;
   }
 
-  /** Undefined when nobody can tell which of several hellos was answered (Karn's rule). */
+  /** Undefined when the hello was repeated, because the answer may belong to any copy (Karn's rule). */
   roundTripMs(nowMs: number): number | undefined {
     return this.#sentCount === 1 ? nowMs - this.#sentMs : undefined;
   }

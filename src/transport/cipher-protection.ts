@@ -14,9 +14,9 @@ export const OLD_KEYS_MS = 30_000;
 
 const NONCE_BYTES = 12;
 
-/** What one direction is sealed with, until the next change. */
+/** The keys of one direction, until the next key update. */
 interface Keys {
-  /** The next ones derive from it; it seals nothing itself. */
+  /** Used only to derive the key, the salt and the next secret. */
   readonly secret: Uint8Array;
   readonly aead: Aead;
   readonly salt: Uint8Array;
@@ -112,7 +112,7 @@ export class CipherProtection implements Protection {
   open(datagram: Uint8Array): Uint8Array | undefined {
     const number = numberOf(datagram);
     const isCurrent = ((datagram[PACKET_OFFSET.type] as number) & PHASE_BIT) === this.#phaseBit;
-    // Numbers only grow: what is older than the keys in force is under those before them.
+    // Packet numbers only grow, so a packet older than the current keys uses the previous ones.
     const isOlder = this.#receivingBefore !== undefined && number < this.#lowest;
     const former = isCurrent || !isOlder ? undefined : this.#receivingBefore;
     const keys = isCurrent ? this.#receiving : (former ?? this.#nextReceiving());
@@ -149,7 +149,7 @@ export class CipherProtection implements Protection {
     this.#currentSinceMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Kept, so that forged packets cost no more than one derivation. */
+  /** Cached, so that forged packets cost at most one derivation. */
   #nextReceiving(): Keys {
     this.#receivingNext ??= this.#keys(this.#expand(this.#receiving.secret, LABEL.next));
     return this.#receivingNext;

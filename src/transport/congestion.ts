@@ -2,27 +2,27 @@ const WINDOW_DATAGRAMS_INITIAL = 10;
 const WINDOW_DATAGRAMS_MIN = 4;
 const REDUCTION = 0.7;
 /**
- * While no queue shows, losses are taken for chance up to this window. Without that, a path that loses every fifth
- * packet would end at the smallest window, which carries less than a cluster's heartbeats and votes need.
+ * Up to this window, loss without queueing delay counts as random. Otherwise 20 % loss would shrink the
+ * window to its minimum, which is too small for a cluster's heartbeats and votes.
  */
 const CHANCE_BYTES = 65_536;
 
 /** Without a queue there is more room: the window grows by this share in a round trip, instead of by a datagram. */
 const GROWTH_WITHOUT_QUEUE = 1 / 16;
 
-/** What a path shows of itself, beside its losses. */
+/** Signals of congestion other than loss. */
 export interface PathSigns {
-  /** Round trips show that packets wait on the path. */
+  /** The round-trip time shows queueing delay. */
   readonly isQueueing: boolean;
-  /** The most that arrived in one of the last round trips. */
+  /** The most bytes delivered in one recent round trip. */
   readonly bestBytes: number;
-  /** Each larger window still carries more. */
+  /** Larger windows still deliver more. */
   readonly isGrowing: boolean;
 }
 
 /**
- * How much may be in flight before the network is asked too much, in bytes. Source: RFC 9002, 7 (NewReno). A loss
- * without a queue is chance, or a queue too short to show: the window stays at what has arrived.
+ * The congestion window, in bytes. Source: RFC 9002, 7 (NewReno). Loss without queueing delay is random or
+ * comes from a very short queue, so it shrinks the window only to the amount recently delivered.
  */
 export class CongestionWindow {
   #datagramBytes: number;
@@ -40,13 +40,13 @@ export class CongestionWindow {
     return this.#windowBytes;
   }
 
-  /** Datagrams are larger from now on. */
+  /** Call when the datagram size has grown. */
   resize(datagramBytes: number): void {
     this.#datagramBytes = datagramBytes;
     this.#windowBytes = Math.max(this.#floorBytes(), this.#windowBytes);
   }
 
-  /** Call only while this window was what held the sender back: an unused window proves nothing. */
+  /** Call only for packets sent while this window limited the sender: an unused window must not grow. */
   onAcked(bytes: number, sentMs: number, isQueueing: boolean): void {
     if (sentMs <= this.#reducedMs) return;
     const share = this.#datagramBytes / this.#windowBytes;
@@ -64,7 +64,7 @@ export class CongestionWindow {
     this.#slowStartBelowBytes = this.#windowBytes;
   }
 
-  /** Nothing arrived for several round trips: start over carefully. Call after `onLost`. */
+  /** Restarts from the smallest window after persistent congestion. Call after `onLost`. */
   onPersistent(): void {
     this.#windowBytes = this.#floorBytes();
   }

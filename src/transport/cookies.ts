@@ -7,13 +7,13 @@ const SECRET_MS = 60_000;
 const SECRET_BYTES = 32;
 
 /**
- * Proofs that who sends a hello receives at its address: a cookie is an HMAC over the address and the hello's
- * connection id, under a secret that only this process knows. So nothing is remembered of who was given one.
+ * A cookie proves that the sender of a hello receives at its address. It is an HMAC over the address and the
+ * hello's connection id, under a secret of this process, so the responder keeps no state for it.
  */
 export class Cookies {
   readonly #crypto: Crypto;
   readonly #random: Random;
-  /** The one in force first. */
+  /** The current secret comes first. */
   #secrets: readonly Uint8Array[] = [];
   #drawnMs = Number.NEGATIVE_INFINITY;
 
@@ -22,7 +22,7 @@ export class Cookies {
     this.#random = random;
   }
 
-  /** For the hello of this connection id that came from there. */
+  /** The cookie for a hello with this address and connection id. */
   make(from: Address, connection: number, nowMs: number): Uint8Array {
     this.#renew(nowMs);
     return this.#cookie(this.#secrets[0] as Uint8Array, from, connection);

@@ -7,21 +7,21 @@ const RETRY_ROUNDS = 12;
 /** A round trip that delivered less than this had an idle sender, and shows no limit of the path. */
 const BUSY_BYTES_MIN = 8192;
 
-/** What arrived in each of the last round trips: so much surely fits the path, whatever was lost. */
+/** Bytes delivered in each recent round trip: a lower bound of the path's capacity, whatever was lost. */
 export class Deliveries {
   readonly #rounds: number[] = [];
   #bytes = 0;
   #sinceMs = Number.NEGATIVE_INFINITY;
-  /** The most that had arrived when it last grew. */
+  /** Bytes per round trip at the last growth. */
   #fullBytes = 0;
   #stalled = 0;
 
-  /** The most that arrived in one of the last round trips. */
+  /** The most bytes delivered in one recent round trip. */
   get bestBytes(): number {
     return Math.max(0, ...this.#rounds);
   }
 
-  /** Whether each larger window still carries more. */
+  /** Whether larger windows may still deliver more. */
   get isGrowing(): boolean {
     return this.#stalled < STALLED_ROUNDS;
   }

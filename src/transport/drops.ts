@@ -1,4 +1,4 @@
-/** Counts what was dropped, by reason: silence on the wire must not be silence in the metrics. */
+/** Counts dropped packets by reason, for the metrics. */
 export class Drops {
   readonly #counts = new Map<string, number>();
   /** All reasons so far, ascending. */

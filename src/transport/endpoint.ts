@@ -42,15 +42,15 @@ import type {
 import { UnprovenAddresses } from "./unproven-addresses.ts";
 
 /**
- * A tick this late means that this process stood still: answers may lie in the socket, so nobody is judged
- * before the next tick has given them a chance.
+ * A tick this late means that this process was paused. Answers may wait in the socket, so time-outs are
+ * checked only at the next tick.
  */
 const LATE_TICK_MS = 5 * TICK_MS;
 
-/** Eight links whose peers take nothing may hold as much as one may; beyond that new messages are refused. */
+/** The send memory of all links together: eight full links. Beyond it new messages are refused. */
 const SEND_BYTES_MAX = 256 * 1024 * 1024;
 
-/** What is still to be reported of a link that its own side ended. */
+/** A link that this side closed, and that the handler has not yet been told about. */
 interface Ending {
   readonly id: LinkId;
   readonly reason: DownReason;
@@ -61,7 +61,7 @@ export class Endpoint implements TransportService {
   readonly #options: EndpointOptions;
   readonly #deps: EndpointDeps;
   readonly #context: LinkContext;
-  /** Of all plain links. */
+  /** Shared by all plain links. */
   readonly #checksum: Protection;
   readonly #sealing: SealedDeps;
   readonly #drops = new Drops();
@@ -224,13 +224,13 @@ export class Endpoint implements TransportService {
     return this.#drops.sorted();
   }
 
-  /** After a stall, answers that waited in the socket would pass for a path as slow as the stall was long. */
+  /** Notes a pause of this process, which would otherwise inflate the round-trip samples. */
   #noteStall(nowMs: number): void {
     const sinceMs = nowMs - this.#tickedMs;
     if (sinceMs > LATE_TICK_MS && sinceMs < Number.POSITIVE_INFINITY) this.#context.stalledUntilMs = nowMs;
   }
 
-  /** Of another version only what says so is understood: a hint, and that a hello is one. */
+  /** Handles a packet of another protocol version. Only hints and hellos are recognised. */
   #onForeign(datagram: Uint8Array, from: Address, nowMs: number): void {
     this.#drops.count("unknown_version");
     const version = datagram[PACKET_OFFSET.version] as number;
@@ -256,7 +256,7 @@ export class Endpoint implements TransportService {
     const reason = link.receive(datagram, nowMs);
     if (reason !== undefined && this.#byId.has(link.id)) return this.#bringDown(link, reason);
     if (peer.protection.newestOpened <= newest) return;
-    // It was sealed by the peer, and later than all that came before.
+    // The packet is authentic and the newest so far.
     const { ackBlock } = this.#context;
     const acknowledged = ackBlock.count > 0 ? (ackBlock.highs[0] as number) : -1;
     peer.protection.onAcknowledged(acknowledged);
@@ -268,12 +268,12 @@ export class Endpoint implements TransportService {
     const { peer } = link;
     this.#reception.forget(peer);
     this.#unproven.delete(peer.address);
-    // An object of its own: other links may have the same address.
+    // Copied, because budgets are keyed by object and other links may have the same address.
     peer.address = { ...to };
     this.#unproven.add(peer.address, peer.protection.newestSealed + 1);
   }
 
-  /** The first sound packet that bears the id from our reply brings the responder's side up. */
+  /** The first valid packet with the connection id from our reply brings the responder's side up. */
   #prove(connection: number, datagram: Uint8Array, from: Address, nowMs: number): Link | undefined {
     const halfOpen = this.#reception.prove(connection, datagram, from);
     if (halfOpen === undefined) return undefined;
@@ -396,7 +396,7 @@ export class Endpoint implements TransportService {
     return this.#linkIdNext++ as LinkId;
   }
 
-  /** Random, so that what belongs to an earlier process, or was made up, finds no link. 0 is none. */
+  /** Ids are random, so that forged packets and those for an earlier process find no link. 0 is reserved. */
   #newConnection(): number {
     for (;;) {
       const connection = readU32(this.#deps.random.bytes(4), 0);

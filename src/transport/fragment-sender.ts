@@ -15,16 +15,16 @@ import { PART_ABANDON, type SentPacket } from "./retransmit.ts";
 import type { Urgency } from "./service.ts";
 import type { WithdrawMarks } from "./withdraw-marks.ts";
 
-/** Messages of one kind, which share places among those under way. */
+/** Messages of one class, which share a bounded number of reassembly places at the receiver. */
 interface Lane {
   readonly waiting: Fifo<Outgoing>;
-  /** Taken by those under way. */
+  /** Places taken by the active messages. */
   places: number;
 }
 
 /**
- * The messages of one link that do not fit a packet. A bounded number is under way at once, in turns of one
- * piece, so that a short one does not wait for a long one and the receiver can bound what it holds.
+ * Sends the messages of one link that do not fit a packet. A bounded number are active at once, which bounds
+ * the receiver's memory. They take turns piece by piece, so a short one never waits for a long one.
  */
 export class FragmentSender {
   #pieceBytes = 0;
@@ -35,7 +35,7 @@ export class FragmentSender {
   readonly #background: Lane = { waiting: new Fifo(), places: 0 };
   /** Ascending by id; abandoned ones stay until the peer knows. */
   readonly #active: Outgoing[] = [];
-  /** Abandoned, and the peer not told since, or not for certain. */
+  /** Messages whose abandon frame has yet to be sent, or was lost. */
   readonly #abandons = new Fifo<Outgoing>();
   #turn = 0;
   #idNext = 0;
@@ -61,7 +61,7 @@ export class FragmentSender {
     this.#laneOf(message).waiting.push(message);
   }
 
-  /** Whether a piece of a message as urgent as this waits to be sent, or for the prompt, the peer to be told. */
+  /** Whether a piece of this urgency waits to be sent. Abandon frames count as prompt. */
   hasWork(urgency: Urgency): boolean {
     if (this.#isEmpty) return false;
     if (this.#abandons.length > 0 && urgency === "prompt") return true;
@@ -69,7 +69,7 @@ export class FragmentSender {
     return this.#active.some((message) => message.urgency === urgency && nextPiece(message) >= 0);
   }
 
-  /** Stops what was withdrawn while under way. */
+  /** Abandons the active messages that were withdrawn. */
   onWithdrawn(): void {
     for (const message of this.#active) {
       if (message.state !== "open" || !this.#marks.isWithdrawn(message)) continue;
@@ -87,13 +87,13 @@ export class FragmentSender {
     }
   }
 
-  /** Writes the next piece of a message as urgent as this, if one is due and fits. */
+  /** Writes the next piece of this urgency, if one is due and fits. */
   packOne(room: Room, packet: SentPacket, urgency: Urgency): boolean {
     if (this.#isEmpty) return false;
     this.#activate();
     const active = this.#active;
     for (let step = 0; step < active.length; step++) {
-      // In the background one goes after the other: a chunk that is whole is of use, four halves are not.
+      // Background messages go one after the other, since only a complete chunk is useful.
       const at = urgency === "background" ? step : (this.#turn + step) % active.length;
       const message = active[at] as Outgoing;
       const index = message.urgency === urgency ? nextPiece(message) : -1;
@@ -153,7 +153,7 @@ export class FragmentSender {
     if (isShared) this.#start(background, Math.min(BACKGROUND_PLACES_MAX, MEDIUM_ACTIVE_MAX - medium.places));
   }
 
-  /** Starts what waits in the lane, as far as there are places, and the receiver still knows the ids. */
+  /** Starts waiting messages while the lane has places and their ids fit the receiver's window. */
   #start(lane: Lane, placesMax: number): void {
     for (let next = lane.waiting.peek(); next !== undefined; next = lane.waiting.peek()) {
       if (lane.places + placesOf(next) > placesMax) return;
@@ -178,7 +178,7 @@ export class FragmentSender {
     return true;
   }
 
-  /** Only now does its place go to another: until told, the peer holds the pieces it has. */
+  /** Frees the message's places. The peer holds its pieces until it is complete or known to be abandoned. */
   #finish(message: Outgoing): void {
     message.end("done");
     this.#laneOf(message).places -= placesOf(message);
@@ -193,7 +193,7 @@ export class FragmentSender {
   }
 }
 
-/** A longer one than that takes the place of a bulk message, though it goes behind the others. */
+/** A message too long for the background lane uses the bulk lane, but keeps its low priority. */
 function isOfBackground({ urgency, length }: Outgoing): boolean {
   return urgency === "background" && length <= BACKGROUND_PLACES_MAX * MEDIUM_BYTES_MAX;
 }

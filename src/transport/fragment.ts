@@ -3,14 +3,14 @@ import { concatBytes, copyBytes } from "../base/bytes.ts";
 import type { FragmentPlace } from "./frame.ts";
 
 /**
- * Messages under way in pieces at once, per link: the sender starts no more, the receiver holds no more.
- * The two bounds are one number seen from both sides, so that an honest sender is never refused.
+ * Fragmented messages active at once on a link. Sender and receiver use the same bounds, so a correct sender
+ * is never refused.
  */
 export const BULK_ACTIVE_MAX = 2;
 export const MEDIUM_ACTIVE_MAX = 64;
 /** Up to this a fragmented message is medium, above it bulk. */
 export const MEDIUM_BYTES_MAX = 65_536;
-/** In the background at once: each takes as many places of medium ones as it is longer than one. */
+/** Places of medium messages that the background may take: one for each MEDIUM_BYTES_MAX of a message. */
 export const BACKGROUND_PLACES_MAX = 24;
 /** Fragmented messages started after the oldest unfinished one; the receiver's filter is as wide. */
 export const FRAGMENTED_IDS_AHEAD_MAX = 1024;
@@ -29,7 +29,7 @@ export function reassemblyBytesMax(messageBytesMax: number): number {
   return BULK_ACTIVE_MAX * messageBytesMax + MEDIUM_ACTIVE_MAX * MEDIUM_BYTES_MAX;
 }
 
-/** No honest sender cuts smaller pieces, the last aside; a million tiny ones would cost more than their bytes. */
+/** The smallest piece, except for a message's last. Tiny pieces would cost more memory than is counted. */
 export const PIECE_BYTES_MIN = 512;
 
 interface Partial {
@@ -40,7 +40,7 @@ interface Partial {
   bytes: number;
 }
 
-/** What became of a piece: the whole message, nothing yet, or why it was refused. */
+/** The result of adding a piece. */
 export type Reassembled =
   | { readonly kind: "complete"; readonly message: Uint8Array }
   | { readonly kind: "partial" }
@@ -103,7 +103,7 @@ function fits(partial: Partial, place: FragmentPlace, length: number): boolean {
   return place.index === place.count - 1 ? length <= partial.pieceBytes : length === partial.pieceBytes;
 }
 
-/** A piece that is nearly its whole datagram stays where it is; a small one must not hold on to the rest. */
+/** Copies a small piece, so that it does not keep its whole datagram alive. */
 function unpinned(piece: Uint8Array): Uint8Array {
   return piece.length * 2 < piece.buffer.byteLength ? copyBytes(piece) : piece;
 }

@@ -1,7 +1,7 @@
 import { readU16, readU48, writeU16, writeU48 } from "./octets.ts";
 
 /**
- * What a data packet holds behind its ack block, one after the other to the end of the payload:
+ * The frames of a data packet, which fill the payload after the ack block:
  *
  * | type | fields | meaning |
  * |---|---|---|
@@ -12,8 +12,8 @@ import { readU16, readU48, writeU16, writeU48 } from "./octets.ts";
  * | abandon | id u48 | no more pieces of this message will come |
  * | close | | this side has ended the link |
  *
- * Whole and fragmented messages count their ids apart, each from 0. Datagram and close alone are not
- * acknowledged.
+ * Whole and fragmented messages have separate ids, each from 0. All frames except datagram and close ask for
+ * an acknowledgement.
  */
 export const FRAME_TYPE = { whole: 1, fragment: 2, datagram: 3, ping: 4, abandon: 5, close: 6 } as const;
 
@@ -96,7 +96,7 @@ export function frameEnd(bytes: Uint8Array, offset: number): number {
   return end > offset && end <= bytes.length ? end : -1;
 }
 
-/** Looks at every frame from `offset` to the end: only a packet that is right throughout has any effect. */
+/** Validates all frames from `offset` on. A packet with any malformed frame has no effect. */
 export function inspectFrames(bytes: Uint8Array, offset: number): "malformed" | "eliciting" | "silent" {
   let isEliciting = false;
   let at = offset;
@@ -109,7 +109,7 @@ export function inspectFrames(bytes: Uint8Array, offset: number): "malformed" | 
   return isEliciting ? "eliciting" : "silent";
 }
 
-/** Of a fragment whose header is known to be there. */
+/** The caller has checked that the fragment's header is complete. */
 export function readFragmentPlace(bytes: Uint8Array, offset: number): FragmentPlace {
   return {
     id: readU48(bytes, offset + FRAGMENT_OFFSET.id),
@@ -118,7 +118,7 @@ export function readFragmentPlace(bytes: Uint8Array, offset: number): FragmentPl
   };
 }
 
-/** 0 for an unknown type, a header that does not fit, or a place that cannot be. */
+/** 0 for an unknown type, a truncated header, or an invalid index, count or length. */
 function frameBytes(bytes: Uint8Array, offset: number): number {
   const room = bytes.length - offset;
   switch (bytes[offset]) {

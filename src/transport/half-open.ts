@@ -3,7 +3,7 @@ import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 import type { LinkPeer } from "./link.ts";
 import type { LinkId } from "./service.ts";
 
-/** More than this many unproven hellos at once: the oldest makes room. */
+/** Beyond this many unproven hellos, the oldest is evicted. */
 export const HALF_OPEN_MAX = 256;
 
 /** A hello that was answered, whose sender has not yet shown that it got the answer. */
@@ -19,8 +19,8 @@ export interface HalfOpen {
 }
 
 /**
- * Answered hellos, until proven by a packet that bears the connection id from the reply, or out of time. Only
- * a sender that receives at its address can prove it: a replayed or forged hello never replaces a live link.
+ * Holds answered hellos until they expire or a packet with the reply's connection id proves them. Only a
+ * sender that receives at its address can do that, so a replayed or forged hello never replaces a live link.
  */
 export class HalfOpenTable {
   readonly #byConnection = new Map<number, HalfOpen>();
@@ -30,7 +30,7 @@ export class HalfOpenTable {
     return this.#byConnection.size;
   }
 
-  /** Returns whether an older one had to make room. */
+  /** Returns whether an older entry was evicted. */
   add(entry: Omit<HalfOpen, "untilMs">, nowMs: number): boolean {
     const oldest = this.#byConnection.values().next().value;
     const isFull = this.#byConnection.size >= HALF_OPEN_MAX;
@@ -54,7 +54,7 @@ export class HalfOpenTable {
     this.#byHello.delete(helloKey(halfOpen.peer.address, halfOpen.peer.connection));
   }
 
-  /** They were added in the order of their time. */
+  /** Entries expire in insertion order. */
   expire(nowMs: number): void {
     for (const halfOpen of this.#byConnection.values()) {
       if (halfOpen.untilMs > nowMs) return;
@@ -63,7 +63,7 @@ export class HalfOpenTable {
   }
 }
 
-/** A hello is known by where it came from and the connection id that its sender chose. */
+/** Identifies a hello by its source address and its sender's connection id. */
 export function helloKey(from: Address, connection: number): string {
   return `${from.host} ${from.port} ${connection}`;
 }

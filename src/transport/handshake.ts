@@ -7,7 +7,7 @@ import { windowMin } from "./path.ts";
 import type { Protection } from "./protection.ts";
 
 /**
- * What each side of a handshake tells the other about itself, as it stands in a plain packet's payload
+ * The greeting that each side of a handshake sends, as a plain packet's payload
  * (plain-handshake.ts) or within an encrypted one (sealed-handshake.ts):
  *
  * ```
@@ -21,16 +21,16 @@ import type { Protection } from "./protection.ts";
  */
 const OFFSET = { sender: 0, window: 4, datagramBytes: 8, messageBytes: 10, length: 14, body: 16 } as const;
 
-/** A greeting is so much longer than its body. */
+/** The bytes of a greeting in front of its body. */
 export const GREETING_OVERHEAD_BYTES = OFFSET.body;
 
 /**
- * Every hello is so long and no answer is longer, so that a forged hello makes nobody send more than its
- * author did. Source: RFC 9000, 8.1.
+ * Every hello has this length and no answer is longer, so a forged hello cannot amplify traffic. Source: RFC
+ * 9000, 8.1.
  */
 export const HELLO_BYTES = DATAGRAM_BYTES_SAFE;
 
-/** Where the initiator's connection id stands in every hello, plain or encrypted. */
+/** The offset of the initiator's connection id in every hello, plain or encrypted. */
 export const HELLO_SENDER_AT = PACKET_OFFSET.payload;
 
 /** A hello is repeated after this long, then twice that, and so on... */
@@ -50,7 +50,7 @@ export interface Greeting {
 export interface Opening {
   /** The datagram to send, HELLO_BYTES long. */
   readonly hello: Uint8Array;
-  /** What a datagram says that is a sound answer to the hello, or undefined. */
+  /** Decodes an answer to the hello; undefined when it is not valid. */
   read(datagram: Uint8Array, nowMs: number): Answer | undefined;
   /** Puts the cookie that the responder asks for into an encrypted hello. */
   readonly onCookie?: (cookie: Uint8Array) => void;
@@ -69,15 +69,15 @@ export interface Reply {
   readonly protection: Protection;
 }
 
-/** A sound hello at its responder. */
+/** A valid hello at its responder. */
 export interface Arrival {
   readonly greeting: Greeting;
   readonly remote: Remote;
-  /** What answers it with `own`; undefined when its keys are such that no secret can be agreed on. */
+  /** Builds the reply that carries `own`; undefined when the hello's public keys are of low order. */
   answer(own: Greeting): Reply | undefined;
 }
 
-/** The greeting that says no. */
+/** The greeting of a refusal. */
 export function refusalGreeting(body: Uint8Array): Greeting {
   return { sender: 0, windowBytes: 0, datagramBytesMax: 0, messageBytesMax: 0, body };
 }
@@ -99,7 +99,7 @@ export function writeGreeting(room: Uint8Array, greeting: Greeting): void {
   room.set(body, OFFSET.body);
 }
 
-/** Reads a greeting; undefined when anything about it is out of place. */
+/** Reads a greeting; undefined when it is malformed. */
 export function readGreeting(payload: Uint8Array): Greeting | undefined {
   if (payload.length < OFFSET.body || payload.length > HELLO_BYTES) return undefined;
   const end = OFFSET.body + readU16(payload, OFFSET.length);

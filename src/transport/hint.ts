@@ -1,6 +1,6 @@
 /**
- * Why a hello gets no answer, said in clear: there is no key under which it could be said otherwise, so anybody may
- * have made it up. The payload of a plain packet is the code in one byte, in every version of the protocol.
+ * A hint says why a hello was rejected. The two sides share no key, so it travels in clear and can be forged.
+ * In every protocol version it is a plain packet whose payload is this one byte.
  */
 export const HINT = {
   encryptedOnly: 1,
@@ -14,7 +14,7 @@ export const HINT = {
 } as const;
 export type Hint = (typeof HINT)[keyof typeof HINT];
 
-/** What is wrong and what to do, to be read behind the name or address of the node that said it. */
+/** Cause and remedy, as a sentence that follows the name or address of the node that sent the hint. */
 export function hintText(detail: Uint8Array): string {
   switch (detail[0]) {
     case HINT.encryptedOnly:

@@ -1,6 +1,6 @@
 import type { Address, Lookup } from "../base/seams.ts";
 
-/** What is known of one name; `found` is empty for one that has never been found. */
+/** The state of one name; `found` is empty until a lookup has succeeded. */
 interface Host {
   found: readonly string[];
   /** Which of `found` is in use. */
@@ -10,8 +10,8 @@ interface Host {
 }
 
 /**
- * The IP addresses behind names of hosts. A name is looked up when it is first needed, and again when what it led
- * to does not answer: never while a link is up.
+ * Resolves host names. A name is looked up when it is first needed and when its address does not answer,
+ * never while a link is up.
  */
 export class HostNames {
   readonly #lookup: Lookup;
@@ -32,7 +32,7 @@ export class HostNames {
     return undefined;
   }
 
-  /** There was no answer at `at(address)`: the next IP address of the name is tried, and the name looked up again. */
+  /** Call when `at(address)` did not answer. Moves to the name's next IP address and looks it up again. */
   doubt(address: Address): void {
     const host = this.#hosts.get(address.host);
     if (host === undefined || host.found[0] === address.host) return;
@@ -53,7 +53,7 @@ export class HostNames {
     this.#lookup(name, (found) => {
       host.isAsked = false;
       const before = host.found[host.index];
-      // A name that is lost for a moment, as when the name server restarts, still leads where it did.
+      // A failed lookup keeps the old addresses: the name server may only be restarting.
       if (found.length > 0) host.found = found;
       host.index = Math.max(0, host.found.indexOf(before ?? ""));
       const { waiting } = host;

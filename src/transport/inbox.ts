@@ -4,11 +4,11 @@ import { WHOLE_IDS_AHEAD_MAX } from "./outbox.ts";
 import { SlidingWindow } from "./sliding-window.ts";
 
 /**
- * Tells new messages of one link from repeats, in constant memory, and puts fragmented ones together. A sender
- * never starts an id further ahead of an unfinished one than these windows reach back.
+ * Drops duplicate messages of one link in constant memory, and reassembles fragmented ones. A sender keeps
+ * its unfinished ids within these windows.
  */
 export class Inbox {
-  /** Made with the first message: most links of a busy server carry few. */
+  /** Allocated with the first message, to keep unused links small. */
   #whole: SlidingWindow | undefined = undefined;
   readonly #fragmented = new SlidingWindow(FRAGMENTED_IDS_AHEAD_MAX);
   readonly #reassembler: Reassembler;
@@ -31,7 +31,7 @@ export class Inbox {
     return true;
   }
 
-  /** The whole message, with its last missing piece. `body` is kept. */
+  /** Returns the message when this piece completes it. Keeps `body`. */
   onFragment(place: FragmentPlace, body: Uint8Array): Uint8Array | undefined {
     if (this.#fragmented.isSeen(place.id)) return undefined;
     const result = this.#reassembler.add(place, body);

@@ -18,20 +18,22 @@ export interface Keyring {
   principalKeys(id: string): readonly Uint8Array[] | undefined;
 }
 
-/** What a link is opened with. Without it the link is plain: its packets carry a checksum and can be read by all. */
+/**
+ * The keys that open a link. Without them the link is plain: its packets have a checksum and no encryption.
+ */
 export type Credentials =
-  /** By one member to another, whose public key is `key`. */
+  /** A member connects to the member whose public key is `key`. */
   | { readonly kind: "node"; readonly key: Uint8Array }
-  /** By a client; `secret` is one of what `Keyring.principalKeys` answers at the node. */
+  /** A client connects; `secret` is one of the node's `Keyring.principalKeys`. */
   | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
 
-/** Who is at the other end of a link, as far as the handshake has proven it. */
+/** The identity of a link's peer, as proven by the handshake. */
 export type Remote =
   /** The link is plain. */
   | { readonly kind: "unproven" }
   /** It holds the private half of this public key, and the cluster key. */
   | { readonly kind: "node"; readonly key: Uint8Array }
-  /** `secret`: which of those that the principal has it knows. */
+  /** `secret` is the one of the principal's valid secrets that the peer used. */
   | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
 
 export const UNPROVEN: Remote = { kind: "unproven" };

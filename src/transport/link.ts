@@ -47,23 +47,23 @@ import { Windows } from "./windows.ts";
 /** Source: RFC 6479; larger than any reordering that a path shows. */
 const REPLAY_PACKETS = 2048;
 const DATAGRAMS_QUEUED_MAX = 64;
-/** Eight of the longest messages, less what many small ones cost. */
+/** The send memory of one link, bookkeeping included: about eight of the longest messages. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
 
-/** What one probe sends again: two packets, since one alone is as easily lost as the first time. */
+/** A probe retransmits two packets, so that one more loss does not cost another time-out. */
 const PROBE_PACKETS = 2;
-/** Both must hold before unanswered probes mean that nobody is there. */
+/** A link ends after this many unanswered probes, but not before SILENCE_MS_MIN. */
 const PROBES_UNTIL_SILENT = 8;
 const SILENCE_MS_MIN = 1000;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
 const MEASURING_PACKETS_MAX = 64;
 
-/** A ping or a close, which must never be what makes a packet too long. */
+/** Every packet reserves room for a ping or close frame. */
 const SIGNAL_BYTES = 1;
 const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SIGNAL_BYTES;
 
-/** What all links of an endpoint share. */
+/** State shared by all links of an endpoint. */
 export interface LinkContext {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
   readonly handler: LinkHandler;
@@ -71,9 +71,9 @@ export interface LinkContext {
   /** Where packets are put together, one at a time. */
   readonly buffer: Uint8Array;
   readonly ackBlock: AckBlock;
-  /** For messages until they are acknowledged. */
+  /** The budget for unacknowledged messages. */
   readonly memory: SendMemory;
-  /** Records for use again. */
+  /** A pool of unused packet records. */
   readonly spare: SentPacket[];
   /** The link has something for the next flush. */
   readonly wantsFlush: (link: Link) => void;
@@ -81,18 +81,18 @@ export interface LinkContext {
   readonly messageBytesMax: number;
   /** The largest datagram that leaves this machine in one piece. */
   readonly unfragmentedBytes: (to: Address) => number;
-  /** When this process last found that it had been held up; what was sent before tells nothing of the path. */
+  /** When the last pause of this process ended. Packets sent earlier give no round-trip sample. */
   stalledUntilMs: number;
 }
 
 export interface LinkPeer {
   /** Changes when the peer shows that it has moved. */
   address: Address;
-  /** The connection id that the peer chose: what our packets bear. */
+  /** The connection id that the peer chose, which our packets carry. */
   readonly connection: number;
   /** How much the peer's buffer takes from us, in charged bytes. */
   readonly windowBytes: number;
-  /** The size that the path surely carries. */
+  /** The datagram size that is safe without probing. */
   readonly datagramBytes: number;
   /** The largest datagram that the peer takes. */
   readonly datagramBytesMax: number;
@@ -100,14 +100,14 @@ export interface LinkPeer {
   /** Guards the packets of this link in both directions. */
   readonly protection: Protection;
   readonly remote: Remote;
-  /** Whether it is followed to another address. */
+  /** Whether the link follows the peer to a new address. */
   readonly mayMove: boolean;
 }
 
 /** One live connection: packs and opens its packets, and decides what is sent again. */
 export class Link {
   readonly id: LinkId;
-  /** The connection id that this side chose: what the peer's packets bear. */
+  /** The connection id that this side chose, which the peer's packets carry. */
   readonly connection: number;
   readonly peer: LinkPeer;
   /** Set while the endpoint has it on the list for the next flush. */
@@ -124,7 +124,7 @@ export class Link {
   readonly #windows: Windows;
   readonly #size: PathSize;
   #isPingDue = false;
-  /** Packets that may leave beyond all windows: what a full window waits for may be lost. */
+  /** Probe packets ignore the windows, because the acknowledgements that would open them may be lost. */
   #probePackets = 0;
   #heardMs: number;
   #pingedMs: number;
@@ -132,7 +132,7 @@ export class Link {
   #probeMs = 0;
   #probingSinceMs = 0;
   readonly #tally: PathTally;
-  /** Packets that are to be sent only to see whether they arrive. */
+  /** The number of padded packets that `measure` still has to send. */
   #measuring = 0;
   #nowMs: number;
 
@@ -202,18 +202,18 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
-  /** The next flush sends so many packets of the safe size, filled up with pings. */
+  /** The next flush sends this many packets of the safe size, padded with pings. */
   measure(packets: number): void {
     this.#measuring = Math.min(this.#measuring + packets, MEASURING_PACKETS_MAX);
     this.#context.wantsFlush(this);
   }
 
-  /** Takes the round trip of the handshake for a first sample. */
+  /** Uses the handshake's round trip as the first sample. */
   onHandshakeRoundTrip(roundTripMs: number): void {
     this.#rtt.sample(roundTripMs, 0, this.#nowMs);
   }
 
-  /** The next flush sends what the windows allow, then says goodbye; nothing is delivered any more. */
+  /** Stops delivery. The next flush sends what the windows allow, then a close frame. */
   close(): void {
     this.#state = "closing";
     this.#context.wantsFlush(this);
@@ -226,7 +226,7 @@ export class Link {
     this.#outbox.end();
   }
 
-  /** Takes a datagram that bears this link's connection id. Answers why the link ended, if it did. */
+  /** Handles a datagram with this link's connection id. Returns why the link ended, if it did. */
   receive(datagram: Uint8Array, nowMs: number): DownReason | undefined {
     const { ackBlock } = this.#context;
     const number = numberOf(datagram);
@@ -248,7 +248,7 @@ export class Link {
     return this.#deliver(payload, frames);
   }
 
-  /** Looks at everything that depends on time. Answers why the link ended, if it did. */
+  /** Checks all time-outs. Returns why the link ended, if it did. */
   tick(nowMs: number): DownReason | undefined {
     this.#nowMs = nowMs;
     const { idleTimeoutMs } = this.#context;
@@ -321,12 +321,14 @@ export class Link {
     this.#resume();
   }
 
-  /** The windows may have room again for what waits. */
+  /** Asks for a flush if messages wait, since the windows may have opened. */
   #resume(): void {
     if (this.#hasWork("prompt") || this.#hasWork("background")) this.#context.wantsFlush(this);
   }
 
-  /** Sends again what has waited too long, so that the answer tells what is lost. Source: RFC 9002, 6.2. */
+  /**
+   * Retransmits the oldest packets after a time-out; the answer shows what was lost. Source: RFC 9002, 6.2.
+   */
   #probe(nowMs: number): DownReason | undefined {
     const oldest = this.#sent.oldest;
     if (oldest === undefined) return undefined;
@@ -335,7 +337,7 @@ export class Link {
     if (this.#probes === 0) this.#probingSinceMs = nowMs;
     this.#probes++;
     this.#probeMs = nowMs;
-    // Small packets may still arrive where large ones do not: then to hear the peer proves nothing.
+    // The path may drop only large packets, so above the safe size hearing the peer proves nothing.
     const silentSinceMs = this.#size.isFound
       ? this.#probingSinceMs
       : Math.max(this.#heardMs, this.#probingSinceMs);
@@ -343,7 +345,7 @@ export class Link {
     for (let count = 0; count < PROBE_PACKETS; count++) {
       const packet = this.#sent.oldestCarrier();
       if (packet === undefined) break;
-      // It stays in flight: an answer still tells of the path.
+      // The packet stays in flight, so that a late acknowledgement still gives a round-trip sample.
       this.#outbox.onLost(packet);
       packet.carryNothing();
     }
@@ -428,14 +430,14 @@ export class Link {
     else this.#outbox.packBackground(room, record);
   }
 
-  /** Makes the packet one of the safe size. */
+  /** Pads the packet to the safe size. */
   #fill(room: Room): void {
     this.#measuring--;
     const end = Math.min(room.end, DATAGRAM_BYTES_SAFE - TAG_BYTES - SIGNAL_BYTES);
     while (room.offset < end) room.offset = writePing(room.bytes, room.offset);
   }
 
-  /** Sends a packet of that size which carries nothing. */
+  /** Sends an MTU probe: a packet of this size that holds only padding. */
   #tryPath(bytes: number, nowMs: number): void {
     const { buffer, spare } = this.#context;
     const record = spare.pop() ?? new SentPacket();
@@ -446,7 +448,7 @@ export class Link {
     this.#transmit(offset, record, true);
   }
 
-  /** The path was found to carry larger packets. */
+  /** Call when an MTU probe was acknowledged. */
   #grow(): void {
     this.#windows.resize(this.#size.bytes);
     this.#outbox.resize(cutFor(this.#size.bytes));

@@ -152,7 +152,7 @@ export class NoiseHandshake {
     return this.#remoteStatic;
   }
 
-  /** The next message; undefined when the other side's keys are such that every secret would be the same. */
+  /** The next message; undefined when a public key of the peer is of low order. */
   write(payload: Uint8Array): Uint8Array | undefined {
     const parts: Uint8Array[] = [];
     for (const token of this.#nextTokens()) {
@@ -167,7 +167,7 @@ export class NoiseHandshake {
     return concatBytes(parts);
   }
 
-  /** The payload of the next message; undefined, and nothing changed, when it is not sound. */
+  /** The payload of the next message. An invalid message gives undefined and changes no state. */
   read(message: Uint8Array): Uint8Array | undefined {
     const before = { state: this.#state, remoteStatic: this.#remoteStatic, index: this.#messageIndex };
     this.#state = before.state.copy();
@@ -179,7 +179,7 @@ export class NoiseHandshake {
     return undefined;
   }
 
-  /** After both messages: the keys for what the initiator sends, and for what the responder does. */
+  /** Call after both messages. Returns the sending secrets of the initiator and of the responder. */
   split(): readonly [Uint8Array, Uint8Array] {
     assert(this.#messageIndex === this.#pattern.messages.length, "a handshake is split once it is complete");
     const [first, second] = hkdf(this.#crypto, this.#state.chainingKey, EMPTY_BYTES);
@@ -242,7 +242,7 @@ export class NoiseHandshake {
   }
 }
 
-/** Section 4.3: three outputs; who needs two takes the first two. */
+/** HKDF of section 4.3, always with three outputs. */
 function hkdf(crypto: Crypto, key: Uint8Array, input: Uint8Array): [Uint8Array, Uint8Array, Uint8Array] {
   const secret = crypto.hmac(key, input);
   const first = crypto.hmac(secret, Uint8Array.of(1));

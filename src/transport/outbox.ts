@@ -14,7 +14,7 @@ import { WithdrawMarks } from "./withdraw-marks.ts";
  */
 export const WHOLE_IDS_AHEAD_MAX = 65_536;
 
-/** What a packet of the link's size has room for. */
+/** The payload sizes that fit the link's packets. */
 export interface Cut {
   /** A message up to this travels whole. */
   readonly wholeBytesMax: number;
@@ -30,21 +30,20 @@ export interface OutboxLimits {
 }
 
 /**
- * The reliable messages of one link, from `submit` until acknowledged or withdrawn. Messages that fit a packet
- * go in the order they came; every other packet starts with a piece of a fragmented message when there is
- * one, and those take turns: so nothing waits behind something large for longer than a packet. What is in the
- * background gets the room that is left.
+ * Holds the reliable messages of one link until they are acknowledged or withdrawn. Messages that fit a
+ * packet leave in order. Every second packet starts with a piece of a fragmented message, if there is one, so
+ * a large message delays a small one by at most a packet. Background messages get the remaining room.
  */
 export class Outbox {
   readonly #limits: OutboxLimits;
   readonly #marks = new WithdrawMarks();
-  /** Found lost: these go first, they are the oldest. */
+  /** Lost messages, which are retransmitted before new ones. */
   readonly #again = new Fifo<Outgoing>();
   readonly #whole = new Fifo<Outgoing>();
   /** By id; done ones leave at the front, so that the front is the oldest unacknowledged one. */
   readonly #wholeByAge = new Fifo<Outgoing>();
   readonly #fragmented: FragmentSender;
-  /** By its position, the last message that speaks of one and is still held. */
+  /** The newest held message for each position. */
   readonly #byPosition = new Map<number, Outgoing>();
   #wholeBytesMax: number;
   #wholeIdNext = 0;
@@ -69,7 +68,7 @@ export class Outbox {
     return this.#fragmented.hasAbandons;
   }
 
-  /** Packets are larger from now on. */
+  /** Call when the datagram size has grown. */
   resize({ wholeBytesMax, pieceBytes }: Cut): void {
     this.#wholeBytesMax = wholeBytesMax;
     this.#fragmented.resize(pieceBytes);
@@ -93,7 +92,7 @@ export class Outbox {
     return true;
   }
 
-  /** Nothing is sent any more: the others may have the memory. */
+  /** Returns this link's memory to the shared budget. */
   end(): void {
     this.#limits.memory.giveBack(this.#heldBytes);
     this.#heldBytes = 0;
@@ -104,7 +103,7 @@ export class Outbox {
     this.#fragmented.onWithdrawn();
   }
 
-  /** Whether a packet with room for it would be given something; what fits one packet is always prompt. */
+  /** Whether a message of this urgency waits. Messages that fit one packet are always prompt. */
   hasWork(urgency: Urgency): boolean {
     if (urgency === "prompt" && this.#nextWhole() !== undefined) return true;
     return this.#fragmented.hasWork(urgency);
@@ -138,7 +137,7 @@ export class Outbox {
     }
   }
 
-  /** Queues again only what is still wanted of the packet's content. */
+  /** Queues the packet's content again, except for withdrawn messages. */
   onLost(packet: SentPacket): void {
     for (let index = 0; index < packet.messages.length; index++) {
       const message = packet.messages[index] as Outgoing;
@@ -150,8 +149,8 @@ export class Outbox {
   }
 
   /**
-   * Who repeats a message for want of an answer would otherwise fill a slow path with copies, faster than it carries
-   * them, and none would ever be complete.
+   * Detects a repeat of a message that is still held. Callers repeat unanswered messages, and on a slow path
+   * the copies would pile up faster than they leave.
    */
   #isOnItsWay({ epoch, position }: Withdrawable): boolean {
     const held = this.#byPosition.get(position);

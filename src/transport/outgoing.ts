@@ -30,11 +30,11 @@ export class Outgoing {
   readonly order: number;
   readonly about: Withdrawable | undefined;
   readonly urgency: Urgency;
-  /** Of the payload, which may be gone already. */
+  /** The payload's length, which outlives the payload. */
   readonly length: number;
   payload: Uint8Array;
   state: OutgoingState = "open";
-  /** Given when it first leaves; -1 before. */
+  /** Assigned at the first transmission; -1 before. */
   id = -1;
   /** Undefined while it travels whole, or has not started. */
   pieces: Pieces | undefined = undefined;
@@ -52,7 +52,7 @@ export class Outgoing {
     this.length = payload.length;
   }
 
-  /** What it counts against the link's memory. */
+  /** The bytes charged to the link's send memory. */
   get heldBytes(): number {
     return this.length + MESSAGE_OVERHEAD_BYTES;
   }
@@ -61,7 +61,7 @@ export class Outgoing {
     this.pieces = { count, bytes, next: 0, lost: [], acked: new Uint8Array(count), ackedCount: 0 };
   }
 
-  /** Sends nothing more of the payload, and lets go of it: the record may live on in a queue. */
+  /** Releases the payload, since this record may stay in a queue for a while. */
   end(state: "abandoned" | "done"): void {
     this.state = state;
     this.payload = EMPTY_BYTES;

@@ -18,7 +18,7 @@ import { readU32, readU48, writeU32, writeU48 } from "./octets.ts";
 export const PACKET_OFFSET = { version: 0, type: 1, receiver: 2, number: 6, payload: 12 } as const;
 
 export const PACKET_VERSION = 0xd1;
-/** Of the version's byte: what kvd's datagrams begin with in every version. */
+/** The bits of the version byte that are the same in every version. */
 export const MAGIC_BITS = 0xf0;
 export const PACKET_TYPE = {
   hello: 1,
@@ -36,7 +36,7 @@ export type PacketType = (typeof PACKET_TYPE)[keyof typeof PACKET_TYPE];
 /** Room for an AES-GCM tag, whatever the protection: changing it needs no new layout. */
 export const TAG_BYTES = 16;
 export const PACKET_BYTES_MIN = PACKET_OFFSET.payload + TAG_BYTES;
-/** What every path carries. Source: RFC 9000, 14. */
+/** Every path must carry datagrams of this size. Source: RFC 9000, 14. */
 export const DATAGRAM_BYTES_SAFE = 1200;
 /** Below the 65,507 of UDP, and a multiple of a page. */
 export const DATAGRAM_BYTES_MAX = 61_440;

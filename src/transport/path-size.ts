@@ -1,17 +1,17 @@
 /**
- * What is tried, ascending: a packet of 1,280 bytes, which IPv6 carries everywhere, tunnels, Ethernet, and frames of
- * 9,000 bytes; less the headers of IPv6 and UDP. Source: RFC 8899.
+ * The sizes to probe: IPv6's minimum MTU, tunnels, Ethernet and jumbo frames, less the IPv6 and UDP headers.
+ * Source: RFC 8899.
  */
 const SIZES = [1232, 1400, 1452, 8952];
 /**
- * One may be lost by chance, not all of them. They leave together: once a router has told the system that the first
- * was too long, it would cut up those that follow, and they would arrive in pieces.
+ * Several probes guard against random loss. They leave together: after a router has reported the first as too
+ * long, the kernel would fragment later ones, and they would arrive.
  */
 const PROBES_PER_SIZE = 3;
-/** Full packets that arrive before larger ones are worth a search. */
+/** A search starts after this many well-filled packets have arrived. */
 const FULL_MIN = 32;
 const SEARCH_AGAIN_MS = 600_000;
-/** So many times in a row, and for so long, what was sent after a loss was lost, too: neither chance nor a full queue. */
+/** Large packets lost for this many round trips in a row, and for LOST_MS_MAX, mean a black hole. */
 const LOST_ROUNDS_MAX = 8;
 const LOST_MS_MAX = 1000;
 
@@ -19,14 +19,11 @@ const LOST_MS_MAX = 1000;
 export interface Sized {
   readonly bytes: number;
   readonly sentMs: number;
-  /** Sent to see whether the path carries so much. */
+  /** Whether the packet is an MTU probe. */
   readonly triesPath: boolean;
 }
 
-/**
- * How large the packets of one link are: from a size that the path surely carries upwards, once there is traffic that
- * gains by it.
- */
+/** Path MTU discovery for one link. Starts at a safe size, and probes upwards once traffic fills packets. */
 export class PathSize {
   readonly #firstBytes: number;
   readonly #limitBytes: () => number;
@@ -49,12 +46,12 @@ export class PathSize {
     this.#bytes = firstBytes;
   }
 
-  /** Of the largest packet that may carry something. */
+  /** The largest confirmed packet size. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Whether packets may be larger than what the path surely carries. */
+  /** Whether probing has raised the size. */
   get isFound(): boolean {
     return this.#bytes > this.#firstBytes;
   }
@@ -64,14 +61,14 @@ export class PathSize {
     return this.#lostRounds >= LOST_ROUNDS_MAX && this.#lostMs - this.#lostSinceMs >= LOST_MS_MAX;
   }
 
-  /** The size of a probe that is to leave now, once for each call; undefined when none is. */
+  /** Takes the next probe to send and returns its size, if there is one. */
   takeProbe(): number | undefined {
     if (this.#unsent === 0) return undefined;
     this.#unsent--;
     return this.#trying;
   }
 
-  /** Answers whether packets may be larger from now on. */
+  /** Returns whether the size has grown. */
   onArrived({ bytes, triesPath }: Sized, nowMs: number): boolean {
     if (bytes > this.#firstBytes) this.#lostRounds = 0;
     if (triesPath) {

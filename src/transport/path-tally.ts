@@ -7,12 +7,12 @@ const LOSS_SMOOTHING = 1 / 64;
 const LOSSY_SHARE = 0.025;
 /** It stays so for this many received packets, since the copies sent over a lossy path hide its gaps. */
 const LOSSY_PACKETS = 512;
-/** Packets from here on are those that a path with a small MTU does not let through. */
+/** Packets of at least this size reveal a path with too small an MTU. */
 const LARGE_BYTES = (DATAGRAM_BYTES_SAFE * 3) / 4;
 
-/** What became of the packets of one link. */
+/** Loss statistics of one link. */
 export class PathTally {
-  /** Above it a packet was never sure to arrive. */
+  /** The size that is safe without probing. */
   readonly #sureBytes: number;
   #loss = 0;
   /** Smoothed share of the peer's packets that arrived behind a gap. */

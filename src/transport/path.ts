@@ -4,7 +4,7 @@ import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "./packet.ts";
 export const BUSY_LINKS = 4;
 /** A window holds at least this many datagrams of the safe size, however small the buffer. */
 const WINDOW_DATAGRAMS_MIN = 6;
-/** A window holds at least this many of the largest datagrams sent into it: one lost is found by the next. */
+/** A window holds at least this many of the largest datagrams, so that later ones reveal a loss. */
 const DATAGRAMS_PER_WINDOW_MIN = 4;
 
 /** Linux charges at least the buffer and a descriptor for each datagram; measured on 6.18. */
@@ -17,7 +17,7 @@ const CHARGES = [
 const BLOCK_BYTES_MAX = 16_384;
 const DESCRIPTOR_BYTES = 512;
 
-/** What a datagram of this size takes from the receiver's buffer, in bytes as its kernel counts. Never too small. */
+/** An upper bound of the receive buffer that the kernel charges for a datagram of this size. */
 export function chargeOf(datagramBytes: number): number {
   for (const { bytesMax, charge } of CHARGES) if (datagramBytes <= bytesMax) return charge;
   if (datagramBytes + DESCRIPTOR_BYTES <= BLOCK_BYTES_MAX) {
@@ -26,7 +26,7 @@ export function chargeOf(datagramBytes: number): number {
   return datagramBytes + 2 * DATAGRAM_BYTES_SAFE;
 }
 
-/** What one peer may have in flight towards us, in charged bytes. */
+/** The receive window offered to each peer, in charged bytes. */
 export function windowOffered(receiveBufferBytes: number): number {
   const share = Math.floor(receiveBufferBytes / 2 / BUSY_LINKS);
   return Math.max(share, windowMin());
@@ -36,18 +36,18 @@ export function windowMin(): number {
   return WINDOW_DATAGRAMS_MIN * chargeOf(DATAGRAM_BYTES_SAFE);
 }
 
-/** What the peer takes, in charged bytes and at once. */
+/** The limits that the peer announced in its greeting. */
 interface Taker {
   readonly windowBytes: number;
   readonly datagramBytesMax: number;
 }
 
-/** The size of our first datagrams to a peer: large costs least per byte, but only the same host surely carries it whole. */
+/** The initial datagram size. Large datagrams are cheapest per byte, but safe only within one host. */
 export function datagramBytesFor(peer: Taker & { readonly isSameHost: boolean }): number {
   return peer.isSameHost ? datagramBytesWithin(peer) : DATAGRAM_BYTES_SAFE;
 }
 
-/** The largest datagrams of which the peer's window holds enough. */
+/** The largest size at which DATAGRAMS_PER_WINDOW_MIN datagrams fit the peer's window. */
 export function datagramBytesWithin(peer: Taker): number {
   const quarter = Math.floor(peer.windowBytes / DATAGRAMS_PER_WINDOW_MIN);
   let bytes = Math.min(DATAGRAM_BYTES_MAX, peer.datagramBytesMax, quarter);

@@ -24,7 +24,7 @@ const FIXED_BYTES = PACKET_OFFSET.payload + GREETING_OVERHEAD_BYTES + TAG_BYTES;
 /** The longest body of a plain hello or reply. */
 export const PLAIN_BODY_BYTES_MAX = HELLO_BYTES - FIXED_BYTES;
 
-/** Begins a handshake whose packets all can read: greetings in clear, guarded as the link will be. */
+/** Begins an unencrypted handshake, whose packets have only a checksum. */
 export function openPlain(greeting: Greeting, protection: Protection): Opening {
   const header = { type: PACKET_TYPE.hello, receiver: 0, number: 0 };
   return {

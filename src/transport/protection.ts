@@ -2,7 +2,7 @@ import type { Crypto } from "../base/seams.ts";
 import { readU32, writeU32 } from "./octets.ts";
 import { PACKET_OFFSET, TAG_BYTES } from "./packet.ts";
 
-/** Guards the packets of links on their way. */
+/** Seals and opens the packets of a link, with a cipher or a checksum. */
 export interface Protection {
   /**
    * `buffer[0, length)` is a header and its payload in clear, with TAG_BYTES of room behind it. Returns the
@@ -13,7 +13,7 @@ export interface Protection {
   open(datagram: Uint8Array): Uint8Array | undefined;
   /** The other end has opened the packet with this number. */
   onAcknowledged(number: number): void;
-  /** Looks at what depends on time. */
+  /** Updates and discards keys when they are due. */
   tick(nowMs: number): void;
   /** The highest numbers of packets that were sealed, and that opened; -1 before the first, or when it is not known. */
   readonly newestSealed: number;

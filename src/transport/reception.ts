@@ -14,13 +14,13 @@ import type { LinkHandler, LinkId } from "./service.ts";
 import { Sources } from "./sources.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
-/** Above either of these a hello has to prove its address before its keys are looked at. */
+/** Above either limit, a hello needs a cookie before any key exchange. */
 export const HALF_OPEN_CALM = 64;
 const HELLOS_CALM = { perSecond: 100, burst: 200 };
-/** Of one host, without and with a proof of its address. Hundreds of clients may start at once behind one. */
+/** Hellos per host, without and with a cookie. Hundreds of clients may start at once behind one address. */
 const UNPROVEN_SOURCE = { perSecond: 20, burst: 50 };
 const PROVEN_SOURCE = { perSecond: 200, burst: 500 };
-/** More encrypted hellos than this are not even looked at: some ten thousandths of a second go into each. */
+/** Encrypted hellos beyond this rate are dropped unread, since each costs some tenths of a millisecond. */
 const HELLOS_MAX = { perSecond: 5000, burst: 2000 };
 const HINTS_MAX = { perSecond: 100, burst: 100 };
 /** Answers that wait for the end of a turn. */
@@ -41,7 +41,7 @@ export interface ReceptionDeps {
   readonly handler: LinkHandler;
   readonly drops: Drops;
   readonly sealing: SealedDeps;
-  /** Whether there is room for one more link, once those are gone. */
+  /** Whether one more link fits after the `replaced` ones are closed. */
   readonly hasRoom: (replaced: readonly LinkId[]) => boolean;
   readonly newConnection: () => number;
   readonly greeting: (connection: number, body: Uint8Array) => Greeting;
@@ -88,13 +88,13 @@ export class Reception {
     if (hint !== undefined) this.#hint(hint, datagram, from, nowMs);
   }
 
-  /** A hello in another version of the protocol: in all of them it has this length and a plain packet's tag. */
+  /** Handles a hello of another protocol version. Its length and checksum are the same in all versions. */
   onForeignHello(datagram: Uint8Array, from: Address, nowMs: number): void {
     const isSound = this.#deps.sealing.checksum.open(datagram) !== undefined;
     if (isSound && datagram.length === HELLO_BYTES) this.#hint(HINT.version, datagram, from, nowMs);
   }
 
-  /** A packet for no link: a host that sends many soon has to prove its address for a hello. */
+  /** Charges a packet without a link to its host, whose hellos then need a cookie sooner. */
   onStray(from: Address, nowMs: number): void {
     this.#unproven.take(from.host, nowMs);
   }
@@ -104,7 +104,7 @@ export class Reception {
     return this.#halfOpen.byConnection(connection) !== undefined;
   }
 
-  /** The hello whose answer has arrived, as a sound packet under the connection id from the answer shows. */
+  /** Takes the half-open handshake that this packet completes, if the packet is valid. */
   prove(connection: number, datagram: Uint8Array, from: Address): HalfOpen | undefined {
     const halfOpen = this.#halfOpen.byConnection(connection);
     if (halfOpen === undefined) return undefined;
@@ -115,7 +115,7 @@ export class Reception {
     return halfOpen;
   }
 
-  /** The link is up: until it is forgotten its hello is answered as before. */
+  /** Keeps the reply of a live link, for late repeats of its hello. */
   remember({ peer, reply }: HalfOpen): void {
     this.#replies.set(helloKey(peer.address, peer.connection), reply);
   }
@@ -134,7 +134,7 @@ export class Reception {
     this.#answers = [];
   }
 
-  /** The hello, or what is wrong with it, or nothing when it has to wait. */
+  /** Returns the hello or its fault; undefined when a rate limit held it back. */
   #read(datagram: Uint8Array, from: Address, nowMs: number): Arrival | HelloFault | undefined {
     const { sealing } = this.#deps;
     if (sealing.checksum.open(datagram) === undefined) return "hello_malformed";
@@ -148,7 +148,7 @@ export class Reception {
     return typeof hello === "string" ? hello : readSealed(hello, sealing, nowMs);
   }
 
-  /** Whether there is time for the hello's keys; if not, its sender may be told how to prove its address. */
+  /** Whether the rate limits allow a key exchange. If not, the sender may get a cookie. */
   #isWelcome(datagram: Uint8Array, from: Address, nowMs: number): boolean {
     const { drops } = this.#deps;
     if (!this.#hellos.take(nowMs)) return refused(drops, "hello_flood");

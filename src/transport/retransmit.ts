@@ -6,7 +6,7 @@ import type { Outgoing } from "./outgoing.ts";
 /** A packet is lost once this many later ones were acknowledged. Source: RFC 9002, 6.1.1. */
 const PACKET_THRESHOLD = 3;
 
-/** Parts of a packet that are no fragment index. */
+/** Values in `SentPacket.parts` other than fragment indexes. */
 export const PART_WHOLE = -1;
 export const PART_ABANDON = -2;
 
@@ -15,13 +15,13 @@ export class SentPacket {
   number = 0;
   sentMs = 0;
   bytes = 0;
-  /** What it takes from the peer's receive buffer. */
+  /** The bytes charged to the peer's receive buffer. */
   charge = 0;
   /** The newest of the peer's numbers that it acknowledged; -1 when none. */
   acknowledges = -1;
-  /** Left only to see whether it arrives: its loss says nothing of how much the path carries. */
+  /** The loss of a probe does not shrink the congestion window. */
   isProbe = false;
-  /** Left to see whether the path carries a packet so large. */
+  /** Whether it is an MTU probe. */
   triesPath = false;
   /** `parts[i]` of `messages[i]`: a fragment's index, PART_WHOLE or PART_ABANDON. */
   readonly messages: Outgoing[] = [];
@@ -32,7 +32,7 @@ export class SentPacket {
     this.parts.push(part);
   }
 
-  /** What it carried goes in other packets. */
+  /** Forgets the packet's content. */
   carryNothing(): void {
     // Setting the length to 0 would free the arrays' memory, which the next packet needs again.
     while (this.messages.pop() !== undefined) this.parts.pop();
@@ -46,7 +46,7 @@ export class SentPacket {
   }
 }
 
-/** Stands where an acknowledged packet was, until everything before it is gone, too. */
+/** Marks an acknowledged packet until all earlier ones are acknowledged or lost. */
 const ACKED = new SentPacket();
 
 /**
@@ -82,7 +82,7 @@ export class SentPackets {
     return this.#largestAcked;
   }
 
-  /** `packet` is undefined when nobody waits for its acknowledgement. */
+  /** `packet` is undefined for a packet that asks for no acknowledgement. */
   add(packet: SentPacket | undefined): void {
     if (packet === undefined) {
       if (this.oldest === undefined) this.#base++;
@@ -95,12 +95,12 @@ export class SentPackets {
     this.#charge += packet.charge;
   }
 
-  /** Whether the block speaks of packets that were never sent. */
+  /** Whether the block acknowledges packets that were never sent. */
   isImpossible(block: AckBlock): boolean {
     return block.count > 0 && (block.highs[0] as number) >= this.next;
   }
 
-  /** Takes out what the block acknowledges, newest first. */
+  /** Removes the packets that the block acknowledges, newest first. */
   acknowledge(block: AckBlock, onAcked: (packet: SentPacket) => void): void {
     for (let index = 0; index < block.count; index++) {
       const high = block.highs[index] as number;
@@ -116,8 +116,8 @@ export class SentPackets {
   }
 
   /**
-   * Takes out, oldest first, what is lost: three later ones or one much later one were acknowledged. Answers how
-   * long nothing arrived: the longest time between two of the lost with no acknowledged one between them.
+   * Removes lost packets, oldest first: those behind an acknowledged one by three numbers, or sent by
+   * `sentBeforeMs`. Returns the longest time span in which every packet was lost.
    */
   detectLost(sentBeforeMs: number, onLost: (packet: SentPacket) => void): number {
     let nothingSinceMs = Number.POSITIVE_INFINITY;
@@ -136,7 +136,7 @@ export class SentPackets {
     return nothingMs;
   }
 
-  /** The oldest packet that still answers for what it carried. */
+  /** The oldest packet whose content has not been retransmitted. */
   oldestCarrier(): SentPacket | undefined {
     for (let at = 0; at < this.#records.length; at++) {
       const packet = this.#records.get(at);

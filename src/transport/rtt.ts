@@ -1,8 +1,8 @@
 import { TICK_MS } from "../base/limits.ts";
 
-/** A receiver holds an acknowledgement this long for company... */
+/** A receiver delays an acknowledgement this long, so that it can share a packet... */
 export const ACK_DELAY_MS = 5;
-/** ...and up to one tick more, since it looks only then. */
+/** ...and up to one tick more, since only ticks check the delay. */
 export const ACK_DELAY_MS_MAX = ACK_DELAY_MS + TICK_MS;
 
 /** Before the first sample: a slow local network. */
@@ -12,13 +12,13 @@ const VARIATION_MIN_MS = 0.25;
 export const PROBE_MS_MIN = 20;
 export const PROBE_MS_MAX = 160;
 const LOSS_DELAY_MS_MIN = 2;
-/** No path is faster, but a clock may stand still between two events. */
+/** A floor for samples, since the clock may not advance between two events. */
 const RTT_MS_MIN = 0.01;
 /** Source: RFC 9002, 7.6.1. */
-const PERSISTENT_PATIENCES = 3;
+const PERSISTENT_TIMEOUTS = 3;
 /** The shortest round trip is that of the last one or two periods: routes change. */
 const PERIOD_MS = 2000;
-/** A queue on the path makes round trips so much longer than the shortest; less is chance, or a busy event loop. */
+/** Round trips this far above the shortest mean queueing. Less is jitter, or a busy event loop. */
 const QUEUE_FACTOR = 1.25;
 const QUEUE_MS_MIN = 5;
 
@@ -42,7 +42,7 @@ export class RttEstimator {
     return Number.isFinite(this.#presentMs) ? Math.min(this.#presentMs, this.#formerMs) : 0;
   }
 
-  /** Whether packets wait somewhere on the path, because it is given more than it carries. */
+  /** Whether round trips show queueing delay. */
   get isQueueing(): boolean {
     return this.#smoothedMs > QUEUE_FACTOR * Math.min(this.#presentMs, this.#formerMs) + QUEUE_MS_MIN;
   }
@@ -72,16 +72,16 @@ export class RttEstimator {
 
   /** How long to wait for an acknowledgement before the probe after `unanswered` earlier ones. */
   probeMs(unanswered: number): number {
-    const patience = this.#patienceMs();
-    const first = Math.max(PROBE_MS_MIN, patience);
+    const timeoutMs = this.#timeoutMs();
+    const first = Math.max(PROBE_MS_MIN, timeoutMs);
     // A path slower than the cap is still given its round trip.
-    return Math.max(patience, Math.min(PROBE_MS_MAX, first * 2 ** Math.min(unanswered, 10)));
+    return Math.max(timeoutMs, Math.min(PROBE_MS_MAX, first * 2 ** Math.min(unanswered, 10)));
   }
 
-  /** When everything sent over so long a time is lost, the path is congested for good. Without a sample nobody knows. */
+  /** Losing every packet for this long is persistent congestion. Infinite before the first sample. */
   get persistentMs(): number {
     const isKnown = this.#smallestMs < Number.POSITIVE_INFINITY;
-    return isKnown ? PERSISTENT_PATIENCES * this.#patienceMs() : Number.POSITIVE_INFINITY;
+    return isKnown ? PERSISTENT_TIMEOUTS * this.#timeoutMs() : Number.POSITIVE_INFINITY;
   }
 
   #notePeriod(roundTripMs: number, nowMs: number): void {
@@ -92,7 +92,7 @@ export class RttEstimator {
     } else if (roundTripMs < this.#presentMs) this.#presentMs = roundTripMs;
   }
 
-  #patienceMs(): number {
+  #timeoutMs(): number {
     return this.#smoothedMs + Math.max(4 * this.#variationMs, VARIATION_MIN_MS) + ACK_DELAY_MS_MAX;
   }
 }

@@ -33,15 +33,15 @@ import type { EndpointDeps } from "./service.ts";
  *                    prologue, and its payload a greeting
  * -48 proof          the first half of an HMAC over everything before it, under the pre-shared key
  * -32 cookie         zeros, or the bytes that the responder asked for (cookies.ts)
- * -16 tag            of a plain packet: what was damaged on its way is not to pass for a wrong key
+ * -16 tag            of a plain packet: a damaged hello must not look like a wrong key
  * ```
  *
  * The answer is a header and message 2, whose payload is a greeting, too. The pre-shared key is the cluster's or
- * the principal's. The proof is cheap to check: who does not hold that key has a node compute nothing else.
+ * the principal's. The proof is cheap to check: a sender without that key causes no key exchange.
  */
 const OFFSET = { sender: 12, idLength: 16, id: 17 } as const;
 const PROOF_BYTES = 16;
-/** Where the cookie stands. */
+/** The offset of the cookie in a hello. */
 export const COOKIE_AT = HELLO_BYTES - TAG_BYTES - COOKIE_BYTES;
 const PROOF_AT = COOKIE_AT - PROOF_BYTES;
 const KEY_BYTES = 32;
@@ -50,7 +50,7 @@ const KEY_BYTES = 32;
 export const SEALED_BODY_BYTES_MAX =
   PROOF_AT - (OFFSET.id + KEY_BYTES + KEY_BYTES + TAG_BYTES + GREETING_OVERHEAD_BYTES + TAG_BYTES);
 
-/** What handshakes are made with. */
+/** The dependencies of encrypted handshakes. */
 export interface SealedDeps {
   readonly crypto: Crypto;
   readonly random: Random;
@@ -60,7 +60,7 @@ export interface SealedDeps {
   readonly onSecret?: EndpointDeps["onSecret"];
 }
 
-/** What is wrong with a hello. */
+/** Why a hello was rejected. */
 export type HelloFault =
   | "hello_malformed"
   | "hello_plain"
@@ -85,7 +85,7 @@ export function openSealed(greeting: Greeting, credentials: Credentials, deps: S
   const staticBytes = own === undefined ? 0 : KEY_BYTES + TAG_BYTES;
   const payload = new Uint8Array(PROOF_AT - noiseAt - KEY_BYTES - staticBytes - TAG_BYTES);
   writeGreeting(payload, greeting);
-  // There is none for a public key that is no key: then the responder says that it has another one.
+  // An invalid public key gives no message. The responder then hints that it has another key.
   hello.set(handshake.write(payload) ?? EMPTY_BYTES, noiseAt);
   hello.set(proofOf(hello, psk, deps.crypto), PROOF_AT);
   deps.checksum.seal(hello, HELLO_BYTES - TAG_BYTES);
@@ -109,16 +109,16 @@ export function openSealed(greeting: Greeting, credentials: Credentials, deps: S
   };
 }
 
-/** An encrypted hello from somebody who holds the pre-shared key, or who has recorded it. */
+/** An encrypted hello with a valid proof. It may still be a replay. */
 export interface SealedHello {
   readonly datagram: Uint8Array;
-  /** Of the principal; empty for a member. */
+  /** The principal's id; empty for a member. */
   readonly id: string;
   readonly noiseAt: number;
   readonly psk: Uint8Array;
 }
 
-/** Looks at the proof of an encrypted hello, which costs little. */
+/** Checks the proof of an encrypted hello, which is cheap. */
 export function checkSealed(datagram: Uint8Array, deps: SealedDeps): SealedHello | HelloFault {
   if (datagram.length !== HELLO_BYTES || receiverOf(datagram) !== 0) return "hello_malformed";
   const noiseAt = OFFSET.id + (datagram[OFFSET.idLength] as number);
@@ -127,7 +127,7 @@ export function checkSealed(datagram: Uint8Array, deps: SealedDeps): SealedHello
   return typeof psk === "string" ? psk : { datagram, id, noiseAt, psk };
 }
 
-/** Reads what a checked hello says, with the costly part of the handshake. */
+/** Decrypts a checked hello. This is the expensive part of the handshake. */
 export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number): Arrival | HelloFault {
   const { datagram, id, psk } = hello;
   const message = readMessage(hello, deps);
@@ -154,7 +154,7 @@ export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number):
   };
 }
 
-/** What the two kinds of handshake differ in, at the initiator. */
+/** The initiator's pattern and keys for these credentials. */
 function partsOf(credentials: Credentials, keyring: Keyring | undefined) {
   if (credentials.kind === "principal") {
     const id = Uint8Array.from(credentials.id, (character) => character.charCodeAt(0));
@@ -182,7 +182,7 @@ function proofOf(hello: Uint8Array, psk: Uint8Array, crypto: Crypto): Uint8Array
   return crypto.hmac(psk, hello.subarray(0, PROOF_AT)).subarray(0, PROOF_BYTES);
 }
 
-/** Message 1, which was made for one of this node's pairs if it is a member's. */
+/** Reads message 1. For a member's hello it tries each of this node's key pairs. */
 function readMessage(
   { datagram, id, noiseAt, psk }: SealedHello,
   deps: SealedDeps,

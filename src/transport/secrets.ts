@@ -1,4 +1,4 @@
-/** Whether the two are the same, in a time that does not tell how many of their bytes agree. */
+/** Compares in constant time. */
 export function isSameSecret(left: Uint8Array, right: Uint8Array): boolean {
   let difference = left.length ^ right.length;
   for (let at = 0; at < left.length; at++) difference |= (left[at] as number) ^ (right[at] as number);

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 
-/** What the messages of all links of an endpoint may take together, until they are acknowledged. */
+/** The memory budget for the unacknowledged messages of all links of an endpoint. */
 export class SendMemory {
   readonly #bytesMax: number;
   #bytes = 0;
@@ -9,7 +9,7 @@ export class SendMemory {
     this.#bytesMax = bytesMax;
   }
 
-  /** False, and nothing taken, when there is not so much left. */
+  /** Returns false, and takes nothing, when too little is left. */
   take(bytes: number): boolean {
     if (this.#bytes + bytes > this.#bytesMax) return false;
     this.#bytes += bytes;

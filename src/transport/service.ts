@@ -7,15 +7,15 @@ declare const brand: unique symbol;
 export type LinkId = number & { readonly [brand]: "LinkId" };
 
 /**
- * What a message speaks of, so that it can be withdrawn when that is no longer true. The transport knows
- * nothing of ballots: `epoch` and `position` are numbers that only grow.
+ * The subject of a message, by which it can be withdrawn. The transport knows nothing of ballots and slots:
+ * `epoch` and `position` are numbers that only grow.
  */
 export interface Withdrawable {
   readonly epoch: number;
   readonly position: number;
 }
 
-/** What may take its time goes in the background: behind everything else, and in a part of the windows only. */
+/** Background messages leave after prompt ones, and use only a part of the windows. */
 export type Urgency = "prompt" | "background";
 
 /** Why a link ended, or never came up. */
@@ -26,17 +26,18 @@ export type DownReason =
   | "no_answer" // the handshake got no reply in time
   | "refused" // the peer said no; `detail` is its reply body
   /**
-   * The handshake got a reason in clear why it gets no answer. Anybody on the way can have made that up, so it is for
-   * people: nothing may end for good because of it. `detail` is for `hintText`.
+   * The responder sent a hint; `detail` is for `hintText`. A hint can be forged, so it must only be shown to
+   * people, and never end anything permanently.
    */
   | "hint"
   | "replaced"; // the handler accepted a newer hello in its place
 
-/** What the responder's handler makes of a hello. Bodies are encoded by wire, opaque here. */
+/** The responder's decision about a hello. Bodies are encoded by wire, and opaque here. */
 export type Admission =
   | {
       readonly kind: "accept";
-      readonly reply: Uint8Array /** Links that this one replaces. */;
+      readonly reply: Uint8Array;
+      /** Links that this one replaces. */
       readonly replaces: readonly LinkId[];
     }
   | { readonly kind: "refuse"; readonly reply: Uint8Array }
@@ -47,7 +48,10 @@ export interface LinkHandler {
   admit(hello: Uint8Array, from: Address, remote: Remote): Admission;
   /** `body` is the peer's hello (responder's side) or its reply (initiator's side). */
   onUp(link: LinkId, body: Uint8Array, from: Address, initiator: boolean): void;
-  /** Exactly once per message sent reliably; at most once per datagram. `payload` may be a view of a larger buffer that nobody else writes to. */
+  /**
+   * Called once per message, at most once per datagram. `payload` may be a view of a larger buffer, which
+   * never changes.
+   */
   onPayload(link: LinkId, payload: Uint8Array): void;
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void;
 }
@@ -77,28 +81,28 @@ export interface EndpointDeps {
   readonly keyring?: Keyring | undefined;
   /** How long a key of an encrypted link is used at most; KEY_LIFETIME by default. */
   readonly keyLifetime?: KeyLifetime;
-  /** Told the secret, 32 bytes, of the packets that will bear a connection id: for captures that are to be read. */
+  /** Receives the 32-byte secret for each connection id, so that captures can be decoded. */
   readonly onSecret?: ((receiver: number, secret: Uint8Array) => void) | undefined;
 }
 
 /** Makes the transport of one socket; `Endpoint` is the one that speaks the protocol on the wire. */
 export type TransportFactory = (options: EndpointOptions, deps: EndpointDeps) => TransportService;
 
-/** What one link knows of its path. Times in ms. */
+/** Measurements of one link's path. Times in ms. */
 export interface LinkStats {
   readonly rttMs: number;
   /** Share of packets lost lately, 0..1. */
   readonly loss: number;
   readonly queuedBytes: number;
   readonly inFlightBytes: number;
-  /** How much may be in flight before the network is asked too much. */
+  /** The congestion window. */
   readonly windowBytes: number;
   /** The largest datagram that this side sends. */
   readonly datagramBytes: number;
-  /** Packets since the link is up that were acknowledged, and that were taken for lost. */
+  /** Packets acknowledged, and declared lost, since the link came up. */
   readonly acked: number;
   readonly lost: number;
-  /** Large packets, those of three quarters of the safe size and more, that were lost since one of them arrived. */
+  /** Large packets (three quarters of the safe size or more) lost since the last one arrived. */
   readonly largeLost: number;
   /** How long the present keys have been in use; absent on a plain link. */
   readonly keysAgeMs?: number;
@@ -121,17 +125,19 @@ export interface TransportService {
    * epoch and position as one that is still on its way is a repeat: it is not sent, and true is the answer.
    */
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean;
-  /** Has the next flush send so many packets of the safe size that carry nothing: their acknowledgements tell of the path. */
+  /** The next flush sends this many padded packets of the safe size, to measure loss and round trip. */
   measure(link: LinkId, packets: number): void;
-  /** Forgets unsent and unacknowledged messages whose epoch is below `epochBelow` or whose position is below `positionBelow`. */
+  /** Forgets unsent and unacknowledged messages whose epoch or position is less than that of `below`. */
   withdraw(link: LinkId, below: { readonly epoch: number; readonly position: number }): void;
   receive(datagram: Uint8Array, from: Address, nowMs: number): void;
   /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
   tick(nowMs: number): void;
-  /** Packs and transmits everything that the windows allow; acknowledgements alone only when they are due. */
+  /**
+   * Transmits everything that the windows allow. An acknowledgement gets its own packet only when it is due.
+   */
   flush(nowMs: number): void;
   stats(link: LinkId): LinkStats | undefined;
-  /** Who is at the other end, as far as the handshake has proven it; undefined when the link is not up. */
+  /** The peer's identity as proven by the handshake; undefined when the link is not up. */
   remoteOf(link: LinkId): Remote | undefined;
   /** Datagrams dropped so far by reason, ascending by name; a new reason appears when it first happens. */
   drops(): ReadonlyMap<string, number>;

@@ -1,6 +1,6 @@
 import { TokenBucket } from "./token-bucket.ts";
 
-/** Sources that are remembered at once: the one that was silent for longest makes room. */
+/** Beyond this many sources, the least recently seen is evicted. */
 export const SOURCES_MAX = 4096;
 
 /** A token bucket for each host that sends something, in bounded memory. */
@@ -17,7 +17,7 @@ export class Sources {
     return this.#buckets.size;
   }
 
-  /** Whether the host may have one more packet looked at; it is counted then. */
+  /** Takes a token from the host's bucket; false when it is empty. */
   take(host: string, nowMs: number): boolean {
     const source = sourceOf(host);
     const bucket = this.#buckets.get(source) ?? new TokenBucket(this.#rate, nowMs);
@@ -29,7 +29,7 @@ export class Sources {
   }
 }
 
-/** IPv6 hosts are given 2^64 addresses each: what they share is the first half. */
+/** An IPv6 host usually owns a whole /64, so that prefix counts as one source. */
 function sourceOf(host: string): string {
   if (!host.includes(":")) return host;
   const [head = "", tail] = host.split("::");

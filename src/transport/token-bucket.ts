@@ -12,7 +12,7 @@ export class TokenBucket {
     this.#filledMs = nowMs;
   }
 
-  /** Whether one more is allowed now; it is counted then. */
+  /** Takes a token; false when the bucket is empty. */
   take(nowMs: number): boolean {
     const gained = ((nowMs - this.#filledMs) / 1000) * this.#perSecond;
     this.#tokens = Math.min(this.#burst, this.#tokens + gained);

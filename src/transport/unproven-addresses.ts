@@ -1,23 +1,23 @@
 import type { Address } from "../base/seams.ts";
 
-/** Until an address has answered it is sent at most so many times what came from it. Source: RFC 9000, 8.1. */
+/** An unproven address is sent at most this multiple of the bytes received from it. Source: RFC 9000, 8.1. */
 const AMPLIFICATION_MAX = 3;
 
 interface Budget {
   bytes: number;
-  /** An acknowledgement from this number on shows that what was sent to the address has arrived there. */
+  /** An acknowledgement of this packet number or a later one proves the address. */
   readonly provenFrom: number;
 }
 
 /**
- * Addresses to which links have moved, until something shows that their peers receive there: a packet that was
- * recorded on its way and sent on from elsewhere must not turn a link against a stranger.
+ * Limits the traffic to a link's new address until the peer proves that it receives there. Otherwise a
+ * captured packet, resent with a forged source, could direct the link's traffic at a third party.
  */
 export class UnprovenAddresses {
-  /** By the very object that a link has for its peer's address. */
+  /** Keyed by the identity of the link's address object. */
   readonly #budgets = new Map<Address, Budget>();
 
-  /** A link has moved there; its next packet has the number `provenFrom`. */
+  /** Call when a link has moved to `address`; its next packet has the number `provenFrom`. */
   add(address: Address, provenFrom: number): void {
     this.#budgets.set(address, { bytes: 0, provenFrom });
   }
@@ -26,7 +26,7 @@ export class UnprovenAddresses {
     this.#budgets.delete(address);
   }
 
-  /** A sound packet came from there, which acknowledges numbers up to `acknowledged`. */
+  /** Call for a valid packet from `address`, with the highest number that it acknowledges. */
   onReceived(address: Address, bytes: number, acknowledged: number): void {
     const budget = this.#budgets.get(address);
     if (budget === undefined) return;
@@ -34,7 +34,7 @@ export class UnprovenAddresses {
     else budget.bytes += AMPLIFICATION_MAX * bytes;
   }
 
-  /** Whether a datagram may go there now. */
+  /** Whether the budget allows a datagram of this size, which is then charged to it. */
   allows(address: Address, bytes: number): boolean {
     if (this.#budgets.size === 0) return true;
     const budget = this.#budgets.get(address);

@@ -8,16 +8,16 @@ import type { SentPacket, SentPackets } from "./retransmit.ts";
 import type { RttEstimator } from "./rtt.ts";
 import type { Urgency } from "./service.ts";
 
-/** The background fills the windows up to here: what is prompt finds the rest free. */
+/** Background packets fill only this share of the windows, so that prompt ones find room. */
 const BACKGROUND_SHARE = 1 / 2;
-/** Where there is always something prompt, one packet in so many is still the background's. */
+/** Under constant prompt traffic, the background still gets one packet in this many. */
 const BACKGROUND_EVERY = 8;
-/** No path is meant to lose so much by chance: whether a queue shows or not, it is given more than it carries. */
+/** Loss above this share counts as congestion, even without queueing delay. */
 const LOSS_BY_CHANCE_MAX = 0.3;
 
 /**
- * What one link may have in flight: as much as the network takes by its losses, and as the peer's receive buffer takes by
- * the handshake; and whose turn it is.
+ * Limits a link's bytes in flight by the congestion window and by the peer's receive window, and shares them
+ * between prompt and background traffic.
  */
 export class Windows {
   readonly #sent: SentPackets;
@@ -30,12 +30,12 @@ export class Windows {
   #datagramBytes: number;
   /** Packets below this number were in flight while the congestion window held others back. */
   #limitedBelow = 0;
-  /** How much of the window those that it held back last may fill. */
+  /** The share of the window open to the traffic that it last held back. */
   #limitedShare = 1;
   /** Packets with prompt content since the last one from the background. */
   #promptRun = 0;
 
-  /** `peerBytes` are charged as its kernel does. */
+  /** `peerBytes` is the peer's receive window, in charged bytes. */
   constructor(
     { sent, rtt, tally }: { sent: SentPackets; rtt: RttEstimator; tally: PathTally },
     peerBytes: number,
@@ -49,7 +49,7 @@ export class Windows {
     this.#datagramBytes = datagramBytes;
   }
 
-  /** How much the network takes before it is asked too much. */
+  /** The congestion window. */
   get congestionBytes(): number {
     return this.#congestion.windowBytes;
   }
@@ -70,7 +70,7 @@ export class Windows {
     return this.#pace.isOpen && this.#hasRoom(BACKGROUND_SHARE);
   }
 
-  /** Datagrams are larger from now on. */
+  /** Call when the datagram size has grown. */
   resize(datagramBytes: number): void {
     this.#datagramBytes = datagramBytes;
     this.#congestion.resize(datagramBytes);
@@ -80,13 +80,13 @@ export class Windows {
     this.#pace.advance(nowMs, this.#congestion.windowBytes / this.#rtt.smoothedMs, this.#datagramBytes);
   }
 
-  /** A packet is filled with what is as urgent as this. */
+  /** Call for each packet that is filled with messages. */
   onPacked(urgency: Urgency): void {
     this.#promptRun = urgency === "prompt" ? this.#promptRun + 1 : 0;
     if (urgency === "background") this.#pace.spend(this.#datagramBytes);
   }
 
-  /** Everything has left that may; `hasWork` tells whether something as urgent as this still waits. */
+  /** Call after a flush. Notes whether the congestion window held messages back. */
   onFlushed(hasWork: (urgency: Urgency) => boolean): void {
     const used = this.#sent.bytes / this.#congestion.windowBytes;
     const isPromptHeldBack = used >= 1 && hasWork("prompt");
@@ -108,7 +108,7 @@ export class Windows {
     this.#congestion.onLost(sentMs, nowMs, { isQueueing: this.#isQueueing, isGrowing, bestBytes });
   }
 
-  /** Of what was sent over so long a time everything was lost. */
+  /** Call with the time span in which every packet was lost. */
   onNothingArrived(durationMs: number): void {
     if (durationMs > this.#rtt.persistentMs) this.#congestion.onPersistent();
   }
@@ -117,7 +117,7 @@ export class Windows {
     return this.#rtt.isQueueing || this.#tally.loss > LOSS_BY_CHANCE_MAX;
   }
 
-  /** Whether another packet fits when only so large a share is used. */
+  /** Whether another packet fits this share of both windows. */
   #hasRoom(share: number): boolean {
     if (this.#sent.oldest === undefined) return true;
     if (this.#sent.bytes >= this.#congestion.windowBytes * share) return false;

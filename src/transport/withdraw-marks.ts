@@ -1,7 +1,7 @@
 import type { Outgoing } from "./outgoing.ts";
 import type { Withdrawable } from "./service.ts";
 
-/** Speaks of messages submitted before `order` alone: later ones know better. */
+/** Applies only to messages submitted before `order`. */
 interface Mark {
   readonly value: number;
   readonly order: number;
@@ -10,8 +10,8 @@ interface Mark {
 const NO_MARK: Mark = { value: Number.NEGATIVE_INFINITY, order: 0 };
 
 /**
- * What was withdrawn, as two marks instead of a walk over every message: withdrawing happens with every chosen
- * slot, and most messages it speaks of have long arrived.
+ * Records withdrawals as two marks. Every chosen slot causes one, and most of the affected messages have long
+ * arrived, so walking the queues would be wasted work.
  */
 export class WithdrawMarks {
   #epoch = NO_MARK;
