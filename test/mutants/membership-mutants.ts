@@ -29,10 +29,11 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     invariants: [11],
     detectors: [explorer("grow")],
     apply() {
-      const first = new WeakMap<Configuration, QuorumSystem>();
       overrideGetter(Configuration.prototype, "quorum", (quorum, configuration) => {
-        if (!first.has(configuration)) first.set(configuration, quorum);
-        return first.get(configuration) ?? quorum;
+        // Kept in the object, because the explorer copies objects.
+        const holder = configuration as { firstQuorum?: QuorumSystem };
+        holder.firstQuorum ??= quorum;
+        return holder.firstQuorum;
       });
     },
   },

@@ -6,7 +6,7 @@ import { REPOSITORY } from "../tidy/source-files.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { findingOf, findingOfTest } from "./finding.ts";
 import { hunt } from "./hunt.ts";
-import { CONTROL, testFile } from "./mutant.ts";
+import { CONTROL, explorer, testFile } from "./mutant.ts";
 import { isAsItShouldBe, lineOf } from "./report.ts";
 
 t.test("every mutant finds what it overrides", async (t) => {
@@ -18,6 +18,7 @@ t.test("every mutant finds what it overrides", async (t) => {
 
 t.test("a mutant takes effect in the process of its detector", async (t) => {
   t.equal((await hunt("prefix-not-checked", testFile("kv/rights"))).finding?.kind, "rule");
+  t.equal((await hunt("promise-not-written", explorer("crash"))).finding?.kind, "rule");
 });
 
 t.test("every invariant that an oracle watches has a mutant", async (t) => {
