@@ -14,8 +14,7 @@ import type { NodeStatus } from "../../src/wire/client-messages.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { ReplicaAgreement } from "./replica-agreement.ts";
 import { chooseVictims, planRound, type RoundPlan } from "./round-plan.ts";
-import { type StoreCounts, type StoreFault, StoreHistory, storeLines } from "./store/history.ts";
-import { StoreWorkload } from "./store/workload.ts";
+import { type StoreCounts, type StoreFault, StoreWorkload } from "./store-workload.ts";
 import { Workload } from "./workload.ts";
 
 /**
@@ -58,7 +57,7 @@ export interface TortureSummary {
  */
 export class Torture {
   readonly history: History;
-  readonly #storeHistory = new StoreHistory();
+  #store: StoreWorkload | undefined;
   readonly #cluster: DevCluster;
   readonly #names: readonly string[];
   readonly #options: TortureOptions;
@@ -93,9 +92,9 @@ export class Torture {
     );
     const store = await StoreWorkload.open(
       { endpoints, clients: storeClients, thinkMsMax },
-      this.#storeHistory,
       this.#random.fork(),
     );
+    this.#store = store;
     const observer = await openClient({ endpoints });
     this.#isWatching = true;
     const watching = this.#watchReplicas(observer);
@@ -106,7 +105,7 @@ export class Torture {
       const midway = await this.#rounds(workload, store, observer);
       await stop();
       const violation = midway ?? (await this.#finalCheck(workload, store, observer));
-      return this.#summary(violation, store.checked);
+      return this.#summary(violation, store);
     } finally {
       await stop();
       this.#isWatching = false;
@@ -119,7 +118,7 @@ export class Torture {
 
   /** The requests that concern the keys of a violation, with their answers, one on a line. */
   linesOf({ key }: Violation): readonly string[] {
-    const shared = storeLines(this.#storeHistory.of(key));
+    const shared = this.#store?.linesOf(key) ?? [];
     return shared.length > 0 ? shared : historyLines(this.history.of(key));
   }
 
@@ -310,10 +309,12 @@ export class Torture {
     return undefined;
   }
 
-  #summary(violation: Violation | undefined, groups: number): TortureSummary {
+  #summary(
+    violation: Violation | undefined,
+    { counts: store, checked: groups }: StoreWorkload,
+  ): TortureSummary {
     const keys = [...this.history.keys()].length;
     const rounds = this.#serviceBackMs.length;
-    const store = this.#storeHistory.counts;
     return {
       ...this.history.counts,
       rounds,

@@ -1,6 +1,7 @@
 import type { Conflict } from "../../base/errors.ts";
 import type { Operation, Result } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
+import type { StepAnswer } from "../../kv/operation-parts.ts";
 import type { Ended } from "./model.ts";
 import { demand } from "./violation.ts";
 
@@ -8,25 +9,35 @@ import { demand } from "./violation.ts";
 export type StoreOperation =
   | Operation
   | { readonly kind: "get"; readonly key: Uint8Array }
-  | { readonly kind: "range"; readonly start: Uint8Array; readonly end: Uint8Array | undefined }
+  | {
+      readonly kind: "range";
+      readonly start: Uint8Array;
+      readonly end: Uint8Array | undefined;
+      readonly limit?: number;
+    }
   /** These keys ended by themselves, because their time was over. */
   | { readonly kind: "ended"; readonly keys: readonly string[] };
 
 export type StoreAnswer =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "record"; readonly record: KeyRecord | undefined }
-  /** All keys of the range, ascending. */
+  /** The keys of the range, ascending. `more`: the limit has left some out. */
   | {
       readonly kind: "range";
       readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
+      readonly more?: boolean;
     }
   /** A condition did not hold. */
   | { readonly kind: "conflict"; readonly conflict: Conflict | undefined }
+  /** The present value does not fit the change. */
+  | { readonly kind: "bad-value" }
   | { readonly kind: "ended" };
 
 export interface StoreCall {
   readonly client: string;
   readonly operation: StoreOperation;
+  /** A sequential read may show any earlier moment that includes what its own client was told. */
+  readonly level: "linearizable" | "sequential";
   /** Positions in the one order of all calls and answers. */
   readonly invoked: number;
   /** Undefined as long as no client has been told of the effect. */
@@ -46,6 +57,9 @@ export interface StoreCall {
 export class CallLog {
   readonly #calls: StoreCall[] = [];
   #ending: StoreCall[] = [];
+  /** By client, the greatest revision in its answers. */
+  readonly #toldTo = new Map<string, number>();
+  readonly #taken = new Set<number>();
   #order = 0;
   #revisionMax = 0;
 
@@ -68,15 +82,16 @@ export class CallLog {
     for (const call of told) call.returned = this.#next();
   }
 
-  invoke(client: string, operation: StoreOperation): StoreCall {
+  invoke(client: string, operation: StoreOperation, level: StoreCall["level"] = "linearizable"): StoreCall {
     const call: StoreCall = {
       client,
       operation,
+      level,
       invoked: this.#next(),
       returned: undefined,
       answer: undefined,
       revision: undefined,
-      revisionFloor: this.#revisionMax,
+      revisionFloor: level === "sequential" ? (this.#toldTo.get(client) ?? 0) : this.#revisionMax,
     };
     this.#calls.push(call);
     return call;
@@ -90,6 +105,8 @@ export class CallLog {
         "revisions keep real time",
         () => `${call.client} was answered at ${revision}, after a client was told of ${call.revisionFloor}`,
       );
+      if (answer.kind === "result" && tookRevision(answer.result)) this.#take(call, revision);
+      this.#toldTo.set(call.client, Math.max(this.#toldTo.get(call.client) ?? 0, revision));
       this.onRevision(revision);
     }
     call.returned = this.#next();
@@ -110,8 +127,36 @@ export class CallLog {
     this.#ending.push(call);
   }
 
+  #take({ client, revisionFloor }: StoreCall, revision: number): void {
+    demand(
+      revision > revisionFloor && !this.#taken.has(revision),
+      "a revision is taken once",
+      () => `a change of ${client} took revision ${revision}, which was in use`,
+    );
+    this.#taken.add(revision);
+  }
+
   #next(): number {
     this.#order += 1;
     return this.#order;
+  }
+}
+
+/** Whether the answer shows that the operation has changed a key. */
+function tookRevision(answer: Result | StepAnswer): boolean {
+  switch (answer.kind) {
+    case "put":
+    case "put-all":
+      return true;
+    case "delete":
+      return answer.deleted;
+    case "delete-range":
+      return answer.count > 0;
+    case "modify":
+      return answer.changed;
+    case "txn":
+      return answer.answers.some(tookRevision);
+    default:
+      return false;
   }
 }

@@ -27,9 +27,9 @@ export function judgeCalls(calls: readonly StoreCall[], onGaveUp: () => void): v
   throw new Violation("linearizable calls", `${message}\n${lines.join("\n")}`);
 }
 
-function callText({ client, invoked, returned, operation, answer, revision }: StoreCall): string {
+export function callText({ client, invoked, returned, operation, answer, revision }: StoreCall): string {
   const bytesAsText = (_: string, value: unknown): unknown =>
-    value instanceof Uint8Array ? keyText(value) : value;
+    value instanceof Uint8Array ? keyText(value) : typeof value === "bigint" ? `${value}` : value;
   const [asked, told] = [operation, answer ?? "unknown"].map((part) => JSON.stringify(part, bytesAsText));
   return `[${invoked}..${returned ?? "?"}] ${client} ${asked} -> ${told} at ${revision ?? "?"}`;
 }

@@ -24,10 +24,23 @@ export function checkStore(
 ): ObjectVerdict<StoreCall> {
   const made: Call<StoreCall>[] = [];
   for (const call of calls) {
-    const { invoked, returned, answer } = call;
+    const { level, returned, answer } = call;
+    const invoked = level === "sequential" ? earliestMoment(call, calls) : call.invoked;
     if (concernsKeys(call)) made.push({ operation: call, invoked, returned: answer && returned });
   }
   return checkObject(storeSpec(), made, configurationsMax);
+}
+
+/**
+ * A sequential read may show a moment before its own call. The state of its revision still held when the last
+ * linearizable call began that was answered at that revision or a lower one.
+ */
+function earliestMoment(read: StoreCall, calls: readonly StoreCall[]): number {
+  let moment = 0;
+  for (const { level, revision, invoked } of calls)
+    if (level === "linearizable" && revision !== undefined && revision <= (read.revision ?? 0))
+      moment = Math.max(moment, invoked);
+  return Math.min(moment, read.invoked);
 }
 
 /** Whether the call may have changed a key, or has shown one. */
@@ -71,9 +84,9 @@ function step(store: PlainStore, { operation, answer, revision }: StoreCall): Pl
       return shows(store, revision, answer, { kind: "record", record: store.get(operation.key) });
     case "range": {
       const keys = store.within(operation);
-      const items = keys.map((key) => ({ key, record: store.records.get(key) }));
+      const items = keys.slice(0, operation.limit).map((key) => ({ key, record: store.records.get(key) }));
       const asked = answer?.kind === "range" ? textKeys(answer) : undefined;
-      return shows(store, revision, asked, { kind: "range", items });
+      return shows(store, revision, asked, { kind: "range", items, more: keys.length > items.length });
     }
     case "ended":
       return withoutEnded(store, operation.keys, revision ?? 0);
@@ -82,8 +95,8 @@ function step(store: PlainStore, { operation, answer, revision }: StoreCall): Pl
   }
 }
 
-function textKeys({ items }: Extract<StoreAnswer, { kind: "range" }>): object {
-  return { kind: "range", items: items.map(({ key, record }) => ({ key: keyText(key), record })) };
+function textKeys({ items, more = false }: Extract<StoreAnswer, { kind: "range" }>): object {
+  return { kind: "range", more, items: items.map(({ key, record }) => ({ key: keyText(key), record })) };
 }
 
 /**
@@ -113,6 +126,10 @@ function stepChange(
   answer: StoreAnswer | undefined,
   revision: number | undefined,
 ): PlainStore | undefined {
+  if (answer?.kind === "bad-value") {
+    const { outcome } = performAt(store, operation, store.revision);
+    return outcome.kind === "failure" && outcome.code === "bad_value" ? store : undefined;
+  }
   if (answer?.kind === "conflict") {
     const { outcome } = performAt(store, operation, store.revision);
     const known = new Map<number, number>();

@@ -10,7 +10,7 @@ import {
 } from "../../client/operations.ts";
 import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
 import { type TxnCompare, type TxnDo, type TxnRequest, txnOperation } from "../../client/txn.ts";
-import type { Operation } from "../../kv/command.ts";
+import type { Operation, Result } from "../../kv/command.ts";
 import { ROLES } from "../../kv/principal.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { HotKeys } from "./hot-keys.ts";
@@ -46,7 +46,7 @@ export const TTL_MS = [100, 1000, 3000] as const;
 /** Long enough that a lease is mostly still there for the requests that name it. */
 export const LEASE_TTL_MS = [300, 1500, 4000] as const;
 const PRINCIPALS = ["p1", "p2", "p3"];
-const CHANCE = { condition: 0.4, lifetime: 0.35, previous: 0.3, told: 0.8, shared: 0.7 } as const;
+const CHANCE = { condition: 0.4, lifetime: 0.35, previous: 0.3, told: 0.8, shared: 0.7 };
 
 /**
  * Draws changes of the hot keys. Values are distinct, except for numbers and documents, which are made from
@@ -54,19 +54,26 @@ const CHANCE = { condition: 0.4, lifetime: 0.35, previous: 0.3, told: 0.8, share
  */
 export class ChangeDraw {
   readonly #random: SeededRandom;
+  readonly #chance: typeof CHANCE;
   readonly #hot: HotKeys;
   readonly #nextTag: () => string;
   /** The key that most of the changes drawn now are about. */
   #shared: string | undefined;
 
-  constructor(random: SeededRandom, hot: HotKeys, nextTag: () => string) {
+  constructor(
+    random: SeededRandom,
+    hot: HotKeys,
+    nextTag: () => string,
+    chance: Partial<typeof CHANCE> = {},
+  ) {
+    this.#chance = { ...CHANCE, ...chance };
     this.#random = random;
     this.#hot = hot;
     this.#nextTag = nextTag;
   }
 
   key(): string {
-    if (this.#shared !== undefined && this.#random.isLucky(CHANCE.shared)) return this.#shared;
+    if (this.#shared !== undefined && this.#random.isLucky(this.#chance.shared)) return this.#shared;
     return this.#random.pick(this.#hot.keys);
   }
 
@@ -193,7 +200,7 @@ export class ChangeDraw {
     const random = this.#random;
     const key = this.key();
     const change = this.#modification(key);
-    const how = { value: random.isLucky(0.7), previous: random.isLucky(CHANCE.previous) };
+    const how = { value: random.isLucky(0.7), previous: random.isLucky(this.#chance.previous) };
     const operation = modifyOperation(key, change, how);
     return { operation, ask: (client, options) => client.modify(key, change, { ...how, ...options }) };
   }
@@ -223,10 +230,10 @@ export class ChangeDraw {
 
   #how(key: string): Pick<WriteOptions, "previous" | "ifAbsent" | "ifRevision" | "ifValue"> {
     const random = this.#random;
-    const previous = random.isLucky(CHANCE.previous);
-    if (!random.isLucky(CHANCE.condition)) return { previous };
+    const previous = random.isLucky(this.#chance.previous);
+    if (!random.isLucky(this.#chance.condition)) return { previous };
     const told = this.#hot.told(key);
-    if (told === undefined || !random.isLucky(CHANCE.told)) return { previous, ifAbsent: true };
+    if (told === undefined || !random.isLucky(this.#chance.told)) return { previous, ifAbsent: true };
     return random.isLucky(0.5)
       ? { previous, ifRevision: told.modRevision }
       : { previous, ifValue: told.value };
@@ -234,7 +241,7 @@ export class ChangeDraw {
 
   #lifetime(): LifetimeOptions {
     const random = this.#random;
-    if (!random.isLucky(CHANCE.lifetime)) return {};
+    if (!random.isLucky(this.#chance.lifetime)) return {};
     const leaseId = this.#lease();
     if (leaseId === undefined || random.isLucky(0.5)) return { ttlMs: random.pick(TTL_MS) };
     return { leaseId };
@@ -331,4 +338,13 @@ export class ChangeDraw {
     const rest = [...this.#hot.keys];
     return Array.from({ length: count }, () => rest.splice(this.#random.below(rest.length), 1)).flat();
   }
+}
+
+/** The answer as the state machine gave it. */
+export function resultOf(
+  { kind }: Operation,
+  reply: { readonly revision: number; readonly servedBy?: string; readonly repeated?: boolean },
+): Result {
+  const { servedBy: _, repeated: __, ...result } = reply;
+  return { ...result, kind } as Result;
 }

@@ -1,3 +1,5 @@
+import type { Operation, Result } from "../../kv/command.ts";
+
 /** Few keys, so that requests meet each other; all under one prefix, so that ranges hold several of them. */
 const KEY_COUNT = 6;
 /**
@@ -15,10 +17,15 @@ export interface Told {
 
 /** The keys that all programs change by every kind of operation, and what any program was told of them. */
 export class HotKeys {
-  readonly prefix = "m/";
-  readonly keys: readonly string[] = Array.from({ length: KEY_COUNT }, (_, at) => `${this.prefix}${at + 1}`);
+  readonly prefix: string;
+  readonly keys: readonly string[];
   readonly #told = new Map<string, Told>();
   #leases: readonly number[] = [];
+
+  constructor(prefix = "m/") {
+    this.prefix = prefix;
+    this.keys = Array.from({ length: KEY_COUNT }, (_, at) => `${prefix}${at + 1}`);
+  }
 
   get leases(): readonly number[] {
     return this.#leases;
@@ -31,6 +38,18 @@ export class HotKeys {
   learn(key: string, told: Told): void {
     const known = this.#told.get(key);
     if (known === undefined || known.modRevision < told.modRevision) this.#told.set(key, told);
+  }
+
+  /** Learns from the answer to a change. */
+  onResult(operation: Operation, result: Result): void {
+    if (result.kind === "lease-grant") this.granted(result.leaseId);
+    if (operation.kind === "put" && result.kind === "put") {
+      const { createRevision, version, revision } = result;
+      const told = { value: operation.value, modRevision: revision, createRevision, version };
+      this.learn(new TextDecoder().decode(operation.key), told);
+    }
+    if (operation.kind === "modify" && result.kind === "modify" && result.value !== undefined)
+      this.learn(new TextDecoder().decode(operation.key), { ...result, value: result.value });
   }
 
   granted(leaseId: number): void {

@@ -1,8 +1,8 @@
 import { KvdError } from "../../base/errors.ts";
 import { bytesOf, intervalOf } from "../../client/key-bytes.ts";
-import type { Operation, Result } from "../../kv/command.ts";
+import type { Operation } from "../../kv/command.ts";
 import type { StoreAnswer } from "../oracles/call-log.ts";
-import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange } from "./drawn-change.ts";
+import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf } from "./drawn-change.ts";
 import { asRefusal, insist, PATIENCE_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
 
@@ -44,7 +44,7 @@ export class HotWork {
         const { answer: result } = insisted;
         calls.finish(call, { kind: "result", result }, result.revision);
         count(`operation:${nameOf(operation)}`);
-        this.#learn(drawn, result);
+        program.deps.hot.onResult(operation, result);
         return;
       }
       case "refused": {
@@ -140,27 +140,6 @@ export class HotWork {
       }) ?? "put"
     );
   }
-
-  #learn({ operation }: DrawnChange, result: Result): void {
-    const { hot } = this.#program.deps;
-    if (result.kind === "lease-grant") hot.granted(result.leaseId);
-    if (operation.kind === "put" && result.kind === "put") {
-      const { createRevision, version, revision } = result;
-      const told = { value: operation.value, modRevision: revision, createRevision, version };
-      hot.learn(new TextDecoder().decode(operation.key), told);
-    }
-    if (operation.kind === "modify" && result.kind === "modify" && result.value !== undefined)
-      hot.learn(new TextDecoder().decode(operation.key), { ...result, value: result.value });
-  }
-}
-
-/** The answer as the state machine gave it. */
-function resultOf(
-  { kind }: Operation,
-  reply: { readonly revision: number; readonly servedBy?: string; readonly repeated?: boolean },
-): Result {
-  const { servedBy: _, repeated: __, ...result } = reply;
-  return { ...result, kind } as Result;
 }
 
 /** The name for the report, which tells conditional changes from unconditional ones. */

@@ -37,3 +37,22 @@ t.test("a call that had no effect leaves no trace, one without an answer stays",
     [["c2", undefined]],
   );
 });
+
+t.test("no revision is taken twice, nor one that was told before", async (t) => {
+  const log = new CallLog();
+  const change = () => log.invoke("c1", { kind: "put-all", entries: [] });
+  const took = (revision: number) =>
+    [{ kind: "result", result: { kind: "put-all", revision, count: 1 } }, revision] as const;
+  const [one, two] = [change(), change()];
+  log.finish(one, ...took(4));
+  t.throws(() => log.finish(two, ...took(4)), /^a revision is taken once/);
+  log.onRevision(7);
+  t.throws(() => log.finish(change(), ...took(7)), /^a revision is taken once/);
+});
+
+t.test("a sequential read is at least as new as the earlier answers of its own client", async (t) => {
+  const log = new CallLog();
+  log.finish(log.invoke("c1", GET), NOTHING, 5);
+  t.doesNotThrow(() => log.finish(log.invoke("c2", GET, "sequential"), NOTHING, 3));
+  t.throws(() => log.finish(log.invoke("c2", GET, "sequential"), NOTHING, 2), /^revisions keep real time/);
+});

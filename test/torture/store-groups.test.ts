@@ -1,5 +1,5 @@
 import t from "tap";
-import { StoreGroups } from "./groups.ts";
+import { StoreGroups } from "./store-groups.ts";
 
 t.test(
   "a group goes out of use after many calls, or a few of unknown outcome, and only when all have ended",
