@@ -11,7 +11,7 @@ import { encodeBody } from "../../src/wire/payload.ts";
 import { kvd } from "../../src/wire/schema.generated.js";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withSharedCluster } from "./shared-cluster.ts";
 
 const MIB = 1024 * 1024;
 
@@ -114,7 +114,7 @@ async function content(client: Client, prefix: string): Promise<readonly (readon
 }
 
 t.test("library and kvcli make the same of every change, at any node", { timeout: 300_000 }, async (t) => {
-  await withCluster(async (cluster, client) => {
+  await withSharedCluster(async (cluster, client) => {
     const endpoints = cluster.endpoints();
     const revision = async (): Promise<number> => (await client.get("none")).revision;
     for (const [index, step] of STEPS.entries()) {

@@ -1,9 +1,9 @@
 import t from "tap";
-import type { DevCluster } from "../../src/dev/cluster.ts";
 import { identify, stateOf } from "../../src/dev/process-identity.ts";
 import { ChildLines } from "./child-lines.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
-import { withCluster } from "./with-cluster.ts";
+import type { SharedCluster } from "./shared-cluster.ts";
+import { withSharedCluster } from "./shared-cluster.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 const PROGRAM = "sh -c 'echo up $$; while :; do sleep 0.1; done'";
@@ -25,7 +25,7 @@ const ENDS = [
   ["SIGSTOP", "as a daemon"],
 ] as const;
 
-const environmentOf = (cluster: DevCluster) => ({
+const environmentOf = (cluster: SharedCluster) => ({
   KVD_ENDPOINTS: cluster.endpoints().join(","),
   KVD_TIMEOUT: "60s",
 });
@@ -39,7 +39,7 @@ t.test(
   "no program of a held command runs when the next one holds the lock",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster, client) => {
+    await withSharedCluster(async (cluster, client) => {
       for (const [signal, how] of ENDS) {
         const words = how === "in the foreground" ? ["elect", "job", "me"] : ["lock", "job"];
         const args = [...words, "--ttl", "4s", "--", "bash", "-c", SCRIPTS[how]];
@@ -61,7 +61,7 @@ t.test(
   "what a command leaves running is ended, or left when that is wanted",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster) => {
+    await withSharedCluster(async (cluster) => {
       const script = `${PROGRAM} & sleep 0.5`;
       const ended = new ChildLines(
         "bin/kvcli",
@@ -86,7 +86,7 @@ t.test(
   "Ctrl-C ends the jobs of a shell with job control, too",
   { timeout: 120_000, skip: noPseudoTerminalReason() ?? false },
   async (t) => {
-    await withCluster(async (cluster, client) => {
+    await withSharedCluster(async (cluster, client) => {
       const words = ["bin/kvcli", "lock", "job", "--", "bash", "-c", SCRIPTS["as a job of its own"]];
       const terminal = new PseudoTerminal(words, environmentOf(cluster));
       const shown = await terminal.until(/up \d+/);
@@ -101,7 +101,7 @@ t.test(
 );
 
 t.test("a lock for longer than Node's timers last is held, and let go", { timeout: 120_000 }, async (t) => {
-  await withCluster(async (cluster, client) => {
+  await withSharedCluster(async (cluster, client) => {
     const environment = environmentOf(cluster);
     const words = ["lock", "backup", "--ttl", "720h", "--", "sh", "-c", "sleep 1; echo done"];
     const holder = new ChildLines("bin/kvcli", words, environment);

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
-import { withCluster } from "./with-cluster.ts";
+import { withSharedCluster } from "./shared-cluster.ts";
 
 const PATIENCE = "timeout=60s";
 
@@ -20,7 +20,7 @@ t.test(
   "a holder whose lease has run out cannot write under its token when the next one has the lock",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster) => {
+    await withSharedCluster(async (cluster) => {
       const [first = "", second = "", third = ""] = cluster.urls();
       const held = await ask("POST", `${first}/v1/locks/app/job?${PATIENCE}`, { ttl: "8s", value: "first" });
       t.match(held, { status: 200, json: { key: /^app\/job\/[0-9a-f]{16}$/ } });

@@ -4,7 +4,7 @@ import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
 import type { LockReply } from "../../src/client/replies.ts";
 import { ChildLines } from "./child-lines.ts";
-import { withCluster } from "./with-cluster.ts";
+import { withSharedCluster } from "./shared-cluster.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
@@ -25,7 +25,7 @@ t.test(
   "what holds a lock, or waits for one, lets go when it is told to end",
   { timeout: 300_000 },
   async (t) => {
-    await withCluster(async (cluster, client) => {
+    await withSharedCluster(async (cluster, client) => {
       const environment = { KVD_ENDPOINTS: cluster.endpoints().join(","), KVD_TIMEOUT: "30s" };
       const kvcli = (...args: string[]) => new ChildLines("bin/kvcli", args, environment);
 
@@ -83,7 +83,7 @@ t.test(
 );
 
 t.test("an election is observed from leader to leader", { timeout: 300_000 }, async (t) => {
-  await withCluster(async (_cluster, client) => {
+  await withSharedCluster(async (_cluster, client) => {
     const seen: (string | undefined)[] = [];
     const enough = new AbortController();
     const observing = (async () => {

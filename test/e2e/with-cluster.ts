@@ -13,12 +13,7 @@ export async function withCluster(
   await withDirectory(async (directory) => {
     const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: size });
     try {
-      const client = await openClient({ endpoints: cluster.addresses() });
-      try {
-        await use(cluster, client);
-      } finally {
-        client.close();
-      }
+      await withClient(cluster, (client) => use(cluster, client));
     } finally {
       await cluster.down();
     }
@@ -32,5 +27,18 @@ export async function withDirectory(use: (directory: string) => Promise<void>): 
     await use(directory);
   } finally {
     rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** A client of the cluster, closed afterwards. */
+export async function withClient(
+  cluster: Pick<DevCluster, "addresses">,
+  use: (client: Client) => Promise<void>,
+): Promise<void> {
+  const client = await openClient({ endpoints: cluster.addresses() });
+  try {
+    await use(client);
+  } finally {
+    client.close();
   }
 }

@@ -1,4 +1,4 @@
-/** A question about one key, or an operation; both as the library has them, with keys as texts. */
+/** A comparison in a transaction. */
 export type Compared =
   | { readonly key: string; readonly exists: boolean }
   | { readonly key: string; readonly value: string }
@@ -14,14 +14,14 @@ export interface Fenced {
   readonly fence?: { readonly key: string; readonly made: number };
 }
 
-/** After which change, and so many revisions behind that; by default now. */
+/** A read of the past: at the change with this number, plus `later` revisions. By default the present. */
 export interface Then {
   readonly revision?: number;
   readonly later?: number;
 }
 
 /**
- * What the surfaces with everything can be asked. Keys are without the surface's prefix, revisions are numbers
+ * A request to any surface. Keys are without the surface's prefix, revisions are numbers
  * of changes as `Revisions` counts them, leases have small ids to which the surface adds its own thousands.
  */
 export type Ask = Fenced &
@@ -35,6 +35,9 @@ export type Ask = Fenced &
         readonly previous?: true;
         readonly lease?: number;
         readonly ttlMs?: number;
+        readonly keepTtl?: true;
+        /** The key goes without the prefix. */
+        readonly isBare?: true;
         /** A name of the request: sent again under it, it is a repeat. */
         readonly name?: string;
       }
@@ -44,12 +47,11 @@ export type Ask = Fenced &
         readonly ifRevision?: number;
         readonly previous?: true;
       }
-    /** `later`: so many revisions behind that of the change. */
     | { readonly kind: "get-at"; readonly key: string; readonly revision: number; readonly later?: number }
     | {
         readonly kind: "get";
         readonly key: string;
-        readonly level: "linearizable" | "sequential" | "stale";
+        readonly level?: "linearizable" | "sequential" | "stale";
         readonly maxStalenessMs?: number;
       }
     | {
@@ -60,40 +62,72 @@ export type Ask = Fenced &
       }
     | ({ readonly kind: "range"; readonly after: string; readonly limit: number } & Then)
     | ({ readonly kind: "lines" | "count" } & Then)
+    | { readonly kind: "put-all"; readonly entries: readonly (readonly [key: string, value: string])[] }
+    | {
+        readonly kind: "modify";
+        readonly op: "incr" | "max" | "min" | "append" | "prepend" | "set-if-absent" | "json-merge";
+        readonly key: string;
+        readonly argument: string;
+        readonly ttlMs?: number;
+      }
+    | { readonly kind: "cas"; readonly key: string; readonly expected: string; readonly value: string }
+    | { readonly kind: "keys"; readonly after: string; readonly limit: number }
     | { readonly kind: "dry-run" }
     | { readonly kind: "delete-range"; readonly prefix: string; readonly count: number }
     | { readonly kind: "grant"; readonly lease: number; readonly ttlMs: number }
     | { readonly kind: "keep-alive" | "show" | "revoke"; readonly lease: number }
     | { readonly kind: "touch"; readonly key: string; readonly ttlMs: number }
     | { readonly kind: "history"; readonly key: string; readonly limit?: number; readonly before?: number }
-    /** So many whole revisions of the prefix. */
+    /** Watches the prefix for this many whole revisions. */
     | { readonly kind: "watch"; readonly prefix: string; readonly from: number; readonly revisions: number }
     /** Who has a lock, or leads an election. */
     | { readonly kind: "holder" | "leader"; readonly lock: string }
-    /** Takes a lock if nobody has it, and releases it at once. */
+    /** Takes a lock if it is free, and releases it at once. */
     | { readonly kind: "try"; readonly lock: string }
   );
 
-/** An answer without its dress, as plain data. */
+/** An answer as plain data, in one form for all surfaces. */
 export type Told = Readonly<Record<string, unknown>>;
 
-export interface AskedSurface {
+/** Requests in their order, each with the answer that every surface has to give. */
+export type Table = readonly (readonly [ask: Ask, told: Told])[];
+
+/** One way to reach the cluster. */
+export interface Surface {
   readonly name: string;
   ask(ask: Ask): Promise<Told>;
-  close(): void;
 }
 
-/** How a level is told: a stale read may be given a better one, as it happens. */
-export function levelTold(asked: string, given: unknown): unknown {
+/** The level of a read that asked for one. A stale read may get a better level. */
+export function levelTold(asked: string | undefined, given: unknown): unknown {
+  if (asked === undefined) return undefined;
   return asked === "stale" && given !== null && given !== undefined ? "as asked, or better" : given;
 }
 
-/** No, in the words of the surfaces that have some for it. */
-export function absent(code: string): Told {
-  return { refused: code, outcome: "not_applied", retryable: false };
+export function refused(code: string, more: Told = {}): Told {
+  return { refused: code, outcome: "not_applied", retryable: false, ...more };
 }
 
-/** Parts of an answer that an undefined would only be another absence of. */
+export function stored(version: number, created: number, revision: number, more: Told = {}): Told {
+  return { version, created, revision, ...more };
+}
+
+export function record(
+  value: string,
+  version: number,
+  created: number,
+  changed: number,
+  more: Told = {},
+): Told {
+  return { value, version, created, changed, ...more };
+}
+
+/** The key of a request, as the cluster sees it. */
+export function keyOf(prefix: string, ask: { readonly key: string; readonly isBare?: true }): string {
+  return ask.isBare ? ask.key : prefix + ask.key;
+}
+
+/** Drops the fields that are undefined. */
 export function known(fields: Told): Told {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

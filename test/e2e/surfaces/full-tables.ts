@@ -1,32 +1,7 @@
-import t from "tap";
-import type { Ask, Told } from "./surfaces/ask.ts";
-import { askedCommands } from "./surfaces/asked-commands.ts";
-import { askedHttp } from "./surfaces/asked-http.ts";
-import { askedLibrary } from "./surfaces/asked-library.ts";
-import { withCluster } from "./with-cluster.ts";
+import { record, refused, stored, type Table } from "./ask.ts";
 
-const refused = (code: string, more: Told = {}): Told => ({
-  refused: code,
-  outcome: "not_applied",
-  retryable: false,
-  ...more,
-});
-const stored = (version: number, created: number, revision: number, more: Told = {}): Told => ({
-  version,
-  created,
-  revision,
-  ...more,
-});
-const record = (value: string, version: number, created: number, changed: number, more: Told = {}): Told => ({
-  value,
-  version,
-  created,
-  changed,
-  ...more,
-});
-
-/** In this order, each after what the ones before have left. */
-const TABLE: readonly (readonly [ask: Ask, told: Told])[] = [
+/** For all surfaces but `/kv`. */
+export const FULL: Table = [
   [{ kind: "put", key: "a", value: "1", ifAbsent: true }, stored(1, 1, 1)],
   [{ kind: "put", key: "a", value: "x", ifAbsent: true }, refused("condition_failed", { standsAt: 1 })],
   [
@@ -288,8 +263,8 @@ const TABLE: readonly (readonly [ask: Ask, told: Told])[] = [
   [{ kind: "get", key: "k".repeat(1_024), level: "linearizable" }, refused("too_large")],
 ];
 
-/** While somebody has the lock, and when nobody has. */
-const HELD: typeof TABLE = [
+/** While another client holds the lock, and after it has released it. */
+export const HELD: Table = [
   [
     { kind: "holder", lock: "job" },
     { value: "somebody", waiters: 0 },
@@ -297,15 +272,15 @@ const HELD: typeof TABLE = [
   [{ kind: "leader", lock: "job" }, { value: "somebody" }],
   [{ kind: "try", lock: "job" }, refused("lock_held", { retryable: true })],
 ];
-const FREE: typeof TABLE = [
+export const FREE: Table = [
   [{ kind: "holder", lock: "job" }, { waiters: 0 }],
   [{ kind: "leader", lock: "job" }, refused("not_found")],
   [{ kind: "try", lock: "job" }, { got: true }],
   [{ kind: "holder", lock: "job" }, { waiters: 0 }],
 ];
 
-/** Once everything up to then is forgotten. */
-const FORGOTTEN: readonly (readonly [ask: Ask, told: Told])[] = [
+/** After a compaction of all history. */
+export const FORGOTTEN: Table = [
   [{ kind: "get-at", key: "a", revision: 1 }, refused("compacted", { tellsOldest: true })],
   [{ kind: "watch", prefix: "a", from: 1, revisions: 1 }, refused("compacted", { tellsOldest: true })],
   [{ kind: "lines", revision: 8 }, refused("compacted", { tellsOldest: true })],
@@ -316,36 +291,3 @@ const FORGOTTEN: readonly (readonly [ask: Ask, told: Told])[] = [
     record("2", 2, 1, 2, { ends: false, level: "linearizable" }),
   ],
 ];
-
-t.test(
-  "conditions, transactions, ranges, leases, locks, fences and the past are the same through library, kvcli and /v1",
-  { timeout: 300_000 },
-  async (t) => {
-    await withCluster(async (cluster, client) => {
-      const surfaces = [
-        await askedLibrary(cluster.addresses()),
-        askedCommands(cluster.endpoints()),
-        askedHttp(cluster.urls()),
-      ];
-      const askAll = (table: typeof TABLE) =>
-        // Side by side: none of them touches the others' keys.
-        Promise.all(
-          surfaces.map(async (surface) => {
-            for (const [index, [ask, told]] of table.entries())
-              t.same(await surface.ask(ask), told, `${surface.name}: step ${index}, ${ask.kind}`);
-          }),
-        );
-      await askAll(TABLE);
-      const locks = await Promise.all(
-        ["library/job", "commands/job", "v1/job"].map((name) => client.lock(name, { value: "somebody" })),
-      );
-      await askAll(HELD);
-      for (const lock of locks) await lock.release();
-      await askAll(FREE);
-      const { revision } = await client.put("mark", "");
-      await client.compact(revision);
-      await askAll(FORGOTTEN);
-      for (const surface of surfaces) surface.close();
-    });
-  },
-);
