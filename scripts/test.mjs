@@ -1,73 +1,58 @@
-// Runs the test files that the build made, each in a process of its own, and prints a line for each.
-//   npm test                        all but those that take minutes
-//   npm test -- kv/ wire/fields     files whose path has one of these in it
-//   npm run test:long               those that take minutes
-import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, relative } from "node:path";
-import { run } from "node:test";
-import { fileURLToPath } from "node:url";
+// Runs the test files that the build made, and prints a line for each.
+//   npm test                        all but the long ones
+//   npm test -- kv/ wire/fields     files whose path contains one of these words
+//   npm run test:long               only the long ones
+//   npm test -- --all               both
+import { availableParallelism, constants } from "node:os";
+import { chosenFiles, estimate, jobsOf, saveSeconds } from "./test-runner/plan.mjs";
+import { TestProcess } from "./test-runner/test-process.mjs";
 
-const TESTS = fileURLToPath(new URL("../build/test/", import.meta.url));
-/** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
-const LONG = /^(?:compat|e2e|endurance|lab\/(?:explore|swarm)|runbook|torture)\b/;
-const JOBS = 3;
-/** How many seconds each file took here the last time. */
-const TIMES = fileURLToPath(new URL("../build/test-seconds.json", import.meta.url));
-/** For a machine that does something else besides. */
-const FILE_MS_MAX = 360_000;
+/** More than the cores, because tests of real clusters mostly wait. */
+const LANES = Math.min(availableParallelism() + 2, 8);
 
-function chosen(words) {
-  const all = readdirSync(TESTS, { recursive: true }).filter((path) => path.endsWith(".test.js"));
-  const isLong = words[0] === "--long";
-  const isWanted = (path) => words.some((word) => path.includes(word));
-  return all.filter(words.length > 0 && !isLong ? isWanted : (path) => LONG.test(path) === isLong).sort();
-}
-
-/** The innermost test that failed says what was expected; those around it only count. */
-function explain({ name, nesting, details }) {
-  if (details.error.failureType === "subtestsFailed") return `${"  ".repeat(nesting + 1)}${name}\n`;
-  const { cause, message } = details.error;
-  return `${"  ".repeat(nesting + 1)}${name}: ${cause?.stack ?? cause ?? message}\n`;
-}
-
-const seconds = existsSync(TIMES) ? JSON.parse(readFileSync(TIMES, "utf8")) : {};
-// The longest go first, so that none is left over at the end. In a fresh clone the last folders have the longest.
-const files = chosen(process.argv.slice(2))
-  .reverse()
-  .sort((left, right) => (seconds[right] ?? 0) - (seconds[left] ?? 0));
+const words = process.argv.slice(2);
+const files = chosenFiles(words);
 if (files.length === 0) {
-  console.error("no test file has that in its path; `npm run build` makes them");
+  console.error(`no test file has ${words.join(" or ")} in its path; \`npm run build\` makes the files`);
   process.exit(2);
 }
-const total = files.reduce((sum, file) => sum + (seconds[file] ?? 0), 0);
-const estimate = files.every((file) => file in seconds) ? Math.ceil(total / JOBS / 60) : undefined;
-console.log(
-  `${files.length} test files${estimate === undefined ? "" : `, about ${estimate} min as last time`}`,
-);
-// tap gives each test half a minute otherwise.
-process.env.TAP_TIMEOUT ??= String(FILE_MS_MAX / 1000);
+console.log(`${files.length} test files, ${estimate(files, LANES)}`);
 
-const said = new Map();
-const failed = [];
-let ended = 0;
-const note = (path, text) => said.set(path, `${said.get(path) ?? ""}${text}`);
-run({ files: files.map((file) => join(TESTS, file)), concurrency: JOBS, timeout: FILE_MS_MAX })
-  .on("test:stdout", ({ file, message }) => note(file, message))
-  .on("test:stderr", ({ file, message }) => note(file, message))
-  .on("test:fail", (event) => note(event.file, explain(event)))
-  .on("test:complete", ({ name: path, file, details }) => {
-    if (path !== file) return;
-    ended++;
-    const name = relative(TESTS, path);
-    seconds[name] = Math.round(details.duration_ms / 100) / 10;
-    console.log(`${details.passed ? "ok" : "NOT OK"} ${ended}/${files.length} ${name} ${seconds[name]} s`);
-    if (!details.passed) failed.push(path);
-  })
-  .on("end", () => {
-    // Results come in the order of the files: only now are all there.
-    for (const path of failed) console.log(`\nfailed: ${relative(TESTS, path)}\n${said.get(path) ?? ""}`);
-    writeFileSync(TIMES, JSON.stringify(seconds));
-    console.log(`${ended - failed.length} passed, ${failed.length} failed`);
-    process.exitCode = failed.length === 0 && ended === files.length ? 0 : 1;
-  })
-  .resume();
+const running = new Set();
+process.on("exit", () => {
+  for (const one of running) one.end();
+});
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"])
+  process.on(signal, () => process.exit(128 + constants.signals[signal]));
+
+const jobs = jobsOf(files);
+const results = [];
+
+/** Takes jobs until none is left. A process serves many files: loading tap takes longer than most of them. */
+async function lane() {
+  const tests = new TestProcess();
+  running.add(tests);
+  for (let job = jobs.shift(); job !== undefined; job = jobs.shift()) {
+    for (const file of job) {
+      const result = await tests.run(file);
+      results.push(result);
+      const { isPassed, seconds } = result;
+      console.log(`${isPassed ? "ok" : "NOT OK"} ${results.length}/${files.length} ${file} ${seconds} s`);
+      if (isPassed) continue;
+      console.log(result.report);
+      tests.end();
+    }
+    // This also ends the clusters that the files of the job shared.
+    if (job.length > 1) tests.end();
+  }
+  tests.end();
+}
+
+await Promise.all(Array.from({ length: LANES }, lane));
+saveSeconds(results);
+const skipped = results.flatMap(({ file, skips }) => skips.map((skip) => `skipped: ${file}: ${skip}`));
+const failed = results.filter(({ isPassed }) => !isPassed).map(({ file }) => `failed: ${file}`);
+for (const line of [...skipped, ...failed]) console.log(line);
+console.log(`finished in ${Math.round(process.uptime())} s`);
+console.log(`${files.length - failed.length} passed, ${failed.length} failed`);
+process.exitCode = failed.length === 0 ? 0 : 1;

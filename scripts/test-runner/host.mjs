@@ -1,0 +1,15 @@
+// The program of a TestProcess: it runs each file that it is sent as one test of tap.
+import { register } from "node:module";
+import t from "tap";
+
+register("./tap-per-file.mjs", import.meta.url);
+t.setTimeout(0);
+// tap unrefs the channel, so this keeps the process alive between files.
+setInterval(() => {}, 60_000);
+process.on("disconnect", () => process.exit(1));
+process.on("message", ({ file, url }) => {
+  void t.test(file, async (test) => {
+    globalThis.testOfFile = test;
+    await import(url);
+  });
+});

@@ -1,0 +1,48 @@
+// Which test files run, in which order, and how long they will take.
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+
+export const TESTS = new URL("../../build/test/", import.meta.url);
+/** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
+const LONG = /^(?:compat|e2e|lab\/(?:explore|swarm)|runbook)\b/;
+/** Average seconds for a file on two cores, used until the file has run in this clone. */
+const USUAL_SECONDS = [
+  [/^lab\/swarm/, 300],
+  [/^(?:runbook|e2e\/torture)/, 70],
+  [LONG, 15],
+  [/\/verbs\/|^(?:contract|hosts)\//, 8],
+  [/./, 0.7],
+];
+const TIMES = new URL("../test-seconds.json", TESTS);
+
+const lastSeconds = existsSync(TIMES) ? JSON.parse(readFileSync(TIMES, "utf8")) : {};
+const secondsOfFile = (file) => lastSeconds[file] ?? USUAL_SECONDS.find(([paths]) => paths.test(file))[1];
+const secondsOf = (files) => files.reduce((sum, file) => sum + secondsOfFile(file), 0);
+
+/** The files that the words of the command line select, as paths below build/test. */
+export function chosenFiles(words) {
+  const paths = existsSync(TESTS) ? readdirSync(TESTS, { recursive: true }) : [];
+  const all = paths.filter((path) => path.endsWith(".test.js")).sort();
+  if (words[0] === "--all") return all;
+  if (words[0] === "--long") return all.filter((path) => LONG.test(path));
+  if (words.length === 0) return all.filter((path) => !LONG.test(path));
+  return all.filter((path) => words.some((word) => path.includes(word)));
+}
+
+/** A job is one file, or all files that share clusters. The longest go first, so that none is left at the end. */
+export function jobsOf(files) {
+  const sharing = files.filter((file) =>
+    /^import .*\/shared-cluster\.js"/m.test(readFileSync(new URL(file, TESTS), "utf8")),
+  );
+  const single = files.filter((file) => !sharing.includes(file)).map((file) => [file]);
+  return [sharing, ...single].sort((left, right) => secondsOf(right) - secondsOf(left));
+}
+
+export function estimate(files, lanes) {
+  const seconds = Math.max(secondsOf(files) / lanes, ...files.map(secondsOfFile));
+  return seconds <= 60 ? "less than a minute" : `about ${Math.ceil(seconds / 60)} minutes`;
+}
+
+export function saveSeconds(results) {
+  for (const { file, seconds, isPassed } of results) if (isPassed) lastSeconds[file] = seconds;
+  writeFileSync(TIMES, JSON.stringify(lastSeconds));
+}

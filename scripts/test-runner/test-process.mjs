@@ -1,0 +1,98 @@
+import { fork } from "node:child_process";
+import { createInterface } from "node:readline";
+import { TESTS } from "./plan.mjs";
+import { makeScratch, removeScratch } from "./scratch.mjs";
+
+/** A file that reports nothing for this long hangs. Ample, for a machine that is busy with other work. */
+const SILENT_SECONDS_MAX = 360;
+const REPORT_LINES_MAX = 400;
+/** Lines of TAP that do not help to understand a failure. */
+const NOISE = /^\s*(?:ok \d|1\.\.\d|$)/;
+
+/** A process that runs test files one after the other. It starts on demand, also after `end`. */
+export class TestProcess {
+  #child;
+  #scratch;
+  /** The file that is running: its output so far, its timer, and `finish`. */
+  #current;
+
+  /** Resolves to `{ file, isPassed, seconds, skips, report }`. */
+  async run(file) {
+    if (this.#child === undefined) this.#start();
+    const startMs = performance.now();
+    const lines = [];
+    const skips = [];
+    const timer = setTimeout(
+      () => this.#fail(`no output for ${SILENT_SECONDS_MAX} s`),
+      SILENT_SECONDS_MAX * 1000,
+    );
+    const isPassed = await new Promise((finish) => {
+      this.#current = { lines, skips, timer, finish };
+      this.#child.send({ file, url: new URL(file, TESTS).href });
+    });
+    clearTimeout(timer);
+    const seconds = Math.round((performance.now() - startMs) / 10) / 100;
+    return { file, isPassed, seconds, skips, report: lines.join("\n") };
+  }
+
+  /** Kills the process and all that it started. tap catches SIGTERM, so an endless loop would survive that. */
+  end() {
+    if (this.#child === undefined) return;
+    this.#child.kill("SIGKILL");
+    this.#child = undefined;
+    removeScratch(this.#scratch);
+  }
+
+  #start() {
+    this.#scratch = makeScratch();
+    const env = { TAP_TIMEOUT: String(SILENT_SECONDS_MAX), ...process.env, TMPDIR: this.#scratch };
+    const child = fork(new URL("host.mjs", import.meta.url), {
+      env,
+      stdio: ["ignore", "pipe", "pipe", "ipc"],
+    });
+    this.#child = child;
+    const unlessEnded =
+      (listener) =>
+      (...args) =>
+        this.#child === child && listener(...args);
+    createInterface({ input: child.stdout }).on(
+      "line",
+      unlessEnded((line) => this.#onTap(line)),
+    );
+    createInterface({ input: child.stderr }).on(
+      "line",
+      unlessEnded((line) => this.#note(line)),
+    );
+    child.on(
+      "error",
+      unlessEnded(({ message }) => this.#fail(message)),
+    );
+    child.on(
+      "close",
+      unlessEnded((status, signal) => this.#fail(`the process ended with ${signal ?? status}`)),
+    );
+  }
+
+  #onTap(line) {
+    this.#current.timer.refresh();
+    const skip = /^ *ok \d+ - (.* # SKIP.*)/.exec(line);
+    if (skip !== null) this.#current.skips.push(skip[1]);
+    if (!NOISE.test(line)) this.#note(line);
+    // Only the verdict on a whole file is not indented.
+    if (/^(?:not )?ok \d/.test(line)) this.#current.finish(line.startsWith("ok"));
+  }
+
+  #note(line) {
+    const { lines } = this.#current;
+    // A title that directly follows another one at its depth means that the earlier test passed.
+    const title = /^ *# Subtest: /.exec(line)?.[0];
+    if (title !== undefined && lines.at(-1)?.startsWith(title)) lines.pop();
+    if (lines.length === REPORT_LINES_MAX) lines.splice(REPORT_LINES_MAX / 2, 2, "[lines left out]");
+    lines.push(line);
+  }
+
+  #fail(reason) {
+    this.#note(reason);
+    this.#current.finish(false);
+  }
+}

@@ -1,0 +1,74 @@
+import { spawn } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import t, { type Test } from "tap";
+import { endOf } from "../e2e/programs.ts";
+import { REPOSITORY } from "./source-files.ts";
+
+/** Starts a copy of the runner on test files with these names and bodies. */
+function start(t: Test, files: Readonly<Record<string, string>>) {
+  const cwd = mkdtempSync(join(tmpdir(), "kvd-runner-"));
+  t.teardown(() => rmSync(cwd, { recursive: true }));
+  for (const part of ["scripts", "package.json"])
+    cpSync(join(REPOSITORY, part), join(cwd, part), { recursive: true });
+  symlinkSync(join(REPOSITORY, "node_modules"), join(cwd, "node_modules"));
+  mkdirSync(join(cwd, "build/test"), { recursive: true });
+  for (const [name, body] of Object.entries(files))
+    writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
+  const child = spawn(process.execPath, ["scripts/test.mjs"], { cwd, stdio: ["ignore", "pipe", "pipe"] });
+  return { cwd, child, ended: endOf(child) };
+}
+
+t.test("every way to fail is reported, and so are skipped tests", async (t) => {
+  const later = "await new Promise((resolve) => setTimeout(resolve, 20));";
+  const { status, stdout } = await start(t, {
+    exits: "process.exit(0);",
+    late: `t.test("one", async () => { ${later} }); t.test("two", async (t) => { ${later} t.equal(1, 2); });`,
+    passes: 't.test("one", async (t) => t.pass()); t.test("two", { skip: "no tool" }, async () => {});',
+    teardown: 't.teardown(async () => { throw new Error("in teardown"); }); t.pass();',
+    throws: 'throw new Error("at import");',
+  }).ended;
+  t.equal(status, 1);
+  t.match(stdout, /^5 test files, less than a minute$/m);
+  t.match(stdout, /^1 passed, 4 failed/m);
+  for (const text of ["at import", "should be equal", "skipped: passes.test.js: two # SKIP no tool"])
+    t.match(stdout, text);
+});
+
+t.test(
+  "one Ctrl-C ends an endless test and its daemon",
+  { skip: !existsSync("/proc") && "there is no /proc" },
+  async (t) => {
+    const { cwd, child, ended } = start(t, {
+      endless: `import { spawn } from "node:child_process";
+      import { symlinkSync } from "node:fs";
+      symlinkSync("/proc/" + process.pid, "test");
+      symlinkSync("/proc/" + spawn("sleep", ["1000"], { detached: true, stdio: "ignore" }).pid, "daemon");
+      for (;;);`,
+    });
+    const isAlive = (name: string): boolean => {
+      try {
+        return readFileSync(join(cwd, name, "cmdline")).length > 0;
+      } catch {
+        return false;
+      }
+    };
+    while (!isAlive("daemon")) await sleep(20);
+    child.kill("SIGINT");
+    t.equal((await ended).status, 130);
+    const alive = () => ["test", "daemon"].filter(isAlive);
+    for (let tries = 0; tries < 500 && alive().length > 0; tries++) await sleep(20);
+    t.same(alive(), []);
+  },
+);
