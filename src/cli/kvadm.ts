@@ -28,7 +28,7 @@ import { topCommand } from "./verbs/kvadm/top.ts";
 /** The program for operators. */
 export const KVADM: Program = {
   name: "kvadm",
-  describe: "look after a kvd cluster",
+  describe: "administer a kvd cluster",
   commands: [
     statusCommand,
     netCommand,
@@ -57,14 +57,14 @@ export const KVADM: Program = {
   ],
   options: GLOBAL_OPTIONS,
   examples: [
-    ["$0 status", "how all members are"],
-    ["$0 top", "how busy they are"],
+    ["$0 status", "show the state of all members"],
+    ["$0 top", "show their load"],
     ["$0 dev up", "three real nodes on this host, to try things out"],
   ],
   exitTable: CLIENT_EXIT_TABLE,
 };
 
-/** What bin/kvadm runs. */
+/** The entry point of bin/kvadm. */
 export async function main(): Promise<void> {
   obeySignalsAsFirstProcess();
   process.exitCode = await runProgram(KVADM, process.argv.slice(2), processTerminal(KVADM.name));

@@ -32,7 +32,7 @@ import { txnCommand } from "./verbs/kvcli/txn.ts";
 import { waitCommand } from "./verbs/kvcli/wait.ts";
 import { watchCommand } from "./verbs/kvcli/watch.ts";
 
-/** The program for data. */
+/** The command-line client. */
 export const KVCLI: Program = {
   name: "kvcli",
   describe: "read and change the data of a kvd cluster",
@@ -74,7 +74,7 @@ export const KVCLI: Program = {
   bareOptions: SHELL_OPTIONS,
 };
 
-/** What bin/kvcli runs. */
+/** The entry point of bin/kvcli. */
 export async function main(): Promise<void> {
   obeySignalsAsFirstProcess();
   process.exitCode = await runProgram(KVCLI, process.argv.slice(2), processTerminal(KVCLI.name));

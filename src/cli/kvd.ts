@@ -20,19 +20,19 @@ export const KVD: Program = {
   commands: [initCommand, startCommand, nodeKeyCommand, moveCommand],
   options: {
     ...SETTING_OPTIONS,
-    "check-config": { type: "boolean", describe: "check the settings and say what is wrong with them" },
+    "check-config": { type: "boolean", describe: "validate the settings and report any errors" },
     "print-config": { type: "boolean", describe: "show every setting and where it comes from" },
   },
   examples: [
-    ["$0 init --single --data-dir /tmp/kvd", "a cluster of one"],
-    ["$0 start --data-dir /tmp/kvd --security plain", "and its node"],
+    ["$0 init --single --data-dir /tmp/kvd", "create a single-node cluster"],
+    ["$0 start --data-dir /tmp/kvd --security plain", "start its node"],
     ["$0 --check-config --config /etc/kvd/kvd.yaml", "before a restart"],
   ],
   exitTable: DAEMON_EXIT_TABLE,
   bare: inspectConfig,
 };
 
-/** What bin/kvd runs. */
+/** The entry point of bin/kvd. */
 export async function main(): Promise<void> {
   obeySignalsAsFirstProcess();
   const status = await runProgram(KVD, process.argv.slice(2), processTerminal(KVD.name));

@@ -6,9 +6,9 @@ import { VERSION } from "./version.ts";
 /** The package's folder, seen from build/src/cli. */
 const PACKAGE = fileURLToPath(new URL("../../..", import.meta.url));
 
-/** What this program was built from: the commit of its checkout, marked when something is changed there, else the version. */
+/** The commit of this checkout, marked if it has local changes, or the version for an installed package. */
 export function sourceRevision(): string {
-  // Only its own checkout counts: an installed package may lie within somebody else's.
+  // An installed package may lie inside an unrelated checkout, which must not count.
   if (!existsSync(`${PACKAGE}/.git`)) return `version ${VERSION}`;
   try {
     const commit = git("rev-parse", "--short=10", "HEAD");

@@ -1,2 +1,2 @@
-/** What `--version` and `status` say. */
+/** The version that `--version` and `status` report. */
 export const VERSION = "0.1.0";

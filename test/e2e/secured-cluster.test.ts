@@ -23,7 +23,7 @@ t.test(
           runProgram("kvd", ["init", join(secrets, `${id}.node`), "--data-dir", join(dir, to), "--add-keys"]);
         t.match(await add("n1", "n1"), { status: 8 }, "not while it runs");
         await cluster.down();
-        t.match(await add("n1", "n2"), { status: 8, stderr: /holds another node than n1/ });
+        t.match(await add("n1", "n2"), { status: 8, stderr: /holds a node other than n1/ });
         for (const id of ["n1", "n2", "n3"]) t.match(await add(id, id), { status: 0 });
         t.match(await add("n1", "n1"), { status: 8, stderr: /has keys already/ });
 

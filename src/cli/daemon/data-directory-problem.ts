@@ -17,7 +17,7 @@ const EXIT_BY_CODE: Readonly<Record<DataDirectoryCode, ExitCode>> = {
   amnesia: EXIT_CODES.unhealthy,
 };
 
-/** What is wrong with a data directory as the program's last line; any other error is passed on as it is. */
+/** Converts a data directory error to a program error. Returns any other error unchanged. */
 export function dataDirectoryProblem(error: unknown): unknown {
   if (!(error instanceof DataDirectoryError)) return error;
   return new ProgramError(error.message, { exitCode: EXIT_BY_CODE[error.code], code: error.code });

@@ -6,11 +6,11 @@ import { ProgramError } from "../program/program-error.ts";
 
 const WRITES = 50;
 const WRITE_BYTES = 4096;
-/** As a leader looks at its own writes. */
+/** The threshold that a leader applies to its own writes. */
 const SLOW_MS = 75;
 const DULL_MS = 25;
 
-/** How long syncs take on the disk of a directory, ascending, ms: of a file that is made there, and removed again. */
+/** Times syncs of a temporary file in the directory. Returns ms in ascending order. */
 export function measureDisk(directory: string, nowMs: () => number): readonly number[] {
   const path = join(directory, `doctor-${process.pid}.tmp`);
   try {
@@ -37,7 +37,7 @@ export function measureDisk(directory: string, nowMs: () => number): readonly nu
   }
 }
 
-/** What the times show; nothing when the disk is quick. */
+/** Returns no finding if the disk is fast. */
 export function diskFindings(directory: string, times: readonly number[]): readonly Finding[] {
   const p99 = times[Math.ceil(0.99 * times.length) - 1] ?? 0;
   if (p99 <= DULL_MS) return [];
@@ -46,10 +46,10 @@ export function diskFindings(directory: string, times: readonly number[]): reado
     {
       severity: p99 > SLOW_MS ? "warning" : "advice",
       subject: "this host",
-      evidence: `${directory}: of ${times.length} syncs half took ${p50.toFixed(1)} ms or less, 99 % ${p99.toFixed(1)} ms`,
-      consequence: "every promise and every write waits for one",
+      evidence: `${directory}: ${times.length} syncs took ${p50.toFixed(1)} ms at p50 and ${p99.toFixed(1)} ms at p99`,
+      consequence: "every promise and every write waits for a sync",
       remedy:
-        "iostat -x 1: who else uses the disk? one with its own cache and power protection syncs in less than 1 ms",
+        "run iostat -x 1 to find other load on the disk; a disk with a power-protected cache syncs in under 1 ms",
     },
   ];
 }

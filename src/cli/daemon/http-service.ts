@@ -15,9 +15,9 @@ import type { HttpConfig } from "../settings/http-config.ts";
 import { readTls, type TlsPaths, watchTls } from "../settings/tls-files.ts";
 import { VERSION } from "../version.ts";
 
-/** Connections at most, however many descriptors there are: each costs some 10 KB even when it idles. */
+/** Applies however many descriptors are available: even an idle connection costs about 10 KB. */
 const CONNECTIONS_MAX = 16_384;
-/** How long a node may take to have its table of principals confirmed. */
+/** The time limit for confirming that the node's table of principals is current. */
 const CONFIRM_MS = 2_000;
 /** Descriptors that the node itself may need. */
 const DESCRIPTORS_KEPT = 128;
@@ -27,9 +27,9 @@ export interface HttpServiceOptions {
   readonly node: string;
   readonly address: Address;
   readonly log: Log;
-  /** Who may use the cluster, by the node in this process. */
+  /** The principals known to the node in this process. */
   readonly principals: () => PrincipalTable;
-  /** The token of the principal that this process is to its node; undefined when that is plain. */
+  /** The token with which the gateway authenticates to its node. Undefined for a plain node. */
   readonly key: string | undefined;
 }
 
@@ -38,7 +38,7 @@ export interface HttpService {
   close(): Promise<void>;
 }
 
-/** Starts the HTTP interface; throws a ProgramError when its port or its certificate is not to be had. */
+/** Starts the HTTP interface. Throws a ProgramError if its port or certificate is unavailable. */
 export async function openHttpService(config: HttpConfig, options: HttpServiceOptions): Promise<HttpService> {
   const { node, address, log, principals, key } = options;
   const tls = config.tls && readTls(config.tls);
@@ -107,11 +107,11 @@ function watchCertificate(
 function bindProblem({ host, port }: Address, error: unknown): ProgramError {
   const { code } = error as NodeJS.ErrnoException;
   const why = code === "EADDRINUSE" ? "the port is in use" : (code ?? String(error));
-  const message = `cannot listen on ${host}:${port} for HTTP: ${why}; choose another with http.listen, or say off`;
+  const message = `cannot listen on ${host}:${port} for HTTP: ${why}; choose another with http.listen, or set it to off`;
   return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "bind", cause: error });
 }
 
-/** As many as leave the node the descriptors that it may need. */
+/** The connection limit that leaves the node enough descriptors. */
 function connectionsMax(): number {
   try {
     const soft = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];

@@ -1,8 +1,8 @@
 import { fstatSync } from "node:fs";
 
 /**
- * Whether what a descriptor takes goes to the journal: the service manager names the stream that it made by
- * device and inode, and a program that was started with another one inherits the variable all the same.
+ * Whether the descriptor leads to the journal. systemd identifies its stream by device and inode, which must be
+ * compared because a child with redirected output still inherits the variable.
  */
 export function isJournalStream(variable: string | undefined, descriptor: number): boolean {
   if (variable === undefined) return false;

@@ -4,16 +4,16 @@ import type { Log, LogFields, LogLevel } from "../../node/log.ts";
 export const LOG_LEVELS = ["debug", "info", "warning", "error"] as const satisfies readonly LogLevel[];
 export const LOG_FORMATS = ["text", "json"] as const;
 
-/** As syslog and the journal count them: sd-daemon(3). */
+/** The priorities of syslog and the journal: sd-daemon(3). */
 const PRIORITIES: Readonly<Record<LogLevel, number>> = { debug: 7, info: 6, warning: 4, error: 3 };
 
 export interface LogOptions {
-  /** What is less important is dropped. */
+  /** Events below this level are dropped. */
   readonly least: LogLevel;
   readonly format: (typeof LOG_FORMATS)[number];
-  /** Whether the journal reads it: it takes a line's priority from its beginning, and knows the time itself. */
+  /** Whether the log goes to the journal, which reads the priority from a prefix and adds its own timestamp. */
   readonly isJournal: boolean;
-  /** Writes a line with its end; it is out when this returns. */
+  /** Writes one line, including its newline. */
   readonly write: (line: string) => void;
   readonly wallMs: () => number;
 }
@@ -32,7 +32,7 @@ export function openLog(options: LogOptions): Log {
 
 type Put = (level: LogLevel, line: string) => void;
 
-/** Wall time, level, event and fields. A field's text is quoted when it has blanks in it, so that a line can be cut at them. */
+/** Wall time, level, event and fields. Values with spaces are quoted, so that a line can be split at spaces. */
 function textLine({ isJournal, wallMs }: LogOptions, put: Put): Log {
   return (level, event, fields) => {
     const when = isJournal ? "" : `${new Date(wallMs()).toISOString()} ${level} `;

@@ -3,19 +3,19 @@ import { constants, fstatSync, openSync, writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import type { Timers } from "../../base/seams.ts";
 
-/** What waits for a terminal or a reader that takes nothing; beyond it lines are dropped, and counted. */
+/** The buffer for a blocked terminal or pipe. Further lines are dropped and counted. */
 const WAITING_BYTES_MAX = 1024 * 1024;
 const RETRY_MS = 100;
 
 export interface LogOutputDeps {
   readonly timers: Timers;
-  /** For what cannot be opened anew, such as the socket of the journal. */
+  /** Used if the descriptor cannot be reopened, as with the journal's socket. */
   readonly fallback: (line: string) => void;
 }
 
 /**
- * Where a daemon's log goes, without ever waiting for it: after Ctrl-S a terminal takes nothing, nor does a pipe whose
- * reader stands still, and Node's own standard error would hold the whole node up.
+ * Writes the daemon's log without blocking. Node's own stderr would stall the whole node after Ctrl-S on a
+ * terminal, or when a pipe's reader stops.
  */
 export class LogOutput {
   readonly #deps: LogOutputDeps;
@@ -41,7 +41,7 @@ export class LogOutput {
     if (isFirst) this.#flush(this.#file);
   }
 
-  /** Leaves what still waits to a process that outlives this one, which is about to end itself. */
+  /** Passes buffered lines to a process that outlives this one. Call just before exiting. */
   handOver(): void {
     if (this.#waiting.length === 0) return;
     const text = Buffer.concat(this.#waiting).subarray(-LAST_BYTES_MAX).toString();
@@ -62,7 +62,7 @@ export class LogOutput {
       const [first] = this.#waiting;
       if (first === undefined) {
         if (this.#dropped === 0) return;
-        this.#push(Buffer.from(`${this.#dropped} lines of the log were dropped: nothing took them\n`));
+        this.#push(Buffer.from(`${this.#dropped} lines of the log were dropped: the output was blocked\n`));
         this.#dropped = 0;
         continue;
       }
@@ -78,10 +78,10 @@ export class LogOutput {
   }
 }
 
-/** A single argument of a program has 128 KiB at most. */
+/** A single program argument is limited to 128 KiB. */
 const LAST_BYTES_MAX = 100_000;
 
-/** How many of the bytes are done with; undefined: it takes none at present. What cannot be written at all is gone. */
+/** Returns the number of bytes consumed, or undefined if the write would block. Other errors discard the bytes. */
 function written(file: number, bytes: Buffer): number | undefined {
   try {
     return writeSync(file, bytes);
@@ -91,8 +91,8 @@ function written(file: number, bytes: Buffer): number | undefined {
 }
 
 /**
- * The same terminal or pipe, opened once more: whether a write may wait is then this process's own affair, and not
- * that of all who share the descriptor. A file is taken as it is.
+ * Reopens a terminal or pipe, so that non-blocking mode does not affect other processes that share the descriptor.
+ * A regular file is used directly.
  */
 function reopened(descriptor: number): number | undefined {
   try {

@@ -4,11 +4,11 @@ import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
 import type { UdpNetwork } from "../../io/udp-network.ts";
 import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../io/udp-network.ts";
 
-/** How exactly the delays of the event loop are told, and for how long the longest is remembered. */
+/** The resolution of event loop delays, and how long the maximum is remembered. */
 const LOOP_PRECISION_MS = 50;
 const LOOP_WINDOW_MS = 10 * 60_000;
 
-/** What a daemon's status tells of its machine and process, by name. Linux counts buffers twice: so they stand here as asked for. */
+/** Machine and process figures for the daemon's status. Linux reports doubled buffer sizes, so they are halved here. */
 export function machineFigures(network: UdpNetwork): () => ReadonlyMap<string, number> {
   const loop = monitorEventLoopDelay({ resolution: LOOP_PRECISION_MS });
   loop.enable();
@@ -38,7 +38,7 @@ export function machineFigures(network: UdpNetwork): () => ReadonlyMap<string, n
   };
 }
 
-/** Datagrams that the kernel threw away because the socket's buffer was full: nothing else tells of them. */
+/** Counts datagrams that the kernel dropped because the socket's buffer was full. Only /proc reports them. */
 function receiveDrops(port: number): number {
   return ["/proc/net/udp", "/proc/net/udp6"].reduce((sum, path) => {
     // Without IPv6 there is one file only.
@@ -46,7 +46,7 @@ function receiveDrops(port: number): number {
   }, 0);
 }
 
-/** The last column of the sockets that are bound to the port, in the form of proc_net_udp(5). */
+/** Sums the last column of /proc/net/udp for the sockets bound to the port. */
 export function dropsAt(table: string, port: number): number {
   const local = `:${port.toString(16).toUpperCase().padStart(4, "0")}`;
   const columns = table.split("\n").map((line) => line.trim().split(/\s+/));

@@ -21,7 +21,7 @@ import { configOf } from "../verbs/kvd/config-options.ts";
 
 const INCARNATION_BYTES = 16;
 
-/** Which node is made, and where. */
+/** Options that select the node to create and its directory. */
 export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
   "node-file": {
     type: "string",
@@ -29,43 +29,43 @@ export const NODE_OPTIONS: Readonly<Record<string, Options>> = {
   },
   "node-key": {
     type: "string",
-    describe: "with it: the file that kvd key new wrote, if the pair was made so",
+    describe: "the private key file, if this node made its own with kvd key new",
   },
-  cluster: { type: "string", describe: "of a plain cluster: the file that kvadm cluster new wrote" },
-  node: { type: "string", describe: "which of its members this node is" },
-  single: { type: "boolean", describe: "a cluster of this one node, without a file" },
-  listen: { type: "string", describe: "with --single: its IP:PORT [127.0.0.1:7400]" },
-  "data-dir": { type: "string", describe: "the directory to make; or KVD_SERVER_DATA_DIR" },
+  cluster: { type: "string", describe: "the file that kvadm cluster new wrote for a plain cluster" },
+  node: { type: "string", describe: "this node's name in the cluster file" },
+  single: { type: "boolean", describe: "create a single-node cluster; needs no file" },
+  listen: { type: "string", describe: "with --single: the node's IP:PORT [127.0.0.1:7400]" },
+  "data-dir": { type: "string", describe: "the directory to create; or KVD_SERVER_DATA_DIR" },
   config: {
     alias: "c",
     type: "string",
-    describe: "the settings that name the directory and, with --single, listen",
+    describe: "read the directory and, with --single, the listen address from this configuration file",
   },
 };
 
-/** A node that is to be made. */
+/** A node to be created. */
 export interface NewNode {
   readonly directory: string;
   readonly name: string;
   readonly identity: FoundingIdentity;
-  /** Undefined for one whose links are plain. */
+  /** Undefined for a plain node. */
   readonly keys: NodeKeys | undefined;
 }
 
-/** What NODE_OPTIONS say, with an incarnation that was never there before. */
+/** The node that NODE_OPTIONS describe, with a fresh incarnation. */
 export async function newNodeOf(run: Run): Promise<NewNode> {
   if (run.args.has("node-file")) {
     const planned = await plannedNodeOf(run, run.args.text("node-file"));
     return nodeOf(planned, (await placeOf(run)).directory);
   }
   const { args } = run;
-  if (args.has("node-key")) throw usageError("--node-key goes with the file of a node");
+  if (args.has("node-key")) throw usageError("--node-key requires a node file");
   const crypto = new SystemCrypto();
   const random = new SystemRandom();
   const { directory, listen } = await placeOf(run);
   const isSingle = args.flag("single");
   if (isSingle && (args.optionalText("cluster") ?? args.optionalText("node")) !== undefined) {
-    throw usageError("--single goes without --cluster and --node");
+    throw usageError("--single cannot be used with --cluster or --node");
   }
   if (!isSingle && (args.optionalText("cluster") === undefined || args.optionalText("node") === undefined)) {
     throw usageError(
@@ -86,19 +86,19 @@ export async function newNodeOf(run: Run): Promise<NewNode> {
   return { directory, name, identity, keys: undefined };
 }
 
-/** The node that a plan is of, with an incarnation that was never there before. */
+/** The node that a plan describes, with a fresh incarnation. */
 export function nodeOf(plan: NodePlan, directory: string): NewNode {
   const { keys, ...identity } = plan;
   const incarnation = new SystemRandom().bytes(INCARNATION_BYTES);
   return { directory, name: plannedMember(plan).name, identity: { ...identity, incarnation }, keys };
 }
 
-/** What the file of one node says, with the pair that `--node-key` names. */
+/** Reads a node file and adds the key pair from `--node-key`. */
 export async function plannedNodeOf(run: Run, path: string): Promise<NodePlan> {
   const { args } = run;
   const needless = ["cluster", "node", "single", "listen"].find((option) => args.has(option));
   if (needless !== undefined)
-    throw usageError(`the file of a node goes without --${needless}: it says all of it`);
+    throw usageError(`a node file cannot be used with --${needless}: the file already defines the node`);
   const { text, isPublic } =
     path === "-"
       ? { text: textIn(await run.terminal.readInput(), "standard input"), isPublic: false }
@@ -123,16 +123,14 @@ function withOwnPair(plan: NodePlan, path: string | undefined): NodePlan {
   const { name, key } = plannedMember(plan);
   if (path === undefined) {
     if (keys?.pairs.length !== 0) return plan;
-    throw usageError(`${name} has made its pair itself: name the private half, --node-key FILE`);
+    throw usageError(`${name} made its own key pair: pass the private key with --node-key FILE`);
   }
   if (keys === undefined || keys.pairs.length > 0) throw usageError("--node-key: the file has a key already");
   const privateKey = keyOf(readPrivateFile(path).trim());
-  if (privateKey === undefined) throw usageError(`--node-key: '${path}' is not what kvd key new wrote`);
+  if (privateKey === undefined) throw usageError(`--node-key: '${path}' was not written by kvd key new`);
   const pair = new SystemCrypto().keyPair(privateKey);
   if (key === undefined || !equalBytes(pair.publicKey, key))
-    throw usageError(
-      `--node-key: '${path}' is not the private half of the key that ${name} has in the cluster`,
-    );
+    throw usageError(`--node-key: '${path}' does not match the public key of ${name} in the cluster`);
   return { ...plan, keys: { ...keys, pairs: [pair] } };
 }
 
@@ -142,7 +140,7 @@ interface Place {
   readonly listen: string;
 }
 
-/** From the flags, the environment, the file of settings, in that order. */
+/** Flags override the environment, which overrides the configuration file. */
 export async function placeOf(run: Run): Promise<Place> {
   const { args, terminal } = run;
   const config = args.optionalText("config") === undefined ? undefined : (await configOf(run)).config;
@@ -150,7 +148,7 @@ export async function placeOf(run: Run): Promise<Place> {
   const directory =
     args.optionalPath("data-dir") ??
     (variable === undefined ? config?.data_dir : checkedPath(variable, "KVD_SERVER_DATA_DIR"));
-  if (directory === undefined) throw usageError("--data-dir is missing: the directory to make");
+  if (directory === undefined) throw usageError("--data-dir is missing: name the directory to create");
   const configured = config?.listen === undefined ? undefined : formatEndpoint(config.listen);
   return { directory, listen: args.optionalText("listen") ?? configured ?? `127.0.0.1:${DEFAULT_PORT}` };
 }

@@ -9,7 +9,7 @@ import { ProgramError } from "../program/program-error.ts";
 import { VERSION } from "../version.ts";
 import { TraceFile } from "./trace-file.ts";
 
-/** Wall time is said again this often: clocks drift apart, and a wall clock may be set. */
+/** Wall time is recorded at this interval, because clocks drift and can be set. */
 const CLOCK_EVERY_MS = 10_000;
 
 export interface NodeTraceDeps {
@@ -18,7 +18,7 @@ export interface NodeTraceDeps {
   readonly log: Log;
 }
 
-/** Everything that the protocol of one node did, and what it logged, in a file. */
+/** Records a node's protocol steps and log events in a file. */
 export class NodeTrace {
   readonly #deps: NodeTraceDeps;
   readonly #node: string;
@@ -56,7 +56,7 @@ export class NodeTrace {
     this.#file.addText(text);
   };
 
-  /** The node's own log, which the trace gets, too. */
+  /** Writes to both the node's log and the trace. */
   readonly log: Log = (level, event, fields) => {
     this.#deps.log(level, event, fields);
     if (level === "debug") return;
@@ -64,7 +64,7 @@ export class NodeTrace {
     this.#file.add({ type: "event", at, who: this.#node, kind: event, detail: JSON.stringify(fields) });
   };
 
-  /** Writes what waits before it returns. */
+  /** Writes buffered lines synchronously. */
   flushNow(): void {
     this.#file.flushNow();
   }

@@ -3,21 +3,21 @@ import type { Clock, Timers } from "../../base/seams.ts";
 import type { ServiceManager } from "../../io/sd-notify.ts";
 import type { NodeStatus } from "../../wire/client-messages.ts";
 
-/** How often the node is looked at. */
+/** The interval between status checks. */
 const LOOK_MS = 1_000;
-/** The least time between two texts. */
+/** The minimum interval between status texts. */
 const TEXT_MS = 3_000;
-/** How long the manager is asked to wait for a start that makes progress, and how often it is asked. */
+/** The extra time requested from the manager while a start makes progress, and the interval between requests. */
 const EXTENSION_MS = 60_000;
 const EXTEND_EVERY_MS = 10_000;
-/** A replay that stands still waits for other members: the rest of it cannot be waited for. */
+/** A replay that stalls for this long depends on other members, so readiness stops waiting for it. */
 const STILL_MS = 5_000;
-/** A watchdog is told three times before it would bite. */
+/** Pings sent within each watchdog timeout. */
 const PINGS_PER_WATCHDOG = 3;
-/** A member with less than this to apply keeps up. */
+/** A member with fewer unapplied slots counts as in step. */
 const IN_STEP_SLOTS = 1_000;
 
-/** What the report needs to know of a node. */
+/** The parts of a node's status that the report uses. */
 export type ReportedStatus = Pick<
   NodeStatus,
   "name" | "role" | "serving" | "leader" | "chosen" | "applied" | "alarms"
@@ -31,14 +31,14 @@ export interface ServiceReportDeps {
 
 type Phase =
   | { readonly kind: "opening" }
-  /** `target`: what the log was known to hold as chosen at the start; all below it is to be applied. */
+  /** `target` is the chosen watermark at startup; all slots below it must be applied. */
   | { readonly kind: "replaying"; readonly target: number; applied: number; movedAtMs: number }
   | { readonly kind: "ready" }
   | { readonly kind: "stopping" };
 
 /**
- * Tells the service manager how the node is. It is ready when it listens and has applied what its own disk
- * held, whether or not a majority answers: what the others do is no reason to start this one again.
+ * Reports the node's state to the service manager. The node is ready once it listens and has replayed its own log.
+ * It needs no majority for that, because restarting it would not bring the others back.
  */
 export class ServiceReport {
   readonly #deps: ServiceReportDeps;
@@ -47,7 +47,7 @@ export class ServiceReport {
   #text: string | undefined;
   #textAtMs = 0;
 
-  /** From now on the manager hears that the start goes on, and the watchdog that the event loop turns. */
+  /** Starts extending the start timeout and pinging the watchdog. */
   constructor(deps: ServiceReportDeps) {
     this.#deps = deps;
     const { manager, timers, clock } = deps;
@@ -62,7 +62,7 @@ export class ServiceReport {
     }
   }
 
-  /** The node listens; `status` is asked once a second from now on. */
+  /** Call once the node listens. `status` is then polled every second. */
   listening(status: () => ReportedStatus): void {
     const { chosen, applied } = status();
     this.#phase = { kind: "replaying", target: chosen, applied, movedAtMs: this.#deps.clock.nowMs() };
@@ -95,7 +95,7 @@ export class ServiceReport {
           return;
         }
         this.#phase = { kind: "ready" };
-        // First, so that it stands there when `systemctl start` returns.
+        // Send the status first, so that it is visible when `systemctl start` returns.
         this.#say(textOf(status));
         return this.#deps.manager.notify("READY=1");
       }
@@ -111,7 +111,7 @@ export class ServiceReport {
     this.#deps.manager.notify(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1000}`);
   }
 
-  /** Says it if it is news, and the last news is old enough. */
+  /** Sends a changed text, at most once per TEXT_MS. */
   #sayInTime(text: string): void {
     if (this.#deps.clock.nowMs() - this.#textAtMs >= TEXT_MS) this.#say(text);
   }
@@ -124,7 +124,7 @@ export class ServiceReport {
   }
 }
 
-/** One line: who this is, what it does, how far it is behind, and what is wrong. */
+/** One line with the node's name, role, lag and alarms. */
 function textOf(status: ReportedStatus): string {
   const lag = status.chosen - status.applied;
   const step = lag < IN_STEP_SLOTS ? "in step" : `${rounded(lag)} slots behind`;
@@ -138,7 +138,7 @@ function roleOf({ role, serving, leader }: ReportedStatus): string {
   return "has no leader: a majority of the members must answer";
 }
 
-/** With two digits that count: what moves all the time is no news. */
+/** Rounds to two significant digits, so that the text does not change constantly. */
 function rounded(count: number): string {
   return count < 100 ? `${count}` : `${Number(count.toPrecision(2))}`;
 }

@@ -3,23 +3,23 @@ import type { Timer } from "../../base/seams.ts";
 import { SystemTimers } from "../../io/system-timers.ts";
 import { encodeTraceLine, type TraceLine } from "../../node/trace/trace-line.ts";
 
-/** What the disk has not taken yet; beyond it lines are dropped. */
+/** The limit of the write buffer. Further lines are dropped. */
 const WAITING_MAX = 8 * 1024 * 1024;
-/** Written at once when so much waits, else after a moment: many small writes would stand in the way of the log's. */
+/** Lines are written at this size or after a short delay: many small writes would slow down the log. */
 const CHUNK = 256 * 1024;
 const FLUSH_MS = 100;
 const LINE_FEED = 0x0a;
 
 export interface TraceFileDeps {
-  /** The clock of the lines, ms. */
+  /** The clock for timestamps, in ms. */
   readonly nowMs: () => number;
-  /** The file takes no more; nothing is written any longer. */
+  /** Called when a write fails. Tracing then stops. */
   readonly onTrouble: (error: Error) => void;
 }
 
 /**
- * Appends lines to a file without ever making anybody wait. What comes faster than the disk takes it is dropped, and a
- * line says how many.
+ * Appends lines to a file without blocking. If the disk cannot keep up, lines are dropped and their count is
+ * recorded.
  */
 export class TraceFile {
   readonly #deps: TraceFileDeps;
@@ -44,7 +44,7 @@ export class TraceFile {
     this.addText(encodeTraceLine(line));
   }
 
-  /** A line as it was encoded, its line feed included. */
+  /** Adds an encoded line, including its newline. */
   addText(text: string): void {
     if (this.#isBroken) return;
     if (this.#waitingCharacters + text.length > this.#waitingMax) {
@@ -57,7 +57,7 @@ export class TraceFile {
     else this.#timer ??= new SystemTimers().after(FLUSH_MS, () => this.#startWrite());
   }
 
-  /** Writes what waits before it returns: the last words of a process that is about to end itself. */
+  /** Writes buffered lines synchronously. Call just before the process kills itself. */
   flushNow(): void {
     if (this.#isBroken) return;
     this.#reportDropped();
@@ -69,7 +69,7 @@ export class TraceFile {
     }
   }
 
-  /** Ends when all is written. */
+  /** Resolves once everything is written. */
   async close(): Promise<void> {
     this.#reportDropped();
     while (this.#waiting.length > 0 && !this.#isBroken) {
@@ -82,7 +82,7 @@ export class TraceFile {
     closeSync(this.#file);
   }
 
-  /** A process that was killed in the middle of a line has left it so: the next header needs a line of its own. */
+  /** A killed process may have left a partial line, and the next header must start on a new one. */
   #endLine(): void {
     const { size } = fstatSync(this.#file);
     const last = Buffer.alloc(1);

@@ -7,7 +7,7 @@ import { shortened } from "../terminal/shortened.ts";
 import { columnsOf } from "../terminal/table.ts";
 import { jsonRecord } from "./record-text.ts";
 
-/** With its name. */
+/** Includes the `value=` label. */
 const VALUE_CHARACTERS_MIN = 20;
 
 /** One event of a watch, on a line of its own. */

@@ -1,13 +1,13 @@
 const SEPARATOR = "/";
 
 /**
- * Draws ascending keys as a tree, cut at slashes, line by line: each folder once, before what is in it, two
- * blanks deeper than the folder that it is in.
+ * Renders sorted keys as a tree, split at slashes. Each folder appears once, with its contents indented by two
+ * spaces.
  */
 export class KeyTree {
   #path: readonly string[] = [];
 
-  /** The lines that `key`, as it is shown, adds; it follows the ones before. */
+  /** Returns the lines that the next key adds. Keys must arrive in order. */
   linesOf(key: string): readonly string[] {
     const parts = key.split(SEPARATOR);
     const folders = parts.slice(0, -1);

@@ -10,11 +10,11 @@ import { hostFacts, journalTail } from "./host-facts.ts";
 import { withoutSecretSettings, withoutSecrets } from "./redaction.ts";
 
 const SLOTS = 200;
-/** Of a file, its last part. */
+/** Only this much of the end of a file is included. */
 const TAIL_BYTES = 1024 * 1024;
 const CONFIG_DIRECTORY = "/etc/kvd";
 
-/** What a bundle is made of: texts by name, and what could not be got. */
+/** A bundle's files by name, and the items that could not be collected. */
 export interface Bundle {
   readonly files: ReadonlyMap<string, string>;
   readonly missing: readonly string[];
@@ -25,14 +25,14 @@ export interface BundleOptions {
   readonly configs: readonly string[];
   /** Files that a daemon's log went to. */
   readonly logs: readonly string[];
-  /** On the disk that is described. */
+  /** A directory on the disk to describe. */
   readonly directory: string;
   readonly timeoutMs: number;
-  /** Runs with a client of the cluster; rejects when none of it answers. */
+  /** Runs `use` with a client. Rejects if no member answers. */
   readonly withClient: <T>(use: (client: Client) => Promise<T>) => Promise<T>;
 }
 
-/** Gathers one: what cannot be got is named and left out. Nothing that users keep is in it. */
+/** Collects a bundle and lists whatever is unavailable. It contains no user data. */
 export async function gatherBundle(options: BundleOptions): Promise<Bundle> {
   const files = new Map<string, string>();
   const missing: string[] = [];
@@ -80,7 +80,7 @@ async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): P
     (examination) => examination.members,
     () => [],
   );
-  // What only this command needs of the gateway is not loaded for every other.
+  // Loaded late, because no other kvadm command needs the gateway.
   const { nodeMetrics } = await import("../../gateway/node-metrics.ts");
   for (const { name, status } of members) {
     await add(`metrics/${name}.txt`, () => {
@@ -90,7 +90,7 @@ async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): P
   }
 }
 
-/** The last slots of a node's log: how large, and what kinds of operations. */
+/** The sizes and operation kinds of the last slots in a node's log. */
 async function slotsOf(client: Client, { address, status }: Answered): Promise<string> {
   const from = slot(Math.max(0, status.end - SLOTS));
   const page = await client.operator.log(address, { from, limit: SLOTS });
@@ -112,7 +112,7 @@ function environmentText(): string {
   return withoutSecretSettings(own.map(([name, value]) => `${name}=${value ?? ""}\n`).join(""));
 }
 
-/** Those that the package has put there, and what an operator has put beside them. */
+/** The package's configuration files, and any that an operator added beside them. */
 function defaultConfigs(): readonly string[] {
   try {
     const names = readdirSync(CONFIG_DIRECTORY).filter((name) => name.endsWith(".yaml"));

@@ -29,26 +29,24 @@ const UDP_HEADER_BYTES = 8;
 const IPV6_HEADER_BYTES = 40;
 
 /**
- * The UDP datagrams in a file as `tcpdump -w` writes it; fragments and everything else are passed over. Throws an
- * Error that says what to do about another file. Source: draft-ietf-opsawg-pcap.
+ * Yields the UDP datagrams of a `tcpdump -w` file, skipping fragments and other packets. Throws an Error with
+ * advice for any other file format. Source: draft-ietf-opsawg-pcap.
  */
 export function* datagramsOf(file: Uint8Array): Generator<CapturedDatagram> {
   const view = new DataView(file.buffer, file.byteOffset, file.length);
-  if (file.length < FILE_HEADER_BYTES) throw new Error("it is no capture: tcpdump -w FILE udp writes one");
+  if (file.length < FILE_HEADER_BYTES) throw new Error("it is not a capture: tcpdump -w FILE udp writes one");
   const magic = view.getUint32(0);
   if (magic === NEXT_GENERATION) {
-    throw new Error(
-      "it is a capture of the next generation: editcap -F pcap IN OUT makes one that can be read",
-    );
+    throw new Error("it is in pcapng format: convert it with editcap -F pcap IN OUT");
   }
   const isLittle = [MICROSECONDS, NANOSECONDS].includes(view.getUint32(0, true));
   const unit = view.getUint32(0, isLittle);
   if (unit !== MICROSECONDS && unit !== NANOSECONDS)
-    throw new Error("it is no capture: tcpdump -w FILE udp writes one");
+    throw new Error("it is not a capture: tcpdump -w FILE udp writes one");
   const linkType = view.getUint32(20, isLittle) & 0xffff;
   const linkBytes = LINK_BYTES.get(linkType);
   if (linkBytes === undefined)
-    throw new Error(`links of type ${linkType} are not known: capture on a device with IP`);
+    throw new Error(`link type ${linkType} is not supported: capture on an IP device`);
   for (let at = FILE_HEADER_BYTES; at + RECORD_HEADER_BYTES <= file.length; ) {
     const fraction = view.getUint32(at + 4, isLittle) / (unit === MICROSECONDS ? 1e3 : 1e6);
     const wallMs = view.getUint32(at, isLittle) * 1000 + fraction;

@@ -30,7 +30,7 @@ const JOURNAL_LINES = 2_000;
 const JOURNAL_MS_MAX = 10_000;
 const JOURNAL_BYTES_MAX = 16 * 1024 * 1024;
 
-/** What the host is that this program runs on: `NAME: VALUE` lines. */
+/** Describes this host in `NAME: VALUE` lines. */
 export function hostFacts(directory: string): string {
   const { bsize, blocks, bavail, type: fileSystem } = statfsSync(directory);
   const facts: readonly (readonly [string, string])[] = [
@@ -67,7 +67,7 @@ export function journalTail(): Promise<string> {
     execFile("journalctl", args, options, (error, stdout, stderr) => {
       if (error !== null) return reject(new Error(stderr.trim() || error.message));
       if (stdout === "")
-        return reject(new Error("the journal has nothing of kvd, or may not be read by this user"));
+        return reject(new Error("the journal has no kvd entries, or this user may not read it"));
       resolve(stdout);
     });
   });

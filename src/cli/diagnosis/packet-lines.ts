@@ -26,7 +26,7 @@ import { MESSAGE_TYPE } from "../../wire/payload.ts";
 const TYPE_NAMES = new Map(Object.entries(PACKET_TYPE).map(([name, type]) => [type as number, name]));
 const MESSAGE_NAMES = new Map(Object.entries(MESSAGE_TYPE).map(([name, type]) => [type as number, name]));
 
-/** Says what stands in captured packets, given the secrets of their links; keys that change on the way are followed. */
+/** Decodes captured packets with the secrets of their links, following key updates. */
 export class PacketReader {
   readonly #crypto: Crypto;
   readonly #secrets: ReadonlyMap<number, Uint8Array>;
@@ -68,7 +68,7 @@ export class PacketReader {
     return texts.join(", ");
   }
 
-  /** A plain packet ends in zeros behind its checksum, which the tag of a sealed one hardly ever does. */
+  /** A plain packet has zeros after its checksum, which is very unlikely in the tag of a sealed packet. */
   #open(datagram: Uint8Array, receiver: number, wallMs: number): Uint8Array | undefined {
     const secret = this.#secrets.get(receiver);
     if (secret === undefined) {

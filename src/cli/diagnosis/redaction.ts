@@ -1,13 +1,13 @@
-/** What stands in the place of what was struck out. */
+/** The placeholder for redacted text. */
 export const STRUCK_OUT = "(struck out)";
 
 const KEY_BLOCK = /-----BEGIN [^-\n]+-----[\s\S]*?(?:-----END [^-\n]+-----|$)/g;
-/** As principals prove themselves: 43 characters of base64url behind a point. */
+/** A principal's token: an id, a dot and 43 characters of base64url. */
 const TOKEN = /(?<![\w-])[\w-]{1,64}\.[\w-]{43}(?![\w-])/g;
 const USER_IN_URL = /(\w:\/\/)[^\s/@]+@/g;
 const BEARER = /\b(bearer|basic)\s+\S+/gi;
 
-/** Strikes out what is a secret by its form: keys in PEM, tokens of principals, passwords in addresses. */
+/** Redacts secrets that have a recognizable form: PEM keys, tokens, and passwords in URLs. */
 export function withoutSecrets(text: string): string {
   return text
     .replace(KEY_BLOCK, STRUCK_OUT)
@@ -16,13 +16,13 @@ export function withoutSecrets(text: string): string {
     .replace(BEARER, `$1 ${STRUCK_OUT}`);
 }
 
-/** The rest of a name that speaks of a secret, up to where its value begins; bounded, so that no line costs more than its length. */
+/** Matches a name that suggests a secret, up to its value. Repetitions are bounded to keep matching linear. */
 const SECRET_NAME =
   /(?:pass(?:word|phrase|wd)?|token|secret|credential|private|authorization|cookie|seed|(?<![a-z])key(?![a-z]))[\w.-]{0,64}["']?\s{0,8}[:=]\s{0,8}/i;
 
 /**
- * Strikes out, besides, the values of settings and variables whose names speak of a secret, to the end of the line, and the
- * lines below that are indented further and belong to them. Rather too much than too little.
+ * Also redacts settings and variables whose names suggest a secret: the rest of the line and any lines indented
+ * below it. It errs on the side of redacting too much.
  */
 export function withoutSecretSettings(text: string): string {
   const kept: string[] = [];

@@ -4,7 +4,7 @@ import type { LogEntry } from "../../paxos/log-reader.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";
 import { quoteBytes } from "../script/words.ts";
 
-/** Operations of one slot that are named; a batch may hold thousands. */
+/** The number of operations listed for a slot. A batch may hold thousands. */
 const NAMED_MAX = 3;
 
 /** One slot of a log as it is shown. */
@@ -13,9 +13,9 @@ export interface SlotLine {
   readonly ballot: string;
   readonly kind: string;
   readonly bytes: number;
-  /** Commands in it; 0 when it is no batch. */
+  /** The number of commands; 0 unless the slot holds a batch. */
   readonly commands: number;
-  /** What they do, the first of them by name. */
+  /** A summary that names the first operations. */
   readonly what: string;
 }
 

@@ -7,7 +7,7 @@ import { formatBytes } from "../monitor/status-table.ts";
 /** A title and a text, as `kvadm inspect` shows them. */
 export type TitledLine = readonly [title: string, text: string];
 
-/** What a state's directory says of itself, for a program. */
+/** Describes a state directory as JSON. */
 export function stateFields(state: OfflineState): Readonly<Record<string, unknown>> {
   const { directory } = state;
   if (state.kind === "unusable") return { directory, unusable: state.reason };
@@ -31,7 +31,7 @@ export function stateFields(state: OfflineState): Readonly<Record<string, unknow
   };
 }
 
-/** The same for people. */
+/** Describes a state directory as text. */
 export function stateLines(state: OfflineState): readonly TitledLine[] {
   const { directory } = state;
   if (state.kind === "unusable") return [["state", `${directory}  unusable: ${state.reason}`]];
@@ -39,7 +39,7 @@ export function stateLines(state: OfflineState): readonly TitledLine[] {
   const { leaderLeaseMs } = machine;
   const members = membership.members.map(({ name, role }) => `${name} ${role}`).join(", ");
   const holds =
-    `${machine.keyCount} keys (${machine.expiryCount} of them end by themselves), ${machine.leaseCount} leases, ` +
+    `${machine.keyCount} keys (${machine.expiryCount} of them expire), ${machine.leaseCount} leases, ` +
     `${machine.principalCount} principals`;
   return [
     [
@@ -59,7 +59,7 @@ export function stateLines(state: OfflineState): readonly TitledLine[] {
   ];
 }
 
-/** What a snapshot's manifest says, for a program. */
+/** Describes a snapshot's manifest as JSON. */
 export function snapshotFields({
   directory,
   manifest,
@@ -69,7 +69,7 @@ export function snapshotFields({
   return { directory, ...markFields(manifest), bytes: manifest.bytes, chunks: manifest.chunks, whole };
 }
 
-/** The same for people. */
+/** Describes a snapshot's manifest as text. */
 export function snapshotLine({ directory, manifest, chunks }: OfflineSnapshot): TitledLine {
   const { watermark, machine, bytes } = manifest;
   const part = chunks === manifest.chunks ? "" : `, ${chunks} of ${manifest.chunks} chunks received`;

@@ -13,15 +13,15 @@ export type CommandEnd =
   | { readonly kind: "failed"; readonly message: string };
 
 /**
- * Runs a shell command for a change, and waits for its end. It is told the change by its environment, and
- * reads the value on stdin: nothing for a delete.
+ * Runs a shell command for a change and waits for it. The command gets the change in its environment and the value
+ * on stdin, which is empty for a delete.
  */
 export function runForChange(command: string, change: ToldChange, terminal: Terminal): Promise<CommandEnd> {
   const env = { ...terminal.environment, ...changeVariables(change) };
   const child = spawn("/bin/sh", ["-c", command], { env, stdio: ["pipe", "pipe", "pipe"] });
   child.stdout.on("data", (data: Uint8Array) => terminal.out(data));
   child.stderr.on("data", (data: Uint8Array) => terminal.err(Buffer.from(data).toString()));
-  // A command need not read what it is given.
+  // The command does not have to read its input.
   child.stdin.on("error", () => undefined);
   child.stdin.end(change.kind === "put" ? change.record.value : undefined);
   return new Promise((resolve) => {
@@ -33,7 +33,7 @@ export function runForChange(command: string, change: ToldChange, terminal: Term
   });
 }
 
-/** `KVD_KEY` is left out when the key is no text that a variable can hold. */
+/** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
 function changeVariables(change: ToldChange): Readonly<Record<string, string | undefined>> {
   const key = textOf(change.key);
   return {

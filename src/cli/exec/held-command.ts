@@ -11,24 +11,24 @@ import type { Terminal } from "../terminal/terminal.ts";
 import type { GuardOrder, GuardReady, GuardReport } from "./held-guard.ts";
 import { MARKS_VARIABLE } from "./held-processes.ts";
 
-/** Between two looks at how long the lease lasts, for long leases. */
+/** The longest interval between checks of the lease's remaining time. */
 const LOOK_MS_MAX = 1_000;
 const LOOKS_PER_TTL = 30;
-/** How much of a lease's time is left when its command is told to end, and the most that this may be. */
+/** The command is stopped when this share of the lease is left, capped at MARGIN_MS_MAX. */
 const MARGIN_SHARE = 0.2;
 const MARGIN_MS_MAX = 5_000;
 
 export interface HeldCommand {
   /** The program and its arguments; not empty. */
   readonly words: readonly string[];
-  /** Beside what this process was given. */
+  /** Added to this process's environment. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Aborted when the command may not go on. */
+  /** Aborted when the command must stop. */
   readonly lost: AbortSignal;
-  /** How much longer it surely may go on, ms. */
+  /** How much longer the lock is certain to be held, in ms. */
   readonly heldForMs: () => number;
   readonly interruption: EndSignals;
-  /** Whether what it leaves running, when it ends by itself, may go on without the lock. */
+  /** Whether the command's children may keep running without the lock after it exits normally. */
   readonly leavesRunning: boolean;
 }
 
@@ -37,13 +37,13 @@ export interface HeldEnd {
   readonly status: ExitCode;
   /** Whether it was ended because its lease was not confirmed in time. */
   readonly isOverdue: boolean;
-  /** What it had left running, and was ended with it. */
+  /** The processes that it left running and that were terminated. */
   readonly leftovers: readonly string[];
 }
 
 /**
- * Runs a command on this process's own streams. Resolves when it has ended together with everything that it started: a
- * guard sees to that, also when this process is killed or stopped, and before the lease can end.
+ * Runs a command on this process's streams, and resolves once it and all its descendants have exited. A guard
+ * process ends them before the lease can expire, even if this process is killed or stopped.
  */
 export async function runHeld(command: HeldCommand, terminal: Terminal): Promise<HeldEnd> {
   const mark = randomUUID();
@@ -108,14 +108,14 @@ function started({ words, environment }: HeldCommand, mark: string, terminal: Te
   return spawn(program, args, { stdio: "inherit", env });
 }
 
-/** Tells how long the lease lasts, now and whenever that has changed, until what it returns is called. */
+/** Sends the guard the lease's deadline, now and after each extension, until the returned function is called. */
 function tellTime({ heldForMs }: HeldCommand, tell: (order: GuardOrder) => void): () => void {
   const ttlMs = heldForMs();
   const marginMs = Math.min(ttlMs * MARGIN_SHARE, MARGIN_MS_MAX);
   let toldMs = 0;
   const look = (): void => {
     const untilMs = bootMs() + heldForMs();
-    // Rounding moves it by a little; a lost lease is told as such.
+    // Ignore rounding noise. A lost lease is reported separately.
     if (untilMs < toldMs + marginMs / 10) return;
     toldMs = untilMs;
     tell({ kind: "held", untilMs, marginMs });
@@ -135,7 +135,7 @@ function answerOf<Answer extends GuardReady | GuardReport>(
     });
     const fail = (why: string): void =>
       reject(
-        new ProgramError(`what looks after the command ended early: ${why}`, {
+        new ProgramError(`the command's guard process ended early: ${why}`, {
           exitCode: EXIT_CODES.local,
           code: "command",
         }),

@@ -4,10 +4,10 @@ import { pause, SystemTimers } from "../../io/system-timers.ts";
 import { END_SIGNALS, onSignals } from "../program/signals.ts";
 import { HeldProcesses, signalPid } from "./held-processes.ts";
 
-/** What `kvcli` tells its guard. */
+/** A message from `kvcli` to its guard. */
 export type GuardOrder =
   | { readonly kind: "started"; readonly pid: number }
-  /** The lease surely lasts until then, on the clock of `bootMs`; `marginMs` before it the command has to end. */
+  /** The lease lasts at least until `untilMs` on the `bootMs` clock. The command must stop `marginMs` earlier. */
   | { readonly kind: "held"; readonly untilMs: number; readonly marginMs: number }
   | { readonly kind: "signal"; readonly name: NodeJS.Signals }
   /** The lock is lost: the command has to end now. */
@@ -19,24 +19,24 @@ export interface GuardReady {
   readonly kind: "ready";
 }
 
-/** The guard's last word. */
+/** The guard's final message. */
 export interface GuardReport {
   readonly kind: "ended";
-  /** Whether the lease was too close to its end for the command to go on. */
+  /** Whether the command was stopped because the lease was about to expire. */
   readonly isOverdue: boolean;
-  /** What still ran after the command itself had ended, and was ended: `sleep (4711)`. */
+  /** Processes that outlived the command and were terminated, such as `sleep (4711)`. */
   readonly leftovers: readonly string[];
 }
 
-/** For processes that get SIGTERM; then SIGKILL follows. */
+/** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
-/** What a command leaves running gets so long to end by itself: the `tee` at the end of its output, for example. */
+/** Leftover processes, such as a `tee` on the command's output, get this long to exit by themselves. */
 const SETTLE_MS = 2_000;
 const LOOK_MS = 50;
 
 /**
- * Ends a held command with everything that it started, before its lock can go to another. A process of its own, because
- * `kvcli` itself may be killed or stopped: then its silence is the order.
+ * Terminates a command and its descendants before its lock can pass to another holder. It is a separate process
+ * because `kvcli` may be killed or stopped; the guard then acts on its silence.
  */
 class HeldGuard {
   readonly #processes: HeldProcesses;
@@ -77,14 +77,14 @@ class HeldGuard {
     }
   }
 
-  /** Ends all of them; resolves when none is left, and the holder is told. */
+  /** Terminates all the processes, reports to the holder, and exits. */
   async end(): Promise<void> {
     if (this.#isEnding) return;
     this.#isEnding = true;
     const killAtMs = bootMs() + GRACE_MS;
     const told = new Set<number>();
     for (let left = this.#processes.running(); left.length > 0; left = this.#processes.running()) {
-      // What another user's processes do is out of reach, and the lock is held no longer.
+      // Give up on processes that cannot be killed, such as another user's: the lock is gone anyway.
       if (!process.connected && bootMs() > killAtMs + GRACE_MS) break;
       const isTime = bootMs() >= Math.min(killAtMs, this.#untilMs);
       for (const { pid } of left) {
@@ -92,7 +92,7 @@ class HeldGuard {
         if (told.has(pid)) continue;
         told.add(pid);
         signalPid(pid, "SIGTERM");
-        // A stopped process takes no other signal.
+        // A stopped process handles SIGTERM only once it continues.
         signalPid(pid, "SIGCONT");
       }
       await pause(LOOK_MS);
@@ -102,7 +102,7 @@ class HeldGuard {
     else process.exit();
   }
 
-  /** Later orders that wait behind this timer, after a pause of the machine, count first. */
+  /** After a machine pause, newer orders may be queued behind this timer, so they are handled first. */
   #checkTime(): void {
     this.#timers.soon(() => {
       if (this.#isEnding || bootMs() < this.#untilMs - this.#marginMs) return;
@@ -121,10 +121,10 @@ class HeldGuard {
 }
 
 const guard = new HeldGuard(process.argv[2] ?? "");
-// They are meant for the command; the guard outlives it.
+// These signals are meant for the command, which the guard must outlive.
 onSignals(END_SIGNALS, () => undefined);
 process.on("message", (order: GuardOrder) => guard.take(order));
-// A command that was just being started has its mark a moment later.
+// A command that is just starting shows its mark only a moment later.
 process.on("disconnect", () => void pause(LOOK_MS).then(() => guard.end()));
-// The command is started only now: nobody would end it if its holder were killed before.
+// The command starts only after this message, so it is never unguarded.
 process.send?.({ kind: "ready" } satisfies GuardReady);

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { type ProcessStat, readStat } from "../../dev/process-identity.ts";
 
-/** The marks of all held commands that a process runs below, separated by blanks. */
+/** Holds the space-separated marks of all held commands that a process descends from. */
 export const MARKS_VARIABLE = "KVD_HELD_BY";
 
 interface HeldProcess extends ProcessStat {
@@ -9,26 +9,25 @@ interface HeldProcess extends ProcessStat {
 }
 
 /**
- * All processes that a command has started, however far down. A process group would not do: a shell with job control
- * makes a group for each job, a daemon leaves its session, and a command in a group of its own would lose the terminal.
- * Each process is known by the mark in the environment that it was started with, or by its parent.
+ * Tracks all descendants of a command, by a mark in their environment or by their parent. A process group would not
+ * do: a shell with job control makes a group for each job, a daemon leaves its session, and a command in its own
+ * group would lose the terminal.
  */
 export class HeldProcesses {
   readonly #mark: string;
-  /** Start times by pid, of processes that were found before: they may have lost their parent since. */
+  /** Start times by pid of processes found earlier, which may have been orphaned since. */
   readonly #known = new Map<number, number>();
 
   constructor(mark: string) {
     this.#mark = mark;
   }
 
-  /** Counts the command itself in: one that runs as another user does not show its environment. */
+  /** Adds the command itself, whose environment is unreadable if it runs as another user. */
   add(pid: number): void {
     const stat = readStat(pid);
     if (stat !== undefined) this.#known.set(pid, stat.startTicks);
   }
 
-  /** Those that live now. */
   running(): readonly HeldProcess[] {
     const all = livingProcesses();
     const found = new Map<number, HeldProcess>();
@@ -36,7 +35,7 @@ export class HeldProcesses {
       if (this.#known.get(each.pid) === each.startTicks || isMarked(each.pid, this.#mark))
         found.set(each.pid, each);
     }
-    // A process below a found one may come before it in the list.
+    // A child may be listed before its parent.
     for (let before = -1; before < found.size; ) {
       before = found.size;
       for (const each of all) if (found.has(each.parent)) found.set(each.pid, each);
@@ -45,7 +44,7 @@ export class HeldProcesses {
     return [...found.values()];
   }
 
-  /** Passes a signal on to all of them. Ctrl-C at a terminal has reached the group in its foreground already. */
+  /** Forwards a signal to all the processes. The terminal has already sent Ctrl-C to its foreground group. */
   signal(name: NodeJS.Signals): void {
     for (const { pid, group, foregroundGroup } of this.running()) {
       if (name !== "SIGINT" || group !== foregroundGroup) signalPid(pid, name);
@@ -58,7 +57,7 @@ export function signalPid(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
-    // What cannot be signalled is waited for.
+    // The guard waits for a process that it cannot signal.
   }
 }
 

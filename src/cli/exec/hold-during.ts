@@ -7,23 +7,23 @@ import { ProgramError } from "../program/program-error.ts";
 import type { EndSignals } from "../program/signals.ts";
 import { runHeld } from "./held-command.ts";
 
-/** What is held: a lock, or the leadership of an election. */
+/** A held lock, or the leadership of an election. */
 export type Held = Pick<Lock, "token" | "leaseId" | "lost" | "heldForMs"> & {
-  /** What it is called in messages. */
+  /** Its name in messages. */
   readonly title: string;
-  /** The key that fences. */
+  /** The fencing key. */
   readonly keyText: string;
   readonly release: () => Promise<void>;
 };
 
 export interface Holding {
   readonly held: Held;
-  /** The command to run meanwhile; without one it is held until the input ends. */
+  /** The command to run. Without one, the lock is held until the input ends. */
   readonly words: readonly string[];
   readonly interruption: EndSignals;
 }
 
-/** Holds it while a command runs, or until the input ends or somebody interrupts; then lets it go. */
+/** Holds the lock while a command runs, or until the input ends or a signal arrives, then releases it. */
 export async function holdDuring(run: Run, { held, words, interruption }: Holding): Promise<ExitCode> {
   const { lost } = held;
   let status: ExitCode = EXIT_CODES.done;
@@ -61,12 +61,12 @@ function tellLeftovers(run: Run, { title }: Held, leftovers: readonly string[]):
   );
 }
 
-/** Its end is not in doubt, only when it comes. */
+/** A failed release is only a delay, because the lease expires anyway. */
 async function release(run: Run, held: Held): Promise<void> {
   try {
     await held.release();
   } catch (error) {
     if (!(error instanceof KvdError)) throw error;
-    run.terminal.err(`kvcli: ${held.title} ends by itself, in the time of its lease: ${error.message}\n`);
+    run.terminal.err(`kvcli: ${held.title} will be released when its lease expires: ${error.message}\n`);
   }
 }

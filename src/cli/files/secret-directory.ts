@@ -5,8 +5,8 @@ import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 
 /**
- * Writes files that hold secrets into a new directory, or an empty one: mode 0600 in 0700, all of them or none, on
- * disk when this resolves. Rejects with a ProgramError.
+ * Writes secret files (mode 0600) into a new or empty directory (mode 0700), atomically and durably. Rejects with a
+ * ProgramError.
  */
 export async function writeSecretDirectory(
   directory: string,
@@ -20,7 +20,7 @@ export async function writeSecretDirectory(
     await mkdir(part, { mode: 0o700 });
     for (const [name, text] of files)
       await writeFile(join(part, name), text, { flag: "wx", mode: 0o600, flush: true });
-    // In a working copy nothing of it is ever to be committed.
+    // Keep the secrets out of git.
     await writeFile(join(part, ".gitignore"), "*\n", { mode: 0o600, flush: true });
     await syncDirectory(part);
     await rename(part, path);
@@ -31,14 +31,14 @@ export async function writeSecretDirectory(
   }
 }
 
-/** A name that is taken is never written over: an old key may be the only one that opens something. */
+/** Never overwrite: an old key may be the only copy. */
 async function refuseFull(directory: string): Promise<void> {
   const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return [];
     throw cannotWrite(directory, error);
   });
   if (names.length === 0) return;
-  const message = `'${directory}' is not empty (${names[0]}): name another directory; nothing is ever written over`;
+  const message = `'${directory}' is not empty (${names[0]}): name another directory; existing files are never overwritten`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "exists" });
 }
 
@@ -51,6 +51,6 @@ async function syncDirectory(path: string): Promise<void> {
 function cannotWrite(path: string, cause: unknown): ProgramError {
   const reason =
     (cause as NodeJS.ErrnoException).code ?? (cause instanceof Error ? cause.message : "unknown error");
-  const message = `cannot write to '${path}': ${reason}; name a place with room that you may write to`;
+  const message = `cannot write to '${path}': ${reason}; choose a writable location with enough space`;
   return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
 }

@@ -10,7 +10,7 @@ export interface TarFile {
   readonly content: Uint8Array;
 }
 
-/** Where the fields of a header begin, and how long they are. */
+/** The offset and length of each header field. */
 const FIELDS = {
   name: [0, NAME_BYTES_MAX],
   mode: [100, 8],
@@ -33,7 +33,7 @@ export function tarOf(files: readonly TarFile[], modifiedMs: number): Uint8Array
 }
 
 function headerOf(name: string, bytes: number, modifiedMs: number): Uint8Array {
-  assert(/^[\x21-\x7e]{1,100}$/.test(name), `'${name}' is no name for an archive`);
+  assert(/^[\x21-\x7e]{1,100}$/.test(name), `'${name}' is not a valid name in an archive`);
   const header = new Uint8Array(BLOCK_BYTES);
   const put = (field: keyof typeof FIELDS, text: string): void => {
     const [offset, length] = FIELDS[field];
@@ -48,7 +48,7 @@ function headerOf(name: string, bytes: number, modifiedMs: number): Uint8Array {
   put("modified", `${octal(Math.floor(modifiedMs / 1_000), 11)}\0`);
   put("type", "0");
   put("magic", "ustar\x0000");
-  // It is summed up with blanks in its own place.
+  // The checksum is computed with spaces in its own field.
   put("checksum", " ".repeat(8));
   const sum = header.reduce((total, byte) => total + byte, 0);
   put("checksum", `${octal(sum, 6)}\0 `);

@@ -4,12 +4,12 @@ import { dirname } from "node:path";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 
-/** Readable by its owner alone: it may hold everything. */
+/** Only the owner may read the file, which may hold all the data. */
 const MODE = 0o600;
 
 /**
- * A file that has its name only once it is whole and on disk. Until then it lies beside it, as `NAME.PROCESS.part`,
- * and goes away with `abandon`. Everything rejects with a program error.
+ * A file that gets its name only once it is complete and on disk. Until then it is `NAME.PID.part`, which `abandon`
+ * removes. All methods reject with a program error.
  */
 export class WholeFile {
   readonly #path: string;
@@ -48,7 +48,7 @@ export class WholeFile {
     });
   }
 
-  /** Also after `finish`, of which nothing is taken back. */
+  /** Safe to call after `finish`, whose result it keeps. */
   async abandon(): Promise<void> {
     await this.#part.close();
     await rm(this.#partPath, { force: true });
@@ -59,21 +59,21 @@ function partPathOf(path: string): string {
   return `${path}.${process.pid}.part`;
 }
 
-/** Throws when there is something that only `--force` replaces: what takes long asks this first. */
+/** Throws if the path exists. Long operations call this before they start. */
 export function refuseExisting(path: string): void {
   if (!existsSync(path)) return;
-  const message = `'${path}' is there already: name another file, or replace it with --force`;
+  const message = `'${path}' already exists: name another file, or replace it with --force`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file_exists" });
 }
 
-/** A file could not be written: rejects with a program error that says so of `path`. */
+/** Runs `act`, and converts its failure to a program error about writing `path`. */
 export async function local<T>(path: string, act: () => Promise<T>): Promise<T> {
   try {
     return await act();
   } catch (error) {
     const reason = (error as NodeJS.ErrnoException).code ?? "unwritable";
     throw new ProgramError(
-      `cannot write '${path}': ${reason}; name a place with room that you may write to`,
+      `cannot write '${path}': ${reason}; choose a writable location with enough space`,
       {
         exitCode: EXIT_CODES.local,
         code: "file",

@@ -6,9 +6,8 @@ import type { MemberStep, MembersView } from "../../wire/member-messages.ts";
 const LOOKS_MAX = 5;
 
 /**
- * Asks for a change of the members as they are. When they were changed between the look and the question, perhaps by
- * a vote that somebody got by itself, it looks again: unless the name is another node's by then. Rejects as
- * `changeMembers` of the operator does.
+ * Requests a change to the current membership. Retries if the membership changed meanwhile, for example by an
+ * automatic promotion, unless the name now belongs to another node. Rejects like the operator's `changeMembers`.
  */
 export async function changeMembers(
   operator: Pick<Operator, "members" | "changeMembers">,

@@ -1,16 +1,16 @@
 import type { Client } from "../../client/client.ts";
 import type { NodeStatus } from "../../wire/client-messages.ts";
-import { NODE_PATIENCE_MS, type Surveyed, surveyAgain } from "../monitor/survey.ts";
+import { NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../monitor/survey.ts";
 
-/** Whether a node that shall take over can be reached, as the answers show. */
+/** Whether the target of a hand-over is reachable. */
 export type Reach =
   | { readonly kind: "reached" }
-  /** One side reaches it and the other does not: it may just be coming up, or going down. `why`: for people. */
+  /** Only one of the leader and this client reaches it. It may be starting or stopping. */
   | { readonly kind: "doubtful"; readonly why: string }
-  /** It answers nobody: it cannot be told to take over. */
+  /** Neither reaches it, so it cannot take over. */
   | { readonly kind: "away"; readonly why: string };
 
-/** The two who matter in a survey that took `timeoutMs`, or less. */
+/** The two sides of a hand-over, and the timeout of the survey that found them. */
 interface Succession {
   readonly leader: Surveyed;
   /** The name of a member, which is not the leader. */
@@ -18,22 +18,22 @@ interface Succession {
   readonly timeoutMs: number;
 }
 
-/** How the leader and whoever asks reach the member; where it does not answer the leader is asked once more. */
+/** Checks whether the leader and this client reach the member. If it is silent, asks the leader again. */
 export async function lookAtReach(
   client: Client,
   members: readonly Surveyed[],
   { leader, to, timeoutMs }: Succession,
 ): Promise<Reach> {
   const isSilent = members.some(({ name, status }) => name === to && status === undefined);
-  // A survey that was shorter is no time to be silent for.
-  if (!isSilent || timeoutMs < NODE_PATIENCE_MS) return reachOf(members, leader, to);
+  // A shorter survey does not prove that the member is silent.
+  if (!isSilent || timeoutMs < NODE_TIMEOUT_MS) return reachOf(members, leader, to);
   const [later] = await surveyAgain(client, [leader]);
   return reachOf(members, leader, to, later?.status);
 }
 
 /**
- * The same of what is known. `later`: what the leader says after it had time for many heartbeats to the member; its
- * link counts only when some of them were acknowledged, since a link lasts longer than whoever was at its end.
+ * Judges reachability from existing answers. `later` is the leader's status after several heartbeats. A link
+ * outlives its peer, so it counts only if some of those were acknowledged.
  */
 export function reachOf(
   members: readonly Surveyed[],

@@ -7,17 +7,17 @@ import { formatTable } from "../terminal/table.ts";
 /** One member as a list shows it. */
 export interface MemberRow {
   readonly node: string;
-  /** Undefined when nobody who knows it was asked. */
+  /** Undefined if no member that knows the id answered. */
   readonly id: number | undefined;
   readonly endpoint: string | undefined;
   readonly role: MemberRole;
   readonly leads: boolean;
   readonly answers: boolean;
-  /** Slots that it has not applied yet of those that are chosen; undefined when it does not answer. */
+  /** Chosen slots that it has not applied. Undefined if it does not answer. */
   readonly lag: number | undefined;
 }
 
-/** Ascending by id. `surveyed`: what each of them says of itself. */
+/** Sorted by id. `surveyed` has each member's own status. */
 export function memberRows({ membership }: MembersView, surveyed: readonly Surveyed[]): readonly MemberRow[] {
   const newest = Math.max(0, ...surveyed.map(({ status }) => status?.chosen ?? 0));
   return membership.members.map(({ id, name, address, role }) => {
@@ -34,14 +34,14 @@ export function memberRows({ membership }: MembersView, surveyed: readonly Surve
   });
 }
 
-/** The members as one of them knows them, for want of a leader. */
+/** One member's view of the membership, used when there is no leader. */
 export interface KnownMembers {
   readonly knownBy: string;
-  /** Ascending by name. Nobody leads, and whoever has no vote is told as a learner. */
+  /** Sorted by name. No row leads, and every non-voter appears as a learner. */
   readonly rows: readonly MemberRow[];
 }
 
-/** As whoever has learned most of those that answered knows them; undefined when nobody did. */
+/** The view of the most advanced member that answered, if any did. */
 export function knownMembers(surveyed: readonly Surveyed[]): KnownMembers | undefined {
   const best = bestInformed(surveyed);
   if (best === undefined) return undefined;
@@ -62,7 +62,6 @@ export function knownMembers(surveyed: readonly Surveyed[]): KnownMembers | unde
   return { knownBy: best.name, rows };
 }
 
-/** As people read them. */
 export function memberLines(rows: readonly MemberRow[]): string {
   const isLed = rows.some(({ leads }) => leads);
   const cells = rows.map(({ node, id, endpoint, role, leads, answers, lag }) => {

@@ -1,7 +1,7 @@
 import type { Member, Membership } from "../../paxos/membership.ts";
 import { usageError } from "../program/program-error.ts";
 
-/** The member that was typed; throws a usage error that lists all names when there is none. */
+/** Finds a member by name. Throws a usage error that lists all names if there is none. */
 export function memberNamed({ members }: Membership, name: string): Member {
   const member = members.find((one) => one.name === name);
   if (member !== undefined) return member;

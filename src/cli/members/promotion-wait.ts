@@ -10,20 +10,20 @@ import { namedTimeoutOf } from "../session/session.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 
 const POLL_MS = 200;
-/** Of one question while a longer wait goes on. */
+/** The timeout of each poll. */
 const ASK_MS = 5_000;
 
-/** Throws a ProgramError when there is none: somebody has removed it. */
+/** Throws a ProgramError if the member has been removed. */
 export function memberOfView({ membership }: MembersView, name: string): Member {
   const member = membership.members.find((one) => one.name === name);
   if (member !== undefined) return member;
-  throw new ProgramError(`${name} is no member any more`, {
+  throw new ProgramError(`${name} is no longer a member`, {
     exitCode: EXIT_CODES.negative,
     code: "no_member",
   });
 }
 
-/** Returns when the member votes; with `--timeout` it gives up then, and the member gets its vote all the same. */
+/** Waits until the member votes. `--timeout` ends only the wait: the member is still promoted. */
 export async function awaitVote(run: Run, client: Client, name: string): Promise<void> {
   const limitMs = namedTimeoutOf(run);
   const startMs = performance.now();

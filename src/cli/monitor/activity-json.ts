@@ -1,6 +1,6 @@
 import type { Activity, NodeActivity, Rates } from "./activity.ts";
 
-/** How busy a cluster is, as JSON has it; what is not known is null. */
+/** The cluster's activity as JSON. Unknown values are null. */
 export function jsonActivity(activity: Activity): Readonly<Record<string, unknown>> {
   return {
     leader: activity.leader ?? null,

@@ -4,138 +4,138 @@ import { formatBytes } from "./status-table.ts";
 
 interface Column {
   readonly title: string;
-  /** Room for what is usually shown. */
+  /** Wide enough for typical values. */
   readonly width: number;
   readonly describe: string;
   readonly value: (node: NodeActivity) => number | undefined;
   readonly show: (value: number) => string;
 }
 
-/** The most important first: what does not fit is left out. */
+/** Ordered by importance, because columns that do not fit are omitted. */
 const COLUMNS: readonly Column[] = [
   {
     title: "WRITE/S",
     width: 7,
-    describe: "changes that were answered to its clients, a second",
+    describe: "client writes answered per second",
     value: ({ rates }) => rates?.writes,
     show: showCount,
   },
   {
     title: "W-P50",
     width: 5,
-    describe: "half of them took no longer",
+    describe: "their median latency",
     value: ({ rates }) => rates?.writeTimes.p50Ms,
     show: showMs,
   },
   {
     title: "W-P99",
     width: 5,
-    describe: "99 in 100 of them took no longer",
+    describe: "their 99th percentile latency",
     value: ({ rates }) => rates?.writeTimes.p99Ms,
     show: showMs,
   },
   {
     title: "READ/S",
     width: 7,
-    describe: "reads that were answered to its clients, a second",
+    describe: "client reads answered per second",
     value: ({ rates }) => rates?.reads,
     show: showCount,
   },
   {
     title: "R-P50",
     width: 5,
-    describe: "half of them took no longer",
+    describe: "their median latency",
     value: ({ rates }) => rates?.readTimes.p50Ms,
     show: showMs,
   },
   {
     title: "R-P99",
     width: 5,
-    describe: "99 in 100 of them took no longer",
+    describe: "their 99th percentile latency",
     value: ({ rates }) => rates?.readTimes.p99Ms,
     show: showMs,
   },
   {
     title: "APPL/S",
     width: 6,
-    describe: "slots that it applied, a second",
+    describe: "slots applied per second",
     value: ({ rates }) => rates?.applied,
     show: showCount,
   },
   {
     title: "LAG",
     width: 6,
-    describe: "slots that it has yet to apply",
+    describe: "slots not yet applied",
     value: ({ lag }) => lag,
     show: showCount,
   },
   {
     title: "CPU",
     width: 4,
-    describe: "time that its process took, of one processor's",
+    describe: "processor use, as a share of one core",
     value: ({ rates }) => rates?.processor,
     show: (share) => `${Math.round(share * 100)}%`,
   },
   {
     title: "S-P99",
     width: 5,
-    describe: "99 in 100 syncs of its log took no longer",
+    describe: "99th percentile of log sync time",
     value: ({ rates }) => rates?.syncTimes.p99Ms,
     show: showMs,
   },
   {
     title: "LOG",
     width: 5,
-    describe: "its log in use",
+    describe: "size of the log",
     value: ({ logBytes }) => logBytes,
     show: formatBytes,
   },
   {
     title: "STATE",
     width: 5,
-    describe: "its state in use",
+    describe: "size of the state",
     value: ({ stateBytes }) => stateBytes,
     show: formatBytes,
   },
   {
     title: "RTT",
     width: 5,
-    describe: "from the leader to it and back",
+    describe: "round-trip time from the leader",
     value: ({ rttMs }) => rttMs,
     show: showMs,
   },
   {
     title: "LOSS",
     width: 5,
-    describe: "of the leader's packets to it, lately",
+    describe: "recent packet loss from the leader",
     value: ({ loss }) => loss,
     show: (share) => `${(share * 100).toFixed(1)}%`,
   },
   {
     title: "MEM",
     width: 5,
-    describe: "memory of its process",
+    describe: "resident memory",
     value: ({ memoryBytes }) => memoryBytes,
     show: formatBytes,
   },
   {
     title: "SENT/S",
     width: 6,
-    describe: "bytes in the datagrams that it sent, a second",
+    describe: "datagram bytes sent per second",
     value: ({ rates }) => rates?.sentBytes,
     show: formatBytes,
   },
   {
     title: "RECV/S",
     width: 6,
-    describe: "and that came to it",
+    describe: "datagram bytes received per second",
     value: ({ rates }) => rates?.receivedBytes,
     show: formatBytes,
   },
   {
     title: "FAIL/S",
     width: 6,
-    describe: "requests of its clients that ended with an error, a second",
+    describe: "failed client requests per second",
     value: ({ rates }) => rates?.failures,
     show: showCount,
   },
@@ -144,18 +144,18 @@ const COLUMNS: readonly Column[] = [
 const BY_NAME = "NODE";
 const ROLE_WIDTH = "no answer".length;
 
-/** By which rows can be sorted. */
+/** The columns that rows can be sorted by. */
 export const SORT_TITLES: readonly string[] = [BY_NAME, ...COLUMNS.map(({ title }) => title)];
 
-/** What each column shows, a line each. */
+/** One line of explanation for each column. */
 export const COLUMN_HELP: string = COLUMNS.map(
   ({ title, describe }) => `  ${title.padEnd(8)} ${describe}\n`,
 ).join("");
 
 export interface ActivityLayout {
-  /** What does not fit into so many columns of the terminal is left out. */
+  /** The terminal's width. Columns beyond it are omitted. */
   readonly columns: number;
-  /** One of SORT_TITLES: by name ascending, by what is in a column descending, unknown last. */
+  /** One of SORT_TITLES. Names sort ascending, figures descending with unknown values last. */
   readonly sortedBy: string;
 }
 
@@ -166,7 +166,7 @@ export function activityText(activity: Activity, { columns, sortedBy }: Activity
   let width = nameWidth + 2 + ROLE_WIDTH;
   for (const column of COLUMNS) {
     width += 2 + column.width;
-    // One more for the mark.
+    // Leave one character for the sort mark.
     if (width >= columns) break;
     shown.push(column);
   }
@@ -192,12 +192,12 @@ function sorted(nodes: readonly NodeActivity[], title: string): readonly NodeAct
   const column = COLUMNS.find((one) => one.title === title);
   if (column === undefined) return nodes;
   const rank = (node: NodeActivity): number => column.value(node) ?? Number.NEGATIVE_INFINITY;
-  // Two that are unknown are alike, though they have no difference.
+  // Two unknown values sort as equal; subtracting them would give NaN.
   return nodes.toSorted((left, right) => (rank(left) === rank(right) ? 0 : rank(right) - rank(left)));
 }
 
 function headLine({ leader, ledMs, ballot, outage, ...activity }: Activity): string {
-  if (leader === undefined) return `${outage ?? "nobody leads"}\n`;
+  if (leader === undefined) return `${outage ?? "no leader"}\n`;
   const since = ledMs === undefined ? "" : ` for ${showDuration(Math.round(ledMs))}`;
   const { chosen, revisions, keys } = activity;
   const parts = [

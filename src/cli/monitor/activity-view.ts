@@ -4,20 +4,20 @@ import { type Activity, activityOf } from "./activity.ts";
 import { activityText, COLUMN_HELP, SORT_TITLES } from "./activity-table.ts";
 import type { Surveyed } from "./survey.ts";
 
-/** What `+` and `-` choose among. */
+/** The periods that `+` and `-` step through. */
 const PERIODS_MS: readonly number[] = [500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000];
 
 const HELP = `s, right   sort by the next column, which then has a *; after the last one by name again
-left       by the one before
-+ -        look less often, more often
-?          this, and back
+left       sort by the previous column
++ -        refresh less often, more often
+?          show or hide this help
 
-Each node counts what it does; what is shown is what came in between two looks, and - where nothing is known.
+Figures cover the time between two samples; - means unknown.
 A request counts at the node that its client asked.
 
 ${COLUMN_HELP}`;
 
-/** How busy the members are, from each look to the next. */
+/** The live view of `kvadm top`: the members' activity between consecutive samples. */
 export class ActivityView implements LiveSubject {
   readonly #survey: () => Promise<readonly Surveyed[]>;
   #periodMs: number;
@@ -39,7 +39,7 @@ export class ActivityView implements LiveSubject {
     return `s sort  + - every ${showDuration(this.#periodMs)}  ? help`;
   }
 
-  /** What the last look has shown; undefined before the first. */
+  /** The latest activity. Undefined before the first sample. */
   get activity(): Activity | undefined {
     return this.#activity;
   }

@@ -3,27 +3,27 @@ import type { NodeMeasures, NodeStatus } from "../../wire/client-messages.ts";
 import { roleOf } from "./status-table.ts";
 import { leaderOf, outageOf, type Surveyed } from "./survey.ts";
 
-/** What came to a node's counts between two looks at it, per second of its own clock. */
+/** Per-second rates between two samples of a node's counters, by the node's own clock. */
 export interface Rates {
-  /** Changes, and reads of all kinds, that clients of this node had answered; those that others forwarded are theirs. */
+  /** Requests answered to this node's clients. A forwarded request counts at the node that forwarded it. */
   readonly writes: number;
   readonly reads: number;
-  /** Of either, those that ended with an error. */
+  /** Reads and writes that failed. */
   readonly failures: number;
   readonly applied: number;
   readonly chosen: number;
   readonly revisions: number;
   readonly sentBytes: number;
   readonly receivedBytes: number;
-  /** Of one processor, 0 and up: 1 is all of it. */
+  /** Processor use, where 1 is one full core. */
   readonly processor: number;
   readonly writeTimes: Times;
   readonly readTimes: Times;
-  /** Of the log's commits, their sync included. */
+  /** Log commit times, including the sync. */
   readonly syncTimes: Times;
 }
 
-/** Of what was answered between the looks; undefined when nothing was. */
+/** Latencies between two samples. Undefined if there were no requests. */
 export interface Times {
   readonly p50Ms: number | undefined;
   readonly p99Ms: number | undefined;
@@ -32,15 +32,15 @@ export interface Times {
 /** How busy a node is. */
 export interface NodeActivity {
   readonly name: string;
-  /** `no answer` when there is none: then nothing else is known but the path from the leader. */
+  /** `no answer` for a silent node; then only the path from the leader is known. */
   readonly role: string;
-  /** Undefined at a first look, after a restart in between, and of a node that does not tell. */
+  /** Undefined for the first sample, after a restart, or if the node reports no measurements. */
   readonly rates: Rates | undefined;
   readonly lag: number | undefined;
   readonly logBytes: number | undefined;
   readonly stateBytes: number | undefined;
   readonly memoryBytes: number | undefined;
-  /** Of the leader's path to it; undefined without one. */
+  /** Measured on the leader's link to this node, if there is one. */
   readonly rttMs: number | undefined;
   readonly loss: number | undefined;
   readonly alarms: readonly string[];
@@ -49,20 +49,20 @@ export interface NodeActivity {
 /** How busy a cluster is. */
 export interface Activity {
   readonly leader: string | undefined;
-  /** For how long it has been leading. */
+  /** How long the leader has led. */
   readonly ledMs: number | undefined;
   readonly ballot: string | undefined;
   /** Slots and changes of keys per second. */
   readonly chosen: number | undefined;
   readonly revisions: number | undefined;
   readonly keys: number | undefined;
-  /** Why it serves nobody. */
+  /** The reason the cluster is unavailable, if it is. */
   readonly outage: string | undefined;
-  /** In the order of the look. */
+  /** In the order of the survey. */
   readonly nodes: readonly NodeActivity[];
 }
 
-/** What the cluster did from one look at its members to a later one; without an earlier one nothing is told per second. */
+/** The cluster's activity between two surveys. Without an earlier survey there are no rates. */
 export function activityOf(earlier: readonly Surveyed[], later: readonly Surveyed[]): Activity {
   const leader = leaderOf(later)?.status;
   const newest = Math.max(0, ...later.map(({ status }) => status?.chosen ?? 0));
@@ -105,7 +105,7 @@ function nodeActivity({ name, status }: Surveyed, { before, leader, newest }: Be
   };
 }
 
-/** What is timed: changes, and kinds of reads. */
+/** The kinds of request whose latency is measured. */
 const WRITES = ["mutate"];
 const READS = ["get", "range", "leases", "history"];
 

@@ -1,16 +1,16 @@
 import type { Answered, Finding } from "./findings.ts";
 
-/** Surely apart by more than this. */
+/** The tolerated clock skew, beyond the measurement error. */
 const CLOCK_MS_MAX = 500;
 /** Changes of the leader within ten minutes. */
 const LEADERS_MAX = 4;
 
-/** What shows when the members are laid side by side. */
+/** Finds problems by comparing the members with each other. */
 export function clusterFindings(answered: readonly Answered[]): readonly Finding[] {
   return [...clocks(answered), ...drift(answered), ...elections(answered)];
 }
 
-/** Each against the one in the middle: who asks may have a wrong clock, too. */
+/** Compares each clock with the median, because this host's clock may be wrong too. */
 function clocks(answered: readonly Answered[]): readonly Finding[] {
   const read = answered.flatMap(({ name, clock }) => (clock === undefined ? [] : [{ name, ...clock }]));
   const sorted = read.toSorted((left, right) => left.offsetMs - right.offsetMs);
@@ -27,7 +27,7 @@ function clocks(answered: readonly Answered[]): readonly Finding[] {
         subject: name,
         evidence: `its wall clock is ${seconds(Math.abs(apartMs))} (within ${seconds(doubtMs)}) ${way} that of ${middle.name}`,
         consequence:
-          "nothing is lost by it; while it leads, times to live run too fast or too slowly, and journals do not match",
+          "no data is at risk, but journal times do not match, and TTLs run too fast or too slowly while it leads",
         remedy: "on its host: timedatectl; chronyc tracking, or whatever sets the clock there",
       },
     ];
@@ -49,7 +49,7 @@ function drift(answered: readonly Answered[]): readonly Finding[] {
         severity: "warning",
         subject: "cluster",
         evidence: `the setting ${setting} is ${values.join("; ")}`,
-        consequence: "what holds changes with the leader, and limits are met at one member first",
+        consequence: "behaviour depends on which member leads, and one member reaches its limits first",
         remedy:
           "kvd --print-config on each host shows where it comes from; make them equal, restart one by one",
       },
@@ -67,10 +67,10 @@ function elections(answered: readonly Answered[]): readonly Finding[] {
     {
       severity: "warning",
       subject: "cluster",
-      evidence: `within ten minutes office changed ${most} times`,
-      consequence: "each change holds writes up for about a second",
+      evidence: `the leader changed ${most} times within ten minutes`,
+      consequence: "each change stalls writes for about a second",
       remedy:
-        "journalctl -u kvd: stepped_down has the reason; loss or delay between members, a busy host, a slow disk",
+        "see the reason of stepped_down in journalctl -u kvd: packet loss or delay, a busy host, or a slow disk",
     },
   ];
 }

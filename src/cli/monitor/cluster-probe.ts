@@ -7,7 +7,7 @@ import { nodeFindings } from "./node-findings.ts";
 import { pathFindings } from "./path-findings.ts";
 import { type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
 
-/** Time for packets to come back from the far end of a slow path, and for those that are lost to be missed. */
+/** Long enough for packets to return over a slow path, and for losses to be detected. */
 const MEASURING_MS = 600;
 
 export interface ClusterProbe {
@@ -16,12 +16,12 @@ export interface ClusterProbe {
   readonly findings: readonly Finding[];
 }
 
-/** Asks all members twice, and has each send packets to each other in between. */
+/** Surveys the members twice, and has them probe their paths in between. */
 export async function probeCluster(client: Client, timeoutMs: number): Promise<ClusterProbe> {
   const before = await surveyMembers(client, timeoutMs);
-  const patience = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
-  const measuring = answeredOf(before).map(({ address }) => client.operator.measurePaths(address, patience));
-  // A member of an older version takes no such request; the rest of it is told all the same.
+  const limits = { timeoutMs: Math.min(timeoutMs, MEASURING_MS) };
+  const measuring = answeredOf(before).map(({ address }) => client.operator.measurePaths(address, limits));
+  // An older member rejects this request; its other findings are still reported.
   const measured = await Promise.allSettled(measuring);
   await pause(MEASURING_MS);
   const members = await surveyAgain(client, before);

@@ -3,8 +3,8 @@ import type { NodeStatus } from "../../wire/client-messages.ts";
 import { hasMajority, leaderOf, outageOf, type Surveyed } from "./survey.ts";
 
 /**
- * `critical`: data or service is at stake now; `warning`: the next fault may cost more than it should; `advice`:
- * all is well, and could be better.
+ * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
+ * nothing is wrong, but something could be better.
  */
 export type Severity = "critical" | "warning" | "advice";
 
@@ -13,10 +13,10 @@ export interface Finding {
   readonly severity: Severity;
   /** A node's name, or `cluster`. */
   readonly subject: string;
-  /** What is so, with the figures that show it. */
+  /** The observation, with its figures. */
   readonly evidence: string;
   readonly consequence: string;
-  /** What to do, a command where there is one. */
+  /** The action to take, as a command if possible. */
   readonly remedy: string;
 }
 
@@ -24,14 +24,14 @@ export interface Answered extends Surveyed {
   readonly status: NodeStatus;
 }
 
-/** Slots that a member may be behind before it is worth a word: a busy group chooses some thousand in a second. */
+/** The tolerated lag. A busy group chooses several thousand slots a second. */
 const LAG_SLOTS_MAX = 10_000;
-/** Of the packets to a member that were lost. */
+/** The tolerated share of lost packets. */
 const LOSS_MAX = 0.01;
-/** A third of the shortest election time-out: from here on heartbeats come close to being late. */
+/** A third of the shortest election timeout. Above it, heartbeats risk being late. */
 const RTT_MS_MAX = 100;
 
-/** What the members' own answers show to be wrong, the worst first; empty when nothing is. */
+/** Finds the problems that the members' statuses show, worst first. */
 export function diagnose(members: readonly Surveyed[]): readonly Finding[] {
   const answered = answeredOf(members);
   const isEnough = hasMajority(members);
@@ -56,7 +56,7 @@ export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
   return findings.toSorted((left, right) => RANK[left.severity] - RANK[right.severity]);
 }
 
-/** As `kvadm doctor` says it. */
+/** Formats findings for `kvadm doctor`. */
 export function doctorText(findings: readonly Finding[]): string {
   if (findings.length === 0) return "nothing is wrong\n";
   const paragraphs = findings.map(({ severity, subject, evidence, consequence, remedy }) => {
@@ -69,13 +69,13 @@ function serviceFindings(members: readonly Surveyed[], isEnough: boolean): reado
   const outage = outageOf(members);
   if (outage === undefined) return [];
   const start = "start the members that do not answer: systemctl status kvd; journalctl -u kvd";
-  const recover = "when the disks of a majority are lost for good: kvadm recover takes what the others hold";
+  const recover = "if the disks of a majority are lost for good, kvadm recover salvages the remaining data";
   return [
     {
       severity: "critical",
       subject: "cluster",
       evidence: outage,
-      consequence: "reads that are linearizable and all writes fail",
+      consequence: "all writes and linearizable reads fail",
       remedy: isEnough ? start : `${start}; ${recover}`,
     },
   ];
@@ -87,9 +87,9 @@ function silent(member: Surveyed, isEnough: boolean): Finding {
     subject: member.name,
     evidence: `no answer from ${member.endpoint}`,
     consequence: isEnough
-      ? "one more member less and the cluster may stand still"
-      : "the cluster stands still until a majority answers",
-    remedy: `on its host: systemctl status kvd; journalctl -u kvd; is ${member.endpoint}/udp let through?`,
+      ? "the cluster may become unavailable if another member fails"
+      : "the cluster is unavailable until a majority answers",
+    remedy: `on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${member.endpoint}/udp`,
   };
 }
 
@@ -100,13 +100,13 @@ function strangers(answered: readonly Answered[]): readonly Finding[] {
     .map(({ name }) => ({
       severity: "critical",
       subject: name,
-      evidence: `it belongs to another cluster than ${first?.name ?? ""}`,
+      evidence: `it belongs to a different cluster than ${first?.name ?? ""}`,
       consequence: "it takes no part in this one",
       remedy: "look at the endpoints; kvadm status -o json shows each node's cluster_id",
     }));
 }
 
-/** Two members at the same slot with different digests hold different values: that must never be. */
+/** Different digests at the same slot mean that two members have diverged, which must never happen. */
 function diverged(answered: readonly Answered[]): readonly Finding[] {
   const digests = new Map<number, { readonly name: string; readonly digest: number }>();
   const found: Finding[] = [];
@@ -138,8 +138,8 @@ function fenced(subject: string, evidence: string): Finding {
     severity: "critical",
     subject,
     evidence,
-    consequence: "it votes, but serves nobody: one more member less and reads may have nobody to answer them",
-    remedy: `keep a copy of its data directory for whoever looks for the cause, then: kvadm refetch ${subject}`,
+    consequence: "it votes but serves no clients: reads may fail if another member goes down",
+    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}`,
   };
 }
 
@@ -148,7 +148,7 @@ function alarm(subject: string, text: string): Finding {
     severity: "warning",
     subject,
     evidence: text,
-    consequence: "the node says so itself, and shows it until it is over",
+    consequence: "the node raised this alarm and keeps it until the cause is gone",
     remedy: "docs/TROUBLESHOOTING.md; journalctl -u kvd shows when it began",
   };
 }
@@ -162,9 +162,9 @@ function damage({ name, status }: Answered): readonly Finding[] {
         severity: "critical",
         subject: name,
         evidence,
-        consequence: "no other member has them, so nothing behind them is served",
+        consequence: "no other member has them, so no later slot can be served",
         remedy:
-          "restore the last backup (kvadm snapshot restore), or what its directory still holds: stop it, kvadm recover DIR --dry-run",
+          "restore the last backup (kvadm snapshot restore), or stop the node and see what can be salvaged: kvadm recover DIR --dry-run",
       },
     ];
   return [
@@ -172,7 +172,7 @@ function damage({ name, status }: Answered): readonly Finding[] {
       severity: "warning",
       subject: name,
       evidence,
-      consequence: "it fetches them from the others; until then it counts as one that does not know them",
+      consequence: "it fetches them from the others; until then it does not count as holding them",
       remedy: "look at its disk: smartctl -H, dmesg; replace the member when it happens again",
     },
   ];
@@ -209,7 +209,7 @@ function paths({ name, status }: Answered, answered: readonly Answered[]): reado
           },
         ];
       }
-      // Only the leader keeps measuring: on other paths the figures may be of long ago.
+      // Only the leader measures continuously; figures for other paths may be stale.
       if (!isLeader || (peer.loss <= LOSS_MAX && peer.rttMs <= RTT_MS_MAX)) return [];
       return [
         {
@@ -230,7 +230,7 @@ function mixedVersions(answered: readonly Answered[]): readonly Finding[] {
       severity: "warning",
       subject: "cluster",
       evidence: `members run versions ${versions.join(" and ")}`,
-      consequence: "fine during an upgrade; not meant to stay so",
+      consequence: "this is fine during an upgrade, but should not be permanent",
       remedy: "upgrade the others, one at a time",
     },
   ];

@@ -3,7 +3,7 @@ import { countOf, quantileMs } from "../../base/time-buckets.ts";
 import type { NodeMeasures, PathStatus } from "../../wire/client-messages.ts";
 import type { Surveyed } from "./survey.ts";
 
-/** Everything that a member says of itself, as JSON has it; times and sizes with their unit in the name. */
+/** A member's full status as JSON. Names of times and sizes include their unit. */
 export function jsonMember({ name, endpoint, status: node }: Surveyed): Readonly<Record<string, unknown>> {
   if (node === undefined) return { node: name, endpoint, answered: false };
   return {

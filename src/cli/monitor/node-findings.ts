@@ -3,27 +3,27 @@ import type { NodeMeasures } from "../../wire/client-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { formatBytes } from "./status-table.ts";
 
-/** A leader hands over at 75 ms; from a third of that on a disk is no quick one. */
+/** A leader hands over at 75 ms. A third of that already deserves advice. */
 const SLOW_COMMIT_MS = 75;
 const DULL_COMMIT_MS = 25;
-/** Of fewer commits than these a quantile tells little. */
+/** A quantile of fewer commits is not meaningful. */
 const COMMITS_MIN = 20;
-/** Half of the shortest election time-out: a node that stands still so long is nearly taken for gone. */
+/** Half the shortest election timeout: a longer stall comes close to triggering an election. */
 const LOOP_DELAY_MS_MAX = 150;
-/** Room that is left, in reserves. */
+/** The minimum free space, as a multiple of the reserve. */
 const RESERVES_MIN = 2;
-/** How fast a disk fills is not told from less. */
+/** The shortest observation from which a fill rate is estimated. */
 const FILLING_MS_MIN = 10 * 60_000;
-/** What went on for so long may go on for so many times as long; nobody knows what comes after. */
+/** A trend is extrapolated to at most this multiple of the observed time. */
 const FILLING_TIMES_MAX = 24;
 /** A weekend, and time to do something about it. */
 const FULL_SOON_MS = 72 * 3_600_000;
-/** A snapshot is made each period; after so many something keeps it from being made. */
+/** A snapshot is due every period. After this many, something is preventing it. */
 const SNAPSHOT_PERIODS_MAX = 20;
-/** What is kept of the log beyond this many tails is kept for somebody. */
+/** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
 
-/** What the figures of one node show; nothing of a node that does not tell them. */
+/** Finds the problems that a node's measurements show, if it reports any. */
 export function nodeFindings(member: Answered): readonly Finding[] {
   const { measures } = member.status;
   if (measures === undefined) return [];
@@ -48,10 +48,10 @@ function slowDisk({ name }: Answered, { timings }: NodeMeasures): readonly Findi
     {
       severity: p99 > SLOW_COMMIT_MS ? "warning" : "advice",
       subject: name,
-      evidence: `of the ${commits} commits of the last minutes half took ${shown(p50)} ms or less, 99 % ${shown(p99)} ms`,
+      evidence: `its ${commits} recent commits took ${shown(p50)} ms at p50 and ${shown(p99)} ms at p99`,
       consequence: `a leader hands over at ${SLOW_COMMIT_MS} ms; a majority of slow disks slows every write`,
       remedy:
-        "on its host: iostat -x 1, who else uses the disk? kvadm doctor --data-dir DIR measures it there",
+        "on its host: iostat -x 1 shows other load on the disk; kvadm doctor --data-dir DIR measures it",
     },
   ];
 }
@@ -65,10 +65,10 @@ function stalls({ name }: Answered, { figures }: NodeMeasures): readonly Finding
     {
       severity: "advice",
       subject: name,
-      evidence: `it stood still for ${delayMs.toFixed(0)} ms lately (load ${load.toFixed(1)}, ${processors} processors)`,
-      consequence: "from 300 ms on the others may elect another leader",
+      evidence: `it recently stalled for ${delayMs.toFixed(0)} ms (load ${load.toFixed(1)}, ${processors} processors)`,
+      consequence: "after a stall of 300 ms the others may elect a new leader",
       remedy:
-        "on its host: vmstat 1; more processors, less beside kvd, no swapping, a VM that is not suspended",
+        "on its host: vmstat 1; add processors, reduce other load, and avoid swapping and VM suspension",
     },
   ];
 }
@@ -82,7 +82,7 @@ function smallBuffers({ name }: Answered, { figures }: NodeMeasures): readonly F
       {
         severity: "advice",
         subject: name,
-        evidence: `its socket may ${way} ${formatBytes(granted)} ahead, and asked for ${formatBytes(wanted)}`,
+        evidence: `its socket's ${way} buffer is ${formatBytes(granted)}, but it asked for ${formatBytes(wanted)}`,
         consequence: "bursts are lost sooner and sent again; snapshots travel more slowly",
         remedy: `on its host: sysctl -w net.core.${setting}=${wanted}, and the same in /etc/sysctl.d; then restart kvd`,
       },
@@ -102,7 +102,7 @@ function littleRoom({ name }: Answered, { figures }: NodeMeasures): readonly Fin
       subject: name,
       evidence: `${formatBytes(free)} are free on its disk; at ${formatBytes(reserve)} it refuses writes while it leads`,
       consequence: "soon only reads and deletes are served",
-      remedy: "make room on its disk, or a larger one; kvadm compact --history 10m frees what was deleted",
+      remedy: "free space on its disk or enlarge it; kvadm compact --history 10m frees deleted data",
     },
   ];
 }
@@ -126,10 +126,10 @@ function filling({ name }: Answered, { figures }: NodeMeasures): readonly Findin
     {
       severity: leftMs < FULL_SOON_MS ? "warning" : "advice",
       subject: name,
-      evidence: `within ${roughly(ageMs)} what is free on its disk fell from ${formatBytes(before)} to ${formatBytes(free)}`,
-      consequence: `at this rate it is at its reserve of ${formatBytes(reserve)} in ${roughly(leftMs)}, and refuses writes while it leads`,
+      evidence: `within ${roughly(ageMs)} its free disk space fell from ${formatBytes(before)} to ${formatBytes(free)}`,
+      consequence: `at this rate it reaches its reserve of ${formatBytes(reserve)} in ${roughly(leftMs)}, and then refuses writes while it leads`,
       remedy:
-        "kvadm top: do log and state grow? kvadm compact --history 10m frees what was deleted; du -x on its host; a larger disk",
+        "check the growth of log and state with kvadm top, and of other files with du -x; run kvadm compact --history 10m, or enlarge the disk",
     },
   ];
 }
@@ -144,8 +144,9 @@ function oldSnapshot({ name, status }: Answered, { figures, settings }: NodeMeas
       severity: "advice",
       subject: name,
       evidence: `its last snapshot is ${age} slots old, ${Math.floor(age / period)} periods of ${period}`,
-      consequence: "a damaged state takes longer to make again; a member that is behind waits for a new one",
-      remedy: "journalctl -u kvd on its host; kvadm snapshot save FILE has one made now",
+      consequence:
+        "a damaged state takes longer to rebuild, and a lagging member must wait for a new snapshot",
+      remedy: "see journalctl -u kvd on its host; kvadm snapshot save FILE creates a snapshot now",
     },
   ];
 }
@@ -159,9 +160,10 @@ function longLog({ name, status }: Answered, { settings }: NodeMeasures): readon
       severity: "advice",
       subject: name,
       evidence: `its log keeps ${kept} slots (${formatBytes(status.logBytes)}) that are chosen; its tail is ${tail}`,
-      consequence: "it is kept until every member has it on disk; a member that is away or slow holds it",
+      consequence:
+        "the log is kept until every member has it on disk, so an absent or slow member makes it grow",
       remedy:
-        "kvadm status: who is behind? start it, or kvadm compact drops the log: it then gets a snapshot",
+        "find the lagging member with kvadm status and start it; or run kvadm compact, and it will get a snapshot",
     },
   ];
 }

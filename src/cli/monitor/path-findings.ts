@@ -2,14 +2,14 @@ import type { PathStatus } from "../../wire/client-messages.ts";
 import { type Answered, answeredOf, type Finding } from "./findings.ts";
 import type { Surveyed } from "./survey.ts";
 
-/** Of fewer packets than these a share tells little. */
+/** A loss rate from fewer packets is not meaningful. */
 const PACKETS_MIN = 20;
 const LOSS_MAX = 0.1;
-/** So many large ones in a row are not lost by chance, on a path that lets others through. */
+/** Losing this many large packets in a row is not chance if small ones get through. */
 const LARGE_LOST_MIN = 10;
 const RTT_MS_MAX = 100;
 
-/** What became of the packets that each member sent to each other between two looks at them. */
+/** Finds problems on the paths between members, from the packets sent between two surveys. */
 export function pathFindings(before: readonly Surveyed[], after: readonly Surveyed[]): readonly Finding[] {
   return answeredOf(after).flatMap((member) => {
     const earlier = before.find(({ name }) => name === member.name)?.status;
@@ -35,14 +35,13 @@ function smallMtu({ member, to, path }: Way): readonly Finding[] {
       severity: "warning",
       subject: member.name,
       evidence: `to ${to}: small packets arrive, the last ${path.largeLost} of 900 to 1200 bytes did not`,
-      consequence:
-        "heartbeats pass, values and snapshots do not: writes stand still when this path is needed",
+      consequence: "heartbeats pass, but values and snapshots do not: writes stall when they need this path",
       remedy: `from the host of ${member.name}: ping -M do -s 1172 to that of ${to}; its path has to carry 1228 bytes`,
     },
   ];
 }
 
-/** A link that is new has counted from 0. */
+/** A new link restarts its counters at 0. */
 function loss({ member, to, path }: Way, was: PathStatus | undefined): readonly Finding[] {
   const since = was !== undefined && was.acked <= path.acked && was.lost <= path.lost ? was : undefined;
   const acked = path.acked - (since?.acked ?? 0);
@@ -54,7 +53,7 @@ function loss({ member, to, path }: Way, was: PathStatus | undefined): readonly 
       severity: "warning",
       subject: member.name,
       evidence: `to ${to}: ${lost} of ${acked + lost} packets were lost just now`,
-      consequence: "what is lost is sent again: writes take longer, heartbeats may be missed",
+      consequence: "lost packets are resent: writes take longer, and heartbeats may be missed",
       remedy: `mtr between the hosts of ${member.name} and ${to}; errors and drops of their interfaces: ip -s link`,
     },
   ];
@@ -67,7 +66,7 @@ function slow({ member, to }: Way, rttMs: number): readonly Finding[] {
       severity: "warning",
       subject: member.name,
       evidence: `to ${to}: a round trip takes ${rttMs.toFixed(0)} ms`,
-      consequence: "heartbeats come late, and an election takes longer, when it is this path that counts",
+      consequence: "heartbeats arrive late and elections take longer when they depend on this path",
       remedy: `ping and mtr between the hosts of ${member.name} and ${to}; is a host or a switch overloaded?`,
     },
   ];

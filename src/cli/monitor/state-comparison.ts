@@ -1,25 +1,25 @@
-/** What a member said of its state at the slot at which all are compared. */
+/** A member's state hash at the compared slot. */
 export interface HashedMember {
   readonly name: string;
-  /** Undefined: it said nothing of that slot. */
+  /** Undefined if the member reported no hash for that slot. */
   readonly hash: number | undefined;
 }
 
 /**
- * `equal` to what a majority of the members has, or not; `unconfirmed`: no majority has the same. `unknown`: it did
- * not tell its hash.
+ * `equal` and `differs` are relative to the majority's hash. `unconfirmed`: no hash has a majority. `unknown`: the
+ * member reported none.
  */
 export type Verdict = "equal" | "differs" | "unconfirmed" | "unknown";
 
 export interface Comparison {
   readonly verdicts: ReadonlyMap<string, Verdict>;
-  /** Whether two members have different hashes, whoever is right. */
+  /** Whether any two members have different hashes. */
   readonly differs: boolean;
-  /** Whether a majority has the same, and nobody is left out. */
+  /** Whether a majority agrees and every member reported a hash. */
   readonly isComplete: boolean;
 }
 
-/** Holds the members' hashes at one slot against each other. */
+/** Compares the members' hashes at one slot. */
 export function compareStates(members: readonly HashedMember[]): Comparison {
   const counts = new Map<number, number>();
   for (const { hash } of members) if (hash !== undefined) counts.set(hash, (counts.get(hash) ?? 0) + 1);

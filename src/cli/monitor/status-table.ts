@@ -23,7 +23,7 @@ const HEADER = [
   "ALARMS",
 ];
 
-/** The members as people read them: one row each; leader, lease and ballot as each of them says, RTT and loss as the leader measures them. */
+/** One row for each member. Each reports its own leader, lease and ballot; RTT and loss are measured by the leader. */
 export function statusTable(members: readonly Surveyed[], columns?: number): string {
   const leader = leaderOf(members)?.status;
   const newest = Math.max(0, ...members.map(({ status }) => status?.chosen ?? 0));
@@ -61,7 +61,7 @@ function row(member: Surveyed, leader: NodeStatus | undefined, newest: number): 
   ];
 }
 
-/** How long the lease is that it leads under; `none` for a leader that should have one, and has not. */
+/** The length of the leader's lease, or `none` if leases are enabled but it holds none. */
 function leaseOf({ role, leased, leaderLeaseMs }: NodeStatus): string {
   if (role !== "leader" || leaderLeaseMs === 0) return "-";
   return leased ? showDuration(leaderLeaseMs) : "none";

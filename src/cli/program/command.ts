@@ -11,13 +11,13 @@ export class Arguments {
   readonly #values: Readonly<Record<string, unknown>>;
   readonly #reveal: (word: string) => string;
 
-  /** `reveal` gives the word as it was typed for one as it was parsed. */
+  /** `reveal` maps a parsed word back to the word that was typed. */
   constructor(values: Readonly<Record<string, unknown>>, reveal: (word: string) => string = (word) => word) {
     this.#values = values;
     this.#reveal = reveal;
   }
 
-  /** The same arguments, but for one of them. */
+  /** Returns a copy with one argument replaced. */
   with(name: string, value: string): Arguments {
     return new Arguments({ ...this.#values, [name]: value }, this.#reveal);
   }
@@ -35,7 +35,7 @@ export class Arguments {
     throw usageError(`--${name} is given more than once, or without a value`);
   }
 
-  /** The path of a file or directory that is to be made or read. */
+  /** A file or directory path, checked for common typing mistakes. */
   optionalPath(name: string): string | undefined {
     const path = this.optionalText(name);
     return path === undefined ? undefined : checkedPath(path, `--${name}`);
@@ -46,7 +46,7 @@ export class Arguments {
     return Array.isArray(value) ? value.map((word) => this.#reveal(String(word))) : [];
   }
 
-  /** Whether it was given; an option that is a yes or no: whether it is a yes. */
+  /** Whether the option was given. A boolean option must also be true. */
   has(name: string): boolean {
     return this.#values[name] !== undefined && this.#values[name] !== false;
   }
@@ -65,25 +65,25 @@ export class Arguments {
   }
 }
 
-/** What the lines of a script, or of what is typed at the prompt, have in common. */
+/** State shared by the commands of one script or prompt session. */
 export interface Session {
   readonly clients: SharedClients;
-  /** Of this line alone: Ctrl-C cancels it, and not the session. */
+  /** Aborted when Ctrl-C cancels this command. The session continues. */
   readonly interrupt: AbortSignal;
 }
 
-/** One run of a command. `argv` is what was typed, to repeat it in advice. */
+/** One run of a command. `argv` is kept so that advice can quote the command line. */
 export interface Run {
   readonly args: Arguments;
   readonly terminal: Terminal;
   readonly argv: readonly string[];
-  /** That this command is a line of; absent: it is all that its process does. */
+  /** The script or prompt session this command belongs to, if any. */
   readonly session?: Session;
 }
 
 /** A verb of a program, a group of verbs when it has `commands`, or both. */
 export interface Command {
-  /** As yargs takes it: `get <key>`. */
+  /** In yargs syntax: `get <key>`. */
   readonly usage: string;
   readonly aliases?: readonly string[];
   readonly describe: string;
@@ -95,12 +95,12 @@ export interface Command {
   readonly run?: (run: Run) => Promise<Result | ExitCode>;
 }
 
-/** The verb itself, without what follows it. */
+/** The verb without its arguments. */
 export function nameOf(command: Command): string {
   return command.usage.split(" ", 1)[0] ?? command.usage;
 }
 
-/** The command of this name, or of this other name for it. */
+/** Finds a command by name or alias. */
 export function commandOf(commands: readonly Command[], word: string): Command | undefined {
   return commands.find((command) => nameOf(command) === word || command.aliases?.includes(word) === true);
 }

@@ -6,28 +6,25 @@ import { knownArgument, knownOption } from "./known-words.ts";
 export const SHELLS = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** What a completion needs to know of a program. */
+/** The parts of a program that completion needs. */
 export interface Completable {
   readonly name: string;
   readonly commands: readonly Command[];
   readonly options: Readonly<Record<string, Options>>;
 }
 
-/** The command lines that end with one command: the program itself, a group or a verb. */
+/** A position in the command tree: the program itself, a group or a verb. */
 interface Place {
   /** `dev up`; empty for the program itself. */
   readonly path: string;
-  /** What may follow that is no option. */
+  /** The words that may follow, other than options. */
   readonly words: readonly string[];
   readonly options: Readonly<Record<string, Options>>;
-  /** Whether a cluster knows what may stand there. */
+  /** Whether the candidates must be fetched from a cluster. */
   readonly isAsked: boolean;
 }
 
-/**
- * A script that teaches `shell` the program's verbs, options and choices, to be sourced. Where it knows
- * nothing, the shell completes names of files.
- */
+/** Returns a script that completes the program's verbs, options and choices in `shell`. It falls back to file names. */
 export function completionScript(program: Completable, shell: Shell): string {
   const title = `# Completion of ${program.name} for ${shell}: source it at the start of a shell.`;
   return `${[title, ...partFor(program, shell)].join("\n")}\n`;
@@ -44,7 +41,7 @@ function partFor(program: Completable, shell: Shell): readonly string[] {
   }
 }
 
-/** A function that prints what may stand under the cursor, whose word is $1; $2 and on are those before it. */
+/** A shell function that prints the candidates. $1 is the word under the cursor; the preceding words follow from $2. */
 function candidates({ name, commands, options }: Completable): readonly string[] {
   const standard = { ...STANDARD_OPTIONS, ...options };
   const root: Place = { path: "", words: wordsOf(commands), options: standard, isAsked: false };
@@ -66,14 +63,14 @@ function candidates({ name, commands, options }: Completable): readonly string[]
     "  esac",
     '  case "$at $cursor" in',
     ...places.map(({ path, options }) => `    '${path} '-*) echo '${flagsOf(options).join(" ")}' ;;`),
-    // A pattern takes any further words, so a verb comes before its group.
+    // A pattern matches any further words, so a verb must come before its group.
     ...places.toReversed().map((place) => `    '${place.path} '*) ${actOf(place)} ;;`),
     "  esac",
     "}",
   ];
 }
 
-/** What a cluster has to be asked for, the program asks for; without one, or too late, nothing is said. */
+/** The program fetches candidates from the cluster. It prints nothing if no cluster answers in time. */
 const ASK = '"$program" completion words -- "$@" "$cursor" 2>/dev/null';
 
 function actOf({ words, isAsked }: Place): string {
@@ -97,7 +94,7 @@ function placesOf(command: Command, above: Place): readonly Place[] {
   return [place, ...nested.flatMap((inner) => placesOf(inner, place))];
 }
 
-/** How a word leads from one place to the next. */
+/** The `case` branches that descend the command tree by one word. */
 function steps(command: Command, path: string): readonly string[] {
   const names = [nameOf(command), ...(command.aliases ?? [])];
   const here = below(path, command);
@@ -108,7 +105,7 @@ function steps(command: Command, path: string): readonly string[] {
   ];
 }
 
-/** What may follow an option that takes a value: its choices, or else nothing that is known here. */
+/** The `case` branches that complete the values of options. */
 function optionValues({ path, options }: Place): readonly string[] {
   return Object.entries(options)
     .filter(([, option]) => option.type === "string")
@@ -152,7 +149,7 @@ function zshPart({ name }: Completable): readonly string[] {
   ];
 }
 
-/** Fish has a syntax of its own for functions: the program is asked for everything. */
+/** Fish cannot share the shell function, so it asks the program for every candidate. */
 function fishPart({ name }: Completable): readonly string[] {
   const asked = `${name} completion words -- (commandline -opc)[2..-1] (commandline -ct) 2>/dev/null`;
   return [`complete -c ${name} -a '(${asked})'`];

@@ -1,6 +1,6 @@
 import type { ErrorCode, Failure } from "../../base/errors.ts";
 
-/** What a program's exit status means; `help exit-codes` prints it. */
+/** The exit statuses, as `help exit-codes` explains them. */
 export const EXIT_CODES = {
   done: 0,
   negative: 1,
@@ -22,7 +22,7 @@ type PassedOn = number & { readonly [brand]: "PassedOn" };
 
 export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES] | PassedOn;
 
-/** The status that a program which ran another one ends with: the other's. */
+/** Marks a child's exit status as this program's own. */
 export function passedOn(status: number): ExitCode {
   return status as PassedOn;
 }
@@ -31,16 +31,16 @@ export function passedOn(status: number): ExitCode {
 export const CLIENT_EXIT_TABLE = `CODE  MEANING                                                          RETRY
 0     done, yes
 1     a negative answer: key or lease absent, a condition that does not
-      hold, not the leader, no leader, a cluster that serves nobody,
+      hold, not the leader, no leader, a cluster that is not usable,
       states that differ                                                no
 2     usage error: the command line, an environment variable, or a
       request that is malformed or impossible                           no
-3     not connected, no quorum, time is up: surely not applied          yes
+3     not connected, no quorum, timeout: certainly not applied          yes
 4     outcome unknown: may have been applied; the message names the
       request id that makes repeating it safe                           with the id
 5     refused by the cluster: too large, no space, bad value, a
       revision that is compacted                                        after a fix
-7     a member is not well: health, is-healthy, doctor, check; a
+7     a member is unhealthy: health, is-healthy, doctor, check; a
       directory or file is damaged: inspect, recover, snapshot
 8     unsafe: it may cost the cluster its majority, or writes           no
 9     a local file, directory, socket or command                        after a fix
@@ -73,7 +73,7 @@ export const DAEMON_EXIT_TABLE = `CODE  MEANING                                 
       invariant; the last lines of the log say which                    yes
 `;
 
-/** Answers to what was asked, rather than errors. */
+/** These codes are negative answers rather than errors. */
 const NEGATIVE_CODES: readonly ErrorCode[] = [
   "condition_failed",
   "fenced",

@@ -4,7 +4,7 @@ import type { Command } from "./command.ts";
 import { commandOf } from "./command.ts";
 import { usageError } from "./program-error.ts";
 
-/** What a command line can name, as far as it matters here. */
+/** The parts of a program that declare options. */
 interface Described {
   readonly commands: readonly Command[];
   readonly options: Readonly<Record<string, Options>>;
@@ -12,14 +12,13 @@ interface Described {
 }
 
 const LONG = /^--([^=]+)=(.*)$/s;
-/** Of several letters the last one has the value; a number needs no sign before it. */
+/** In a group of short options the last one takes the value. A number needs no `=`. */
 const SHORT = /^-[A-Za-z]*([A-Za-z])(?:=|(?=\d))(.*)$/s;
 const STANDARD_FLAGS = ["help", "h", "version"];
 
 /**
- * The command line with what stands behind an option that is a yes or no (`--dry-run=yes`, `-y=0`) as `true` or
- * `false`: the option parser takes every other word for a no, and would delete what was only to be counted.
- * Throws a usage error for a word that means neither.
+ * Normalizes the values of boolean options (`--dry-run=yes`, `-y=0`) to `true` or `false`. yargs reads any other
+ * word as false, so a dry run would delete data. Throws a usage error for a value that is neither yes nor no.
  */
 export function withPlainFlags(program: Described, words: readonly string[]): readonly string[] {
   const flags = flagsOf(program, words);
@@ -33,7 +32,10 @@ export function withPlainFlags(program: Described, words: readonly string[]): re
   });
 }
 
-/** The places of the words `true` and `false` that follow such an option: each is its value, or an argument of the command. */
+/**
+ * The indexes of `true` and `false` after a boolean option. Each may be the option's value or a positional
+ * argument.
+ */
 export function placesBehindFlags(program: Described, words: readonly string[]): ReadonlySet<number> {
   const flags = flagsOf(program, words);
   const isFlag = (word = ""): boolean =>
@@ -43,7 +45,7 @@ export function placesBehindFlags(program: Described, words: readonly string[]):
   );
 }
 
-/** The names, long and short, of the options of the called command that take no value. */
+/** The long and short names of the called command's boolean options. */
 function flagsOf(program: Described, words: readonly string[]): ReadonlySet<string> {
   const options = [program.options, program.bareOptions ?? {}];
   let commands = program.commands;

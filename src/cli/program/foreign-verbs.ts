@@ -1,4 +1,4 @@
-/** What users of redis-cli, etcdctl, consul and a shell type, or of kvd's other program, and what they mean here. */
+/** Maps commands of redis-cli, etcdctl, consul, the shell and kvd's other programs to their equivalents here. */
 const MEANT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   kvcli: {
     auth: "kvcli --key-file FILE ...",
@@ -28,7 +28,7 @@ const MEANT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     monitor: "kvcli watch --prefix ''",
     mset: "kvcli mput KEY=VALUE KEY=VALUE",
     msetnx: "kvcli txn 'if absent(KEY) then put KEY VALUE'",
-    persist: "kvcli put KEY VALUE, which stays without --ttl",
+    persist: "kvcli put KEY VALUE; without --ttl the key never expires",
     pexpire: "kvcli touch KEY 500ms",
     psetex: "kvcli put KEY VALUE --ttl 500ms",
     psubscribe: "kvcli watch --prefix PREFIX",
@@ -67,7 +67,7 @@ const MEANT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   kvd: { run: "kvd start", serve: "kvd start", server: "kvd start" },
 };
 
-/** The command line that a word of another program stands for; undefined when none is known. */
+/** Returns the equivalent of another program's command, if one is known. */
 export function meantBy(word: string, program: string): string | undefined {
   const known = MEANT[program] ?? {};
   const name = word.toLowerCase();

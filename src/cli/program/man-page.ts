@@ -3,9 +3,8 @@ import { VERSION } from "../version.ts";
 import type { Command } from "./command.ts";
 import type { Completable } from "./completion.ts";
 
-/** What a manual page is made of, besides the program itself. */
 export interface ManPageOptions {
-  /** 1: for everybody; 8: for whoever looks after a machine. */
+  /** 1 for user commands, 8 for administration commands. */
   readonly section: 1 | 8;
   /** Other pages, as `kvadm(8)`. */
   readonly seeAlso: readonly string[];
@@ -17,7 +16,7 @@ interface Documented extends Completable {
   readonly exitTable: string;
 }
 
-/** The program's manual page in the language of man(7), from the data that its help is made of. */
+/** Renders the program's manual page in man(7) format, from the same data as its help. */
 export function manPage(program: Documented, { section, seeAlso }: ManPageOptions): string {
   const { name, describe, commands, options, examples, exitTable } = program;
   const lines = [
@@ -80,12 +79,12 @@ function describeExamples(name: string, examples: NonNullable<Command["examples"
   ]);
 }
 
-/** Lines as they stand. */
+/** Lines that the formatter must not reflow. */
 function verbatim(lines: readonly string[]): readonly string[] {
   return [".nf", ...lines.map(sentence), ".fi"];
 }
 
-/** Text at the start of a line, where a dot or an apostrophe would be an order to the formatter. */
+/** Protects the start of a line, where the formatter would read a dot or apostrophe as a request. */
 function sentence(text: string): string {
   return `\\&${escaped(text)}`;
 }

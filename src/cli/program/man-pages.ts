@@ -11,7 +11,7 @@ const PAGES = [
   { program: KVLAB, section: 1 },
 ] as const;
 
-/** The text of every program's manual page by the name of its file, such as `kvd.8`. */
+/** Every program's manual page, keyed by file name such as `kvd.8`. */
 export function manPages(): ReadonlyMap<string, string> {
   return new Map(
     PAGES.map(({ program, section }) => {

@@ -5,7 +5,7 @@ import { usageError } from "./program-error.ts";
 import type { Json, OutputFormat, Result, Text } from "./result.ts";
 import { OUTPUT_FORMATS } from "./result.ts";
 
-/** Flag before environment before what suits the verb. */
+/** The flag overrides the environment, which overrides the verb's default. */
 export function formatOf(run: Run, byDefault: OutputFormat): OutputFormat {
   const named = namedFormat(run);
   if (named === undefined) return byDefault;

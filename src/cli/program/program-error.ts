@@ -10,7 +10,7 @@ export interface ProgramErrorOptions {
   readonly cause?: unknown;
 }
 
-/** Ends a program with one line on stderr for each thing that is wrong: what, why, and what to do. */
+/** Ends a program with one line on stderr for each problem: what happened, why, and what to do. */
 export class ProgramError extends Error {
   override readonly name = "ProgramError";
   readonly exitCode: ExitCode;
@@ -25,10 +25,10 @@ export class ProgramError extends Error {
   }
 }
 
-/** The advice when the outcome is unknown and no repetition under the same request id can succeed. */
-export const READ_AGAIN = "read the key to see what became of it";
+/** The advice when the outcome is unknown and a retry with the same request id cannot succeed. */
+export const READ_AGAIN = "read the key to see whether the change was applied";
 
-/** There is no such thing: said with what the other surfaces say of it, since nothing was changed. */
+/** The error for a missing key or lease. It carries the same fields as in the library and over HTTP. */
 export function notFound(
   what: string,
   details: Readonly<Record<string, unknown>> = {},

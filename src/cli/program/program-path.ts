@@ -2,8 +2,8 @@ import { realpathSync } from "node:fs";
 import { delimiter, dirname, join, resolve } from "node:path";
 
 /**
- * How the program `name` is called in this shell: by its name when that is on the path and stands for the one beside the
- * running program, else by its file, from a clone as `bin/NAME`.
+ * Returns the command that starts the sibling program `name`: its bare name if PATH resolves to it, `bin/NAME` in a
+ * clone, and otherwise its full path.
  */
 export function programPath(name: string, searchPath = ""): string {
   const own = join(dirname(realpathOf(process.argv[1] ?? "") ?? ""), name);

@@ -19,7 +19,7 @@ import { printResult } from "./output.ts";
 import { ProgramError, READ_AGAIN, usageError } from "./program-error.ts";
 import { ShieldedWords } from "./shielded-words.ts";
 
-/** A program as data: yargs is told about it in one place, and nearest names are looked up in it. */
+/** A program as data, used for parsing, help and suggestions. */
 export interface Program {
   readonly name: string;
   readonly describe: string;
@@ -27,15 +27,15 @@ export interface Program {
   readonly options: NonNullable<Command["options"]>;
   readonly examples: NonNullable<Command["examples"]>;
   readonly exitTable: string;
-  /** Runs without a verb, when the program can. */
+  /** Runs when no verb is given. */
   readonly bare?: NonNullable<Command["run"]>;
-  /** Options of the program without a verb alone. */
+  /** Options that apply only when no verb is given. */
   readonly bareOptions?: NonNullable<Command["options"]>;
 }
 
 /**
- * Runs one command line to its exit status, as a line of a session if there is one. Nothing is thrown:
- * every error became a line on stderr.
+ * Runs one command line, optionally within a session, and returns its exit status. Never throws: errors are
+ * reported on stderr.
  */
 export async function runProgram(
   described: Program,
@@ -59,7 +59,7 @@ export async function runProgram(
   }
 }
 
-/** The parser shows the general help for a command that there is not. */
+/** Without this check, yargs shows the general help for an unknown command. */
 function refuseUnknownTopic(program: Program, topic: readonly string[]): void {
   let commands: readonly Command[] | undefined = program.commands;
   for (const word of topic) {
@@ -73,7 +73,7 @@ function refuseUnknownTopic(program: Program, topic: readonly string[]): void {
 }
 
 interface Surroundings extends Omit<Run, "args" | "argv"> {
-  /** Places of words that are arguments, whatever they look like. */
+  /** Indexes of words that are positional arguments, whatever they look like. */
   readonly literal?: ReadonlySet<number>;
 }
 
@@ -95,7 +95,7 @@ async function parseAndRun(
   let arguable: ReadonlySet<number> = new Set();
   parser.fail((message, error) => {
     if (error instanceof ProgramError) throw error;
-    // `put k --if-absent true`: the word behind the option is the argument that is missing.
+    // In `put k --if-absent true`, the word after the option is the missing argument.
     if (literal === undefined && MISSING_ARGUMENT.test(message)) arguable = placesBehindFlags(program, argv);
     throw usageError(explain(program, argv, message ?? error?.message ?? "cannot be understood"));
   });
@@ -116,7 +116,7 @@ async function parseAndRun(
   return EXIT_CODES.done;
 }
 
-/** The names of the called command as they are written: some type GET. */
+/** Lowercases command names, so that GET works too. */
 function withPlainVerbs(all: readonly Command[], words: readonly string[]): readonly string[] {
   let commands = all;
   return words.map((word) => {
@@ -189,7 +189,7 @@ function describe(program: Program): Argv {
   return parser;
 }
 
-/** Without a value, each that takes one is refused: it would be taken for one that is empty. */
+/** Makes string options require a value. yargs would otherwise treat a missing value as empty. */
 function needingValues(options: Program["options"]): Program["options"] {
   return Object.fromEntries(
     Object.entries(options).map(([name, option]) => [
@@ -199,7 +199,7 @@ function needingValues(options: Program["options"]): Program["options"] {
   );
 }
 
-/** The same option or argument, whose choices may be typed in any case. */
+/** Makes the choices of an option or argument case-insensitive. */
 function inAnyCase<Described extends Pick<Options, "choices" | "coerce">>(described: Described): Described {
   const { choices } = described;
   if (choices === undefined) return described;
@@ -231,7 +231,7 @@ function addCommand(parser: Argv, command: Command): void {
   );
 }
 
-/** The parser's complaint in this program's words: what is wrong, and what was probably meant. */
+/** Rewrites a yargs error to say what is wrong and what was probably meant. */
 function explain(program: Program, argv: readonly string[], message: string): string {
   const help = helpOn(program, argv[0]);
   const missing = MISSING_ARGUMENT.exec(message);
@@ -246,7 +246,7 @@ function explain(program: Program, argv: readonly string[], message: string): st
   return explainUnknown(program, argv, { wanted: (unknown[1] ?? "").split(", ")[0] ?? "", help });
 }
 
-/** The advice to read the help of the command, when it is one, else of the program. */
+/** Points to the help of the command `word`, or of the program if there is no such command. */
 function helpOn(program: Program, word = ""): string {
   const command = commandOf(program.commands, word) === undefined ? "" : `${word} `;
   return `see ${program.name} ${command}--help`;
@@ -257,29 +257,29 @@ interface Unknown {
   readonly help: string;
 }
 
-/** A `*` that is not quoted becomes the names of the files here. */
-const GLOB_HINT = "it is the name of a file here: put a * in quotes, or the shell replaces it";
+/** The shell expands an unquoted `*` to file names. */
+const GLOB_HINT = "it names a local file: put a * in quotes, or the shell expands it";
 
 function explainUnknown(program: Program, argv: readonly string[], { wanted, help }: Unknown): string {
   const path = pathOf(program.commands, argv);
   const command = path.at(-1);
   if (command?.usage.includes("[command..]") === true && !argv.includes("--")) {
     const [name = "NAME", ...others] = argv.slice(path.length);
-    return `the command stands behind a --: ${[program.name, ...path.map(nameOf), name, "--", ...others].join(" ")}`;
+    return `put -- before the command: ${[program.name, ...path.map(nameOf), name, "--", ...others].join(" ")}`;
   }
   const isFlag = argv.some(
     (word) => word.startsWith("-") && word.replace(/^-+/, "").split("=")[0] === wanted,
   );
   if (isFlag) {
     const flags = flagNames(program);
-    if (flags.includes(wanted)) return `the option ${dashed(wanted)} does not go with this verb; ${help}`;
+    if (flags.includes(wanted)) return `the option ${dashed(wanted)} does not apply to this verb; ${help}`;
     const nearest = nearestName(wanted, flags);
     return `unknown option ${dashed(wanted)}; ${nearest === undefined ? help : `did you mean --${nearest}?`}`;
   }
   if (command !== undefined && command.commands === undefined)
     return `'${wanted}' is one argument too many: ${usageOf(program, path)}; ${existsSync(wanted) ? GLOB_HINT : help}`;
   const meant = path.length === 0 ? meantBy(wanted, program.name) : undefined;
-  if (meant !== undefined) return `unknown command '${wanted}'; here it is: ${meant}`;
+  if (meant !== undefined) return `unknown command '${wanted}'; use: ${meant}`;
   const paths = allPaths(program.commands);
   const nearest = nearestName(wanted.toLowerCase(), [...paths.keys()]);
   const hint =
@@ -287,14 +287,14 @@ function explainUnknown(program: Program, argv: readonly string[], { wanted, hel
   return `unknown command '${wanted}'; ${hint}`;
 }
 
-/** Names the argument that is not there. */
+/** Names the missing argument. */
 function explainMissing(program: Program, argv: readonly string[], given: number): string {
   const path = pathOf(program.commands, argv);
   const name = path.at(-1)?.usage.match(/(?<=<)\w+/g)?.[given] ?? "an";
   return `${usageOf(program, path)}: the ${name} argument is missing; ${helpOn(program, argv[0])}`;
 }
 
-/** The groups and the verb that the words name, from the outermost on. */
+/** The groups and the verb that the words name, outermost first. */
 function pathOf(commands: readonly Command[], words: readonly string[]): readonly Command[] {
   const [word = "", ...others] = words;
   const found = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
@@ -323,7 +323,7 @@ function flagNames(program: Program): readonly string[] {
   return [...names];
 }
 
-/** How each command is reached, by all of its names. */
+/** Maps every command name and alias to its path in the command tree. */
 function allPaths(
   commands: readonly Command[],
   above: readonly Command[] = [],
@@ -348,7 +348,7 @@ interface Explained {
   readonly json: Readonly<Record<string, unknown>>;
 }
 
-/** Says on stderr what went wrong with `argv`, and gives the exit status for it. */
+/** Reports the error on stderr and returns its exit status. */
 export function reportError(program: Program, error: unknown, { argv, terminal }: Reported): ExitCode {
   const explained = explainError(program, error, argv);
   const isJson = /(?:^|\s)(?:-o|--output)[= ]?jsonl?(?:\s|$)/i.test(argv.join(" "));
@@ -390,7 +390,7 @@ function explainFailure(program: Program, error: KvdError, argv: readonly string
   return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };
 }
 
-/** The same command line under `requestId`, which stands before a `--`: what follows one is no option. */
+/** Sets `--request-id` in a command line. It must come before any `--`, which ends the options. */
 function withRequestId(argv: readonly string[], requestId: string): readonly string[] {
   const kept: string[] = [];
   for (let index = 0; index < argv.length; index++) {

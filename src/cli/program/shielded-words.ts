@@ -1,11 +1,11 @@
 const MARK = "\u0001";
 
 /**
- * A command line in which the words that stand for themselves are hidden from the option parser: all that
- * follow a `--`, a lone `-`, which would be taken for an option without a name, and those at the places `literal`.
+ * Hides literal words from the option parser: everything after `--`, a lone `-` (which it would read as a nameless
+ * option), and the words at the indexes in `literal`.
  */
 export class ShieldedWords {
-  /** What the parser is given. */
+  /** The words to give to the parser. */
   readonly words: readonly string[];
   readonly #argv: readonly string[];
 
@@ -20,7 +20,7 @@ export class ShieldedWords {
     });
   }
 
-  /** The word behind one that the parser gave back. */
+  /** Maps a word from the parser back to the original. */
   reveal(word: string): string {
     if (!word.startsWith(MARK)) return word;
     return this.#argv[Number(word.slice(MARK.length))] ?? word;

@@ -102,7 +102,7 @@ export interface Suspension {
   release(): void;
 }
 
-/** Whether Ctrl-C ended the work, which is told of it. */
+/** Runs `work` with a promise that Ctrl-C resolves. Returns whether Ctrl-C was pressed. */
 export async function untilInterrupted(
   work: (interrupt: Promise<"interrupted">) => Promise<void>,
 ): Promise<boolean> {
@@ -114,7 +114,7 @@ export async function untilInterrupted(
       resolve("interrupted");
     };
   });
-  // A second Ctrl-C finds no listener any more, and ends the program at once.
+  // A second Ctrl-C finds no listener and ends the program at once.
   process.once("SIGINT", onSignal);
   try {
     await work(interrupt);
@@ -125,8 +125,8 @@ export async function untilInterrupted(
 }
 
 /**
- * Takes the signals by which log rotation asks for new files, which a node does not have: by itself SIGHUP would end it, and
- * SIGUSR1 would have Node listen for a debugger. Resolves when SIGHUP means that the node's terminal is gone.
+ * Ignores the signals of log rotation, since a node has no log files to reopen. By default SIGHUP would kill it and
+ * SIGUSR1 would open Node's debugger. Resolves if a SIGHUP means that the node's terminal was closed.
  */
 export function ignoreRotation(log: Log): Promise<NodeJS.Signals> {
   onSignals(["SIGUSR1", "SIGUSR2"], (signal) => log("info", "signal_ignored", { signal }));

@@ -20,23 +20,23 @@ import type { StoppedNode } from "./stopped-nodes.ts";
 
 export interface RecoveryDeps {
   readonly crypto: Crypto;
-  /** A directory that is made, and removed at the end whatever happens: it takes the room of the state twice. */
+  /** A temporary directory, always removed at the end. It needs twice the size of the state. */
   readonly scratch: string;
-  /** Called once, when all that is left to do is to write it. */
+  /** Called once, when the snapshot is ready to be written. */
   readonly createFile: () => Promise<WholeFile>;
-  /** `fraction` of what is being done, 0..1. */
+  /** `fraction` is the progress of the current stage, 0 to 1. */
   readonly onProgress: (fraction: number, what: string) => void;
   readonly signal: AbortSignal;
-  /** Says why the scratch directory cannot be used any more, and ends the process. */
+  /** Reports a failure of the scratch directory and ends the process. */
   readonly fatal: Fatal;
 }
 
-/** The log of a member does not lead to what its digest says: one of the two is not what was chosen. */
+/** A member's log does not match its digest, so one of them differs from what was chosen. */
 export class WrongDigestError extends Error {
   override readonly name = "WrongDigestError";
 }
 
-/** What the course is taken by. */
+/** The selected course and its inputs. */
 export interface Taken {
   readonly course: Course;
   readonly salvage: Salvage;
@@ -44,15 +44,15 @@ export interface Taken {
 }
 
 /**
- * Makes a state of the base of the course, takes it on by what the logs hold up to its end, and writes the snapshot
- * of that to the file. Rejects with UnsoundBaseError or SnapshotFileError when the base is damaged, with
- * UnequalValuesError or WrongDigestError when the logs contradict it or each other.
+ * Builds a state from the course's base, replays the logs to its end, and writes a snapshot to the file. Rejects
+ * with UnsoundBaseError or SnapshotFileError if the base is damaged, and with UnequalValuesError or
+ * WrongDigestError if the logs contradict it or each other.
  */
 export async function writeRecovered(taken: Taken, deps: RecoveryDeps): Promise<SnapshotManifest> {
   const { crypto, scratch, signal, fatal } = deps;
   const [first] = taken.survivors;
   assert(first !== undefined, "a course has a directory");
-  // Not with its parents, as the making of a data directory would: a name that was mistyped makes nothing.
+  // Parent directories are not created, so that a mistyped path leaves nothing behind.
   await local(scratch, () => mkdir(scratch, { mode: 0o700 }));
   try {
     const founding = watched(taken.course.base.founding, deps);
@@ -80,7 +80,7 @@ export async function writeRecovered(taken: Taken, deps: RecoveryDeps): Promise<
   }
 }
 
-/** The scratch directory passes for one of this member's; nobody ever starts it. */
+/** The scratch directory borrows this member's identity. It is never started as a node. */
 function foundingIdentity({ clusterId, node, incarnation, genesis, joined }: Identity) {
   const founding = { clusterId, node, incarnation, genesis };
   return joined === undefined ? founding : { ...founding, joined };
@@ -153,7 +153,7 @@ async function save(storage: Storage, manifest: SnapshotManifest, deps: Recovery
       const chunk = storage.snapshots(GROUP_ZERO).readChunk(index);
       if (chunk === undefined) {
         const message =
-          "the snapshot in the scratch directory was damaged at once: look at this disk (dmesg)";
+          "the snapshot in the scratch directory was damaged right after writing: check this disk (dmesg)";
         throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file" });
       }
       await file.write(writer.chunk(chunk));

@@ -6,14 +6,14 @@ import type { Course, LastWrite, RecoveryPlan } from "./recovery-plan.ts";
 import { isAmong } from "./recovery-plan.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
-/** A plan, the course that is taken, and when its last batch was made. */
+/** A plan, the selected course, and the time of its last batch. */
 export interface Recovery {
   readonly plan: RecoveryPlan;
   readonly course: Course;
   readonly lastWrite: LastWrite | undefined;
 }
 
-/** For a program. */
+/** Describes a recovery as JSON. */
 export function recoveryFields(recovery: Recovery): Readonly<Record<string, unknown>> {
   const { plan, course, lastWrite } = recovery;
   const { survivors, membership } = plan;
@@ -52,7 +52,7 @@ export function recoveryFields(recovery: Recovery): Readonly<Record<string, unkn
   };
 }
 
-/** For people. */
+/** Describes a recovery as text. */
 export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
   const { plan, course, lastWrite } = recovery;
   const { survivors, membership } = plan;
@@ -87,15 +87,15 @@ function directoryLines({ path, name, log, faults }: StoppedNode, { plan }: Reco
 function lastWriteText({ wallMs, stampMs }: LastWrite): string {
   return wallMs === undefined
     ? `${timeText(stampMs)} in cluster time`
-    : `${timeText(wallMs)} by the clock of who led`;
+    : `${timeText(wallMs)} by the leader's clock`;
 }
 
 function acceptedText(chosen: number, end: number): string {
   if (end === chosen) return "nothing beyond";
-  return `${slotsText(chosen, end)}: not known to be chosen, and taken, since they may have been acknowledged`;
+  return `${slotsText(chosen, end)}: not known to be chosen, but included because they may have been acknowledged`;
 }
 
-/** A line each. */
+/** One line for each kind of possible loss. */
 function lossesOf({ plan, course }: Recovery): readonly string[] {
   const names = plan.survivors.map(({ name }) => name).join(" and ");
   const { chosen, end, stop, beyond, chosenBeyond, doubtful } = course;
@@ -116,7 +116,7 @@ function lossesOf({ plan, course }: Recovery): readonly string[] {
   return losses;
 }
 
-/** Those in [from, end), of which there is one at least. */
+/** Names the slots of the non-empty range [from, end). */
 function slotsText(from: number, end: number): string {
   return end - from === 1 ? `slot ${from}` : `slots ${from} to ${end - 1}`;
 }

@@ -7,28 +7,28 @@ import { decodeBatch } from "../../wire/command-codec.ts";
 import { MEMBERSHIP_CODEC } from "../../wire/membership-codec.ts";
 import type { Base, StoppedNode } from "./stopped-nodes.ts";
 
-/** A base, and how far the logs lead from it. */
+/** A base state, and how far the logs can be replayed from it. */
 export interface Course extends Reach {
   readonly base: Base;
 }
 
-/** When the last batch that is there was made. */
+/** The time of the last recovered batch. */
 export interface LastWrite {
-  /** By the wall clock of who led, ms since 1970; undefined when no log has the batch any more. */
+  /** The leader's wall clock, in ms since 1970. Undefined if no log still has the batch. */
   readonly wallMs: number | undefined;
   /** Cluster time, ms. */
   readonly stampMs: number;
 }
 
-/** What can be recovered from some directories. */
+/** The ways to recover from a set of directories. */
 export interface RecoveryPlan {
   readonly survivors: readonly StoppedNode[];
   readonly salvage: Salvage;
-  /** The best first: the one that leads farthest, with the least to replay; empty when nothing can be recovered. */
+  /** Best first: the course that reaches furthest with the least replay. Empty if nothing can be recovered. */
   readonly courses: readonly Course[];
-  /** Of the cluster that is lost, as far as the directories know. */
+  /** The lost cluster's membership, as far as the directories know it. */
   readonly membership: Membership;
-  /** Names of the voters whose directories are there and sound, if they are a majority: they need only be started. */
+  /** The voters with intact directories, if they form a majority. Starting them is then enough. */
   readonly majority: readonly string[] | undefined;
 }
 
@@ -38,7 +38,7 @@ export function planRecovery(survivors: readonly StoppedNode[]): RecoveryPlan {
   const courses = survivors
     .flatMap(({ bases }) => bases)
     .map((base): Course => ({ ...salvage.reach(base.founding.mark.watermark), base }))
-    // An empty cluster is not what is left of one that was in use.
+    // An empty state is not a recovery of a cluster that was in use.
     .filter(({ end }) => end > slot(1) || isUnused)
     .toSorted((left, right) => right.end - left.end || watermarkOf(right) - watermarkOf(left));
   const membership = membershipOf(survivors, salvage);
@@ -54,7 +54,7 @@ export function isAmong(survivors: readonly StoppedNode[], { id }: Member): bool
   return survivors.some(({ log }) => log.identity.node === id);
 }
 
-/** Of the logs' last batch before the end, else of the state; undefined when no time had begun. */
+/** The time of the last batch in the logs, or else of the state. Undefined if cluster time never started. */
 export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: Course): LastWrite | undefined {
   for (let at = slot(end - 1); isHeld(salvage, at); at = offsetSlot(at, -1)) {
     const value = salvage.read(at);
@@ -74,7 +74,7 @@ function watermarkOf({ base }: Course): Slot {
   return base.founding.mark.watermark;
 }
 
-/** As the log that has learned most knows it, with what was accepted since. */
+/** The membership in the most advanced log, plus the changes accepted since. */
 function membershipOf(survivors: readonly StoppedNode[], salvage: Salvage): Membership {
   const [latest] = survivors.toSorted(
     (left, right) => right.log.recovered.learned - left.log.recovered.learned,

@@ -9,20 +9,20 @@ import { ProgramError } from "../program/program-error.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 
 const EXIT_BY_CODE: Readonly<Record<SnapshotFileCode, ExitCode>> = {
-  // A flipped bit in its first bytes makes it one of these, too.
+  // A flipped bit in the first bytes of a snapshot also causes this.
   not_a_snapshot: EXIT_CODES.unhealthy,
   other_format: EXIT_CODES.unsafe,
   damaged: EXIT_CODES.unhealthy,
 };
 
-/** What is wrong with a snapshot's file as the program's last line; any other error is passed on as it is. */
+/** Converts a snapshot file error to a program error. Returns any other error unchanged. */
 export function snapshotProblem(error: unknown, file: string): unknown {
   if (!(error instanceof SnapshotFileError)) return error;
   const message = `${nameOf(file)}: ${error.message}`;
   return new ProgramError(message, { exitCode: EXIT_BY_CODE[error.code], code: error.code });
 }
 
-/** The pieces of the file, or of stdin when it is `-`; how much of it is read shows at the foot of the terminal. */
+/** Yields the file in chunks, or stdin for `-`, and shows progress on a terminal. */
 export async function* snapshotPieces(
   run: Run,
   file: string,
@@ -48,7 +48,7 @@ function nameOf(file: string): string {
   return file === "-" ? "standard input" : file;
 }
 
-/** What reading it says, when this cannot be told. */
+/** Undefined for a missing file; reading it will report the error. */
 function bytesOf(file: string): number | undefined {
   return statSync(file, { throwIfNoEntry: false })?.size;
 }

@@ -14,21 +14,21 @@ import { dataDirectoryProblem } from "../daemon/data-directory-problem.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
 
-/** A state that the recovered one may begin with. */
+/** A state that recovery can start from. */
 export interface Base {
   /** `state-1 of n1`. */
   readonly title: string;
   readonly founding: FoundingState;
 }
 
-/** The data directory of a stopped node, open for reading; nobody starts the node meanwhile. */
+/** A stopped node's data directory, open for reading and locked against a start. */
 export interface StoppedNode {
   readonly path: string;
   /** The node's name. */
   readonly name: string;
   readonly log: OfflineLog;
   readonly bases: readonly Base[];
-  /** What speaks against the directory, a line each. */
+  /** The directory's defects, one line each. */
   readonly faults: readonly string[];
 }
 
@@ -78,7 +78,7 @@ async function openSurvivor(
   return { path, name, log, bases, faults };
 }
 
-/** What the directory has of states, and the beginning if its log reaches back to it. */
+/** The directory's state and snapshots, plus the empty state if its log goes back to the first slot. */
 async function basesOf(
   { path, name, log }: Pick<StoppedNode, "path" | "name" | "log">,
   crypto: Crypto,
@@ -88,18 +88,18 @@ async function basesOf(
   const bases: Base[] = [];
   const state = await readStateOffline(path, log.stateNumber, crypto);
   if (state.kind === "unusable") {
-    faults.push(`${state.directory} is of no use: ${state.reason}`);
+    faults.push(`${state.directory} is unusable: ${state.reason}`);
   } else {
     const { mark } = state;
     const isOfLog = mark.watermark >= firstKept && mark.watermark <= learned;
     if (!isOfLog || (mark.watermark === learned && mark.digest !== digest)) {
-      faults.push(`${state.directory} is of no use: it does not belong to the log`);
+      faults.push(`${state.directory} is unusable: it does not belong to the log`);
     } else {
       const founding = stateBase(join(path, state.directory), mark, crypto);
       bases.push({ title: `${state.directory} of ${name}`, founding });
     }
   }
-  // Snapshots are made of the state.
+  // A fenced node's snapshots come from its wrong state.
   const snapshots = fenceOf(path) === undefined ? await readSnapshotsOffline(path, crypto) : [];
   for (const snapshot of snapshots) {
     const { clusterId, chunks, watermark } = snapshot.manifest;
@@ -116,13 +116,15 @@ async function basesOf(
   return bases;
 }
 
-/** One cluster, and each member once: of two copies one is old. */
+/** The directories must belong to different members of one cluster: one of two copies would be stale. */
 function refuseStrangers(one: StoppedNode, other: StoppedNode): void {
   const [left, right] = [one.log.identity, other.log.identity];
   if (!equalBytes(left.clusterId, right.clusterId))
-    throw usageError(`${one.path} and ${other.path} are of two clusters: name directories of one`);
+    throw usageError(
+      `${one.path} and ${other.path} belong to different clusters: name directories of only one`,
+    );
   if (left.node === right.node)
-    throw usageError(`${one.path} and ${other.path} are both of ${one.name}: name the later one alone`);
+    throw usageError(`${one.path} and ${other.path} both belong to ${one.name}: name only the newer one`);
 }
 
 function problemOf(error: unknown): unknown {

@@ -4,18 +4,18 @@ import type { Run } from "../program/command.ts";
 import type { Context } from "../settings/context-file.ts";
 import { contextNamed, readContexts } from "../settings/contexts.ts";
 
-/** A value, and what to call the place where it was said. */
-type Said = readonly [origin: string, value: string];
+/** A value and the name of its source, for messages. */
+type Sourced = readonly [origin: string, value: string];
 
-/** Which cluster a command is for, as it was said; undefined where it was not. */
+/** The cluster that a command addresses. Unspecified fields are undefined. */
 interface ClusterAccess {
-  readonly endpoints: Said | undefined;
-  readonly keyFile: Said | undefined;
+  readonly endpoints: Sourced | undefined;
+  readonly keyFile: Sourced | undefined;
 }
 
 /**
- * Flags win over the environment, and both over the context in use. The key of a context is for the endpoints of that
- * context: with others it counts only when `--context` names it.
+ * Flags override the environment, and both override the current context. A context's key is used with other
+ * endpoints only if `--context` names that context.
  */
 export async function accessOf(run: Run): Promise<ClusterAccess> {
   const { args, terminal } = run;
@@ -27,8 +27,12 @@ export async function accessOf(run: Run): Promise<ClusterAccess> {
     endpoints: [`context ${context?.name}`, context?.endpoints] as const,
     keyFile: [`context ${context?.name}`, context?.keyFile] as const,
   };
-  const inOrder = (flag: MaybeSaid, variable: MaybeSaid, remembered: MaybeSaid): Said | undefined =>
-    firstSaid(isNamed ? [flag, remembered, variable] : [flag, variable, remembered]);
+  const inOrder = (
+    flag: MaybeSourced,
+    variable: MaybeSourced,
+    remembered: MaybeSourced,
+  ): Sourced | undefined =>
+    firstSourced(isNamed ? [flag, remembered, variable] : [flag, variable, remembered]);
   return {
     endpoints: inOrder(
       ["--endpoints", args.optionalText("endpoints")],
@@ -43,13 +47,13 @@ export async function accessOf(run: Run): Promise<ClusterAccess> {
   };
 }
 
-/** The token that the command is to show; undefined for a plain cluster. Rejects with what is wrong with its file. */
+/** The token to authenticate with, or undefined for a plain cluster. Rejects if the key file is unusable. */
 export async function tokenOf(run: Run): Promise<string | undefined> {
   const { keyFile } = await accessOf(run);
   return keyFile && formatToken(readKeyFile(keyFile[1]));
 }
 
-/** The one that is named, or that is in use, if any. */
+/** The named context, or else the current one, if any. */
 async function contextOf({ args, terminal }: Run): Promise<Context | undefined> {
   const contexts = await readContexts(terminal);
   const flag = args.optionalText("context");
@@ -59,9 +63,9 @@ async function contextOf({ args, terminal }: Run): Promise<Context | undefined> 
   return contexts.all.find(({ name }) => name === contexts.current);
 }
 
-type MaybeSaid = readonly [origin: string, value: string | undefined];
+type MaybeSourced = readonly [origin: string, value: string | undefined];
 
-function firstSaid(places: readonly MaybeSaid[]): Said | undefined {
+function firstSourced(places: readonly MaybeSourced[]): Sourced | undefined {
   for (const [origin, value] of places) if (value !== undefined) return [origin, value];
   return undefined;
 }

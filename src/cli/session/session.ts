@@ -14,12 +14,12 @@ import { typedAddress } from "../syntax/member-address.ts";
 import { accessOf, tokenOf } from "./cluster-access.ts";
 
 const TIMEOUT_MS = 5_000;
-/** A person or script may repeat a change by its request id for this long. */
+/** A change can be retried under its request id for this long. */
 const REPEATABLE_MS = 10 * 60_000;
 
 /**
- * Runs `use` with a client made from the global options and the environment: the session's, or one of its
- * own that is closed afterwards.
+ * Runs `use` with a client configured by the global options and the environment. Outside a session, the client is
+ * closed afterwards.
  */
 export async function withClient<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
   const endpoints = await endpointsOf(run);
@@ -55,12 +55,12 @@ async function withShared<T>(
   }
 }
 
-/** What a command ends with that Ctrl-C has cancelled. */
+/** The error of a command that Ctrl-C cancelled. */
 export function interrupted(cause?: unknown): ProgramError {
   return new ProgramError("interrupted", { exitCode: EXIT_CODES.interrupted, code: "interrupted", cause });
 }
 
-/** Those that were said, or the default port of this host. */
+/** The configured endpoints, or the default port on this host. */
 export async function endpointsOf(run: Run): Promise<readonly Address[]> {
   const { endpoints } = await accessOf(run);
   if (endpoints === undefined) return [{ host: "127.0.0.1", port: DEFAULT_PORT }];
@@ -74,7 +74,10 @@ export async function endpointsOf(run: Run): Promise<readonly Address[]> {
   return addresses;
 }
 
-/** The client looks names up by itself, and again when they lead nowhere. When all are unknown, nothing is tried. */
+/**
+ * Fails early if no host name resolves. The client does its own lookups, and repeats them when a host is
+ * unreachable.
+ */
 async function refuseUnknownHosts(addresses: readonly Address[]): Promise<void> {
   const hosts = addresses.map(({ host }) => host);
   if (hosts.some((host) => isIP(host) !== 0)) return;
@@ -90,7 +93,7 @@ export function timeoutOf(run: Run): number {
   return namedTimeoutOf(run) ?? TIMEOUT_MS;
 }
 
-/** How long the command may take, ms, if that was said: of a verb that otherwise goes on for ever. */
+/** The timeout in ms, only if the user set one. For verbs that otherwise run longer than the default. */
 export function namedTimeoutOf(run: Run): number | undefined {
   const flag = run.args.optionalText("timeout");
   const text = flag ?? run.terminal.environment["KVD_TIMEOUT"];

@@ -3,8 +3,8 @@ import { openClient } from "../../client/open.ts";
 import type { ClientOptions } from "../../client/options.ts";
 
 /**
- * The clients that the commands of one session have together: one for each set of options, opened when it
- * is first needed. The owner closes them.
+ * The clients shared by the commands of a session: one for each set of options, opened on first use. The owner
+ * closes them.
  */
 export class SharedClients {
   readonly #clients = new Map<string, Promise<Client>>();
@@ -15,12 +15,12 @@ export class SharedClients {
     if (known !== undefined) return known;
     const opening = openClient(options);
     this.#clients.set(key, opening);
-    // One that cannot be opened now is tried anew by the next command.
+    // If opening fails, the next command tries again.
     opening.catch(() => this.#clients.delete(key));
     return opening;
   }
 
-  /** Ends whatever is under way; a later command opens a client anew. */
+  /** Cancels all pending requests. A later command opens a new client. */
   close(): void {
     for (const opening of this.#clients.values()) {
       opening.then(

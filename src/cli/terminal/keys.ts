@@ -1,4 +1,4 @@
-/** Of those that a terminal sends as several bytes. */
+/** Names of control keys and escape sequences. */
 const NAMED: Readonly<Record<string, string>> = {
   "\x03": "ctrl-c",
   "\x1a": "ctrl-z",
@@ -9,10 +9,10 @@ const NAMED: Readonly<Record<string, string>> = {
 };
 
 // A cursor or function key as terminals send them, or one character.
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what keys send
+// biome-ignore lint/suspicious/noControlCharactersInRegex: keys send control characters
 const KEY = /\x1b(?:\[[0-9;?]*[ -/]*[@-~]|O[@-~])|[\s\S]/gu;
 
-/** The keys that were pressed, by what came of them: a character as it is, or `left`, `right`, `ctrl-c`, `ctrl-z`. */
+/** Splits terminal input into keys: a plain character, or `left`, `right`, `ctrl-c`, `ctrl-z`. */
 export function keysOf(typed: string): readonly string[] {
   return (typed.match(KEY) ?? []).map((key) => NAMED[key] ?? key);
 }

@@ -7,17 +7,17 @@ import { EndSignals, onSignals, onSuspend } from "../program/signals.ts";
 import { ENTER_SCREEN, LEAVE_SCREEN, repainted } from "./screen.ts";
 import type { Terminal } from "./terminal.ts";
 
-/** Something that is looked at again and again. */
+/** The content of a live view, which is refreshed periodically. */
 export interface LiveSubject {
-  /** Finds out what is to be shown from now on. */
+  /** Fetches fresh data. */
   look(): Promise<void>;
-  /** What was found, as lines that each end in a line feed; at most so wide if it can be. */
+  /** Renders the latest data as newline-terminated lines, within `columns` if possible. */
   text(columns: number): string;
-  /** From the end of one look to the beginning of the next. */
+  /** The pause between two refreshes. */
   readonly periodMs: number;
-  /** What its own keys do, `s sort`; empty when it has none. */
+  /** The legend of its own keys, such as `s sort`. Empty if it has none. */
   readonly keys: string;
-  /** A key that is not one of every view. */
+  /** Handles a key that the view itself does not use. */
   onKey(key: string): void;
 }
 
@@ -26,14 +26,14 @@ type State =
   | { readonly kind: "paused" }
   | { readonly kind: "ended"; readonly status: ExitCode };
 
-/** Whether what is shown can be shown in place: on a terminal, but for those that cannot move their cursor. */
+/** Whether stdout is a terminal that can move its cursor. */
 export function canShowLive({ isOutputTty, environment }: Terminal): boolean {
   return isOutputTty && environment["TERM"] !== "dumb";
 }
 
 /**
- * Shows `subject` on a screen of its own until `q` is pressed, with status 0, or a signal comes, with its status. Rejects
- * when the first look fails; later a cluster that does not answer is shown as such. The terminal is left as it was found.
+ * Shows `subject` full-screen until `q` (status 0) or a signal (its status), then restores the terminal. Rejects if
+ * the first refresh fails; later failures are shown on the screen.
  */
 export async function showLive(terminal: Terminal, subject: LiveSubject): Promise<ExitCode> {
   await subject.look();
@@ -56,9 +56,9 @@ class LiveView {
   #wake: () => void = () => undefined;
   #suspension: Suspension | undefined;
   #state: State = { kind: "shown" };
-  /** Why the last look has found nothing. */
+  /** The reason the last refresh failed. */
   #problem: string | undefined;
-  /** Gives the keys back; undefined while the screen is not shown. */
+  /** Stops capturing keys. Undefined while the screen is not shown. */
   #release: (() => void) | undefined;
 
   constructor(terminal: Terminal, subject: LiveSubject) {
@@ -76,7 +76,7 @@ class LiveView {
   }
 
   async run(): Promise<ExitCode> {
-    // However this process ends: what it then says belongs on the screen that stays.
+    // Leave the alternate screen on any exit, so that the last messages stay visible.
     const endings = ["exit", "uncaughtExceptionMonitor"] as const;
     for (const event of endings) process.on(event, this.#leave);
     this.#suspension = onSuspend(this.#leave, () => this.#enter());
@@ -96,14 +96,14 @@ class LiveView {
     for (;;) {
       await this.#wait();
       if (this.#state.kind === "shown") await this.#look();
-      // Somebody may have pressed a key meanwhile.
+      // A key press may have changed the state meanwhile.
       const state = this.#state as State;
       if (state.kind === "ended") return state.status;
       this.#paint();
     }
   }
 
-  /** Until the next look is due, which it never is in a pause, or until the state changes. */
+  /** Waits until the next refresh is due or the state changes. No refresh is due while paused. */
   #wait(): Promise<void> {
     if (this.#state.kind === "ended") return this.#ended;
     return new Promise((resolve) => {
@@ -116,7 +116,7 @@ class LiveView {
     });
   }
 
-  /** Whoever presses `q` does not wait for members that do not answer. */
+  /** `q` must not wait for members that do not answer. */
   async #look(): Promise<void> {
     try {
       await Promise.race([this.#subject.look(), this.#ended]);
@@ -172,7 +172,7 @@ class LiveView {
   #tell(key: string): void {
     const { periodMs } = this.#subject;
     this.#subject.onKey(key);
-    // The next look may have been a long way off.
+    // Apply a new period at once: the old one may have been long.
     if (this.#subject.periodMs !== periodMs) this.#wake();
   }
 }

@@ -1,7 +1,4 @@
-/**
- * How many lines of a terminal with `columns` columns a text takes whose every line ends in a line feed:
- * a line longer than the terminal is wide goes on in the next one.
- */
+/** Counts the terminal rows that newline-terminated text takes when long lines wrap at `columns`. */
 export function physicalLines(text: string, columns: number): number {
   return text
     .split("\n")

@@ -1,10 +1,10 @@
 import type { Terminal } from "./terminal.ts";
 
 const BAR_COLUMNS = 24;
-/** In real time; more often than this nobody can read it. */
+/** Faster updates would be unreadable. */
 const EVERY_MS = 200;
 
-/** One line at the foot of a terminal's stderr that is written again and again; nothing at all elsewhere. */
+/** A status line on stderr that is rewritten in place. Prints nothing unless stderr is a terminal. */
 export class ProgressLine {
   readonly #terminal: Terminal;
   readonly #nowMs: () => number;
@@ -16,7 +16,7 @@ export class ProgressLine {
     this.#nowMs = nowMs;
   }
 
-  /** `fraction` of the work is done, 0..1; undefined when nobody knows. */
+  /** `fraction` is the share of the work that is done, 0 to 1, or undefined if unknown. */
   show(fraction: number | undefined, text: string): void {
     const nowMs = this.#nowMs();
     if (!this.#terminal.isErrorTty || nowMs - this.#shownMs < EVERY_MS) return;
@@ -26,7 +26,7 @@ export class ProgressLine {
     this.#terminal.err(`\r\x1b[K${line.slice(0, Math.max(1, this.#terminal.outputColumns() - 1))}`);
   }
 
-  /** Makes room for lines that stay. */
+  /** Erases the line to make room for normal output. */
   clear(): void {
     if (this.#isShown) this.#terminal.err("\r\x1b[K");
     this.#isShown = false;

@@ -6,15 +6,15 @@ const STDIN = 0;
 let isTaken = false;
 
 /**
- * Standard input in pieces, as it is read. A program error for one that was never opened, cannot be read, or was read
- * already: what is empty by mistake must not be stored.
+ * Yields standard input in chunks. Throws a program error if it is closed, unreadable or already consumed, so that
+ * an accidentally empty value is never stored.
  */
 export async function* inputPieces(): AsyncGenerator<Uint8Array, void, undefined> {
   if (isTaken) throw usageError("standard input can be read once; name a file for the others, as @FILE");
   isTaken = true;
   if (isClosed()) throw unreadable("it is closed");
   if (fstatSync(STDIN).isDirectory()) throw unreadable("EISDIR");
-  // Reading may start late: until then nobody needs to be told.
+  // Remember the stream's error, to tell it from an error of the consumer.
   let failed: NodeJS.ErrnoException | undefined;
   process.stdin.on("error", (error) => {
     failed = error;
@@ -27,8 +27,8 @@ export async function* inputPieces(): AsyncGenerator<Uint8Array, void, undefined
 }
 
 /**
- * In the place of a descriptor that is closed Node opens the null device, for reading and writing. A shell's `< /dev/null`
- * opens it for reading alone, and is an empty input that is meant.
+ * Node replaces a closed descriptor with the null device, opened read-write. A shell's `< /dev/null` opens it
+ * read-only, and means an intentionally empty input.
  */
 function isClosed(): boolean {
   const { rdev } = fstatSync(STDIN);
@@ -42,6 +42,6 @@ function isClosed(): boolean {
 }
 
 function unreadable(reason: string, cause?: unknown): ProgramError {
-  const message = `cannot read standard input: ${reason}; pipe or redirect into it, < /dev/null if nothing`;
+  const message = `cannot read standard input: ${reason}; pipe or redirect into it, or use < /dev/null for empty input`;
   return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
 }

@@ -2,19 +2,19 @@ import { shortened } from "./shortened.ts";
 import type { Terminal } from "./terminal.ts";
 
 const GAP = "  ";
-/** A value is not cut below that: the line goes on in the next one. */
+/** A value is never cut shorter than this; the line wraps instead. */
 const CELL_CHARACTERS_MIN = 12;
 
 type Row = readonly string[];
 
-/** How wide a table may be: as the terminal is. Elsewhere programs read it, which know its columns. */
+/** The width available to a table. It is unlimited outside a terminal, because scripts rely on the columns. */
 export function columnsOf(terminal: Pick<Terminal, "isOutputTty" | "outputColumns">): number {
   return terminal.isOutputTty ? terminal.outputColumns() : Number.POSITIVE_INFINITY;
 }
 
 /**
- * Aligned columns under a header in capitals, two spaces apart; no trailing blanks. What does not fit into so many columns of a
- * terminal follows below, beside the first column again.
+ * Aligns the columns two spaces apart, without trailing spaces. Columns that do not fit the width continue in a
+ * block below, which repeats the first column.
  */
 export function formatTable(
   header: Row,
@@ -52,7 +52,7 @@ function widthsOf(rows: readonly Row[]): readonly number[] {
   return widths;
 }
 
-/** The columns that stand beside each other. */
+/** Groups the columns into blocks that fit the width. */
 function blocksOf(
   [first = 0, ...others]: readonly number[],
   columns: number,

@@ -5,38 +5,38 @@ import { EXIT_CODES } from "../program/exit-codes.ts";
 import { keysOf } from "./keys.ts";
 import { inputPieces } from "./standard-input.ts";
 
-/** What a program sees of the world; tests hand in their own. */
+/** A program's environment and standard streams. Tests supply their own. */
 export interface Terminal {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly isInputTty: boolean;
   readonly isOutputTty: boolean;
   readonly isErrorTty: boolean;
-  /** How wide stdout is now; only of use when it is a terminal. */
+  /** The current width of stdout. Meaningful only for a terminal. */
   outputColumns(): number;
-  /** And how high. */
+  /** The current height of stdout. */
   outputRows(): number;
   /**
-   * Tells each key that is pressed, by its name in `keys.ts`, and has none of them shown or do anything, Ctrl-C included,
-   * until what it gives is called. Only when stdin is a terminal.
+   * Reports each key press by its name in `keys.ts` until the returned function is called. Keys are not echoed and
+   * lose their usual effect, including Ctrl-C. Requires stdin to be a terminal.
    */
   typedKeys(onKey: (key: string) => void): () => void;
-  /** Calls `act` when stdout takes no more, instead of ending the program with `status`. */
+  /** Calls `act` when stdout fails, instead of exiting with `status`. */
   whenOutputLost(act: (status: ExitCode) => void): void;
-  /** stdout carries data alone. */
+  /** Only data goes to stdout. */
   out(data: string | Uint8Array): void;
   err(text: string): void;
-  /** Resolves when stdout has taken what it was given, so that it need not be held in memory. */
+  /** Resolves when stdout has drained. Awaiting it keeps memory bounded. */
   flushed(): Promise<void>;
   readInput(): Promise<Uint8Array>;
-  /** The same in pieces, as they come. */
+  /** Like `readInput`, but in chunks as they arrive. */
   input(): AsyncIterable<Uint8Array>;
-  /** Resolves when stdin has ended, or with `signal`; what comes until then is lost, and nothing is read after. */
+  /** Discards stdin until it ends or `signal` aborts. It cannot be read afterwards. */
   whenInputEnds(signal: AbortSignal): Promise<void>;
-  /** Whether commands are typed here one after another, and values are shown as they would be typed. */
+  /** Whether this is the interactive prompt, which shows values as they would be typed. */
   readonly isShell: boolean;
-  /** Whether somebody is there to be asked: stdin and stderr are terminals. */
+  /** Whether the user can be asked a question: stdin and stderr are terminals. */
   readonly isInteractive: boolean;
-  /** Asks on stderr, and gives the line that was typed; empty when the input has ended. */
+  /** Prompts on stderr and returns the typed line, or an empty string at the end of input. */
   ask(question: string): Promise<string>;
 }
 
@@ -54,7 +54,7 @@ function typedKeys(onKey: (key: string) => void): () => void {
   return () => {
     stdin.off("data", tell);
     stdin.setRawMode(false);
-    // While it is read, it keeps the process alive.
+    // Reading stdin keeps the process alive.
     stdin.pause();
   };
 }
@@ -63,7 +63,7 @@ function whenInputEnds(signal: AbortSignal): Promise<void> {
   const { stdin } = process;
   return new Promise((resolve) => {
     const end = (): void => {
-      // While it is read, it keeps the process alive.
+      // Reading stdin keeps the process alive.
       stdin.destroy();
       resolve();
     };
@@ -75,14 +75,14 @@ function whenInputEnds(signal: AbortSignal): Promise<void> {
 }
 
 /**
- * The process's own, which `program` is the name of. A reader of stdout that went away (`| head`) ends the program quietly, any other
- * trouble with stdout with status 9 and a line on stderr. What stderr does not take is dropped: a node serves on without its log.
+ * The terminal of this process. A closed pipe on stdout (`| head`) ends the program quietly; any other stdout error
+ * ends it with status 9 and a message. Errors on stderr are ignored, so that a node keeps serving without its log.
  */
 export function processTerminal(program: string): Terminal {
   let onOutputLost = (status: ExitCode): void => process.exit(status);
   let isOutputLost = false;
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-    // What is written after the first failure fails, too.
+    // Report only the first failure: every later write fails too.
     if (isOutputLost) return;
     isOutputLost = true;
     if (error.code === "EPIPE") return onOutputLost(EXIT_CODES.done);

@@ -9,26 +9,26 @@ import { CapturedTerminal } from "../script/captured-terminal.ts";
 import { escapeBare, quoteBytes } from "../script/words.ts";
 import { bytesOfWord } from "../syntax/word-bytes.ts";
 
-/** What a shell takes as it is; other words would have to be quoted for each shell in its own way. */
+/** Words that need no quoting. Others are not offered, because each shell quotes differently. */
 const PLAIN_WORD = /^[\w@%+,./-]+$/;
 
-/** `completion bash|zsh|fish`, which every program has; the scripts call `completion words` for what they cannot know. */
+/** `completion bash|zsh|fish`, in every program. The scripts call `completion words` for dynamic candidates. */
 export function completionCommand(program: Completable): Command {
   const command: Command = {
     usage: "completion <shell> [words..]",
-    describe: "print a script that completes this program's command lines",
+    describe: "print a shell completion script",
     positionals: {
-      shell: { type: "string", choices: [...SHELLS, "words"], describe: "for which shell" },
+      shell: { type: "string", choices: [...SHELLS, "words"], describe: "the shell to complete in" },
       words: {
         type: "string",
         array: true,
-        describe: "after words: of a command line; prints what its last word may become, a line each",
+        describe: "with 'words': a command line; prints the completions of its last word, one per line",
       },
     },
     examples: [
       ["source <($0 completion bash)", "in ~/.bashrc; for zsh the same in ~/.zshrc"],
       ["$0 completion fish | source", "in ~/.config/fish/config.fish"],
-      ["$0 completion words -- status --", "what a script of one's own can ask"],
+      ["$0 completion words -- status --", "list completions for your own script"],
     ],
     run: async (run) => {
       const whole = { ...program, commands: [...program.commands, command] };
@@ -56,14 +56,14 @@ async function printWords(program: Completable, run: Run): Promise<void> {
     if (PLAIN_WORD.test(word)) run.terminal.out(`${word}\n`);
 }
 
-/** Name and spellings of the options that say which cluster is meant. */
+/** The names and spellings of the options that select a cluster. */
 const ACCESS_OPTIONS: readonly (readonly [name: string, ...flags: string[]])[] = [
   ["endpoints", "-E", "--endpoints"],
   ["key-file", "--key-file"],
   ["context", "--context"],
 ];
 
-/** The cluster that the command line itself names, as its options. */
+/** Extracts those options from the command line being completed. */
 function accessIn(words: readonly string[]): Readonly<Record<string, string>> {
   const named = ACCESS_OPTIONS.flatMap(([name, ...flags]) => {
     const at = words.findIndex((word) => flags.includes(word));

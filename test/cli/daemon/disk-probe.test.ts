@@ -26,6 +26,6 @@ t.test("a quick disk is no finding, a slow one is", async (t) => {
   t.same(diskFindings("/d", times(20)), []);
   t.match(diskFindings("/d", times(40)), [{ severity: "advice" }]);
   t.match(diskFindings("/d", times(80)), [
-    { severity: "warning", evidence: "/d: of 50 syncs half took 1.0 ms or less, 99 % 80.0 ms" },
+    { severity: "warning", evidence: "/d: 50 syncs took 1.0 ms at p50 and 80.0 ms at p99" },
   ]);
 });

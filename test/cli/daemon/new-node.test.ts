@@ -37,7 +37,7 @@ t.test("each machine's file makes its node, with keys that only the owner reads"
 t.test("repeated, init leaves the node alone, and notices when it is another one's", async (t) => {
   const again = (file: string) => run(KVD, "init", at("prod", file), "--data-dir", at("n2"), "--if-missing");
   t.match(await again("n2.node"), { status: 0, stdout: /left as it is/ });
-  t.match(await again("n1.node"), { status: 8, stderr: /holds another node than n1/ });
+  t.match(await again("n1.node"), { status: 8, stderr: /holds a node other than n1/ });
 });
 
 t.test("a file that every user can read makes nothing", async (t) => {
@@ -69,7 +69,10 @@ t.test("a machine can keep its private key to itself", async (t) => {
     run(KVD, "init", at("own", "n1.node"), "--data-dir", at("own-1"), ...more);
   t.match(await init(), { status: 2, stderr: /--node-key FILE/ });
   writeFileSync(at("other.private"), "0".repeat(64), { mode: 0o600 });
-  t.match(await init("--node-key", at("other.private")), { status: 2, stderr: /not the private half/ });
+  t.match(await init("--node-key", at("other.private")), {
+    status: 2,
+    stderr: /does not match the public key/,
+  });
   t.match(await init("--node-key", at("own.private")), { status: 0 });
 });
 
@@ -77,6 +80,6 @@ t.test("the file of a node says all of it: no other option that names a node goe
   for (const option of ["cluster", "node", "listen"]) {
     t.ok(NODE_OPTIONS[option]);
     const refused = await run(KVD, "init", at("prod", "n1.node"), `--${option}`, "x", "--data-dir", at("x"));
-    t.match(refused, { status: 2, stderr: /goes without/ }, option);
+    t.match(refused, { status: 2, stderr: /cannot be used with/ }, option);
   }
 });

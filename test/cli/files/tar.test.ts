@@ -23,5 +23,7 @@ t.test("an archive is unpacked by tar as it was packed", async (t) => {
 
 t.test("a name that has no place in a header is a fault of the caller", async (t) => {
   for (const name of ["", "x".repeat(101), "a b", "\u00e4"])
-    t.throws(() => tarOf([{ name, content: new Uint8Array(0) }], 0), { message: /no name for an archive/ });
+    t.throws(() => tarOf([{ name, content: new Uint8Array(0) }], 0), {
+      message: /not a valid name in an archive/,
+    });
 });

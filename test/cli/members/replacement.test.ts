@@ -55,13 +55,14 @@ t.test("members of a cluster that has grown may be something else", async (t) =>
 });
 
 t.test("what is impossible is refused, with what it would do and what may be meant", async (t) => {
-  const refusal = /n2 is no new node.* n1 would go.*member remove n1; .*member replace n1 NAME HOST:PORT/;
+  const refusal =
+    /n2 is not a new node.* n1 would be removed.*member remove n1; .*member replace n1 NAME HOST:PORT/;
   for (const flags of [{}, { yes: true }, { "dry-run": true }])
     await t.rejects(confirm(FOUNDERS, "n2", flags), { message: refusal, exitCode: 2 });
 });
 
 t.test("what is in doubt goes on when somebody says so, and only then", async (t) => {
-  const asked = /n5 votes already, and may not have come in the place of n1: --yes removes n1/;
+  const asked = /n5 votes already, and may not have been added to replace n1: --yes removes n1/;
   await t.rejects(confirm(FIVE, "n5"), { message: asked, exitCode: 2 });
   await t.rejects(confirm(FIVE, "n5", { typed: "n" }), { code: "not_confirmed" });
   await t.resolves(confirm(FIVE, "n5", { typed: "y" }));

@@ -121,8 +121,8 @@ t.test("rows are sorted by a column, the highest first, what is unknown last", a
 t.test("alarms, and why a cluster serves nobody, are told above the table", async (t) => {
   const alarmed = { ...CLUSTER, nodes: [BUSY, { ...IDLE, alarms: ["disk is full", "quota"] }] };
   t.same(lines(alarmed).slice(1, 4), ["n2: disk is full", "n2: quota", ""]);
-  const down = { ...CLUSTER, leader: undefined, outage: "nobody leads: 1 of 3 voters answer" };
-  t.same(lines(down).slice(0, 2), ["nobody leads: 1 of 3 voters answer", ""]);
+  const down = { ...CLUSTER, leader: undefined, outage: "no leader: 1 of 3 voters answer" };
+  t.same(lines(down).slice(0, 2), ["no leader: 1 of 3 voters answer", ""]);
   t.match(lines({ ...CLUSTER, outage: "no majority" }).slice(0, 3), [/^n1 leads/, "no majority", ""]);
   const first = { ...CLUSTER, chosen: undefined, revisions: undefined, ledMs: undefined };
   t.equal(lines(first)[0], "n1 leads, ballot 7.1  98765 keys");

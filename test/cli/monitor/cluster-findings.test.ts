@@ -45,6 +45,6 @@ t.test("a setting that is not the same everywhere is named with who has which", 
 t.test("a leader that changes again and again is a finding", async (t) => {
   t.same(clusterFindings(surveyed([leaders(4), leaders(2)])), []);
   t.match(clusterFindings(surveyed([leaders(2), leaders(9)])), [
-    { severity: "warning", subject: "cluster", evidence: "within ten minutes office changed 9 times" },
+    { severity: "warning", subject: "cluster", evidence: "the leader changed 9 times within ten minutes" },
   ]);
 });

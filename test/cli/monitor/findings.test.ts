@@ -47,7 +47,7 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
     [
       "a silent member",
       members({}, undefined),
-      { severity: "warning", subject: "n2", evidence: /no answer/, consequence: /^one more member less/ },
+      { severity: "warning", subject: "n2", evidence: /no answer/, consequence: /if another member fails$/ },
     ],
     [
       "another cluster",
@@ -105,8 +105,8 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
   const outage = diagnose(members({ alarms: ["early"] }, undefined, undefined));
   t.match(outage, [
     { severity: "critical", subject: "cluster", remedy: /^start the members.*kvadm recover/ },
-    { subject: "n2", consequence: /^the cluster stands still/ },
-    { subject: "n3", consequence: /^the cluster stands still/ },
+    { subject: "n2", consequence: /^the cluster is unavailable/ },
+    { subject: "n3", consequence: /^the cluster is unavailable/ },
     { evidence: "early" },
   ]);
 });

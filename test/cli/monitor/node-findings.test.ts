@@ -45,20 +45,20 @@ t.test("each figure that is wrong is a finding with its evidence", async (t) => 
     [
       commits(100, 2, 90),
       {},
-      { severity: "warning", evidence: /of the 102 commits .* half took 1.0 ms .* 99 % \d\d+ ms/ },
+      { severity: "warning", evidence: /102 recent commits took 1.0 ms at p50 and \d\d+ ms at p99/ },
     ],
     [commits(100, 2, 30), {}, { severity: "advice" }],
     [
       figures({ loop_delay_ms: 400, host_load: 7, host_processors: 2 }),
       {},
-      { severity: "advice", evidence: "it stood still for 400 ms lately (load 7.0, 2 processors)" },
+      { severity: "advice", evidence: "it recently stalled for 400 ms (load 7.0, 2 processors)" },
     ],
     [
       figures({ receive_buffer_bytes: 212_992, receive_buffer_wanted_bytes: 4_194_304 }),
       {},
       {
         severity: "advice",
-        evidence: /may receive 208K ahead, .* 4.0M/,
+        evidence: /receive buffer is 208K, .* 4.0M/,
         remedy: /net.core.rmem_max=4194304/,
       },
     ],
@@ -110,8 +110,8 @@ t.test("a disk that will be full at the present rate is told, with when", async 
     {
       severity: "warning",
       subject: "n1",
-      evidence: "within 24 hours what is free on its disk fell from 15G to 10G",
-      consequence: /reserve of 256M in 2 days, and refuses writes/,
+      evidence: "within 24 hours its free disk space fell from 15G to 10G",
+      consequence: /reserve of 256M in 2 days, and then refuses writes/,
       remedy: /kvadm top/,
     },
   ]);

@@ -50,12 +50,12 @@ t.test("a new cluster needs all of its voters once, and says so", async (t) => {
     outageOf(members(measuring(0), measuring(0), undefined)),
     /^the cluster is not founded yet: 2 of 3/,
   );
-  t.match(outageOf(members(measuring(0), measuring(1), undefined)), /^nobody leads/, "one knows that it is");
+  t.match(outageOf(members(measuring(0), measuring(1), undefined)), /^no leader/, "one knows that it is");
 });
 
 t.test("a majority without a serving leader does not serve", async (t) => {
-  t.match(outageOf(members(FOLLOWER, FOLLOWER, undefined)), /^nobody leads: 2 of 3 voters answer/);
-  t.match(outageOf(members(PREPARING, FOLLOWER, FOLLOWER)), /^nobody leads: 3 of 3 voters answer/);
+  t.match(outageOf(members(FOLLOWER, FOLLOWER, undefined)), /^no leader: 2 of 3 voters answer/);
+  t.match(outageOf(members(PREPARING, FOLLOWER, FOLLOWER)), /^no leader: 3 of 3 voters answer/);
 });
 
 t.test("of two that say they lead the later ballot counts", async (t) => {

@@ -43,7 +43,7 @@ t.test("an unknown option is a usage error that names the nearest one", async (t
 t.test("an option of another verb is not said to be unknown, nor suggested", async (t) => {
   const { status, stderr } = await run(KVCLI, "mget", "a", "b", "--rev", "2");
   t.equal(status, 2);
-  t.equal(stderr, "kvcli: the option --rev does not go with this verb; see kvcli mget --help\n");
+  t.equal(stderr, "kvcli: the option --rev does not apply to this verb; see kvcli mget --help\n");
 });
 
 t.test("an unknown command names the nearest one, in groups too", async (t) => {
@@ -167,7 +167,10 @@ t.test("a repetition is advised only where it can succeed", async (t) => {
   });
   const { status, stderr } = await run(program, "put", "k", "v");
   t.equal(status, 4);
-  t.equal(stderr, "kvcli: outcome unknown: the deadline passed; read the key to see what became of it\n");
+  t.equal(
+    stderr,
+    "kvcli: outcome unknown: the deadline passed; read the key to see whether the change was applied\n",
+  );
 });
 
 t.test("a key or value that the command line has mutilated is refused before anything is sent", async (t) => {
@@ -180,7 +183,7 @@ t.test("a key or value that the command line has mutilated is refused before any
   ]) {
     const { status, stderr } = await run(KVCLI, ...argv, "--timeout", "1ms");
     t.equal(status, 2, argv.join(" "));
-    t.match(stderr, argv[2] === "b\ufffd" && argv[0] === "put" ? /@FILE, or by -/ : /-k escaped/);
+    t.match(stderr, argv[2] === "b\ufffd" && argv[0] === "put" ? /@FILE, or as -/ : /-k escaped/);
   }
 });
 
@@ -240,12 +243,12 @@ t.test("an argument that is missing is named, with how the verb is used", async 
 
 t.test("what users of other programs type is answered with the verb that they mean", async (t) => {
   for (const [program, argv, says] of [
-    [KVCLI, ["expire", "k", "10"], /unknown command 'expire'; here it is: kvcli touch KEY 30s/],
-    [KVCLI, ["INFO"], /here it is: kvadm status/],
+    [KVCLI, ["expire", "k", "10"], /unknown command 'expire'; use: kvcli touch KEY 30s/],
+    [KVCLI, ["INFO"], /use: kvadm status/],
     [KVCLI, ["setnx", "k", "v"], /put KEY VALUE --if-absent/],
-    [KVADM, ["get", "k"], /here it is: kvcli get KEY/],
+    [KVADM, ["get", "k"], /use: kvcli get KEY/],
     [KVCLI, ["gte", "a"], /did you mean get\? kvcli get \[key\]/],
-    [KVCLI, ["lock", "foo", "ls", "-l"], /the command stands behind a --: kvcli lock foo -- ls -l\n/],
+    [KVCLI, ["lock", "foo", "ls", "-l"], /put -- before the command: kvcli lock foo -- ls -l\n/],
   ] as const)
     t.match(await run(program, ...argv), { status: 2, stderr: says }, argv.join(" "));
   const seen: string[] = [];

@@ -9,11 +9,11 @@ import { usageError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
 
-/** `kvadm bundle [FILE]`: what somebody needs who is asked for help. */
+/** `kvadm bundle [FILE]`: collects diagnostics for a support request. */
 export const bundleCommand: Command = {
   usage: "bundle [file]",
   describe:
-    "put status, figures, findings, settings and logs into one archive, to be sent with a question; no keys, values or secrets",
+    "collect status, metrics, findings, settings and logs in an archive for support; no keys, values or secrets",
   positionals: {
     file: { type: "string", describe: "a .tar.gz; - writes to stdout; by default kvd-bundle-TIME.tar.gz" },
   },
@@ -22,20 +22,20 @@ export const bundleCommand: Command = {
       alias: "c",
       type: "string",
       array: true,
-      describe: "a configuration besides those in /etc/kvd; may be repeated",
+      describe: "a configuration file to include besides those in /etc/kvd; may be repeated",
     },
     log: {
       type: "string",
       array: true,
-      describe: "a file that a node's log goes to, when that is not the journal; may be repeated",
+      describe: "a log file to include, for a node that does not log to the journal; may be repeated",
     },
-    "data-dir": { type: "string", describe: "the disk that this is on is described [.]" },
-    force: { type: "boolean", describe: "replace a file that is there" },
+    "data-dir": { type: "string", describe: "describe the disk that holds this directory [.]" },
+    force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
-    ["$0 bundle", "on a node's host, as root: its journal and configuration, and what all members say"],
+    ["$0 bundle", "as root on a node's host: its journal and configuration, and every member's status"],
     ["$0 bundle --log n1.log --config n1.yaml", "without systemd"],
-    ["$0 bundle - | tar tzv", "what would be in it"],
+    ["$0 bundle - | tar tzv", "list the contents"],
   ],
   run: bundle,
 };
@@ -45,7 +45,7 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
   const root = `kvd-bundle-${now.toISOString().replaceAll(/[-:]|\.\d+/g, "")}`;
   const file = run.args.optionalText("file") ?? `${root}.tar.gz`;
   if (file === "-" && run.terminal.isOutputTty)
-    throw usageError("an archive is not for a terminal: name a file, or send standard output somewhere");
+    throw usageError("cannot write an archive to a terminal: name a file, or redirect standard output");
   const sink = file === "-" ? undefined : await WholeFile.create(file, run.args.flag("force"));
   try {
     const gathered = await gatherBundle({
@@ -56,7 +56,7 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
       withClient: (use) => withClient(run, use),
     });
     const archive = new Uint8Array(gzipSync(tarOf(filesOf(root, gathered, now), now.getTime())));
-    for (const line of gathered.missing) run.terminal.err(`kvadm: not in it: ${line}\n`);
+    for (const line of gathered.missing) run.terminal.err(`kvadm: not included: ${line}\n`);
     if (sink === undefined) {
       run.terminal.out(archive);
       await run.terminal.flushed();
@@ -79,12 +79,12 @@ function filesOf(root: string, gathered: Bundle, now: Date): readonly TarFile[] 
 }
 
 const CONTENTS: readonly (readonly [prefix: string, what: string])[] = [
-  ["status", "what every member says of itself, as a table and in full"],
-  ["doctor", "what is wrong, what follows from it, and what to do"],
-  ["metrics/", "the same figures as /metrics has them"],
+  ["status", "every member's status, as a table and in full"],
+  ["doctor", "problems, their consequences and remedies"],
+  ["metrics/", "the same figures in the format of /metrics"],
   ["slots/", "the last slots of each log: ballot, size, kinds of operations"],
   ["host", "the host that the bundle was made on"],
-  ["environment", "variables of whoever made it that concern kvd"],
+  ["environment", "environment variables that affect kvd"],
   ["journal", "the last lines of the journal of kvd on this host"],
   ["config/", "configuration on this host"],
   ["log/", "the ends of log files on this host"],
@@ -98,10 +98,10 @@ function readme({ files, missing }: Bundle, now: Date): string {
     "",
     ...present.map(([prefix, what]) => `${prefix.padEnd(14)}${what}`),
     "",
-    "Keys and values of users are not in it. Tokens, private keys and the values of settings and variables",
-    "whose names speak of a secret are struck out. Names and addresses of hosts are in it.",
+    "User keys and values are not included. Tokens, private keys and the values of settings and variables",
+    "whose names suggest a secret are struck out. Host names and addresses are included.",
     "",
-    missing.length === 0 ? "Nothing is missing." : "Could not be got:",
+    missing.length === 0 ? "Nothing is missing." : "Could not be collected:",
     ...missing,
     "",
   ].join("\n");

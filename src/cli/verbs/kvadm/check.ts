@@ -13,22 +13,22 @@ import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts"
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { formatTable } from "../../terminal/table.ts";
 
-/** For members that are behind, unless the command line says otherwise. */
-const PATIENCE_MS = 30_000;
+/** The default time to wait for lagging members. */
+const TIMEOUT_MS = 30_000;
 const POLL_MS = 50;
 
-/** `kvadm check`: whether all members made the same state of the same slots. */
+/** `kvadm check`: verifies that all members derived the same state from the log. */
 export const checkCommand: Command = {
   usage: "check",
   describe: "compare the hash of every member's state at one slot; exit status 1 when two differ",
   examples: [
     ["$0 check", "a line for each member: slot, hash, keys, verdict"],
-    ["$0 check --timeout 10m -o json", "waits so long for a member that is catching up"],
+    ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
   ],
   run: check,
 };
 
-/** A member, and what it said of the slot; undefined: it does not answer. */
+/** A member and its answer, if it gave one. */
 interface Asked {
   readonly member: Surveyed;
   readonly answer: HashAnswer | undefined;
@@ -46,11 +46,11 @@ async function check(run: Run): Promise<Result> {
 }
 
 /**
- * Asks all for the hash at the slot that the one furthest ahead has reached, until each has told it or time is up. A
- * cluster that is written to leaves slots behind: what some member no longer knows is asked for at a later one.
+ * Polls every member for its hash at the highest applied slot, until all have answered or time runs out. On a busy
+ * cluster a member may already have forgotten that slot; the check then moves to a later one.
  */
 async function settle(run: Run, client: Client, members: readonly Surveyed[]): Promise<readonly Asked[]> {
-  const endMs = performance.now() + (namedTimeoutOf(run) ?? PATIENCE_MS);
+  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const ask = (at: Slot): Promise<readonly Asked[]> =>
     Promise.all(members.map((member) => askOne(run, client, { member, at })));
@@ -82,14 +82,14 @@ async function askOne(
   { member, at }: { readonly member: Surveyed; readonly at: Slot },
 ): Promise<Asked> {
   if (member.status === undefined) return { member, answer: undefined };
-  const patience = { timeoutMs: timeoutOf(run) };
+  const limits = { timeoutMs: timeoutOf(run) };
   return {
     member,
-    answer: await client.operator.stateHash(member.address, at, patience).catch(noAnswer),
+    answer: await client.operator.stateHash(member.address, at, limits).catch(noAnswer),
   };
 }
 
-/** A member that refuses has answered: the command ends with its reason. */
+/** A permission error is not silence: it ends the command. */
 function noAnswer(error: unknown): undefined {
   if (error instanceof KvdError && error.failure.code === "forbidden") throw error;
 }
@@ -116,7 +116,7 @@ function resultOf(asked: readonly Asked[], { verdicts, differs, isComplete }: Co
   };
 }
 
-/** Who told no hash did not answer, or is behind. */
+/** A member without a hash is either silent or behind. */
 function verdictText(answer: HashAnswer | undefined, verdict: string): string {
   if (answer === undefined) return "no_answer";
   return answer.state === undefined ? "behind" : verdict;

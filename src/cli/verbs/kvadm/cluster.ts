@@ -27,19 +27,23 @@ import { memberAddress, typedAddress, warnOfUnreachable } from "../../syntax/mem
 const newCommand: Command = {
   usage: "new <members..>",
   describe:
-    "make what the members of a new cluster are made from: with --out a secret file for each, without it a plain cluster's",
+    "create the files for a new cluster: with --out a secret file for each node, otherwise one plain cluster file",
   positionals: { members: { type: "string", array: true, describe: "NAME=HOST[:PORT] of each" } },
   options: {
     out: {
       type: "string",
       describe:
-        "an encrypted cluster: a new directory for the file of each node and the key of its first admin",
+        "encrypt the cluster, and write the node files and the first admin's key to this new directory",
     },
-    file: { alias: "f", type: "string", describe: "a plain cluster: where to write its file [cluster.yaml]" },
+    file: {
+      alias: "f",
+      type: "string",
+      describe: "where to write the file of a plain cluster [cluster.yaml]",
+    },
   },
   examples: [
     ["$0 cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod", "three machines, encrypted"],
-    ["$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod", "n1 has made its pair itself: kvd key new"],
+    ["$0 cluster new n1=10.0.0.1=PUBLIC-KEY ... --out prod", "n1 made its own key pair with kvd key new"],
     ["$0 cluster new n1=127.0.0.1:7401 n2=127.0.0.1:7402 n3=127.0.0.1:7403", "three plain nodes on one host"],
   ],
   run: (run) => (run.args.has("out") ? createEncrypted(run) : createPlain(run)),
@@ -47,12 +51,11 @@ const newCommand: Command = {
 
 const secureCommand: Command = {
   usage: "secure",
-  describe:
-    "make keys for the members of a plain cluster that runs; they count once each node was given its own",
+  describe: "create keys for a running plain cluster; they take effect once each node has its own",
   options: {
     out: {
       type: "string",
-      describe: "a new directory for the file of each node and the key of the first admin",
+      describe: "a new directory for the node files and the first admin's key",
     },
   },
   examples: [["$0 cluster secure --out prod", "and then on each machine: kvd init n1.node --add-keys"]],
@@ -61,8 +64,8 @@ const secureCommand: Command = {
 
 const rotateKeyCommand: Command = {
   usage: "rotate-key",
-  describe: "give all members another cluster key while they run; who has only the old one is shut out",
-  examples: [["$0 cluster rotate-key", "after a machine was removed that others may read"]],
+  describe: "replace the cluster key on all running members; the old key stops working",
+  examples: [["$0 cluster rotate-key", "after removing a machine whose disk others may read"]],
   run: rotateKey,
 };
 
@@ -79,7 +82,7 @@ async function createPlain(run: Run): Promise<Result> {
     run.args.texts("members").map(async (text) => {
       const member = parseMember(text);
       if (member.key !== undefined)
-        throw usageError(`'${text}' has a public key: that is for an encrypted cluster, --out DIR`);
+        throw usageError(`'${text}' has a public key, which requires an encrypted cluster: add --out DIR`);
       return { name: member.name, ...(await memberAddress(member)) };
     }),
   );
@@ -103,8 +106,9 @@ async function createPlain(run: Run): Promise<Result> {
 
 async function createEncrypted(run: Run): Promise<Result> {
   const directory = run.args.optionalPath("out") ?? "";
-  if (run.args.has("file")) throw usageError("--file goes without --out, which writes a file for each node");
-  // Names as they are: this machine may know one of them by an address that no other can use.
+  if (run.args.has("file"))
+    throw usageError("--file cannot be used with --out, which writes a file for each node");
+  // Host names stay unresolved: this machine may resolve one to an address that the others cannot use.
   const members = run.args.texts("members").map((text) => {
     const member = parseMember(text);
     return { ...member, ...withoutLocalhost(member) };
@@ -136,7 +140,7 @@ async function createEncrypted(run: Run): Promise<Result> {
         ({ endpoint, file }) =>
           `  ${endpoint}  kvd init ${basename(file)} --data-dir DIR && kvd start --data-dir DIR\n`,
       ),
-      "  with the package instead: the file into /etc/kvd/, then systemctl enable --now kvd\n",
+      "  or, with the package: copy the file to /etc/kvd/, then systemctl enable --now kvd\n",
       first === undefined
         ? ""
         : `then, here: kvcli -E ${shortEndpoint(first)} --key-file ${keyFile} put a 1\n`,
@@ -160,7 +164,7 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
   const taken = (await client.principals()).principals.map(({ id }) => id);
   const { files, founder } = addedClusterSecrets({ clusterId, genesis, joined }, taken, deps);
   await writeSecretDirectory(directory, files);
-  // The log has begun long ago: who is to be let in by an encrypted node has to stand in it.
+  // The cluster already exists, so its first admin must be added through the log.
   await client.createPrincipal(founder.id, { role: "admin", verifier: verifierOf(founder) });
   const told = members.map((member) => ({ node: member.name, file: join(directory, nodeFileName(member)) }));
   const keyFile = join(directory, ADMIN_KEY_FILE);
@@ -169,14 +173,14 @@ async function secureWith(run: Run, client: Client): Promise<Result> {
     json: { dir: directory, key_file: keyFile, members: told },
     text: [
       `${directory}: keys for ${members.map(({ name }) => name).join(", ")}\n`,
-      "next: stop all of them, for an encrypted node speaks with no plain one; then, for each:\n",
+      "next: stop all of them, because encrypted and plain nodes cannot talk to each other; then, for each:\n",
       told.map(({ file }) => `  kvd init ${file} --data-dir DIR --add-keys\n`),
       "take 'security: plain' out of their settings, start them, and use --key-file\n",
     ],
   };
 }
 
-/** Three steps, each at all members before the next: whoever is met takes the key that the other one uses. */
+/** Each of three steps completes on all members before the next, so any two members always accept each other's key. */
 function rotateKey(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const { members } = (await client.operator.members()).membership;
@@ -193,14 +197,14 @@ function rotateKey(run: Run): Promise<Result> {
     return {
       kind: "cluster_key_rotated",
       json: { members: names },
-      text: `${names.join(", ")} have another cluster key, and take no other any more\n`,
+      text: `${names.join(", ")} have a new cluster key and no longer accept the old one\n`,
     };
   });
 }
 
 function interruptedRotation(failed: readonly string[]): ProgramError {
   const message =
-    `not every member was reached, so the old cluster key is still taken: ${failed.join("; ")}. ` +
+    `not every member was reached, so the old cluster key is still accepted: ${failed.join("; ")}. ` +
     "Repeat the command once all of them answer; or remove those that are gone, and then repeat it";
   return new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "unreached" });
 }
@@ -230,7 +234,7 @@ function parseMember(text: string): NamedEndpoint {
   if (publicKey === undefined) return { name, ...address };
   const key = keyOf(publicKey);
   if (key === undefined)
-    throw usageError(`'${text}': after the second '=' stands the public key that kvd key new printed`);
+    throw usageError(`'${text}': the second '=' must be followed by the public key that kvd key new printed`);
   return { name, ...address, key };
 }
 

@@ -13,39 +13,42 @@ import type { Result } from "../../program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 
-/** What was applied is on the state's disk some seconds later, and a node alone writes a snapshot first. */
-const PATIENCE_MS = 30_000;
+/** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
+const TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
-/** More than a quiet node waits before it removes what was dropped. */
+/** Longer than an idle node waits before it deletes truncated slots. */
 const SWEPT_MS = 500;
 const KEEP_MAX = 1_000_000_000;
 
-/** `kvadm compact`: drops now what the cluster keeps of its log for members that are behind, and of the past. */
+/** `kvadm compact`: discards the log retained for lagging members, or old key history. */
 export const compactCommand: Command = {
   usage: "compact",
-  describe: "drop old parts of every node's log now, or of the history of all keys",
+  describe: "truncate every node's log now, or discard old key history",
   options: {
     keep: {
       type: "string",
-      describe: "so many of the last slots of the log stay, for members that are behind [0]",
+      describe: "keep this many recent slots for lagging members [0]",
     },
-    history: { type: "string", describe: "forget changes up to this revision, or older than 10m" },
-    "dry-run": { type: "boolean", describe: "say what would go, and drop nothing" },
+    history: {
+      type: "string",
+      describe: "discard changes up to this revision, or older than an age such as 10m",
+    },
+    "dry-run": { type: "boolean", describe: "only show what would be discarded" },
   },
   examples: [
-    ["$0 compact", "each node's log, down to what its state has on disk"],
-    ["$0 compact --keep 1000 --dry-run", "how many slots would go"],
-    ["$0 compact --history 10m", "watches and histories begin ten minutes ago; the log stays"],
-    ["$0 compact --history 41", "they begin with revision 42"],
+    ["$0 compact", "truncate each log up to the node's durable state"],
+    ["$0 compact --keep 1000 --dry-run", "count the slots that would be discarded"],
+    ["$0 compact --history 10m", "keep ten minutes of history; the log is unchanged"],
+    ["$0 compact --history 41", "keep history from revision 42"],
   ],
   run: compact,
 };
 
-/** How a node's log was before and after; `status` undefined: it does not answer. */
+/** A member before and after truncation. `after` is undefined if it does not answer. */
 interface Shortened {
   readonly member: Surveyed;
   readonly after: NodeStatus | undefined;
-  /** What was to go. */
+  /** Slots below this one should be discarded. */
   readonly below: number;
 }
 
@@ -79,7 +82,7 @@ async function forget(
     "revision" in named ? named.revision : await revisionOf(run, client, { members, ...named });
   const isDry = run.args.flag("dry-run");
   const timeoutMs = timeoutOf(run);
-  // Nothing is so old: it only tells what is forgotten already.
+  // Compacting to revision 0 changes nothing and returns the current compaction point.
   const before = isDry ? undefined : (await client.compact(0, { timeoutMs })).compacted;
   const compacted = isDry ? revision : (await client.compact(revision, { timeoutMs })).compacted;
   const freed = before === undefined ? {} : { revisions: compacted - before };
@@ -93,7 +96,7 @@ async function forget(
   });
 }
 
-/** The leader knows when the store was how far, within the retained window and since it started. */
+/** The leader can map an age to a revision, within the retained window and its own uptime. */
 async function revisionOf(
   run: Run,
   client: Client,
@@ -101,12 +104,12 @@ async function revisionOf(
 ): Promise<number> {
   const leader = leaderOf(members);
   if (leader === undefined) {
-    throw new ProgramError("nobody leads", { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
+    throw new ProgramError("no leader", { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
   }
   const timeoutMs = timeoutOf(run);
   const revision = await client.operator.revisionOfAge(leader.address, ageMs, { timeoutMs });
   if (revision > 0) return revision;
-  const message = "no change that is kept is known to be so old: name a shorter time, or a revision";
+  const message = "no retained change is known to be that old: name a shorter time, or a revision";
   throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_so_old" });
 }
 
@@ -122,7 +125,7 @@ async function shortenAll(
   printResult(run, resultOf(run, all, isDry));
   for (const { member, after, below } of all) {
     if (isDry || after === undefined || after.firstKept >= below || run.args.flag("quiet")) continue;
-    const why = "its state does not have it on disk yet, or somebody fetches the snapshot that it follows";
+    const why = "its state is not on disk yet, or a snapshot transfer still needs them";
     run.terminal.err(`kvadm: ${member.name} still keeps ${below - after.firstKept} slots more: ${why}\n`);
   }
   return all.some(({ after }) => after === undefined) ? EXIT_CODES.unhealthy : EXIT_CODES.done;
@@ -142,11 +145,11 @@ async function shorten(
 ): Promise<Shortened> {
   if (member.status === undefined) return { member, after: undefined, below: 0 };
   const { address } = member;
-  const patience = { timeoutMs: timeoutOf(run) };
-  const endMs = performance.now() + (namedTimeoutOf(run) ?? PATIENCE_MS);
-  const below = await client.operator.shortenLog(address, keep, patience);
+  const limits = { timeoutMs: timeoutOf(run) };
+  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
+  const below = await client.operator.shortenLog(address, keep, limits);
   for (;;) {
-    const after = await client.status(address, patience);
+    const after = await client.status(address, limits);
     const isDone = after.firstKept >= below;
     if (isDone && after.firstKept > member.status.firstKept)
       return { member, after: await swept(client, address, after), below };
@@ -155,7 +158,7 @@ async function shorten(
   }
 }
 
-/** What is dropped leaves the disk a moment later, in pieces; the member as it is then. */
+/** Waits until the log stops shrinking, and returns the member's status. Truncated slots are deleted gradually. */
 async function swept(client: Client, address: Address, dropped: NodeStatus): Promise<NodeStatus> {
   for (let before = dropped; ; ) {
     await pause(SWEPT_MS);

@@ -10,25 +10,24 @@ import type { Result } from "../../program/result.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
 import { showDuration } from "../../syntax/duration.ts";
 
-/** What can be set. */
 const SETTINGS = ["lease"] as const;
 
-/** `kvadm config show|set`: what holds for the whole cluster, and goes through its log. */
+/** `kvadm config show|set`: cluster-wide settings, replicated through the log. */
 export const configCommand: Command = {
   usage: "config",
-  describe: "settings of the whole cluster",
+  describe: "show and change cluster-wide settings",
   commands: [
-    { usage: "show", describe: "show all settings, as the leader has them", run: show },
+    { usage: "show", describe: "show all settings, as the leader reports them", run: show },
     {
       usage: "set <setting> <value>",
-      describe: "set one, at all nodes: lease, of the leader, 150ms to 300ms, or off",
+      describe: "change a setting on all nodes; lease is the leader's lease: 150ms to 300ms, or off",
       positionals: {
-        setting: { type: "string", choices: SETTINGS, describe: "its name" },
+        setting: { type: "string", choices: SETTINGS, describe: "the setting's name" },
         value: { type: "string", describe: "its value" },
       },
       examples: [
-        ["$0 config set lease 250ms", "linearizable reads cost the leader no round to the others"],
-        ["$0 config set lease off", "as a new cluster has it"],
+        ["$0 config set lease 250ms", "the leader serves linearizable reads without a quorum round trip"],
+        ["$0 config set lease off", "the default"],
       ],
       run: set,
     },
@@ -39,7 +38,7 @@ async function show(run: Run): Promise<Result> {
   const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
   const status = leaderOf(members)?.status;
   if (status === undefined) {
-    const message = outageOf(members) ?? "nobody leads";
+    const message = outageOf(members) ?? "no leader";
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
   return settingsResult(run, status.leaderLeaseMs);
@@ -66,5 +65,7 @@ function leaseOf(text: string): number {
   if (text !== "0" && yesOrNo(text) === false) return 0;
   const ms = durationMs(text) ?? 0;
   if (Number.isInteger(ms) && ms >= LEASE_MS_MIN && ms <= LEASE_MS_MAX) return ms;
-  throw usageError(`lease: '${text}' is not off, nor ${LEASE_MS_MIN}ms to ${LEASE_MS_MAX}ms; usual is 250ms`);
+  throw usageError(
+    `lease: '${text}' is neither off nor ${LEASE_MS_MIN}ms to ${LEASE_MS_MAX}ms; 250ms is typical`,
+  );
 }

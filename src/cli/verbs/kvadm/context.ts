@@ -8,32 +8,36 @@ import type { Context, Contexts } from "../../settings/context-file.ts";
 import { contextNamed, readContexts, writeContexts } from "../../settings/contexts.ts";
 import { formatTable } from "../../terminal/table.ts";
 
-const NAME = { name: { type: "string", describe: "what the context is called" } } as const;
+const NAME = { name: { type: "string", describe: "the context's name" } } as const;
 
 /** `kvadm context`: clusters by name, for kvcli and kvadm. */
 export const contextCommand: Command = {
   usage: "context",
-  describe: "remember how clusters are reached: endpoints and key under a name",
+  describe: "save a cluster's endpoints and key under a name",
   commands: [
     {
       usage: "add <name>",
-      describe: "remember --endpoints and --key-file, in the place of what the name stood for",
+      describe: "save --endpoints and --key-file, replacing any context of that name",
       positionals: NAME,
       examples: [
-        ["$0 context add prod -E 10.0.0.1,10.0.0.2 --key-file prod/admin.key", "the file stays where it is"],
+        ["$0 context add prod -E 10.0.0.1,10.0.0.2 --key-file prod/admin.key", "the key file is not copied"],
       ],
       run: add,
     },
     {
       usage: "use [name]",
-      describe:
-        "have kvcli and kvadm talk to this cluster where nothing else is said; without a name, to none",
+      describe: "make this context the default for kvcli and kvadm; without a name, clear the default",
       positionals: NAME,
       examples: [["$0 context use prod", "and then kvcli get a"]],
       run: use,
     },
-    { usage: "ls", describe: "list them; * is the one in use", run: list },
-    { usage: "rm <name>", describe: "forget one; its key file stays", positionals: NAME, run: remove },
+    { usage: "ls", describe: "list the contexts; * marks the one in use", run: list },
+    {
+      usage: "rm <name>",
+      describe: "remove a context, but not its key file",
+      positionals: NAME,
+      run: remove,
+    },
   ],
 };
 
@@ -41,7 +45,7 @@ async function add(run: Run): Promise<Result> {
   const { args, terminal } = run;
   const name = args.text("name");
   if (!/^[\w.-]{1,64}$/.test(name))
-    throw usageError(`'${name}' is no name: letters, digits, '_', '.' and '-'`);
+    throw usageError(`'${name}' is not a valid name: use letters, digits, '_', '.' and '-'`);
   const endpoints = args.optionalText("endpoints") ?? terminal.environment["KVD_ENDPOINTS"];
   if (endpoints === undefined)
     throw usageError("which endpoints? Name them with -E HOST:PORT[,HOST:PORT...]");

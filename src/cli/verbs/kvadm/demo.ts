@@ -18,13 +18,13 @@ import { columnsOf } from "../../terminal/table.ts";
 const REFRESH_MS = 1_000;
 const SURVEY_MS = 2_000;
 
-/** A cluster in a fresh directory that is shown live, and is gone without a trace after Ctrl-C, or with its terminal. */
+/** Runs a temporary cluster and shows its status live. Ctrl-C or closing the terminal removes it completely. */
 export async function runDemo(run: Run, nodes: number): Promise<ExitCode> {
   const { terminal } = run;
   let status: ExitCode = EXIT_CODES.done;
   const interrupt = new Promise<"interrupted">((resolve) => {
     onSignals(END_SIGNALS, () => resolve("interrupted"));
-    // Nobody looks any more; the nodes must not outlive this process all the same.
+    // The nodes must be stopped even if the output is lost.
     terminal.whenOutputLost((lost) => {
       status = lost;
       resolve("interrupted");
@@ -46,7 +46,7 @@ export async function runDemo(run: Run, nodes: number): Promise<ExitCode> {
 
 function greeting(cluster: DevCluster, pathOf: (program: string) => string): string {
   const [kvcli, kvadm] = [pathOf("kvcli"), pathOf("kvadm")];
-  // A path that begins here is of no use elsewhere.
+  // A relative path works only in this directory.
   const where = kvcli.includes("/") && !kvcli.startsWith("/") ? ", in this directory," : "";
   return `
 export KVD_ENDPOINTS=${cluster.endpoints().join(",")}
@@ -100,7 +100,7 @@ async function clear(dir: string): Promise<void> {
   try {
     await DevCluster.open({ dir }).down();
   } catch {
-    // Interrupted before a cluster was there.
+    // Interrupted before the cluster was created.
   }
   await rm(dir, { recursive: true, force: true });
 }

@@ -25,22 +25,22 @@ export const devCommand: Command = {
   usage: "dev",
   describe: "run a cluster on this host, to try things out",
   examples: [
-    ['eval "$($0 dev up)"', "three nodes, and kvcli finds them"],
-    ["$0 dev kill n1", "one of them crashes"],
-    ["$0 dev down", "and all of them stop"],
+    ['eval "$($0 dev up)"', "start three nodes and point kvcli at them"],
+    ["$0 dev kill n1", "crash one of them"],
+    ["$0 dev down", "stop them all"],
   ],
   commands: [
     {
       usage: "up",
-      describe: "start it, making it first if need be; returns when a leader serves and all answer",
+      describe: "start the cluster, creating it if needed; returns once it has a leader and all nodes answer",
       options: {
         ...DIR,
         ...NODES,
-        encrypted: { type: "boolean", describe: "a new cluster has keys, as on machines of its own" },
+        encrypted: { type: "boolean", describe: "encrypt a new cluster, as in production" },
       },
       examples: [
-        ['eval "$($0 dev up)"', "and kvcli finds it"],
-        ["$0 dev up --dir /tmp/five -n 5", "another one beside it"],
+        ['eval "$($0 dev up)"', "start it and point kvcli at it"],
+        ["$0 dev up --dir /tmp/five -n 5", "start a second cluster"],
       ],
       run: up,
     },
@@ -51,31 +51,30 @@ export const devCommand: Command = {
       examples: [["$0 dev ls", "names, process ids and states"]],
       run: list,
     },
-    nodeCommand("kill", "end a node with SIGKILL, as a crash does", (cluster, id) => cluster.kill(id)),
+    nodeCommand("kill", "crash a node with SIGKILL", (cluster, id) => cluster.kill(id)),
     nodeCommand("pause", "freeze a node with SIGSTOP", async (cluster, id) => cluster.pause(id)),
-    nodeCommand("resume", "let a frozen node go on", async (cluster, id) => cluster.resume(id)),
+    nodeCommand("resume", "resume a frozen node", async (cluster, id) => cluster.resume(id)),
     {
       usage: "restart [node]",
-      describe:
-        "start the nodes that have ended, or stop the named one and start it; returns when they answer",
-      positionals: { node: { type: "string", describe: "its name: n1" } },
+      describe: "start all stopped nodes, or restart the named one; returns once they answer",
+      positionals: { node: { type: "string", describe: "the node's name: n1" } },
       options: DIR,
       examples: [
-        ["$0 dev restart", "whatever was killed comes back"],
-        ["$0 dev restart n1", "also when it runs"],
+        ["$0 dev restart", "bring back all killed nodes"],
+        ["$0 dev restart n1", "restart n1 even if it is running"],
       ],
       run: restart,
     },
     {
       usage: "down",
-      describe: "stop all nodes; their data stay",
+      describe: "stop all nodes and keep their data",
       options: DIR,
       examples: [["$0 dev down", "kvadm dev up brings them back"]],
       run: down,
     },
     {
       usage: "demo",
-      describe: "a cluster that lives until Ctrl-C, with its status shown live",
+      describe: "run a cluster until Ctrl-C and show its status live",
       options: NODES,
       examples: [["$0 dev demo -n 5", "five nodes instead of three"]],
       run: demo,
@@ -91,9 +90,9 @@ function nodeCommand(
   return {
     usage: `${verb} <node>`,
     describe,
-    positionals: { node: { type: "string", describe: "its name: n1" } },
+    positionals: { node: { type: "string", describe: "the node's name: n1" } },
     options: DIR,
-    examples: [[`$0 dev ${verb} n1`, "one of those that kvadm dev ls lists"]],
+    examples: [[`$0 dev ${verb} n1`, "kvadm dev ls lists the names"]],
     run: async (run) => {
       await act(DevCluster.open(dirOf(run)), run.args.text("node")).catch(explainMisuse);
       return EXIT_CODES.done;
@@ -133,7 +132,7 @@ async function restart(run: Run): Promise<ExitCode> {
   const name = run.args.optionalText("node");
   const ended = cluster.list().flatMap(({ id, state }) => (state === "stopped" ? [id] : []));
   if (name === undefined && ended.length === 0)
-    run.terminal.err("kvadm: no node has ended; name the one to restart\n");
+    run.terminal.err("kvadm: no node is stopped; name the one to restart\n");
   await Promise.all((name === undefined ? ended : [name]).map((id) => cluster.restart(id))).catch(
     explainMisuse,
   );

@@ -14,14 +14,14 @@ export const failoverCommand: Command = {
   usage: "failover",
   describe: "make the leader hand over to another node",
   options: {
-    to: { type: "string", describe: "the node that shall lead; by default the best one" },
+    to: { type: "string", describe: "the new leader; by default the most advanced node" },
     force: { type: "boolean", describe: "when no leader answers: ask a node to stand for election" },
-    "dry-run": { type: "boolean", describe: "say who would do what, and ask nobody to" },
+    "dry-run": { type: "boolean", describe: "only show what would happen" },
   },
   examples: [
     ["$0 failover --to n2", "n2 leads from now on"],
     ["$0 failover --force", "the most advanced node that answers stands for election"],
-    ["$0 failover --force --to n3 --dry-run", "what it would do"],
+    ["$0 failover --force --to n3 --dry-run", "preview it"],
   ],
   run: failover,
 };
@@ -38,7 +38,7 @@ async function failover(run: Run): Promise<ExitCode> {
     if (run.args.flag("force")) return force(run, client, to);
     if (run.args.flag("dry-run")) return tellHandOver(run, client, to);
     if (to === "" && names.length === 1) {
-      const message = `${names[0]} is the only member, and leads on; kvadm member add lets another one in`;
+      const message = `${names[0]} is the only member and remains the leader; add another with kvadm member add`;
       throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "only_member" });
     }
     if (to !== "") await warnOfDoubt(run, client, to);
@@ -51,17 +51,17 @@ async function failover(run: Run): Promise<ExitCode> {
   throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_leader" });
 }
 
-/** Throws when the node is surely out of reach; what is only likely to fail is tried all the same, and told of. */
+/** Throws if the node is certainly unreachable, and only warns if that is likely. */
 async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> {
   const members = await surveyMembers(client, timeoutOf(run));
   const leader = leaderOf(members);
   const doubt = leader && (await doubtOf(run, client, { members, leader, to }));
   if (doubt !== undefined && !run.args.flag("quiet")) {
-    run.terminal.err(`kvadm: ${doubt}; it is asked to take over all the same\n`);
+    run.terminal.err(`kvadm: ${doubt}; asking it to take over anyway\n`);
   }
 }
 
-/** Why it may fail; undefined when nothing speaks against it. Throws when it cannot but fail. */
+/** Returns the reason a hand-over may fail, if any. Throws if it is certain to fail. */
 async function doubtOf(
   run: Run,
   client: Client,
@@ -83,7 +83,7 @@ async function doubtOf(
   }
 }
 
-/** Who leads in the end; undefined when it was only to be said. */
+/** Returns the new leader, or undefined for a dry run. */
 async function force(run: Run, client: Client, to: string): Promise<string | undefined> {
   const members = await surveyMembers(client, timeoutOf(run));
   const outage = outageOf(members);
@@ -112,7 +112,7 @@ async function tellHandOver(run: Run, client: Client, to: string): Promise<undef
   const leader = leaderOf(members);
   const outage = outageOf(members);
   if (leader === undefined || outage !== undefined) {
-    const message = `${outage ?? "nobody leads"}; kvadm failover --force asks a node to stand`;
+    const message = `${outage ?? "no leader"}; kvadm failover --force asks a node to stand`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);
@@ -124,13 +124,13 @@ async function tellHandOver(run: Run, client: Client, to: string): Promise<undef
     json: told,
     text:
       to === leader.name || others.length === 0
-        ? `${leader.name} leads and would go on\n`
+        ? `${leader.name} would remain the leader\n`
         : `${leader.name} would hand over to ${target}${doubt === undefined ? "" : `; but ${doubt}`}\n`,
   });
   return undefined;
 }
 
-/** Of voters that answer, the one that has learned most. */
+/** The answering member that has learned the most slots. */
 function mostAdvanced(members: readonly Surveyed[]): Surveyed | undefined {
   const chosenOf = ({ status }: Surveyed): number => status?.chosen ?? -1;
   return members.toSorted((left, right) => chosenOf(right) - chosenOf(left))[0];

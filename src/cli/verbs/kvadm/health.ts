@@ -12,10 +12,10 @@ import type { Json, Result } from "../../program/result.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
 import { formatTable } from "../../terminal/table.ts";
 
-/** `kvadm health`: whether all is well; status 7 when it is not. */
+/** `kvadm health`: status 7 if there is any finding. */
 export const healthCommand: Command = {
   usage: "health",
-  describe: "whether every member is well; exit status 7 when one is not",
+  describe: "check the health of every member; exit status 7 if one is unhealthy",
   examples: [
     ["$0 health", "a line for each member"],
     ["$0 health -q || mail -s 'kvd is not well' root </dev/null", "from a timer"],
@@ -54,11 +54,10 @@ function healthTable(members: readonly Surveyed[], findings: readonly Finding[])
   return formatTable(["SUBJECT", "HEALTH", "DETAIL"], rows);
 }
 
-/** `kvadm doctor`: each finding with its evidence, what follows from it, and what to do. */
+/** `kvadm doctor`: prints each finding with its evidence, consequence and remedy. */
 export const doctorCommand: Command = {
   usage: "doctor",
-  describe:
-    "say what is wrong, what follows from it, and what to do; exit status 7 when more than advice is given",
+  describe: "diagnose problems and suggest remedies; exit status 7 for a warning or a critical finding",
   options: {
     "data-dir": {
       type: "string",
@@ -67,8 +66,8 @@ export const doctorCommand: Command = {
   },
   examples: [
     ["$0 doctor", "the members, their disks, clocks, settings, and the paths between them"],
-    ["$0 doctor --data-dir /var/lib/kvd/main", "on a node's host: its disk by itself, too"],
-    ["$0 doctor -o json", "for a program"],
+    ["$0 doctor --data-dir /var/lib/kvd/main", "on a node's host: also measure its disk"],
+    ["$0 doctor -o json", "for scripts"],
   ],
   run: doctor,
 };
@@ -102,8 +101,8 @@ const jsonFinding = (finding: Finding): Json => ({ ...finding });
 /** `kvadm is-healthy [NODE]`: the answer is the exit status, 0 or 7. */
 export const isHealthyCommand: Command = {
   usage: "is-healthy [node]",
-  describe: "whether a node, or the whole cluster, is well: exit status 0 or 7",
-  positionals: { node: { type: "string", describe: "its name; by default the whole cluster" } },
+  describe: "check whether a node or the whole cluster is healthy: exit status 0 or 7",
+  positionals: { node: { type: "string", describe: "the node's name; by default the whole cluster" } },
   examples: [["$0 is-healthy n2 -q && echo yes", "in a script"]],
   run: isHealthy,
 };
@@ -124,8 +123,8 @@ async function isHealthy(run: Run): Promise<Result> {
 /** `kvadm is-ready [NODE]`: the answer is the exit status, 0 or 1. */
 export const isReadyCommand: Command = {
   usage: "is-ready [node]",
-  describe: "whether a node, or the cluster, answers linearizable reads: exit status 0 or 1",
-  positionals: { node: { type: "string", describe: "its name; by default any" } },
+  describe: "check whether a node or the cluster answers linearizable reads: exit status 0 or 1",
+  positionals: { node: { type: "string", describe: "the node's name; by default any node" } },
   examples: [["until kvadm is-ready n2 -q; do sleep 1; done", "wait for it after a restart"]],
   run: isReady,
 };
@@ -138,7 +137,7 @@ async function isReady(run: Run): Promise<Result> {
     if (node === undefined) return outageOf(members) === undefined;
     const { address, status } = memberNamed(members, node);
     if (status === undefined) return false;
-    // A linearizable read that can be asked of one node alone; its answer does not matter.
+    // This linearizable read can target a single node. Its result is not used.
     const reading = client.principals({ endpoint: address, timeoutMs });
     return reading.then(
       () => true,

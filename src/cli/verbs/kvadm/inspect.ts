@@ -33,11 +33,10 @@ import { titledText } from "../../terminal/table.ts";
 
 const SLOTS_SHOWN = 20;
 
-/** `kvadm inspect DATA-DIR`: what a node's disk holds, without the node. */
+/** `kvadm inspect DATA-DIR`: reads a node's files directly. */
 export const inspectCommand: Command = {
   usage: "inspect <data-dir>",
-  describe:
-    "show whose a data directory is, what its log holds, with every record verified, and how far its state is",
+  describe: "show a data directory's identity, log and state, verifying every log record",
   positionals: { "data-dir": { type: "string", describe: "a data directory, or a copy of one" } },
   options: {
     log: { type: "boolean", describe: "list slots of the log, the last ones unless --from says otherwise" },
@@ -46,8 +45,8 @@ export const inspectCommand: Command = {
   },
   examples: [
     ["$0 inspect /var/lib/kvd", "identity, members, promise, watermarks, state, snapshots, files"],
-    ["$0 inspect /var/lib/kvd --log --limit 100", "what was proposed lately: slot, ballot, size, operations"],
-    ["$0 inspect copy/ -o json", "for a program"],
+    ["$0 inspect /var/lib/kvd --log --limit 100", "recent proposals: slot, ballot, size, operations"],
+    ["$0 inspect copy/ -o json", "for scripts"],
   ],
   run: inspect,
 };
@@ -58,7 +57,7 @@ async function inspect(run: Run): Promise<Result> {
   const from = wholeNumber(run, "from");
   const limit = wholeNumber(run, "limit") ?? SLOTS_SHOWN;
   if (!isLog && (run.args.optionalText("from") ?? run.args.optionalText("limit")) !== undefined)
-    throw usageError("--from and --limit go with --log");
+    throw usageError("--from and --limit require --log");
   const log = await open(path);
   try {
     const { damaged } = log.recovered;
@@ -97,7 +96,7 @@ function wholeNumber(run: Run, name: "from" | "limit"): number | undefined {
   throw usageError(`--${name}: '${text}' is not a whole number above 0`);
 }
 
-/** From `from` on, or the last ones; never more than `limit` at once in memory. */
+/** Reads `limit` slots starting at `from`, or the last ones. Holds no more than that in memory. */
 function slotsOf(log: OfflineLog, from: number | undefined, limit: number): readonly LogEntry[] {
   const found: LogEntry[] = [];
   for (const entry of log.entries()) {

@@ -22,48 +22,48 @@ const ID = { id: { type: "string", describe: "the principal's id" } } as const;
 /** `kvadm key create|ls|rotate|revoke`. */
 export const keyCommand: Command = {
   usage: "key",
-  describe: "who may use the cluster: ids, roles, key prefixes and secrets",
+  describe: "manage access to the cluster: ids, roles, key prefixes and secrets",
   commands: [
     {
       usage: "create",
-      describe: "let somebody use the cluster, and print the token ID.SECRET this once",
+      describe: "create a principal and print its token ID.SECRET, which is shown only once",
       options: {
         ...KEY_OPTIONS,
         id: { type: "string", describe: "letters, digits, '_' and '-' [a random one]" },
-        role: { type: "string", choices: ROLES, describe: "what it may do [read-write]" },
-        prefix: { type: "string", describe: "it may touch keys that start with this alone [all]" },
+        role: { type: "string", choices: ROLES, describe: "the principal's role [read-write]" },
+        prefix: { type: "string", describe: "allow access only to keys with this prefix [all]" },
         out: {
           type: "string",
           describe: "write the token to this new file of mode 0600, instead of printing it",
         },
       },
       examples: [
-        ["$0 key create --id web --role read-only --prefix app/", "one that may read some keys"],
-        ["$0 key create --id deploy --out deploy.key", "its token in a file"],
+        ["$0 key create --id web --role read-only --prefix app/", "allow reading the keys under app/"],
+        ["$0 key create --id deploy --out deploy.key", "write the token to a file"],
       ],
       run: create,
     },
     { usage: "ls", describe: "list the principals, without their secrets", run: list },
     {
       usage: "rotate <id>",
-      describe: "give a principal another secret, and print the new token this once",
+      describe: "replace a principal's secret and print the new token, which is shown only once",
       positionals: ID,
       options: {
         grace: {
           type: "string",
-          describe: "for how long the secret before stays good: 10m, 24h [not at all]",
+          describe: "how long the old secret stays valid: 10m, 24h [not at all]",
         },
         out: {
           type: "string",
-          describe: "write the token to this file of mode 0600, in the place of the one before",
+          describe: "write the token to this file of mode 0600, replacing the old one",
         },
       },
-      examples: [["$0 key rotate web --grace 1h", "time to hand the new token out"]],
+      examples: [["$0 key rotate web --grace 1h", "allow an hour to distribute the new token"]],
       run: rotate,
     },
     {
       usage: "revoke <id>",
-      describe: "let a principal use the cluster no longer; status 1 when there is none",
+      describe: "revoke a principal's access; status 1 if it does not exist",
       positionals: ID,
       run: revoke,
     },
@@ -110,7 +110,7 @@ interface Issue {
   readonly verb: string;
 }
 
-/** Makes a token, has the cluster know what is derived from it, and hands it out once that is certain. */
+/** Creates a token, registers its verifier with the cluster, and reveals the token once that is confirmed. */
 async function issue(
   run: Run,
   { id, write, verb }: Issue,
@@ -145,7 +145,7 @@ function doubtful(error: KvdError, { id, verb, file }: Doubt): ProgramError {
   const advice =
     file === undefined
       ? `see kvadm key ls, and rotate or revoke '${id}'`
-      : `'${file.path}' holds the token that counts if it was ${verb}; see kvadm key ls`;
+      : `'${file.path}' holds the valid token if it was ${verb}; see kvadm key ls`;
   return new ProgramError(`outcome unknown: ${message}; ${advice}`, {
     exitCode: EXIT_CODES.unknown,
     code,
@@ -168,7 +168,7 @@ function tokenResult({ id, token, out, verb }: Handed): Result {
     text: [
       out === undefined ? `${token}\n` : `${id}  ${verb}  token in ${out}\n`,
       out === undefined
-        ? { note: `kvadm: ${id} ${verb}; this token is shown this once, and is kept nowhere\n` }
+        ? { note: `kvadm: ${id} ${verb}; this token is shown only once and is not stored\n` }
         : "",
     ],
     value: out === undefined ? `${token}\n` : `${out}\n`,

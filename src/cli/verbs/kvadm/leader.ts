@@ -6,13 +6,13 @@ import { ProgramError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
 
-/** `kvadm leader`: who leads; status 1 when nobody does. */
+/** `kvadm leader`: status 1 if there is no leader. */
 export const leaderCommand: Command = {
   usage: "leader",
-  describe: "name the leader",
+  describe: "show the leader",
   examples: [
     ["$0 leader", "n1  127.0.0.1:7400  ballot=12.1"],
-    ["$0 leader -o value", "its name alone"],
+    ["$0 leader -o value", "only its name"],
   ],
   run: leader,
 };
@@ -22,7 +22,7 @@ async function leader(run: Run): Promise<Result> {
   const found = leaderOf(members);
   const status = found?.status;
   if (found === undefined || status === undefined) {
-    const message = outageOf(members) ?? "nobody leads";
+    const message = outageOf(members) ?? "no leader";
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
   return {
@@ -43,8 +43,8 @@ async function leader(run: Run): Promise<Result> {
 /** `kvadm is-leader [NODE]`: the answer is the exit status, 0 or 1. */
 export const isLeaderCommand: Command = {
   usage: "is-leader [node]",
-  describe: "whether a node leads: exit status 0 or 1",
-  positionals: { node: { type: "string", describe: "its name; by default the one that answers" } },
+  describe: "check whether a node is the leader: exit status 0 or 1",
+  positionals: { node: { type: "string", describe: "the node's name; by default the one that answers" } },
   examples: [["$0 is-leader n2 -q && echo yes", "in a script"]],
   run: isLeader,
 };

@@ -16,15 +16,15 @@ const listLog: Command = {
   usage: "ls [node]",
   describe:
     "list slots of a running node's log, the last ones unless --from says otherwise; no keys, no values",
-  positionals: { node: { type: "string", describe: "its name; by default the leader" } },
+  positionals: { node: { type: "string", describe: "the node's name; by default the leader" } },
   options: {
     from: { type: "string", describe: "the first slot to list" },
     to: { type: "string", describe: "the last slot to list" },
-    limit: { type: "string", describe: `how many slots at most [${SLOTS_SHOWN}]` },
+    limit: { type: "string", describe: `the maximum number of slots [${SLOTS_SHOWN}]` },
   },
   examples: [
-    ["$0 log ls", "what was proposed lately: ballot, size, operations"],
-    ["$0 log ls n2 --from 1200 --to 1300 --limit 101", "the same slots as another node has them"],
+    ["$0 log ls", "recent proposals: ballot, size, operations"],
+    ["$0 log ls n2 --from 1200 --to 1300 --limit 101", "a range of slots from n2's log"],
   ],
   run: list,
 };
@@ -32,11 +32,11 @@ const listLog: Command = {
 /** `kvadm log`: what a node agreed to, slot by slot. */
 export const logCommand: Command = {
   usage: "log",
-  describe: "look into a running node's log",
+  describe: "inspect a running node's log",
   commands: [listLog],
 };
 
-/** The slots that were asked for, of one node's log. */
+/** The requested slots of one node's log. */
 interface Listed extends Pick<LogPage, "firstKept" | "chosen" | "end"> {
   readonly slots: readonly SlotItem[];
 }
@@ -59,7 +59,7 @@ async function list(run: Run): Promise<Result> {
 function leading(members: readonly Surveyed[]): Surveyed {
   const leader = leaderOf(members);
   if (leader !== undefined) return leader;
-  const message = "nobody leads: name the node whose log to list";
+  const message = "no leader: name the node whose log to list";
   throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
 }
 
@@ -71,8 +71,8 @@ interface Wanted {
 }
 
 async function pages(run: Run, client: Client, { member, from, to, limit }: Wanted): Promise<Listed> {
-  const patience = { timeoutMs: timeoutOf(run) };
-  const { end } = await client.status(member.address, patience);
+  const limits = { timeoutMs: timeoutOf(run) };
+  const { end } = await client.status(member.address, limits);
   const stop = Math.min(end, to === undefined ? end : to + 1);
   const slots: SlotItem[] = [];
   let next = slot(from ?? Math.max(0, stop - limit));
@@ -80,7 +80,7 @@ async function pages(run: Run, client: Client, { member, from, to, limit }: Want
     const page = await client.operator.log(
       member.address,
       { from: next, limit: limit - slots.length },
-      patience,
+      limits,
     );
     for (const item of page.slots) if (item.slot < stop) slots.push(item);
     const isOver = page.next >= stop || page.next >= page.end || page.next <= next;

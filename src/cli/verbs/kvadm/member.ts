@@ -26,22 +26,22 @@ import { joinPlan, newKeyPair, nodeFileName } from "../../settings/cluster-secre
 import { formatNodeFile, type NodePlan, plannedMember } from "../../settings/node-file.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../syntax/member-address.ts";
 
-const DRY_RUN = { type: "boolean", describe: "say what would be, and change nothing" } as const;
+const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
 const WAIT = {
   type: "boolean",
-  describe: "until the new node votes; Ctrl-C ends the waiting alone",
+  describe: "wait until the new node votes; Ctrl-C cancels only the wait",
 } as const;
 const FILE = {
   alias: "f",
   type: "string",
-  describe: "where to write what kvd init takes, - for stdout [NAME.node, NAME.join of a plain cluster]",
+  describe: "where to write the file for kvd init, - for stdout [NAME.node, or NAME.join in a plain cluster]",
 } as const;
 
 const lsCommand: Command = {
   usage: "ls",
-  describe: "who is in the cluster, who votes, and how far each is",
+  describe: "list the members with their roles and lag",
   examples: [
-    ["$0 member ls", "without a majority: as one of those that answer knows them, and status 1"],
+    ["$0 member ls", "without a majority, shows one member's view and exits with status 1"],
     ["$0 member ls -o json", "for scripts"],
   ],
   run: list,
@@ -49,13 +49,13 @@ const lsCommand: Command = {
 
 const addCommand: Command = {
   usage: "add <name> <address>",
-  describe: "let one more node in; it votes as soon as it has caught up",
+  describe: "add a node; it votes as soon as it has caught up",
   positionals: {
-    name: { type: "string", describe: "what it is called" },
+    name: { type: "string", describe: "the new node's name" },
     address: { type: "string", describe: "HOST:PORT at which the others reach it" },
   },
   options: {
-    learner: { type: "boolean", describe: "it follows, and gets no vote until kvadm member promote" },
+    learner: { type: "boolean", describe: "add it without a vote, until kvadm member promote" },
     file: FILE,
     wait: WAIT,
     "dry-run": DRY_RUN,
@@ -63,59 +63,63 @@ const addCommand: Command = {
   examples: [
     [
       "$0 member add n4 127.0.0.1:7404",
-      "writes n4.join; then, there: kvd init --join n4.join --data-dir DIR",
+      "writes n4.join; then, on n4: kvd init --join n4.join --data-dir DIR",
     ],
     ["$0 member add n4 127.0.0.1:7404 --wait", "and waits until n4 votes"],
-    ["$0 member add n4 127.0.0.1:7404", "once more: writes the file again, while n4 has no vote"],
+    ["$0 member add n4 127.0.0.1:7404", "repeat it to write the file again, as long as n4 has no vote"],
   ],
   run: add,
 };
 
 const promoteCommand: Command = {
   usage: "promote <name>",
-  describe: "give a learner that has caught up its vote",
+  describe: "make a learner that has caught up a voter",
   positionals: { name: { type: "string", describe: "the learner" } },
   options: { "dry-run": DRY_RUN },
-  examples: [["$0 member promote n4", "of one that was added with --learner"]],
+  examples: [["$0 member promote n4", "for a node added with --learner"]],
   run: (run) => step(run, { kind: "promote", name: run.args.text("name") }),
 };
 
 const removeCommand: Command = {
   usage: "remove <name>",
-  describe: "let a node go for good; it ends, and its data stay where they are",
+  describe: "remove a node permanently; it exits and keeps its data directory",
   positionals: { name: { type: "string", describe: "the member" } },
   options: { "dry-run": DRY_RUN },
   examples: [
     ["$0 member remove n3", "a leader hands over first"],
-    ["$0 member remove n3 --dry-run", "whether the others are enough"],
+    ["$0 member remove n3 --dry-run", "check that the remaining members suffice"],
   ],
   run: (run) => step(run, { kind: "remove", name: run.args.text("name") }),
 };
 
 const replaceCommand: Command = {
   usage: "replace <old> <new> [address]",
-  describe: "put a new node in the place of one; repeat it to go on where it stands",
+  describe: "replace a member with a new node; repeat the command to resume",
   positionals: {
-    old: { type: "string", describe: "the member that goes" },
-    new: { type: "string", describe: "the one that comes, under a name of its own" },
+    old: { type: "string", describe: "the member to remove" },
+    new: { type: "string", describe: "the new node, which needs a different name" },
     address: { type: "string", describe: "HOST:PORT of the new one" },
   },
   options: {
     file: FILE,
     wait: WAIT,
-    yes: { type: "boolean", alias: "y", describe: "remove OLD without asking, though NEW voted before" },
+    yes: {
+      type: "boolean",
+      alias: "y",
+      describe: "remove OLD without asking, even if NEW was already a voter",
+    },
     "dry-run": DRY_RUN,
   },
   examples: [
     ["$0 member replace n3 n4 127.0.0.1:7404 --wait", "adds n4, waits until it votes, and removes n3"],
-    ["$0 member replace n3 n4", "goes on: n3 goes once n4 votes"],
+    ["$0 member replace n3 n4", "resume: remove n3 if n4 votes"],
   ],
   run: replace,
 };
 
 const updateCommand: Command = {
   usage: "update <name> <address>",
-  describe: "tell the cluster where a node is from now on that moves",
+  describe: "change a member's address",
   positionals: {
     name: { type: "string", describe: "the member" },
     address: { type: "string", describe: "HOST:PORT at which the others reach it" },
@@ -130,7 +134,7 @@ const updateCommand: Command = {
 
 const rotateKeyCommand: Command = {
   usage: "rotate-key <name>",
-  describe: "have a running member make itself another key pair, and tell the others its public half",
+  describe: "make a running member generate a new key pair and publish its public key",
   positionals: { name: { type: "string", describe: "the member" } },
   examples: [["$0 member rotate-key n1", "when its files may have been read by others"]],
   run: rotateKey,
@@ -139,7 +143,7 @@ const rotateKeyCommand: Command = {
 /** `kvadm member`. */
 export const memberCommand: Command = {
   usage: "member",
-  describe: "let nodes into the cluster, out of it, and elsewhere",
+  describe: "add, remove, replace and move members",
   commands: [
     lsCommand,
     addCommand,
@@ -151,7 +155,7 @@ export const memberCommand: Command = {
   ],
 };
 
-/** The node goes on with its old pair until the membership has the new one: an interrupted rotation is repeated. */
+/** The node keeps its old pair until the membership has the new one, so an interrupted rotation can be repeated. */
 function rotateKey(run: Run): Promise<Result> {
   return withClient(run, async (client) => {
     const name = run.args.text("name");
@@ -161,7 +165,7 @@ function rotateKey(run: Run): Promise<Result> {
     return {
       kind: "member_key_rotated",
       json: { node: name, key: toHex(key), epoch: view.membership.epoch },
-      text: `${name} has another key: ${toHex(key)}\n`,
+      text: `${name} has a new key: ${toHex(key)}\n`,
     };
   });
 }
@@ -191,7 +195,7 @@ async function leadersView(client: Client): Promise<MembersView | undefined> {
   }
 }
 
-/** Shows what is known without a leader, and throws why that is all. */
+/** Prints one member's view, then throws the reason there is no leader. */
 function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
   const known = knownMembers(surveyed);
   if (known !== undefined) {
@@ -201,7 +205,7 @@ function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
       kind: "members",
       json: { ...untold, known_by: known.knownBy, members },
       text: [
-        `as ${known.knownBy} knows them, without a leader: may be out of date\n`,
+        `no leader; this is the view of ${known.knownBy} and may be out of date\n`,
         memberLines(known.rows),
       ],
     });
@@ -224,23 +228,23 @@ async function add(run: Run): Promise<ExitCode> {
   });
 }
 
-/** Adds a member, or finds it there without a vote, and writes what its directory is made from. */
+/** Adds a member, unless it already exists without a vote, and writes its node file. */
 async function letIn(run: Run, client: Client, step: Extract<MemberStep, { kind: "add" }>): Promise<void> {
   const dryRun = run.args.flag("dry-run");
-  // Whoever shows a key talks to an encrypted cluster.
+  // A client with a token is talking to an encrypted cluster.
   const pair = (await tokenOf(run)) === undefined ? undefined : newKeyPair(new SystemRandom());
   const key = pair && { key: pair.publicKey };
   const view = await changeMembers(client.operator, { step: { ...step, ...key }, dryRun });
   warnOfUnreachable(run, view.membership.members);
   const member = memberOfView(view, step.name);
   if (member.role === "voter") {
-    const message = `${step.name} is a member and votes: no directory is made for it again; replace it if its disk is lost`;
+    const message = `${step.name} is already a voter, so its directory cannot be created again; replace it if its disk is lost`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "votes" });
   }
   if (dryRun) return printResult(run, resultOf(view, { step, dryRun }));
   if (pair === undefined || equalBytes(member.key ?? EMPTY_BYTES, pair.publicKey))
     return writeNodeFile(run, joinPlan(view, member, pair));
-  // It was added before, with a pair whose private half only its first file has.
+  // The member was added earlier and only its first file has that private key, so register the new pair.
   const update = { kind: "update", name: step.name, key: pair.publicKey } as const;
   await writeNodeFile(
     run,
@@ -255,7 +259,7 @@ async function writeNodeFile(run: Run, plan: NodePlan): Promise<void> {
   const path = run.args.optionalText("file") ?? (isSecret ? nodeFileName(member) : `${member.name}.join`);
   if (path === "-") return print(run, text);
   try {
-    // A file that is there keeps its mode when it is written over.
+    // Overwriting would keep the mode of an existing file.
     if (isSecret) await rm(path, { force: true });
     await writeFile(path, text, { mode: isSecret ? 0o600 : 0o644 });
   } catch (error) {
@@ -278,7 +282,7 @@ function becomes({ role }: Member): string {
   return role === "joining" ? "and gets one when it has caught up" : "until kvadm member promote";
 }
 
-/** One change that needs nothing afterwards. */
+/** Makes a membership change that needs no follow-up. */
 async function step(run: Run, wanted: MemberStep): Promise<Result> {
   const dryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
@@ -297,20 +301,20 @@ function resultOf(
   const voters = membership.members.filter(({ role }) => role === "voter");
   const majority = Math.floor(voters.length / 2) + 1;
   const names = voters.map(({ name }) => name).join(", ");
-  const verb = dryRun ? "would vote" : "votes";
+  const verb = dryRun ? "would be" : "are";
   return {
     kind: "member_changed",
     json: { ...change, epoch: membership.epoch, members },
-    text: `${DONE[made.kind](made.name, dryRun)}; of ${names} a majority, ${majority}, ${verb} from then on\n`,
+    text: `${DONE[made.kind](made.name, dryRun)}; the voters ${verb} ${names}, and a majority is ${majority}\n`,
   };
 }
 
 const DONE: Readonly<Record<MemberStep["kind"], (name: string, dryRun: boolean) => string>> = {
   add: (name) => `${name} would be a member without a vote`,
   promote: (name, dryRun) => `${name} ${dryRun ? "would get a vote" : "votes"}`,
-  remove: (name, dryRun) => `${name} ${dryRun ? "would be" : "is"} no member any more`,
+  remove: (name, dryRun) => `${name} ${dryRun ? "would no longer be" : "is no longer"} a member`,
   update: (name, dryRun) =>
-    `${name} ${dryRun ? "would be" : "is"} looked for at its new address: start it there`,
+    `${name} ${dryRun ? "would be" : "is"} expected at its new address: start it there`,
 };
 
 function told({ id, name, address, role }: Member): Json {
@@ -343,7 +347,7 @@ async function replace(run: Run): Promise<Result | ExitCode> {
 
 function refuseOtherAddress({ name, address }: Member, named: Address): void {
   const [own, other] = [formatEndpoint(address), formatEndpoint(named)];
-  if (own !== other) throw usageError(`a member is called ${name} already, at ${own}: not at ${other}`);
+  if (own !== other) throw usageError(`${name} is already a member at ${own}, not at ${other}`);
 }
 
 async function finishReplacing(
@@ -360,7 +364,7 @@ async function finishReplacing(
   const wanted: MemberStep = { kind: "remove", name: old };
   const isGone = view.membership.members.every(({ name }) => name !== old);
   const { epoch } = view.membership;
-  // As they were looked at: who is removed without a successor is missed.
+  // Use the epoch that was just checked, so that the old node is never removed without its replacement.
   const after = isGone ? view : await client.operator.changeMembers({ epoch, step: wanted, dryRun });
   return resultOf(after, { step: wanted, dryRun });
 }

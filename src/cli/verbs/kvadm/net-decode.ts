@@ -9,13 +9,13 @@ import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
 
-/** `kvadm net decode`: what stands in captured packets. */
+/** `kvadm net decode FILE`. */
 export const decodeCommand: Command = {
   usage: "decode <file>",
-  describe: "say what stands in packets that tcpdump has captured",
+  describe: "decode packets captured by tcpdump",
   positionals: { file: { type: "string", describe: "the capture" } },
   options: {
-    keys: { type: "string", describe: "the file of kvd start --key-log, which encrypted links take" },
+    keys: { type: "string", describe: "the file written by kvd start --key-log; needed for encrypted links" },
   },
   examples: [["$0 net decode kvd.pcap --keys n1.secrets", "after tcpdump -i any -w kvd.pcap udp port 7400"]],
   run: decode,

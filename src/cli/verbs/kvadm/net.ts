@@ -17,14 +17,14 @@ const WATCH_MS = 1_000;
 const HEADER = ["FROM", "TO", "RTT", "LOSS", "SENT", "LOST", "WINDOW", "QUEUED", "DATAGRAM", "KEYS"];
 const DROPPED = "dropped_";
 
-/** `kvadm net`: the way from each member to each other, and what a node could not take. */
+/** `kvadm net`: shows the paths between members and the datagrams that each dropped. */
 export const netCommand: Command = {
   usage: "net",
   describe:
-    "show each path between members: round trip, loss, window, size of datagrams, age of its keys; and what was dropped",
-  options: { watch: { alias: "w", type: "boolean", describe: "again every second, in place" } },
+    "show each path between members (round trip, loss, window, datagram size, key age) and dropped datagrams",
+  options: { watch: { alias: "w", type: "boolean", describe: "refresh every second" } },
   examples: [
-    ["$0 net", "kvadm doctor judges what this shows"],
+    ["$0 net", "kvadm doctor interprets these figures"],
     ["$0 net -o json", "for scripts"],
   ],
   commands: [decodeCommand],
@@ -80,7 +80,7 @@ function pathCells({ up, rttMs, loss, path }: PeerStatus): readonly string[] {
   return [...measured, `${acked + lost}`, `${lost}`, ...sizes, `${datagramBytes}`, keys];
 }
 
-/** Datagrams by why they were dropped; `full_buffer` are those that the kernel had no room for. */
+/** Dropped datagrams by reason. `full_buffer` counts those that the kernel dropped. */
 function dropsOf({ counters, measures }: NodeStatus): ReadonlyMap<string, number> {
   const drops = new Map<string, number>();
   for (const [name, count] of counters) {

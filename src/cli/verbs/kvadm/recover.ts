@@ -22,24 +22,24 @@ import { titledText } from "../../terminal/table.ts";
 
 const BACKUP_ADVICE = "restore the last backup with 'kvadm snapshot restore'";
 
-/** `kvadm recover`: what is left of a cluster whose majority is gone for good, as a snapshot. */
+/** `kvadm recover`: salvages a snapshot from a cluster that has permanently lost its majority. */
 export const recoverCommand: Command = {
   usage: "recover <data-dirs..>",
   describe:
-    "when the majority of a cluster is gone for good: make a snapshot of what the data directories of stopped nodes still hold, and say what may be lost",
+    "after the permanent loss of a majority: build a snapshot from the data directories of stopped nodes, and report what may be lost",
   positionals: {
-    "data-dirs": { type: "string", describe: "data directories of members that are left, all there are" },
+    "data-dirs": { type: "string", describe: "the data directories of all surviving members" },
   },
   options: {
     out: { type: "string", describe: "the snapshot's file, for kvadm snapshot restore" },
-    unsafe: { type: "boolean", describe: "acknowledged writes may be lost, and nothing else is left to do" },
-    "dry-run": { type: "boolean", describe: "only say what would be recovered, and what may be lost" },
-    force: { type: "boolean", describe: "replace a file that is there" },
+    unsafe: { type: "boolean", describe: "accept that acknowledged writes may be lost; a last resort" },
+    "dry-run": { type: "boolean", describe: "only show what would be recovered and what may be lost" },
+    force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
     ["$0 recover /var/lib/kvd --dry-run", "what the directory holds, and what may be lost"],
-    ["$0 recover n1/ n2/ --out left.snap --unsafe", "together they may reach farther than each alone"],
-    ["$0 snapshot restore left.snap --single --data-dir new/", "and then a new cluster of it"],
+    ["$0 recover n1/ n2/ --out left.snap --unsafe", "several directories may recover more than one"],
+    ["$0 snapshot restore left.snap --single --data-dir new/", "then create a new cluster from the snapshot"],
   ],
   run: recover,
 };
@@ -50,7 +50,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   const isDryRun = args.flag("dry-run");
   if (file === undefined && !isDryRun)
     throw usageError("give --out FILE for the snapshot, or --dry-run to see what it would hold");
-  if (file === "-") throw usageError("--out needs the name of a file: standard output takes the plan alone");
+  if (file === "-") throw usageError("--out needs the name of a file: standard output is used for the plan");
   const { survivors, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
   try {
     const plan = planRecovery(survivors);
@@ -80,7 +80,7 @@ function recoveryOf(plan: RecoveryPlan, course: Course): Recovery {
   return { plan, course, lastWrite: lastWriteOf(plan, course) };
 }
 
-/** By the first course whose base is sound, if it leads as far as the best one: else the plan was another one. */
+/** Writes the first course whose base is intact. Refuses a course that recovers less than the plan promised. */
 async function writeFirst(
   run: Run,
   plan: RecoveryPlan,
@@ -153,7 +153,7 @@ function resultOf(
   const { file, manifest } = written;
   const { keyCount, revision } = manifest.machine;
   const next =
-    `${file}: ${formatBytes(manifest.bytes)}, ${keyCount} keys at revision ${revision}; make a new cluster of it ` +
+    `${file}: ${formatBytes(manifest.bytes)}, ${keyCount} keys at revision ${revision}; create a new cluster from it ` +
     "with 'kvadm snapshot restore', and never start a node of the old one again\n";
   return {
     kind: "recovery",
@@ -162,7 +162,7 @@ function resultOf(
   };
 }
 
-/** Nothing needs to be given up where a majority can be started. */
+/** Recovery risks data needlessly if a majority can be started. */
 function refuseMajority({ majority }: RecoveryPlan): void {
   if (majority === undefined) return;
   const message =
@@ -179,13 +179,13 @@ function unacknowledged(): ProgramError {
 
 function nothingLeft({ survivors }: RecoveryPlan): ProgramError {
   const faults = survivors.flatMap(({ name, faults: own }) => own.map((fault) => `${name}: ${fault}`));
-  return damaged(`no state is left to begin with (${faults.join("; ")}): ${BACKUP_ADVICE}`);
+  return damaged(`no state is left to recover from (${faults.join("; ")}): ${BACKUP_ADVICE}`);
 }
 
 function shortened(reasons: readonly string[], { base, end }: Course, planned: number): ProgramError {
   return damaged(
-    `${reasons.join("; ")}; what is left without it begins with ${base.title} and ends at slot ${end}, not ${planned}: ` +
-      `${BACKUP_ADVICE}, or take what is left from a copy of the directory without what is damaged`,
+    `${reasons.join("; ")}; the next best recovery begins with ${base.title} and ends at slot ${end}, not ${planned}: ` +
+      `${BACKUP_ADVICE}, or recover from a copy of the directory with the damaged parts removed`,
   );
 }
 
@@ -197,7 +197,7 @@ function contradictionOf(error: unknown, names: readonly string[]): unknown {
   if (!(error instanceof UnequalValuesError)) return error;
   const [one, other] = error.holders.map((holder) => names[holder]);
   const message =
-    `${one} and ${other} hold different values for slot ${error.slot}, where there can be but one: one of the two is ` +
-    "not to be trusted; recover from one of them alone";
+    `${one} and ${other} hold different values for slot ${error.slot}, which must never happen: one of the two is ` +
+    "corrupt; recover from only one of them";
   return new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "contradiction", cause: error });
 }

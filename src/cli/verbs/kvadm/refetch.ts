@@ -5,30 +5,28 @@ import { EXIT_CODES } from "../../program/exit-codes.ts";
 import type { Result } from "../../program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 
-/** For a snapshot that is to be made, sent and built, unless the command line says otherwise. */
-const PATIENCE_MS = 10 * 60_000;
+/** The default time allowed for creating, sending and installing a snapshot. */
+const TIMEOUT_MS = 10 * 60_000;
 const POLL_MS = 200;
 
-/** `kvadm refetch NODE`: ends the fence of a member whose state was found to be wrong. */
+/** `kvadm refetch NODE`: repairs a member that was fenced because its state diverged. */
 export const refetchCommand: Command = {
   usage: "refetch <node>",
-  describe: "have a fenced node take the state of the others in the place of its own, which was wrong",
-  positionals: { node: { type: "string", describe: "its name" } },
-  examples: [
-    ["$0 refetch n3", "once a copy of its data directory is put aside for whoever looks for the cause"],
-  ],
+  describe: "replace a fenced node's wrong state with that of the other members",
+  positionals: { node: { type: "string", describe: "the node's name" } },
+  examples: [["$0 refetch n3", "first save a copy of its data directory for investigation"]],
   run: refetch,
 };
 
 async function refetch(run: Run): Promise<Result> {
   const name = run.args.text("node");
   const timeoutMs = timeoutOf(run);
-  const endMs = performance.now() + (namedTimeoutOf(run) ?? PATIENCE_MS);
+  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
   const isDone = await withClient(run, async (client) => {
     const { address } = memberNamed(await surveyMembers(client, timeoutMs), name);
     await client.operator.refetch(address, { timeoutMs });
     for (;;) {
-      // Without a state nothing is applied.
+      // The node applies nothing until it has a state.
       const { applied } = await client.status(address, { timeoutMs });
       if (applied > 1 || performance.now() >= endMs) return applied > 1;
       await pause(POLL_MS);
@@ -37,7 +35,9 @@ async function refetch(run: Run): Promise<Result> {
   return {
     kind: "refetch",
     json: { node: name, done: isDone },
-    text: isDone ? `${name} has the state of the others\n` : `${name} still fetches it: kvadm status\n`,
+    text: isDone
+      ? `${name} has the state of the others\n`
+      : `${name} is still fetching the state; see kvadm status\n`,
     status: isDone ? EXIT_CODES.done : EXIT_CODES.unhealthy,
   };
 }

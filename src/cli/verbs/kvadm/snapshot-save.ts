@@ -22,26 +22,26 @@ import { endpointsOf, namedTimeoutOf, timeoutOf, withClient } from "../../sessio
 import { parseDuration } from "../../syntax/duration.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 
-/** With one request, unless the command line says otherwise: a chunk comes from a disk that may be busy. */
-const PATIENCE_MS = 30_000;
+/** The default timeout of each request. A chunk may come from a busy disk. */
+const TIMEOUT_MS = 30_000;
 /** Followers that are no further behind than this are up to date. */
 const LAG_SLOTS_MAX = 1000;
 
 export const saveSnapshot: Command = {
   usage: "save <file>",
   describe: "save all keys, leases and principals of a running cluster, at one revision",
-  positionals: { file: { type: "string", describe: "where to; - writes to stdout" } },
+  positionals: { file: { type: "string", describe: "the file to write; - writes to stdout" } },
   options: {
     "max-age": {
       type: "string",
-      describe: "take a snapshot that is there, if all that is older than this is in it",
+      describe: "reuse an existing snapshot if it has every change older than this",
     },
-    force: { type: "boolean", describe: "replace a file that is there" },
+    force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
-    ["$0 snapshot save kvd.snap", "everything that was acknowledged by now, from a follower"],
+    ["$0 snapshot save kvd.snap", "save all acknowledged writes, from a follower"],
     ["$0 snapshot save -E 127.0.0.1:7402 kvd.snap", "from that node"],
-    ["$0 snapshot save - --max-age 1h | gzip > kvd.snap.gz", "one of the last hour will do"],
+    ["$0 snapshot save - --max-age 1h | gzip > kvd.snap.gz", "accept a snapshot up to an hour old"],
   ],
   run: save,
 };
@@ -53,7 +53,7 @@ interface Sink {
   abandon(): Promise<void>;
 }
 
-/** What of the cluster is saved, and by whom. */
+/** The node to fetch from, and how recent its snapshot must be. */
 interface Source {
   readonly address: Address;
   readonly least: Slot;
@@ -70,7 +70,7 @@ async function save(run: Run): Promise<Result> {
   const maxAge = run.args.optionalText("max-age");
   const maxAgeMs = maxAge === undefined ? 0 : parseDuration(maxAge, "--max-age");
   if (file === "-" && run.terminal.isOutputTty) {
-    throw usageError("a snapshot is not for a terminal: name a file, or send standard output somewhere");
+    throw usageError("cannot write a snapshot to a terminal: name a file, or redirect standard output");
   }
   const interruption = new EndSignals();
   const { signal } = interruption;
@@ -104,11 +104,11 @@ async function pull(
   const { address, ...recent } = source;
   const isQuiet = run.args.flag("quiet");
   const progress = new ProgressLine(run.terminal, () => performance.now());
-  const patience = { timeoutMs: namedTimeoutOf(run) ?? PATIENCE_MS, signal };
+  const limits = { timeoutMs: namedTimeoutOf(run) ?? TIMEOUT_MS, signal };
   const crypto = new SystemCrypto();
   try {
     if (!isQuiet) progress.show(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
-    const snapshot = await client.operator.snapshot(address, { ...recent, ...patience });
+    const snapshot = await client.operator.snapshot(address, { ...recent, ...limits });
     const manifest = manifestOf(crypto, snapshot.manifest);
     const writer = new SnapshotFileWriter(crypto, manifest);
     await sink.write(writer.header());
@@ -127,7 +127,7 @@ async function pull(
   }
 }
 
-/** The one node that was named, else a follower that is up to date, else whoever answers. */
+/** Prefers a single named endpoint, then an up-to-date follower, then the most advanced member. */
 async function sourceOf(run: Run, client: Client, maxAgeMs: number): Promise<Source> {
   const members = await surveyMembers(client, timeoutOf(run));
   const named = run.args.has("endpoints") ? await endpointsOf(run) : [];
@@ -138,13 +138,13 @@ async function sourceOf(run: Run, client: Client, maxAgeMs: number): Promise<Sou
   return { address, least: asked?.status?.applied ?? slot(0), maxAgeMs };
 }
 
-/** Undefined, which is said, when no quorum tells. */
+/** Warns and returns undefined if no quorum answers. */
 async function watermarkOf(run: Run, client: Client): Promise<Slot | undefined> {
   try {
     return await client.operator.watermark({ timeoutMs: timeoutOf(run) });
   } catch (error) {
     if (!(error instanceof KvdError && error.failure.retryable)) throw error;
-    const why = "no quorum answers: what is saved is what one node knows, which may not be the latest";
+    const why = "no quorum answers: saving one node's state, which may not be the latest";
     if (!run.args.flag("quiet")) run.terminal.err(`kvadm: ${why}\n`);
     return undefined;
   }
@@ -159,7 +159,7 @@ function bestOf(members: readonly Surveyed[]): Surveyed {
   }
   const leader = leaderOf(members);
   const least = appliedOf(first) - LAG_SLOTS_MAX;
-  // The leader has enough to do.
+  // Spare the leader.
   return answering.find((member) => member !== leader && appliedOf(member) >= least) ?? first;
 }
 
@@ -175,23 +175,23 @@ function manifestOf(crypto: SystemCrypto, encoded: Uint8Array): SnapshotManifest
 
 function standardOutput({ terminal }: Run): Sink {
   let isLost = false;
-  // A snapshot that was cut off must not look like one that was saved.
+  // A truncated snapshot must not look like a success.
   terminal.whenOutputLost(() => {
     isLost = true;
-    // It may be told after the last byte was given away.
+    // The error may arrive after the last write.
     process.exitCode = EXIT_CODES.local;
   });
   const write = async (bytes: Uint8Array): Promise<void> => {
     terminal.out(bytes);
     await terminal.flushed().catch(() => undefined);
     if (!isLost) return;
-    const message = "standard output was closed before the snapshot was whole";
+    const message = "standard output was closed before the snapshot was complete";
     throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "output" });
   };
   return { write, finish: () => write(new Uint8Array(0)), abandon: async () => undefined };
 }
 
-/** On stderr when stdout has the snapshot. */
+/** The result goes to stderr if stdout carries the snapshot. */
 function resultOf(file: string, { manifest, node }: Saved): Result {
   const { machine } = manifest;
   const fields = {

@@ -22,7 +22,7 @@ const FILE = {
 
 const inspectSnapshot: Command = {
   usage: "inspect <file>",
-  describe: "show what a snapshot says of itself, without reading all of it",
+  describe: "show a snapshot's manifest without reading the whole file",
   positionals: FILE,
   examples: [["$0 snapshot inspect kvd.snap", "cluster, revision, keys, members"]],
   run: async (run) => {
@@ -34,35 +34,35 @@ const inspectSnapshot: Command = {
 
 const verifySnapshot: Command = {
   usage: "verify <file>",
-  describe: "read all of a snapshot and check every chunk, every record and the hash of the whole",
+  describe: "read a whole snapshot and check every chunk, every record and the overall hash",
   positionals: FILE,
-  examples: [["$0 snapshot verify kvd.snap", "status 7 when a bit of it is not as it was written"]],
+  examples: [["$0 snapshot verify kvd.snap", "status 7 if it is damaged"]],
   run: verify,
 };
 
 const restoreSnapshot: Command = {
   usage: "restore <file>",
-  describe: "make a node's data directory of a snapshot: a new cluster, once each of its nodes has done so",
+  describe: "create a node's data directory from a snapshot; do so for each node to form a new cluster",
   positionals: FILE,
   options: NODE_OPTIONS,
   examples: [
     [
       "$0 snapshot restore kvd.snap --cluster cluster.yaml --node n1 --data-dir /var/lib/kvd",
-      "one of several; the others are restored of the same file",
+      "one node of several; restore the others from the same file",
     ],
     ["$0 snapshot restore kvd.snap --node-file n1.node --data-dir /var/lib/kvd", "the same, encrypted"],
     [
       "$0 snapshot restore kvd.snap --single --listen 127.0.0.1:7410 --data-dir /tmp/kvd",
-      "a cluster of one, to have a look",
+      "a single-node cluster, to examine the data",
     ],
   ],
   run: restore,
 };
 
-/** `kvadm snapshot`: saves one of a running cluster, and does what can be done with its file alone. */
+/** `kvadm snapshot save|inspect|verify|restore`. */
 export const snapshotCommand: Command = {
   usage: "snapshot",
-  describe: "save a cluster's state, look at a snapshot's file, check it, and make a new cluster of it",
+  describe: "save, inspect, verify and restore snapshots",
   commands: [saveSnapshot, inspectSnapshot, verifySnapshot, restoreSnapshot],
 };
 
@@ -106,11 +106,11 @@ async function restore(run: Run): Promise<Result> {
     json: fields,
     text:
       `${directory}: node ${name} of the new cluster ${restored.clusterId.slice(0, 16)}, ${keyCount} keys; ` +
-      `revisions go on above ${revision}, ${RESTORED_REVISION_GAP} later than in the snapshot\n`,
+      `revisions continue above ${revision}, ${RESTORED_REVISION_GAP} later than in the snapshot\n`,
   };
 }
 
-/** Opens the file and has `use` work with it. */
+/** Opens the snapshot file for the duration of `use`. */
 async function reading<Result>(
   run: Run,
   file: string,

@@ -16,22 +16,23 @@ import { columnsOf } from "../../terminal/table.ts";
 
 const WATCH_MS = 1_000;
 
-/** `kvadm status [-w]`: shows what there is to see; status 1 when the cluster serves nobody. */
+/** `kvadm status [-w]`: status 1 if the cluster is unavailable. */
 export const statusCommand: Command = {
   usage: "status",
-  describe: "show every member: role, ballot, lag, lease, size, round trip; exit status 1 when none serves",
+  describe:
+    "show every member: role, ballot, lag, lease, size, round trip; exit status 1 if the cluster is unavailable",
   options: {
     watch: {
       alias: "w",
       type: "boolean",
-      describe: "again every second, on a terminal in place: q quits, p pauses",
+      describe: "refresh every second; on a terminal q quits and p pauses",
     },
   },
   examples: [
     ["$0 status", "a table"],
     ["$0 status -o json", "every figure of every node"],
     ["$0 status -w", "live"],
-    ["$0 status -q || echo down", "whether the cluster serves"],
+    ["$0 status -q || echo down", "check that the cluster is available"],
   ],
   run: status,
 };

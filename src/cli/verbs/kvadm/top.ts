@@ -19,22 +19,22 @@ const COUNT_MAX = 1_000_000;
 export const topCommand: Command = {
   usage: "top",
   describe:
-    "show live how busy every member is: requests and how long they took, slots applied, lag, processor, sizes, paths",
+    "show every member's load live: request rates and latency, slots applied, lag, processor, sizes, paths",
   options: {
     period: {
       type: "string",
-      describe: `from one look to the next; what is shown is of that time [${PERIOD}]`,
+      describe: `the sampling interval [${PERIOD}]`,
     },
     count: {
       alias: "n",
       type: "string",
-      describe: "print so many tables, one below the other, and end",
+      describe: "print this many tables and exit",
     },
   },
   examples: [
-    ["$0 top", "live: q quits, p pauses, s sorts, + and - change the period, ? explains all"],
-    ["$0 top -n 1 --period 10s", "one table, of the next ten seconds"],
-    ["$0 top -o json --period 1m >> top.jsonl", "an object on a line, each minute"],
+    ["$0 top", "live: q quits, p pauses, s sorts, + and - change the period, ? shows help"],
+    ["$0 top -n 1 --period 10s", "one table for the next ten seconds"],
+    ["$0 top -o json --period 1m >> top.jsonl", "one JSON line every minute"],
   ],
   run: top,
 };
@@ -52,7 +52,7 @@ function top(run: Run): Promise<ExitCode> {
       await view.look();
       printResult(run, {
         kind: "top",
-        json: jsonActivity(present(view.activity, "it was looked at")),
+        json: jsonActivity(present(view.activity, "a sample was taken")),
         text: `${shown === 0 ? "" : "\n"}${view.text(Number.POSITIVE_INFINITY)}`,
       });
       await run.terminal.flushed();

@@ -8,10 +8,10 @@ export const appendCommand: Command = {
   describe: "add to the end of a value",
   positionals: {
     key: { type: "string", describe: "the key; absent counts as empty" },
-    value: { type: "string", describe: "what to add; - reads stdin, @FILE a file" },
+    value: { type: "string", describe: "the bytes to append; - reads stdin, @FILE a file" },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...NEW_TTL_OPTION },
-  examples: [["$0 append log/today 'started '", "no blank or line end is added"]],
+  examples: [["$0 append log/today 'started '", "no space or newline is added"]],
   run: async (run) =>
     runModify(run, { op: "append", argument: await readValue(run, run.args.text("value")) }, "table"),
 };

@@ -8,10 +8,10 @@ import { compares, holds, parseCondition } from "../../syntax/condition.ts";
 import { showKey } from "../../syntax/key-text.ts";
 import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf, readValue } from "./data-options.ts";
 
-/** `kvcli assert COND [KEY]`: a line of a script that is a test. */
+/** `kvcli assert COND [KEY]`: an assertion for scripts. */
 export const assertCommand: Command = {
   usage: "assert <condition> [key]",
-  describe: "say nothing when something is true of a key, or of the store's revision; else status 1",
+  describe: "check a condition on a key or on the store's revision; status 1 if it does not hold",
   positionals: {
     condition: {
       type: "string",
@@ -46,7 +46,7 @@ async function assertCondition(run: Run): Promise<ExitCode> {
 
 async function assertRevision(run: Run, text: string): Promise<ExitCode> {
   const condition = await parseCondition(text, (word) => readValue(run, word));
-  if (condition.kind !== "rev") throw notSo(`'${text}' asks of a key, and none is named`, EXIT_CODES.usage);
+  if (condition.kind !== "rev") throw notSo(`'${text}' needs a key, and none is named`, EXIT_CODES.usage);
   const one = { limit: 1, keysOnly: true, ...readOptionsOf(run) };
   const { revision } = await withClient(run, (client) => client.range(one));
   const is: Relation = condition.is;

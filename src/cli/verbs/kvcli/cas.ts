@@ -2,10 +2,10 @@ import type { Command } from "../../program/command.ts";
 import { KEY_OPTIONS, readValue, WRITE_OPTIONS } from "./data-options.ts";
 import { runModify } from "./modify-run.ts";
 
-/** `kvcli cas KEY --from A --to B`: status 1 when the value is another. */
+/** `kvcli cas KEY --from A --to B`: status 1 if the value differs. */
 export const casCommand: Command = {
   usage: "cas <key>",
-  describe: "compare and set: store a value in the place of another",
+  describe: "compare and set: replace a value only if it is the expected one",
   positionals: { key: { type: "string", describe: "the key; an absent one has no value to compare" } },
   options: {
     ...KEY_OPTIONS,
@@ -13,7 +13,7 @@ export const casCommand: Command = {
     from: {
       type: "string",
       demandOption: true,
-      describe: "the value that must be there, @FILE for a file's",
+      describe: "the expected value; @FILE reads a file",
     },
     to: { type: "string", demandOption: true, describe: "the value to store; - reads stdin, @FILE a file" },
   },

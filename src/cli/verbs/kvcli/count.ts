@@ -16,11 +16,11 @@ const PAGE_KEYS = 10_000;
 export const countCommand: Command = {
   usage: "count [prefix]",
   describe: "count keys",
-  positionals: { prefix: { type: "string", describe: "keys that start with it; all of them by default" } },
+  positionals: { prefix: { type: "string", describe: "only keys with this prefix; by default all keys" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION },
   examples: [
-    ["$0 count app/", "page by page: of a moment only while nobody changes them"],
-    ["$0 count app/ --rev 41", "of the moment after revision 41"],
+    ["$0 count app/", "counts page by page, so concurrent changes may affect the result"],
+    ["$0 count app/ --rev 41", "the exact count at revision 41"],
   ],
   run: count,
 };

@@ -27,7 +27,7 @@ import { bytesOfWord } from "../../syntax/word-bytes.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 
-/** From the strictest to the laxest. */
+/** From strongest to weakest. */
 const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
 
 export const KEY_OPTIONS: Readonly<Record<string, Options>> = {
@@ -47,24 +47,24 @@ export const READ_OPTIONS: Readonly<Record<string, Options>> = {
   },
   "max-staleness": {
     type: "string",
-    describe: "with stale: sees all that was acknowledged so long before, 2s",
+    describe: "with stale: the maximum age of the data, such as 2s",
   },
-  "min-revision": { type: "string", describe: "waits until the node has this revision of the store" },
+  "min-revision": { type: "string", describe: "wait until the node has reached this revision" },
 };
 
-/** Of reads that can be of the past. */
+/** For reads that support past revisions. */
 export const REVISION_OPTION: Readonly<Record<string, Options>> = {
-  rev: { type: "string", describe: "as it was after this revision, if that is still kept" },
+  rev: { type: "string", describe: "read at this revision, if it is still retained" },
 };
 
 export const LIMIT_OPTION: Readonly<Record<string, Options>> = {
   limit: { type: "string", describe: "at most this many keys" },
 };
 
-/** Of verbs that go through the keys under a prefix. */
+/** For verbs that scan a prefix. */
 export const PAGE_OPTIONS: Readonly<Record<string, Options>> = {
   ...LIMIT_OPTION,
-  after: { type: "string", describe: "only keys behind this one, which need not be there" },
+  after: { type: "string", describe: "only keys after this one, which need not exist" },
 };
 
 export const REPEAT_OPTIONS: Readonly<Record<string, Options>> = {
@@ -77,35 +77,35 @@ export const REPEAT_OPTIONS: Readonly<Record<string, Options>> = {
 export const FENCE_OPTION: Readonly<Record<string, Options>> = {
   fence: {
     type: "string",
-    describe: "KEY:TOKEN of a lock: only while it is held; status 1 when it is not",
+    describe: "write only while the lock KEY:TOKEN is held; otherwise status 1",
   },
 };
 
-/** Of verbs that change keys. */
+/** For verbs that change keys. */
 export const CHANGE_OPTIONS: Readonly<Record<string, Options>> = { ...REPEAT_OPTIONS, ...FENCE_OPTION };
 
 export const CONDITION_OPTIONS: Readonly<Record<string, Options>> = {
   "if-rev": {
     type: "string",
-    describe: "only if the key was changed last at this revision; 0: it is absent",
+    describe: "only if the key was last changed at this revision; 0 means absent",
   },
-  "if-value": { type: "string", describe: "only if the key has exactly this value; @FILE for a file's" },
+  "if-value": { type: "string", describe: "only if the key has exactly this value; @FILE reads a file" },
 };
 
 export const LIFETIME_OPTIONS: Readonly<Record<string, Options>> = {
-  ttl: { type: "string", describe: "delete the key after so long: 30s, 500ms, 1h" },
+  ttl: { type: "string", describe: "delete the key after this time: 30s, 500ms, 1h" },
   lease: { type: "string", describe: "delete the key when this lease ends" },
   "keep-ttl": {
     type: "boolean",
-    describe: "a key that is there keeps its time or lease; --ttl is then for a new one",
+    describe: "keep an existing key's TTL or lease; --ttl then applies only to a new key",
   },
 };
 
-/** Of verbs that make a value from the present one. */
+/** For read-modify-write verbs. */
 export const NEW_TTL_OPTION: Readonly<Record<string, Options>> = {
   ttl: {
     type: "string",
-    describe: "how long the key lives if this makes it: 30s, 1h; one that is there keeps its time",
+    describe: "the TTL if this creates the key: 30s, 1h; an existing key keeps its own",
   },
 };
 
@@ -114,7 +114,7 @@ export const WRITE_OPTIONS: Readonly<Record<string, Options>> = {
   prev: { type: "boolean", describe: "also show the record that was replaced" },
 };
 
-/** A key that can name a record; throws before anything is sent for one that cannot. */
+/** Parses a key. Throws for an invalid one before anything is sent. */
 export function keyOf(args: Arguments, text: string): Uint8Array {
   const key = keyBoundOf(args, text);
   const invalid = invalidKeyReason(key);
@@ -133,7 +133,7 @@ export function readOptionsOf(run: Run): Omit<ReadOptions, "timeoutMs" | "signal
   const consistency = levelOf(run);
   const staleness = run.args.optionalText("max-staleness");
   if (staleness !== undefined && consistency !== "stale")
-    throw usageError(`--max-staleness goes with --consistency stale, not with ${consistency}`);
+    throw usageError(`--max-staleness requires --consistency stale, not ${consistency}`);
   const minRevision = run.args.integer("min-revision", 0, Number.MAX_SAFE_INTEGER);
   return {
     consistency,
@@ -142,7 +142,7 @@ export function readOptionsOf(run: Run): Omit<ReadOptions, "timeoutMs" | "signal
   };
 }
 
-/** The revision of the past that is asked for, if one is. */
+/** The revision given by `--rev`, if any. */
 export function revisionOf(args: Arguments): { readonly revision?: number } {
   const revision = args.integer("rev", 1, Number.MAX_SAFE_INTEGER);
   return revision === undefined ? {} : { revision };
@@ -156,7 +156,7 @@ function levelOf(run: Run): ReadLevel {
   throw usageError(`KVD_CONSISTENCY: '${text}' is not one of ${READ_LEVELS.join(", ")}`);
 }
 
-/** The level that all of the answers were given at least, and the greatest age if they may have one, in JSON. */
+/** The weakest consistency among the answers, and the greatest staleness if all of them report one. */
 export function jsonFreshness(...answers: readonly FreshAnswer[]): Json {
   const levels = answers.map(({ level }) => READ_LEVELS.indexOf(level));
   const ages = answers.map(({ stalenessMs }) => stalenessMs);
@@ -176,7 +176,7 @@ export function changeOptionsOf(args: Arguments): ChangeOptions {
   return { requestId };
 }
 
-/** The same, and the lock on which the change depends. */
+/** Like `changeOptionsOf`, plus the lock given by `--fence`. */
 export function fencedOptionsOf(args: Arguments): FencedOptions {
   const text = args.optionalText("fence");
   if (text === undefined) return changeOptionsOf(args);
@@ -187,7 +187,7 @@ export function fencedOptionsOf(args: Arguments): FencedOptions {
   return { ...changeOptionsOf(args), fence };
 }
 
-/** The times that `--ttl`, `--lease` and `--keep-ttl` name. */
+/** Parses `--ttl`, `--lease` and `--keep-ttl`. */
 export function lifetimeOptionsOf(args: Arguments): LifetimeOptions {
   const ttl = args.optionalText("ttl");
   const leaseId = args.integer("lease", 1, Number.MAX_SAFE_INTEGER);
@@ -200,13 +200,13 @@ export function lifetimeOptionsOf(args: Arguments): LifetimeOptions {
   return leaseId === undefined ? {} : { leaseId };
 }
 
-/** The time that `--ttl` names, if it is given. */
+/** Parses `--ttl`, if it is given. */
 export function newTtlOf(args: Arguments): { readonly ttlMs?: number } {
   const ttl = args.optionalText("ttl");
   return ttl === undefined ? {} : { ttlMs: ttlOf(ttl, "--ttl") };
 }
 
-/** Whole ms; `where` names what was typed. */
+/** Returns whole ms. `where` names the option in error messages. */
 export function ttlOf(text: string, where: string): number {
   return parseDuration(text, where, { msMin: TTL_MS_MIN, msMax: TTL_MS_MAX });
 }
@@ -253,7 +253,7 @@ export function pageOf(args: Arguments): IntervalOptions & { readonly limit: num
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {
   if (text === "-") return run.terminal.readInput();
   if (text.startsWith("@")) return readBytes(text.slice(1));
-  refuseReplaced(text, "hand such a value in by @FILE, or by - on stdin");
+  refuseReplaced(text, "pass such a value as @FILE, or as - on stdin");
   return bytesOfWord(text);
 }
 

@@ -12,22 +12,22 @@ import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { fencedOptionsOf, keyBoundOf } from "./data-options.ts";
 
 const LIMIT_MAX = 1_000_000_000;
-/** What goes with a range alone. */
+/** Options that apply only to a range. */
 export const RANGE_GUARDS = ["dry-run", "yes", "expect-count", "limit"] as const;
 
 export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
-  prefix: { type: "string", describe: "all keys that start with it; '' is every key" },
+  prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
   range: { type: "string", nargs: 2, describe: "all keys from A up to, not including, B" },
-  "dry-run": { type: "boolean", describe: "say what would be deleted, and delete nothing" },
+  "dry-run": { type: "boolean", describe: "only show what would be deleted" },
   yes: { type: "boolean", alias: "y", describe: "delete the range without asking" },
   "expect-count": {
     type: "string",
-    describe: "delete the range only if it holds exactly so many keys, 10,000 at most",
+    describe: "delete the range only if it holds exactly this many keys, at most 10,000",
   },
-  limit: { type: "string", describe: "delete the first so many keys of the range at most" },
+  limit: { type: "string", describe: "delete at most this many keys from the start of the range" },
 };
 
-/** What a range holds. */
+/** A summary of the keys in a range. */
 interface Held {
   readonly count: number;
   readonly first: Uint8Array | undefined;
@@ -38,7 +38,7 @@ export function namesRange(args: Arguments): boolean {
   return args.has("prefix") || args.has("range");
 }
 
-/** Deletes a range, after asking when there is somebody to ask. */
+/** Deletes a range. On a terminal it asks for confirmation first. */
 export async function deleteRange(run: Run): Promise<Result> {
   const { args } = run;
   const options = rangeOptionsOf(args);
@@ -46,7 +46,7 @@ export async function deleteRange(run: Run): Promise<Result> {
   const isGuarded = args.flag("yes") || options.expectedCount !== undefined;
   if (!isGuarded && !run.terminal.isInteractive) {
     throw usageError(
-      "deleting a range needs --yes or --expect-count N where nobody can be asked; --dry-run says what would go",
+      "deleting a range needs --yes or --expect-count N when there is no terminal; --dry-run shows what would be deleted",
     );
   }
   return withClient(run, async (client) => {
@@ -63,10 +63,9 @@ export async function deleteRange(run: Run): Promise<Result> {
 }
 
 function rangeOptionsOf(args: Arguments): DeleteRangeOptions {
-  if (args.texts("keys").length > 0)
-    throw usageError("keys and a range are deleted by commands of their own");
+  if (args.texts("keys").length > 0) throw usageError("delete keys and a range with separate commands");
   for (const name of ["prev", "if-rev", "if-value"])
-    if (args.has(name)) throw usageError(`--${name} belongs to keys, not to a range`);
+    if (args.has(name)) throw usageError(`--${name} applies to keys, not to a range`);
   const expectedCount = args.integer("expect-count", 0, SLOT_KEYS_MAX);
   const limit = args.integer("limit", 1, LIMIT_MAX);
   if (expectedCount !== undefined && limit !== undefined)
@@ -89,7 +88,7 @@ function intervalOf(args: Arguments): IntervalOptions {
     throw usageError("--prefix and --range exclude each other");
   if (prefix !== undefined) return { prefix: keyBoundOf(args, prefix) };
   if (start === undefined || end === undefined || others.length > 0)
-    throw usageError("--range takes two keys: the first, and the one where it ends");
+    throw usageError("--range takes two keys: the start and the exclusive end");
   return { start: keyBoundOf(args, start), end: keyBoundOf(args, end) };
 }
 
@@ -113,7 +112,7 @@ async function held(client: Client, options: DeleteRangeOptions): Promise<Held> 
   return { count, first, last };
 }
 
-/** The same options, with the count that was confirmed as their guard where one request can hold it. */
+/** Asks the user, and adds the confirmed count as a guard if the range fits in one request. */
 async function confirm(run: Run, client: Client, options: DeleteRangeOptions): Promise<DeleteRangeOptions> {
   const found = await held(client, options);
   const line = await run.terminal.ask(`delete ${describe(found)}? [y/N] `);

@@ -24,7 +24,7 @@ export const delCommand: Command = {
   examples: [
     ["$0 del app/cfg", "status 1 when there was no such key"],
     ["$0 del a b", "two keys"],
-    ["$0 del app/cfg --if-rev 41", "only if nobody has changed it since revision 41"],
+    ["$0 del app/cfg --if-rev 41", "only if it is unchanged since revision 41"],
     ["$0 del --prefix app/ --dry-run", "what would be deleted"],
     ["$0 del --prefix app/ --expect-count 12", "all twelve or nothing"],
     ["$0 del --range app/a app/n --yes", "app/a up to, not including, app/n"],
@@ -42,15 +42,15 @@ async function del(run: Run): Promise<Result> {
   if (run.args.texts("keys").length === 0)
     throw usageError("no key is named; name keys, or a range by --prefix or --range; see kvcli del --help");
   const idle = RANGE_GUARDS.find((name) => run.args.has(name));
-  if (idle !== undefined) throw usageError(`--${idle} belongs to --prefix or --range`);
-  // All of them before the first is deleted: one that is mistyped leaves the others alone.
+  if (idle !== undefined) throw usageError(`--${idle} requires --prefix or --range`);
+  // Parse all keys first, so that a typo in one deletes nothing.
   const keys = run.args.texts("keys").map((name) => keyOf(run.args, name));
   const options = await writeOptionsOf(run);
   if (options.requestId !== undefined && keys.length > 1) {
-    throw usageError("--request-id belongs to one key; delete the others by a command of their own");
+    throw usageError("--request-id applies to one key; delete the others with separate commands");
   }
   if ((options.ifRevision !== undefined || options.ifValue !== undefined) && keys.length > 1)
-    throw usageError("a condition belongs to one key; delete the others by a command of their own");
+    throw usageError("a condition applies to one key; delete the others with separate commands");
   const done: Deleted[] = [];
   await withClient(run, async (client) => {
     for (const key of keys) done.push(await deleteOne({ client, key, options, isAlone: keys.length === 1 }));
@@ -68,7 +68,7 @@ interface DeleteOne {
   readonly isAlone: boolean;
 }
 
-/** Of several keys, the message of a failed one names that key alone: its request id is of no use to the others. */
+/** With several keys, an error names the failed one, because its request id does not cover the others. */
 async function deleteOne({ client, key, options, isAlone }: DeleteOne): Promise<Deleted> {
   try {
     return { key, reply: await client.delete(key, options) };

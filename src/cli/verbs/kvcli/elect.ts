@@ -20,8 +20,8 @@ export const electCommand: Command = {
   describe: "lead while a command runs, or until the input ends; or see who leads",
   positionals: {
     name: { type: "string", describe: "the election" },
-    value: { type: "string", describe: "what the leader says of itself; - reads stdin, @FILE a file" },
-    command: { type: "string", array: true, describe: "the command, behind a --" },
+    value: { type: "string", describe: "the value to publish as leader; - reads stdin, @FILE a file" },
+    command: { type: "string", array: true, describe: "the command to run, after --" },
   },
   options: {
     ...HOLD_OPTIONS,
@@ -29,9 +29,9 @@ export const electCommand: Command = {
   },
   examples: [
     ["$0 elect service 10.0.0.7 -- ./serve.sh", "waits its turn; serves as long as it leads"],
-    ["$0 elect service", "who leads; status 1 when nobody does"],
+    ["$0 elect service", "show the leader; status 1 if there is none"],
     ["$0 elect --observe service -o json", "a line for each leader, until Ctrl-C"],
-    ["$0 elect --observe service --timeout 1m", "for a minute, which is no failure: status 0"],
+    ["$0 elect --observe service --timeout 1m", "observe for a minute, then exit with status 0"],
   ],
   run: elect,
 };
@@ -40,7 +40,7 @@ async function elect(run: Run): Promise<Result | ExitCode> {
   const name = lockNameOf(run.args);
   const value = run.args.optionalText("value");
   if (run.args.flag("observe")) {
-    if (value !== undefined) throw usageError("--observe stands for no election: leave the value out");
+    if (value !== undefined) throw usageError("--observe does not campaign: leave the value out");
     return observe(run, name);
   }
   return value === undefined ? show(run, name) : campaign(run, name, value);
@@ -49,11 +49,13 @@ async function elect(run: Run): Promise<Result | ExitCode> {
 async function campaign(run: Run, name: string, text: string): Promise<ExitCode> {
   if (run.session !== undefined)
     throw usageError(
-      "a shell or script cannot hold it: kvcli elect NAME VALUE runs a command of its own, behind a --",
+      "a kvcli prompt or script cannot hold a leadership: run kvcli elect NAME VALUE -- COMMAND from your shell",
     );
   const words = heldWordsOf(run.args);
   if (text === "-" && words.length === 0)
-    throw usageError("the value takes the whole input, whose end would end it: name a command behind a --");
+    throw usageError(
+      "reading the value from stdin would end the leadership at once: name a command after --",
+    );
   const value = await readValue(run, text);
   const interruption = new EndSignals();
   try {
@@ -87,7 +89,7 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
 async function show(run: Run, name: string): Promise<Result> {
   const { holder } = await withClient(run, (client) => client.lockHolder(name));
   if (holder === undefined) {
-    throw notFound(`nobody leads ${name}`);
+    throw notFound(`the election ${name} has no leader`);
   }
   return resultOf(name, holder);
 }

@@ -20,15 +20,12 @@ import { pagesUpTo } from "./pages-up-to.ts";
 export const exportCommand: Command = {
   usage: "export [prefix]",
   describe: "write keys, values and lifetimes as JSON lines, byte exact",
-  positionals: { prefix: { type: "string", describe: "keys that start with it; all of them by default" } },
+  positionals: { prefix: { type: "string", describe: "only keys with this prefix; by default all keys" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...PAGE_OPTIONS },
   examples: [
-    ["$0 export > all.jsonl", "key or key_b64, value or value_b64; ttl_ms: what was left; lease"],
-    ["$0 export app/ --after app/k >> app.jsonl", "go on behind the last key of an export that was cut off"],
-    [
-      "$0 export app/ --rev 41",
-      "as it was after revision 41, of one moment; how long keys lived is not known",
-    ],
+    ["$0 export > all.jsonl", "fields: key or key_b64, value or value_b64, ttl_ms (time left), lease"],
+    ["$0 export app/ --after app/k >> app.jsonl", "resume an interrupted export after its last key"],
+    ["$0 export app/ --rev 41", "a consistent export at revision 41, without TTLs"],
   ],
   run: exportKeys,
 };
@@ -52,7 +49,7 @@ async function exportKeys(run: Run): Promise<ExitCode> {
   return EXIT_CODES.done;
 }
 
-/** A key of a lease ends with that: its time is the lease's, not its own. */
+/** A leased key expires with its lease, so it has no TTL of its own. */
 function lineOf({ key, record, timeLeftMs }: RangeItem): string {
   const { leaseId, value } = record;
   if (leaseId !== 0) return lineOfEntry([key, value, { leaseId }]);

@@ -27,7 +27,7 @@ export const getCommand: Command = {
   examples: [
     ["$0 get app/cfg", "the value; its exact bytes when piped"],
     ["$0 get app/cfg -o json", "with revisions and version"],
-    ["$0 get app/cfg --consistency stale --max-staleness 2s", "from any node, at most so old"],
+    ["$0 get app/cfg --consistency stale --max-staleness 2s", "from any node, at most two seconds old"],
     ["$0 get app/cfg --rev 41", "as it was after revision 41"],
     ["$0 get '\\x00id' -k escaped", "a key that is not text"],
   ],
@@ -37,12 +37,12 @@ export const getCommand: Command = {
 async function get(run: Run): Promise<Result | ExitCode> {
   const typed = run.args.optionalText("key");
   if (run.args.has("prefix")) {
-    if (typed !== undefined) throw usageError("--prefix names many keys: leave the one out");
+    if (typed !== undefined) throw usageError("--prefix cannot be used with a key");
     return printRange(run, { prefix: keyBoundOf(run.args, run.args.text("prefix")) });
   }
   if (typed === undefined)
     throw usageError("kvcli get <key>: the key argument is missing; see kvcli get --help");
-  if (run.args.has("limit")) throw usageError("--limit goes with --prefix");
+  if (run.args.has("limit")) throw usageError("--limit requires --prefix");
   const key = keyOf(run.args, typed);
   const options = { ...readOptionsOf(run), ...revisionOf(run.args) };
   const reply = await withClient(run, (client) => client.get(key, options));

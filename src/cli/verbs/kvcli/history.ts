@@ -18,8 +18,8 @@ export const historyCommand: Command = {
   options: {
     ...KEY_OPTIONS,
     ...READ_OPTIONS,
-    limit: { type: "string", describe: "at most so many changes" },
-    before: { type: "string", describe: "changes below this revision alone" },
+    limit: { type: "string", describe: "at most this many changes" },
+    before: { type: "string", describe: "only changes before this revision" },
   },
   examples: [
     ["$0 history app/cfg --limit 5", "the last five changes"],
@@ -48,5 +48,5 @@ async function history(run: Run): Promise<ExitCode> {
     }
   });
   if (count > 0) return EXIT_CODES.done;
-  throw notFound(`${showKey(key)}: no change of it is known`, jsonBytes("key", key));
+  throw notFound(`${showKey(key)}: no changes found`, jsonBytes("key", key));
 }

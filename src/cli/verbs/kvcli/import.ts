@@ -13,20 +13,20 @@ import { ProgressLine } from "../../terminal/progress-line.ts";
 import { shortened } from "../../terminal/shortened.ts";
 import { FENCE_OPTION, fencedOptionsOf } from "./data-options.ts";
 
-/** Keys that a dry run shows, as they were understood. */
+/** The number of parsed entries that a dry run shows. */
 const SHOWN_KEYS = 5;
 const SHOWN_CHARACTERS = 60;
 
 const MODE_OPTIONS: Readonly<Record<string, Options>> = {
-  "if-absent": { type: "boolean", describe: "leave keys alone that are there already" },
-  overwrite: { type: "boolean", describe: "replace the values of keys that are there already" },
-  "dry-run": { type: "boolean", describe: "read all lines and say what would be done, and do nothing" },
+  "if-absent": { type: "boolean", describe: "skip existing keys" },
+  overwrite: { type: "boolean", describe: "overwrite existing keys" },
+  "dry-run": { type: "boolean", describe: "read all lines and only show what would be done" },
 };
 
 /** `kvcli import < FILE`. */
 export const importCommand: Command = {
   usage: "import",
-  describe: "put the keys of an export of kvd, or of another program; again goes on where it ended",
+  describe: "import keys exported by kvd or another program; repeat the command to resume",
   options: {
     ...MODE_OPTIONS,
     ...FENCE_OPTION,
@@ -34,19 +34,16 @@ export const importCommand: Command = {
     format: {
       type: "string",
       choices: IMPORT_FORMATS,
-      describe: "what it is; by default its beginning tells",
+      describe: "the input format; detected by default",
     },
   },
   examples: [
-    ["$0 import < all.jsonl", "stops at a key that is there with another value"],
-    ["$0 import --if-absent < all.jsonl", "new keys alone"],
-    [
-      "$0 import --overwrite --dry-run < all.jsonl",
-      "what it would do, and how the first keys are understood",
-    ],
+    ["$0 import < all.jsonl", "stops at a key that exists with a different value"],
+    ["$0 import --if-absent < all.jsonl", "only new keys"],
+    ["$0 import --overwrite --dry-run < all.jsonl", "preview the import and its first entries"],
     [
       "consul kv export | $0 import -f -",
-      "etcdctl get --prefix '' -w json, redis-cli --csv HGETALL and CSV, too",
+      "also reads CSV, etcdctl get --prefix '' -w json and redis-cli --csv HGETALL",
     ],
   ],
   run: importKeys,
@@ -71,7 +68,7 @@ async function importKeys(run: Run): Promise<Result> {
         if (!isQuiet) progress.show(undefined, `read up to ${where}`);
       }
     } finally {
-      // What stands before a damaged line is done.
+      // Finish the entries that precede a damaged line.
       await importer.settle();
     }
     return importer.finish();
@@ -97,7 +94,7 @@ function modeOf({ args }: Run): ImportMode {
 
 interface Imported extends Tally {
   readonly format: ImportFormat;
-  /** Of a dry run: the first entries. */
+  /** The first entries, in a dry run only. */
   readonly first: readonly Entry[] | undefined;
 }
 

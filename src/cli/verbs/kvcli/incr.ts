@@ -8,13 +8,13 @@ export const incrCommand: Command = {
   describe: "add to a number, and print it",
   positionals: {
     key: { type: "string", describe: "a key whose value is a whole number; absent counts as 0" },
-    by: { type: "string", describe: "what to add, signed, 64 bits; - reads stdin, @FILE a file [1]" },
+    by: { type: "string", describe: "the signed 64-bit amount; - reads stdin, @FILE a file [1]" },
   },
   options: { ...KEY_OPTIONS, ...WRITE_OPTIONS, ...NEW_TTL_OPTION },
   examples: [
     ["$0 incr visits", "one more"],
     ["$0 incr stock -- -3", "three less"],
-    ["$0 incr calls/ada --ttl 1m", "counts for a minute from the first call on, then begins anew"],
+    ["$0 incr calls/ada --ttl 1m", "counts for a minute from the first call, then starts over"],
   ],
   run: async (run) =>
     runModify(

@@ -8,18 +8,18 @@ import { jsonFreshness } from "./data-options.ts";
 
 /** How items of a range are shown, in each format. */
 export interface ItemView {
-  /** Of the object that holds all of them, and of one by itself. */
+  /** The JSON `kind` of the whole list and of a single item. */
   readonly kinds: { readonly all: string; readonly one: string };
-  /** Absent: each row is a line by itself, of one cell. */
+  /** Without a header, each row has one cell. */
   readonly header?: readonly string[];
-  /** The one whose cells are cut where a line does not fit the terminal. */
+  /** The column to truncate if a line does not fit the terminal. */
   readonly longColumn?: number;
   readonly row: (item: RangeItem) => readonly string[];
   readonly json: (item: RangeItem) => Json;
   readonly value: (item: RangeItem) => Uint8Array;
 }
 
-/** Prints items as they come, page after page, and holds no more than a page of them. Gives their number. */
+/** Prints items page by page, holding only one page in memory. Returns their count. */
 export async function printItems(run: Run, pages: AsyncIterable<RangePage>, view: ItemView): Promise<number> {
   const printer = printerOf(run, view);
   const answers: FreshAnswer[] = [];

@@ -11,9 +11,11 @@ const COUNT_MAX = 100_000;
 /** `kvcli latency`: how long answers take, one at a time. Nothing is changed. */
 export const latencyCommand: Command = {
   usage: "latency",
-  describe: "measure how long answers take: of any node, of a replica, and of the leader with its quorum",
-  options: { count: { type: "string", describe: `how many of each, one after another [${COUNT}]` } },
-  examples: [["$0 latency --count 1000", "milliseconds: least, median, 99th percentile, most"]],
+  describe: "measure the latency of pings, sequential reads and linearizable reads",
+  options: {
+    count: { type: "string", describe: `the number of requests of each kind, sent one at a time [${COUNT}]` },
+  },
+  examples: [["$0 latency --count 1000", "minimum, median, 99th percentile and maximum, in milliseconds"]],
   run: latency,
 };
 

@@ -16,28 +16,28 @@ import {
   ttlOf,
 } from "./data-options.ts";
 
-const ID = { id: { type: "string", describe: "the lease's number" } } as const;
+const ID = { id: { type: "string", describe: "the lease's id" } } as const;
 
 /** `kvcli lease grant|keep-alive|revoke|ls|show`. */
 export const leaseCommand: Command = {
   usage: "lease",
-  describe: "leases: keys of one lease end together, unless it is kept alive",
+  describe: "manage leases: a lease's keys expire together unless it is kept alive",
   commands: [
     {
       usage: "grant <ttl>",
-      describe: "begin a lease, and print its number",
+      describe: "create a lease and print its id",
       positionals: { ttl: { type: "string", describe: "30s, 500ms, 1h" } },
       options: {
         ...REPEAT_OPTIONS,
-        id: { type: "string", describe: "a number of your own; status 1 when it is taken" },
+        id: { type: "string", describe: "use this id; status 1 if it is taken" },
       },
-      examples: [["$0 lease grant 30s -o value", "the number alone"]],
+      examples: [["$0 lease grant 30s -o value", "only the id"]],
       run: grant,
     },
     {
       usage: "keep-alive <id>",
       aliases: ["keepalive"],
-      describe: "let a lease's whole time begin again, once; status 1 when it has ended",
+      describe: "renew a lease once for its full TTL; status 1 if it has expired",
       positionals: ID,
       options: REPEAT_OPTIONS,
       run: keepAlive,
@@ -60,14 +60,14 @@ export const leaseCommand: Command = {
   ],
   examples: [
     ["$0 lease grant 30s", "lease 7  ttl=30s"],
-    ["$0 put app/worker up --lease 7", "a key that lives as long as it"],
+    ["$0 put app/worker up --lease 7", "a key that expires with the lease"],
   ],
 };
 
 function idOf(text: string): number {
   const id = /^[0-9]{1,16}$/.test(text) ? Number(text) : 0;
   if (Number.isSafeInteger(id) && id > 0) return id;
-  throw usageError(`'${text}' is no lease: ids are whole numbers from 1 on; see kvcli lease ls`);
+  throw usageError(`'${text}' is not a lease id: ids are positive integers; see kvcli lease ls`);
 }
 
 async function grant(run: Run): Promise<Result> {

@@ -7,10 +7,10 @@ import { jsonBytes, refuseReplaced } from "../../syntax/key-text.ts";
 import { ttlOf } from "./data-options.ts";
 
 export const HOLD_OPTIONS: Readonly<Record<string, Options>> = {
-  ttl: { type: "string", describe: "how long it outlives a holder that is not heard of [15s]" },
+  ttl: { type: "string", describe: "release it after the holder has been silent for this long [15s]" },
   "leave-running": {
     type: "boolean",
-    describe: "let go when the command has ended, though what it started still runs",
+    describe: "release it when the command exits, and leave the command's children running",
   },
 };
 
@@ -27,14 +27,14 @@ export function lockNameOf(args: Arguments): string {
   return name;
 }
 
-/** The command behind the --. Its bytes are handed on, so that all of them have to be known. */
+/** The command after `--`. Its words must be valid UTF-8 to be passed on unchanged. */
 export function heldWordsOf(args: Arguments): readonly string[] {
   const words = args.texts("command");
-  for (const word of words) refuseReplaced(word, "such an argument cannot be handed on");
+  for (const word of words) refuseReplaced(word, "such an argument cannot be passed on");
   return words;
 }
 
-/** Null for nobody. */
+/** Null if there is no holder. */
 export function jsonHolder(holder: Holder | undefined): Json | null {
   if (holder === undefined) return null;
   const { key, token, leaseId, value } = holder;

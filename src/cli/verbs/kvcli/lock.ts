@@ -21,24 +21,27 @@ export const lockCommand: Command = {
   usage: "lock <name> [command..]",
   describe: "hold a lock while a command runs, or until the input ends",
   positionals: {
-    name: { type: "string", describe: "the lock; those who want it have a key NAME/LEASE each" },
-    command: { type: "string", array: true, describe: "the command, behind a --" },
+    name: { type: "string", describe: "the lock; each contender has a key NAME/LEASE" },
+    command: { type: "string", array: true, describe: "the command to run, after --" },
   },
   options: {
     ...HOLD_OPTIONS,
-    wait: { type: "string", describe: "give up after so long, 0 at once; without it as long as it takes" },
-    value: { type: "string", describe: "what others can read about the holder; - reads stdin, @FILE a file" },
-    show: { type: "boolean", describe: "print who holds it instead; status 1 when nobody does" },
+    wait: {
+      type: "string",
+      describe: "give up after this time, or at once with 0; by default wait indefinitely",
+    },
+    value: { type: "string", describe: "a value that describes the holder; - reads stdin, @FILE a file" },
+    show: { type: "boolean", describe: "only show the holder; status 1 if there is none" },
   },
   examples: [
     ["$0 lock backup -- ./backup.sh", "one backup at a time; its exit status is passed on"],
-    ["$0 lock backup --wait 0 -- ./backup.sh", "or status 1, at once, when another holds the lock"],
+    ["$0 lock backup --wait 0 -- ./backup.sh", "exit with status 1 at once if the lock is taken"],
     [
       `$0 lock job -- sh -c 'kvcli put job/state done --fence "$KVD_LOCK:$KVD_FENCE"'`,
       "a write that is refused once the lock is lost",
     ],
     ["$0 lock backup", "prints the fencing token, and holds the lock until Ctrl-D or Ctrl-C"],
-    ["$0 lock backup --show", "who holds it, and how many wait"],
+    ["$0 lock backup --show", "show the holder and the number of waiters"],
   ],
   run: lock,
 };
@@ -48,7 +51,7 @@ async function lock(run: Run): Promise<Result | ExitCode> {
   if (run.args.flag("show")) return withClient(run, (client) => show(client, name));
   if (run.session !== undefined)
     throw usageError(
-      "a shell or script cannot hold it: kvcli lock NAME runs a command of its own, behind a --",
+      "a kvcli prompt or script cannot hold a lock: run kvcli lock NAME -- COMMAND from your shell",
     );
   const words = heldWordsOf(run.args);
   const wait = waitOf(run);
@@ -68,7 +71,7 @@ async function lock(run: Run): Promise<Result | ExitCode> {
               ...(wait === undefined ? {} : { timeoutMs: wait }),
             });
       if (got === undefined) {
-        const message = `the lock ${showKey(Buffer.from(name))} is held by another; see --show`;
+        const message = `the lock ${showKey(Buffer.from(name))} is held by another client; see --show`;
         const details = { outcome: "not_applied", retryable: true };
         throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "lock_held", details });
       }
@@ -94,7 +97,7 @@ async function lock(run: Run): Promise<Result | ExitCode> {
   }
 }
 
-/** Undefined: as long as it takes. */
+/** Undefined means no limit. */
 function waitOf(run: Run): number | undefined {
   const text = run.args.optionalText("wait");
   if (text === undefined) return undefined;

@@ -26,15 +26,15 @@ import { pagesUpTo } from "./pages-up-to.ts";
 export const lsCommand: Command = {
   usage: "ls [prefix]",
   aliases: ["keys"],
-  describe: "list keys, in the order of their bytes",
-  positionals: { prefix: { type: "string", describe: "keys that start with it; all of them by default" } },
+  describe: "list keys in byte order",
+  positionals: { prefix: { type: "string", describe: "only keys with this prefix; by default all keys" } },
   options: {
     ...KEY_OPTIONS,
     ...READ_OPTIONS,
     ...REVISION_OPTION,
     ...PAGE_OPTIONS,
     long: { alias: "l", type: "boolean", describe: "with revision, version and size" },
-    tree: { type: "boolean", describe: "cut at slashes, as folders" },
+    tree: { type: "boolean", describe: "show a tree, split at slashes" },
   },
   examples: [
     ["$0 ls app/ --limit 10", "the first ten keys under app/"],
@@ -50,7 +50,7 @@ async function ls(run: Run): Promise<ExitCode> {
   const isTree = run.args.flag("tree");
   if (isLong && isTree) throw usageError("--long and --tree exclude each other; name one");
   if (isTree && (namedFormat(run) ?? "table") !== "table")
-    throw usageError("--tree is a table; leave -o away");
+    throw usageError("--tree requires the table format; omit -o");
   const { limit, ...interval } = pageOf(withoutStar(run));
   const count = await withClient(run, async (client) => {
     const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args), keysOnly: !isLong };
@@ -62,22 +62,22 @@ async function ls(run: Run): Promise<ExitCode> {
     run.terminal.err(`kvcli: no key begins with '${prefix}': a prefix needs no * at its end\n`);
   // `keys *` in a folder with one file.
   else if (isPattern(run) && existsSync(prefix))
-    run.terminal.err(`kvcli: no key begins with '${prefix}', a file here: put a * in quotes\n`);
+    run.terminal.err(`kvcli: no key begins with '${prefix}', which names a local file: put a * in quotes\n`);
   return EXIT_CODES.done;
 }
 
-/** Whether the command was called as redis-cli has it, `keys app/*`. */
+/** Whether the command was called in redis-cli style: `keys app/*`. */
 function isPattern({ argv }: Run): boolean {
   return argv.some((word) => word.toLowerCase() === "keys") && !argv.includes("ls");
 }
 
-/** The arguments with a prefix in the place of a pattern. */
+/** Converts a pattern argument to a prefix. */
 function withoutStar(run: Run): Arguments {
   const pattern = run.args.optionalText("prefix");
   if (pattern === undefined || !isPattern(run)) return run.args;
   const prefix = pattern.replace(/\*$/, "");
   if (/[*?[]/.test(prefix))
-    throw usageError(`'${pattern}': only a * at the end is known; kvcli ls PREFIX lists what begins so`);
+    throw usageError(`'${pattern}': only a * at the end is supported; kvcli ls PREFIX lists keys by prefix`);
   return run.args.with("prefix", prefix);
 }
 

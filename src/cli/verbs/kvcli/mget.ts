@@ -13,11 +13,11 @@ import { jsonFreshness, KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "
 export const mgetCommand: Command = {
   usage: "mget <keys..>",
   describe: "print the values of several keys",
-  positionals: { keys: { type: "string", array: true, describe: "the keys; each is read by itself" } },
+  positionals: { keys: { type: "string", array: true, describe: "the keys; each is read separately" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
   examples: [
     ["$0 mget app/a app/b", "a line each; status 1 when one is absent"],
-    ["$0 txn 'then get app/a; get app/b'", "both as they were at one moment"],
+    ["$0 txn 'then get app/a; get app/b'", "read both atomically"],
   ],
   run: mget,
 };

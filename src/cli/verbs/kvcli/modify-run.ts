@@ -13,19 +13,19 @@ import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { textOf } from "../../syntax/word-bytes.ts";
 import { fencedOptionsOf, keyOf, newTtlOf, readValue } from "./data-options.ts";
 
-/** The same of `-` or `@FILE`, whose content may have blanks and a line end around it. */
+/** Like `numberOf`, but also reads `-` or `@FILE`, ignoring whitespace around their content. */
 export async function readNumber(run: Run, text: string): Promise<bigint> {
   return /^(?:-$|@)/.test(text) ? numberOf(textIn(await readValue(run, text), text).trim()) : numberOf(text);
 }
 
-/** A signed 64-bit integer as it was typed. */
+/** Parses a signed 64-bit integer. */
 export function numberOf(text: string): bigint {
   const number = parseDecimal(Buffer.from(text, "utf8"));
   if (number === undefined) throw usageError(`'${text}' is not a whole number of 64 bits`);
   return number;
 }
 
-/** Makes the value of the key named on the command line anew, and shows what became of it. */
+/** Applies a read-modify-write to the key on the command line. */
 export async function runModify(
   run: Run,
   modification: Modification,
@@ -34,7 +34,7 @@ export async function runModify(
   const key = keyOf(run.args, run.args.text("key"));
   const format = formatOf(run, byDefault);
   const previous = run.args.flag("prev");
-  // A large value in the answer could not be repeated: it is asked for only when it is shown.
+  // A reply with a large value cannot be replayed on a retry, so request the value only if it is shown.
   const options = {
     ...fencedOptionsOf(run.args),
     ...newTtlOf(run.args),

@@ -4,7 +4,7 @@ import type { RangePage } from "../../../client/replies.ts";
 
 const PAGE_KEYS = 1_000;
 
-/** The pages of an interval, up to `limit` keys in all; no page is asked for that would bring more. */
+/** Yields the pages of an interval, and stops fetching after `limit` keys. */
 export async function* pagesUpTo(
   client: Client,
   options: RangeOptions,

@@ -2,10 +2,10 @@ import type { Command, Run } from "../../program/command.ts";
 import type { Result } from "../../program/result.ts";
 import { withClient } from "../../session/session.ts";
 
-/** `kvcli ping`: whether a node lives, quorum or not. */
+/** `kvcli ping`: checks that a node is alive. Needs no quorum. */
 export const pingCommand: Command = {
   usage: "ping",
-  describe: "ask a node whether it lives, and measure the round trip",
+  describe: "check that a node is alive and measure the round trip",
   examples: [["$0 ping -E 127.0.0.1:7400", "one node"]],
   run: ping,
 };

@@ -35,23 +35,23 @@ const VIEW: ItemView = {
 };
 
 export const PREFIX_OPTION: Readonly<Record<string, Options>> = {
-  prefix: { type: "string", describe: "all keys that start with it, and their values" },
+  prefix: { type: "string", describe: "all keys with this prefix, and their values" },
 };
 
 /** `kvcli range A [B]`, or `--prefix P`: keys with their values. */
 export const rangeCommand: Command = {
   usage: "range [start] [end]",
-  describe: "print the keys of an interval with their values, in the order of their bytes",
+  describe: "print the keys and values of a range in byte order",
   positionals: {
-    start: { type: "string", describe: "the first key, or where it would be" },
-    end: { type: "string", describe: "where it ends, itself not included; by default after the last key" },
+    start: { type: "string", describe: "the inclusive start, which need not exist" },
+    end: { type: "string", describe: "the exclusive end; by default after the last key" },
   },
   options: { ...PREFIX_OPTION, ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...LIMIT_OPTION },
   examples: [
     ["$0 range --prefix app/", "all keys below app/, with their values"],
     ["$0 range app/a app/n", "app/a up to, not including, app/n"],
-    ["$0 range app/ --limit 5 -o jsonl", "five keys from app/ on, a JSON object a line"],
-    ["$0 range app/a app/n --rev 41", "all of them as they were after revision 41, deleted ones included"],
+    ["$0 range app/ --limit 5 -o jsonl", "five keys starting at app/, one JSON object per line"],
+    ["$0 range app/a app/n --rev 41", "the range at revision 41, including keys deleted since"],
   ],
   run: range,
 };
@@ -59,7 +59,7 @@ export const rangeCommand: Command = {
 async function range(run: Run): Promise<ExitCode> {
   const startText = run.args.optionalText("start");
   if (run.args.has("prefix")) {
-    if (startText !== undefined) throw usageError("--prefix names the range: leave its ends out");
+    if (startText !== undefined) throw usageError("--prefix cannot be used with a start or end");
     return printRange(run, { prefix: keyBoundOf(run.args, run.args.text("prefix")) });
   }
   if (startText === undefined)

@@ -8,7 +8,7 @@ import { readNumber, runModify } from "./modify-run.ts";
 
 const OPS = ["incr", "append", "prepend", "max", "min", "set-if-absent", "json-merge", "cas"] as const;
 
-/** `kvcli rmw KEY --op OP --arg X`: every change that the server can make of a value. */
+/** `kvcli rmw KEY --op OP --arg X`: all of the server's read-modify-write operations. */
 export const rmwCommand: Command = {
   usage: "rmw <key>",
   describe: "read, modify and write a value, at the server",
@@ -17,14 +17,14 @@ export const rmwCommand: Command = {
     ...KEY_OPTIONS,
     ...WRITE_OPTIONS,
     ...NEW_TTL_OPTION,
-    op: { type: "string", choices: OPS, demandOption: true, describe: "what to make of the value" },
-    arg: { type: "string", describe: "what to make it with; - reads stdin, @FILE a file" },
-    expected: { type: "string", describe: "with cas: the value that must be there, @FILE for a file's" },
+    op: { type: "string", choices: OPS, demandOption: true, describe: "the operation to apply" },
+    arg: { type: "string", describe: "the operation's argument; - reads stdin, @FILE a file" },
+    expected: { type: "string", describe: "with cas: the expected value; @FILE reads a file" },
   },
   examples: [
-    ["$0 rmw highscore --op max --arg 4200", "stays when it is higher"],
+    ["$0 rmw highscore --op max --arg 4200", "keeps a higher value"],
     [`$0 rmw app/cfg --op json-merge --arg '{"debug":null,"level":3}'`, "a JSON merge patch, RFC 7386"],
-    ["$0 rmw node/1 --op set-if-absent --arg up -o value", "the value as it is afterwards"],
+    ["$0 rmw node/1 --op set-if-absent --arg up -o value", "print the resulting value"],
     ["$0 rmw deploy/colour --op cas --expected blue --arg green", "the same as cas --from blue --to green"],
   ],
   run: rmw,
@@ -40,8 +40,7 @@ async function modificationOf(run: Run, op: (typeof OPS)[number]): Promise<Modif
   const text = run.args.optionalText("arg") ?? (op === "incr" ? "1" : undefined);
   if (text === undefined) throw usageError(`--arg is missing; ${op} needs it`);
   const expected = run.args.optionalText("expected");
-  if (expected !== undefined && op !== "cas")
-    throw usageError(`--expected goes with --op cas, not with ${op}`);
+  if (expected !== undefined && op !== "cas") throw usageError(`--expected requires --op cas, not ${op}`);
   switch (op) {
     case "incr":
     case "max":

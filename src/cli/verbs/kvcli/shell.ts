@@ -10,20 +10,17 @@ import { Interpreter } from "../../script/interpreter.ts";
 import { runScript } from "../../script/script.ts";
 import { SharedClients } from "../../session/shared-clients.ts";
 
-/** The longest value, every byte of it escaped, and its command. */
+/** Fits a command with the largest value, fully escaped. */
 const LINE_BYTES_MAX = 8 * 1024 * 1024;
 
-/** Of the program without a verb. */
+/** Options that apply when no verb is given. */
 export const SHELL_OPTIONS: Readonly<Record<string, Options>> = {
-  file: { alias: "f", type: "string", describe: "run the commands of this file, a line each; - is stdin" },
-  "keep-going": { type: "boolean", describe: "go on after a command of a script that failed" },
+  file: { alias: "f", type: "string", describe: "run the commands in this file, one per line; - is stdin" },
+  "keep-going": { type: "boolean", describe: "continue a script after a command fails" },
   echo: { type: "boolean", describe: "show each command of a script before it is run" },
 };
 
-/**
- * What the program does without a verb: commands from a file, from stdin, or from somebody who sits at a
- * terminal. The options given count for all of them.
- */
+/** Runs commands from a file, from stdin or at an interactive prompt. The global options apply to all of them. */
 export async function runShell(program: Program, run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   const file = args.optionalText("file");
@@ -50,10 +47,10 @@ export async function runShell(program: Program, run: Run): Promise<ExitCode> {
   }
 }
 
-/** The program's own options as the variables that stand for them. */
+/** Converts the global options to their environment variables. */
 function environmentOf({ args }: Run): Readonly<Record<string, string | undefined>> {
   const variables: Record<string, string | undefined> = {};
-  // Variables of the caller would win over a context that is one, too.
+  // Inherited variables would otherwise override KVD_CONTEXT.
   if (args.has("context")) Object.assign(variables, { KVD_ENDPOINTS: undefined, KVD_KEY_FILE: undefined });
   for (const name of ["endpoints", "key-file", "context", "output", "timeout"]) {
     const value = args.optionalText(name);

@@ -5,16 +5,16 @@ import { withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { CHANGE_OPTIONS, fencedOptionsOf, KEY_OPTIONS, keyOf, ttlOf } from "./data-options.ts";
 
-/** `kvcli touch KEY TTL`: it lives so long from now on, and is not written anew. */
+/** `kvcli touch KEY TTL`. */
 export const touchCommand: Command = {
   usage: "touch <key> <ttl>",
-  describe: "let a key live so long from now on, without writing it",
+  describe: "set a key's TTL without rewriting its value",
   positionals: {
     key: { type: "string", describe: "the key" },
     ttl: { type: "string", describe: "30s, 500ms, 1h" },
   },
   options: { ...KEY_OPTIONS, ...CHANGE_OPTIONS },
-  examples: [["$0 touch app/worker 30s", "half a minute from now on; status 1 when it is gone"]],
+  examples: [["$0 touch app/worker 30s", "expires 30 seconds from now; status 1 if it is absent"]],
   run: touch,
 };
 

@@ -7,13 +7,13 @@ import { showDuration } from "../../syntax/duration.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "./data-options.ts";
 
-/** `kvcli ttl KEY`: how long it still lives. */
+/** `kvcli ttl KEY`. */
 export const ttlCommand: Command = {
   usage: "ttl <key>",
-  describe: "print how long a key still lives",
+  describe: "print a key's remaining time to live",
   positionals: { key: { type: "string", describe: "the key" } },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS },
-  examples: [["$0 ttl app/worker", "the time left, or that it stays; status 1 when there is no such key"]],
+  examples: [["$0 ttl app/worker", "the time left, or 'stays' without a TTL; status 1 if the key is absent"]],
   run: ttl,
 };
 

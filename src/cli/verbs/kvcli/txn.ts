@@ -16,23 +16,23 @@ import { CHANGE_OPTIONS, fencedOptionsOf, readFileOrInput, readValue } from "./d
 /** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: status 1 when the condition did not hold. */
 export const txnCommand: Command = {
   usage: "txn [text]",
-  describe: "do one of two lists of operations, all or nothing: if, then, else",
+  describe: "run an atomic transaction: if, then, else",
   positionals: {
     text: {
       type: "string",
       describe:
         "if COMPARE && ... then OPERATION; ... else OPERATION; ...; compares are rev(K)=N, create(K), version(K), " +
         "value(K) with = != < >, exists(K) and absent(K); operations are put K V, put K V --ttl 30s, " +
-        "put K V --lease N, put K V --keep-ttl (V: - reads stdin, @FILE a file, quoted it is itself), " +
+        "put K V --lease N, put K V --keep-ttl (V: - reads stdin, @FILE a file, unless quoted), " +
         "incr K N --ttl 1m, get K, del K, del --prefix P and del --range A B; quote words like \"a b\\x00\" or 'a;b'",
     },
   },
   options: {
     ...CHANGE_OPTIONS,
-    file: { alias: "f", type: "string", describe: "a file with the same text instead; - reads stdin" },
+    file: { alias: "f", type: "string", describe: "read the transaction from this file; - reads stdin" },
   },
   examples: [
-    ["$0 txn 'if rev(a)=5 && absent(b) then put a 1; del c else get a'", "status 1 when else was done"],
+    ["$0 txn 'if rev(a)=5 && absent(b) then put a 1; del c else get a'", "status 1 if the else branch ran"],
     ["$0 txn 'then put a 1; put b 2'", "without a condition"],
     ["$0 txn -f swap.txn", "a line for each operation; # begins a comment"],
   ],
@@ -46,10 +46,10 @@ async function txn(run: Run): Promise<Result> {
   return { ...resultOf(request, reply), status: reply.succeeded ? EXIT_CODES.done : EXIT_CODES.negative };
 }
 
-/** Stands for a content until it is read: any value may be 0, and a number. */
+/** A placeholder for content not yet read. "0" is valid both as a value and as a number. */
 const UNREAD = Buffer.from("0");
 
-/** The transaction, with what its `-` and `@FILE` stand for. */
+/** Parses the transaction and reads its `-` and `@FILE` values. */
 async function requestOf(run: Run, text: string): Promise<TxnRequest> {
   const words = new Set<string>();
   const request = parseTxn(text, (word) => {
@@ -71,7 +71,7 @@ async function sourceOf(run: Run): Promise<string> {
     refuseReplaced(typed, 'write such bytes as "\\xHH"');
     return typed;
   }
-  const path = present(file, "one of both is given");
+  const path = present(file, "either the text or a file is given");
   return textIn(await readFileOrInput(run, path), path);
 }
 

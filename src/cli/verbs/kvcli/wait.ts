@@ -20,7 +20,7 @@ const LOOK_MS_MAX = 250;
 /** `kvcli wait KEY --until COND`. */
 export const waitCommand: Command = {
   usage: "wait <key>",
-  describe: "wait until something is true of a key",
+  describe: "wait until a condition on a key holds",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
@@ -31,7 +31,7 @@ export const waitCommand: Command = {
     },
   },
   examples: [
-    ["$0 wait deploy/done", "until it is there, however long that takes"],
+    ["$0 wait deploy/done", "until the key exists, without a time limit"],
     ["$0 wait lock --until absent --timeout 30s", "status 1 when it is still there after half a minute"],
     ["$0 wait app/cfg --until 'rev>41'", "until it was changed after revision 41"],
   ],
@@ -61,14 +61,14 @@ async function awaited(run: Run, client: Client, { key, condition, endMs }: Awai
     const reply = await read(client, key, { ...options, endMs });
     if (reply !== undefined && holds(condition, reply)) return reply;
     if (performance.now() >= endMs) {
-      const message = `${showKey(key)}: time is up, and it is not so`;
+      const message = `${showKey(key)}: timed out before the condition held`;
       throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_so" });
     }
     await pause(Math.max(1, Math.min(pauseMs, endMs - performance.now())), signal);
   }
 }
 
-/** Undefined when nobody can answer at present, and there is time to ask again. */
+/** Returns undefined after a retryable failure if there is time to try again. */
 async function read(
   client: Client,
   key: Uint8Array,

@@ -23,37 +23,37 @@ type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
 /** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
 export const watchCommand: Command = {
   usage: "watch [key]",
-  describe: "tell the changes of a key, or of all keys that start with a prefix, as they happen",
+  describe: "print the changes of a key or prefix as they happen",
   positionals: { key: { type: "string", describe: "the key" } },
   options: {
     ...KEY_OPTIONS,
-    prefix: { type: "string", describe: "all keys that start with it; '' is every key" },
+    prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
     from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
-    prev: { type: "boolean", describe: "also tell the record that was there before" },
-    now: { type: "boolean", describe: "begin with what is there, told as puts; then the changes" },
-    once: { type: "boolean", describe: "end after the first revision that changes anything of it" },
-    progress: { type: "boolean", describe: "also tell how far the watch has come when nothing happens" },
+    prev: { type: "boolean", describe: "also print the previous record" },
+    now: { type: "boolean", describe: "print the current keys as puts first, then the changes" },
+    once: { type: "boolean", describe: "exit after the first revision with a matching change" },
+    progress: { type: "boolean", describe: "also print the current revision while nothing changes" },
     write: {
       type: "string",
-      describe: "keep this file's content as the value is, from now on; a delete leaves the file",
+      describe: "keep this file in sync with the value; a delete leaves the file unchanged",
     },
-    exec: { type: "string", describe: "run this by sh for each change, and end when it fails" },
+    exec: { type: "string", describe: "run this shell command for each change, and exit if it fails" },
   },
   examples: [
     ["$0 watch app/cfg", "until Ctrl-C"],
     ["$0 watch --prefix app/ --from 42 -o json", "from revision 42 on, a JSON object on each line"],
     ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
-    ["$0 watch app/cfg --once --timeout 30s", "status 1 when half a minute goes by without one"],
-    ["$0 watch --prefix app/ --timeout 10m", "for ten minutes, which is no failure: status 0"],
+    ["$0 watch app/cfg --once --timeout 30s", "status 1 if nothing changes within 30 seconds"],
+    ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with status 0"],
     [
       "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
-      "a configuration file: at once, and with each change",
+      "write a configuration file now and after each change",
     ],
     [
       `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
       "the value on stdin; KVD_EVENT is put or delete",
     ],
-    ["$0 watch --prefix '' --exec 'echo $KVD_EVENT $KVD_KEY $KVD_REVISION'", "and more in variables"],
+    ["$0 watch --prefix '' --exec 'echo $KVD_EVENT $KVD_KEY $KVD_REVISION'", "variables describe the change"],
   ],
   run: watch,
 };
@@ -101,7 +101,7 @@ function watchOptionsOf(run: Run): WatchOptions {
   };
 }
 
-/** A file that is to be as the value is cannot wait for the next change. */
+/** `--write` needs the current value and cannot wait for the next change. */
 function beginsNow(args: Arguments): boolean {
   return args.flag("now") || (args.has("write") && !args.has("from"));
 }
@@ -111,7 +111,7 @@ interface Present {
   readonly signal: AbortSignal;
 }
 
-/** Tells what is there, and from where the watch goes on: nothing is left out in between, and nothing told twice. */
+/** Reports the current keys, and returns the revision from which the watch continues without gaps or duplicates. */
 async function tellPresent(
   run: Run,
   client: Client,
@@ -135,7 +135,7 @@ async function tellPresent(
   return { from: revision + 1 };
 }
 
-/** A revision that is far ahead is more likely a mistake than a plan: what is waited for is said. */
+/** Warns about a future start revision, which is probably a mistake. */
 async function tellAhead(
   run: Run,
   client: Client,
@@ -145,14 +145,14 @@ async function tellAhead(
   try {
     const { revision } = await client.range({ limit: 1, keysOnly: true, signal });
     if (from > revision + 1)
-      run.terminal.err(`kvcli: waiting for revision ${from}; the store stands at ${revision}\n`);
+      run.terminal.err(`kvcli: waiting for revision ${from}; the store is at ${revision}\n`);
   } catch (error) {
-    // The watch itself tells what is wrong.
+    // The watch itself reports the error.
     if (!(error instanceof KvdError)) throw error;
   }
 }
 
-/** What nobody has answered by then ends by its own patience, which is as long. */
+/** Closes the watch after the timeout. A watch that has not started by then fails with its own, equal timeout. */
 function closeInTime(watch: Watch, timeoutMs: number | undefined): Timer | undefined {
   if (timeoutMs === undefined) return undefined;
   const close = (): void => watch.close();
@@ -165,7 +165,7 @@ async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void
     if (event.kind !== "progress" && event.endsRevision && run.args.flag("once")) return;
   }
   if (signal.aborted || !run.args.flag("once")) return;
-  throw new ProgramError("time is up, and nothing has changed", {
+  throw new ProgramError("timed out, and nothing has changed", {
     exitCode: EXIT_CODES.negative,
     code: "unchanged",
   });
@@ -177,7 +177,7 @@ async function tellChange(run: Run, event: WatchEvent, signal: AbortSignal): Pro
   if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
   if (command === undefined || event.kind === "progress") printResult(run, eventResult(run, event));
   else await execute(run, command, { change: event, signal });
-  // Whoever reads slowly slows the watch down, and fills no memory.
+  // A slow reader slows the watch down instead of filling memory.
   await run.terminal.flushed();
 }
 
@@ -188,9 +188,9 @@ interface Told {
 
 async function execute(run: Run, command: string, { change, signal }: Told): Promise<void> {
   const end = await runForChange(command, change, run.terminal);
-  // What Ctrl-C has ended has not failed.
+  // A command ended by Ctrl-C has not failed.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
-  const message = `the command ${endText(end)} at revision ${change.revision}; go on with --from ${change.revision}`;
+  const message = `the command ${endText(end)} at revision ${change.revision}; resume with --from ${change.revision}`;
   const details = { revision: change.revision };
   throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command_failed", details });
 }

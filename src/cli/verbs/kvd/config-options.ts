@@ -9,7 +9,7 @@ import { checkedPath } from "../../syntax/path-text.ts";
 
 /** `--config` and a flag for every setting. */
 export const SETTING_OPTIONS: Readonly<Record<string, Options>> = {
-  config: { alias: "c", type: "string", describe: "the file with the settings; or KVD_CONFIG" },
+  config: { alias: "c", type: "string", describe: "the configuration file; or KVD_CONFIG" },
   ...Object.fromEntries(
     SETTING_KEYS.map((key) => [
       flagOf(key),
@@ -18,7 +18,7 @@ export const SETTING_OPTIONS: Readonly<Record<string, Options>> = {
   ),
 };
 
-/** The settings that this command line, environment and file give. Throws what loadConfig throws, or that the file is unreadable. */
+/** Loads the settings from the flags, environment and file. Throws if they are invalid or the file is unreadable. */
 export async function configOf(run: Run): Promise<LoadedConfig> {
   const { args, terminal } = run;
   const named = args.optionalText("config") ?? terminal.environment["KVD_CONFIG"];

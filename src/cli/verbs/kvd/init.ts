@@ -22,35 +22,34 @@ import { ProgramError, usageError } from "../../program/program-error.ts";
 import { isForExisting } from "../../settings/node-file.ts";
 import { formatNodeKeys } from "../../settings/node-keys-text.ts";
 
-/** `kvd init`: makes a node's data directory; the only time that files are created. */
+/** `kvd init`: creates a node's data directory, which a plain start never does. */
 export const initCommand: Command = {
   usage: "init [file]",
-  describe: "make a node's data directory",
+  describe: "create a node's data directory",
   positionals: {
     file: {
       type: "string",
-      describe:
-        "what this node is made from: kvadm cluster new --out and kvadm member add write it; - reads stdin",
+      describe: "the node file from kvadm cluster new --out or kvadm member add; - reads stdin",
     },
   },
   options: {
     ...NODE_OPTIONS,
-    join: { type: "string", describe: "the same as FILE, of a node that joins a cluster" },
+    join: { type: "string", describe: "like FILE, for a node that joins a cluster" },
     "add-keys": {
       type: "boolean",
-      describe: "the directory is there, of a plain node that is stopped: only give it the keys in FILE",
+      describe: "add the keys in FILE to the existing directory of a stopped plain node",
     },
     "if-missing": {
       type: "boolean",
-      describe: "succeed when something is there already, and leave it alone",
+      describe: "succeed without changes if the directory is not empty",
     },
   },
   examples: [
-    ["$0 init n1.node --data-dir /var/lib/kvd", "one of several, encrypted"],
-    ["$0 init n4.node --data-dir /var/lib/kvd", "one more, of a cluster that runs"],
-    ["$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1", "one of several on one host, plain"],
-    ["$0 init --single --data-dir /tmp/kvd", "one alone"],
-    ["$0 init --single --config /etc/kvd/kvd.yaml", "where the settings say"],
+    ["$0 init n1.node --data-dir /var/lib/kvd", "a node of a new encrypted cluster"],
+    ["$0 init n4.node --data-dir /var/lib/kvd", "a node that joins a running cluster"],
+    ["$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1", "a node of a plain cluster on one host"],
+    ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
+    ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],
   ],
   run: init,
 };
@@ -72,7 +71,10 @@ async function init(run: Run): Promise<ExitCode> {
   return EXIT_CODES.done;
 }
 
-/** Makes the node of `file` where nothing is yet. What is there is for the start to judge, and takes no file any more. */
+/**
+ * Creates the node if its directory is missing or empty. Otherwise `file` is not read, and the start checks the
+ * directory.
+ */
 export async function initMissing(run: Run, file: string): Promise<void> {
   try {
     const { directory } = await placeOf(run);
@@ -100,7 +102,7 @@ async function make({ directory, identity, name, keys }: NewNode, terminal: Run[
 async function plannedNew(run: Run, file: string): Promise<NewNode> {
   const plan = await plannedNodeOf(run, file);
   if (isForExisting(plan))
-    throw usageError(`'${file}' gives keys to a node that is there: name its --data-dir, and --add-keys`);
+    throw usageError(`'${file}' holds keys for an existing node: name its --data-dir, and --add-keys`);
   return nodeOf(plan, (await placeOf(run)).directory);
 }
 
@@ -124,13 +126,13 @@ async function addKeys(run: Run, file: string | undefined): Promise<ExitCode> {
   return EXIT_CODES.done;
 }
 
-/** A file for one node says nothing about the directory of another. */
+/** Throws if the directory belongs to a different node than the file. */
 async function refuseOther({ directory, name, identity }: NewNode): Promise<void> {
   const found = await readIdentity(directory, new SystemCrypto()).catch((error: unknown) => {
     throw dataDirectoryProblem(error);
   });
   const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
   if (isSame) return;
-  const message = `${directory} holds another node than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or one that is missing`;
+  const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or a new one`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
 }

@@ -13,11 +13,13 @@ import { usageError } from "../../program/program-error.ts";
 import { formatMoved, parseMoved } from "../../settings/moved-text.ts";
 import { typedAddress } from "../../syntax/member-address.ts";
 
-/** `kvd move`: for a cluster whose members all have new addresses, so that none finds another to tell it. */
+/** `kvd move`: for a cluster whose members all changed address and cannot find each other. */
 export const moveCommand: Command = {
   usage: "move <members..>",
-  describe: "tell a stopped node that members have new addresses; say the same on each machine",
-  positionals: { members: { type: "string", array: true, describe: "NAME=HOST:PORT of each that moved" } },
+  describe: "give a stopped node the members' new addresses; run it on each machine",
+  positionals: {
+    members: { type: "string", array: true, describe: "NAME=HOST:PORT of each member that moved" },
+  },
   options: { "data-dir": { type: "string", describe: "the node's directory; or KVD_SERVER_DATA_DIR" } },
   examples: [["$0 move n1=10.1.0.1 n2=10.1.0.2 n3=10.1.0.3 --data-dir /var/lib/kvd", "then start the node"]],
   run: move,

@@ -7,18 +7,18 @@ import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
 import { newKeyPair } from "../../settings/cluster-secrets.ts";
 
-/** `kvd key new`: for a machine whose private key is never to be anywhere else. */
+/** `kvd key new`: for a private key that must never leave its machine. */
 export const nodeKeyCommand: Command = {
   usage: "key",
-  describe: "make the key pair of a node on its own machine",
+  describe: "create a node's key pair on its own machine",
   commands: [
     {
       usage: "new <file>",
-      describe: "write the private half to a new file of mode 0600, and print the public half",
+      describe: "write the private key to a new file of mode 0600, and print the public key",
       positionals: { file: { type: "string", describe: "for kvd init --node-key" } },
       examples: [
-        ["$0 key new n1.private", "the public half is for kvadm cluster new n1=HOST=PUBLIC-KEY"],
-        ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd", "and then, here"],
+        ["$0 key new n1.private", "pass the public key to kvadm cluster new n1=HOST=PUBLIC-KEY"],
+        ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd", "then, on the same machine"],
       ],
       run: create,
     },

@@ -52,7 +52,7 @@ import { VERSION } from "../../version.ts";
 import { configOf, SETTING_OPTIONS } from "./config-options.ts";
 import { initMissing } from "./init.ts";
 
-/** `kvd start`: one node, until it is told to stop. */
+/** `kvd start`: runs one node until a signal stops it. */
 export const startCommand: Command = {
   usage: "start",
   describe: "run the node of a data directory until SIGTERM",
@@ -60,27 +60,27 @@ export const startCommand: Command = {
     ...SETTING_OPTIONS,
     init: {
       type: "string",
-      describe: "first make the data directory, if it is missing or empty, from this file, as kvd init does",
+      describe: "if the data directory is missing or empty, first create it from this file, like kvd init",
     },
   },
   examples: [
-    ["$0 start --config /etc/kvd/kvd.yaml", "as a service does"],
+    ["$0 start --config /etc/kvd/kvd.yaml", "as a service"],
     ["$0 start --data-dir /tmp/kvd --security plain", "without a file"],
-    ["$0 start --init /run/secrets/n1.node --data-dir /var/lib/kvd/main", "as a container does"],
+    ["$0 start --init /run/secrets/n1.node --data-dir /var/lib/kvd/main", "in a container"],
   ],
   run: makeAndStart,
 };
 
 async function makeAndStart(run: Run): Promise<ExitCode> {
   if (run.args.has("init")) {
-    // Settings that are wrong are told of before anything is made.
+    // Report invalid settings before creating anything.
     await configOf(run);
     await initMissing(run, run.args.text("init"));
   }
   return start(run);
 }
 
-/** What this machine knows of the way to an address. */
+/** Local knowledge about the network path to an address. */
 const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
   isSameHost: isLoopback,
   unfragmentedBytes,
@@ -112,7 +112,7 @@ async function start(run: Run): Promise<ExitCode> {
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
-  // Asked by requests alone, and none comes before this turn has made the node.
+  // Only requests call this, and none arrives before the node is created in this turn.
   const principals = () => node.principals();
   const insider = newInsider(random);
   const http = await openHttp(httpConfig, { storage, network, log, principals, key: keys && insider.key });
@@ -143,7 +143,7 @@ async function start(run: Run): Promise<ExitCode> {
       fence: fencing(lastWords, config.data_dir),
     },
   );
-  // Listened for before anybody is told that there is something to be stopped.
+  // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
   node.start();
   report?.listening(() => node.status());
@@ -156,7 +156,7 @@ async function start(run: Run): Promise<ExitCode> {
   await trace?.close();
   log("info", "stopped", {});
   lastWords.output.handOver();
-  // Nothing is owed to anyone any more, and a native thread of the disk must not hold the exit up.
+  // All work is done, and a native storage thread must not delay the exit.
   process.exit(EXIT_CODES.done);
 }
 
@@ -164,7 +164,7 @@ function tellStart(log: Log, { name: node }: Member, local: Address): void {
   log("info", "started", { node, listen: formatEndpoint(local), version: VERSION });
 }
 
-/** By whom the HTTP interface is known to its node; the key never leaves this process. */
+/** The identity of the HTTP interface towards its node. The key never leaves this process. */
 function newInsider(random: Random): Insider & { readonly key: string } {
   const token = newToken(`http-${toHex(random.bytes(8))}`);
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
@@ -178,7 +178,7 @@ async function openDirectory(path: string, deps: OpenDeps): Promise<Storage> {
   }
 }
 
-/** This node as the members know it by now: it may have moved since its directory was made. */
+/** This node's current membership entry. It may have moved since its directory was created. */
 function memberNow(storage: Storage, moved: readonly MovedMember[]): Member {
   const made = ownMember(storage.identity);
   const member = memberOf(storage.recoverLog(GROUP_ZERO).membership.membership, made.id) ?? made;
@@ -189,7 +189,7 @@ interface NodePlace extends Pick<HttpParts, "storage" | "log">, Pick<NodeDeps, "
   readonly member: Member;
 }
 
-/** Opens the node's port; what it refuses is refused before anything was said to anyone. */
+/** Opens the node's port. Any failure occurs before the node has sent a message. */
 async function bind(config: Config, { storage, member, keys, log }: NodePlace): Promise<UdpNetwork> {
   try {
     refuseLostKeys(config.data_dir, member, keys);
@@ -216,19 +216,19 @@ async function bind(config: Config, { storage, member, keys, log }: NodePlace): 
   }
 }
 
-/** All addresses of this machine, unless the others look for the member on loopback: then they are here, too. */
+/** Listens on all interfaces, unless the member's address is loopback: then all members are local. */
 function everywhere(member: Member): Address {
   const address = withoutLocalhost(member.address);
   return isLoopback(address) ? address : { host: EVERYWHERE, port: address.port };
 }
 
-/** The members look for it where they believe it to be, and may be right when something in between passes all on. */
+/** Only a warning, because NAT or port forwarding may make the advertised address work. */
 function warnOfOtherAddress(log: Log, local: Address, { name, address }: Member): void {
   const [listen, known] = [formatEndpoint(local), formatEndpoint(address)];
   if (listen !== known) log("warning", "listens_elsewhere", { node: name, listen, known_at: known });
 }
 
-/** Where this process itself finds a socket that listens everywhere. */
+/** The address at which this process reaches its own wildcard socket. */
 function reachable({ host, port }: Address): Address {
   return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
 }
@@ -238,7 +238,7 @@ interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "key
   readonly network: UdpNetwork;
 }
 
-/** Opens the HTTP port, unless it is off; what it refuses is refused before anything was said to anyone. */
+/** Opens the HTTP port unless it is off. Any failure occurs before the node has sent a message. */
 async function openHttp(
   config: HttpConfig | undefined,
   { storage, network, log, principals, key }: HttpParts,
@@ -246,7 +246,7 @@ async function openHttp(
   if (config === undefined) return undefined;
   try {
     const node = ownMember(storage.identity).name;
-    // A third of what a process of kvd has to load, which `init` and a node without HTTP need not wait for.
+    // Loaded late: it is a third of kvd's code, and neither `init` nor a node without HTTP needs it.
     const { openHttpService } = await import("../../daemon/http-service.ts");
     return await openHttpService(config, { node, address: reachable(network.local), log, principals, key });
   } catch (error) {
@@ -256,13 +256,13 @@ async function openHttp(
   }
 }
 
-/** Warnings of Node and of packages become lines of the log; by itself Node prints them raw among them. */
+/** Turns runtime warnings into log events. Node would otherwise print them raw between the log's lines. */
 function logWarnings(log: Log): void {
   process.removeAllListeners("warning");
   process.on("warning", ({ name, message }) => log("warning", "runtime_warning", { name, message }));
 }
 
-/** How this process says why it ends. */
+/** The log and its output, which must be flushed before the process ends. */
 interface LastWords {
   readonly log: Log;
   readonly output: LogOutput;
@@ -285,9 +285,8 @@ function openLastWords(
 }
 
 /**
- * Kills this process, so that nothing more is said to anyone (I33) and the supervisor starts it afresh. By
- * signal: an ordinary exit waits for the very disk that has failed. From the first process of a container the kernel
- * keeps that signal, but not the fault of the processor in which an abort ends.
+ * Kills this process, so that it sends nothing more (I33) and the supervisor restarts it. A normal exit would wait
+ * for the failed disk. The kernel ignores this SIGKILL for pid 1 of a container, so an abort follows.
  */
 function failStop(lastWords: LastWords): Fatal {
   return (reason, cause) => {
@@ -298,8 +297,8 @@ function failStop(lastWords: LastWords): Fatal {
 }
 
 /**
- * Ends this process with a status that tells the supervisor not to start it again, and marks its directory:
- * each start raises a count, so that an old copy, refused once, would be the newer one the next time.
+ * Marks the directory as retired and exits with a status that prevents a restart. The mark is needed because each
+ * start increments a counter: a stale copy that was refused once would look current the next time.
  */
 function retirement(lastWords: LastWords, directory: string): Retire {
   return (why, reason) => {
@@ -310,7 +309,7 @@ function retirement(lastWords: LastWords, directory: string): Retire {
   };
 }
 
-/** Marks the directory's state as wrong, and ends this process: the next start votes, and serves nobody from it. */
+/** Marks the state as wrong and kills the process. After a restart the node votes but serves no clients. */
 function fencing(lastWords: LastWords, directory: string): Fatal {
   const end = failStop(lastWords);
   return (reason, cause) => {

@@ -27,7 +27,7 @@ t.test("a bundle has what helps, and nothing that users keep or that opens a doo
   writeFileSync(log, `${"x".repeat(2_000_000)}\nstarted node=n1\nrefused token=${token.trim()}\n`);
   const file = join(dir, "b.tar.gz");
   const made = await run(KVADM, "bundle", file, "--config", config, "--log", log, "--log", join(dir, "none"));
-  t.match(made, { status: 0, stdout: /b.tar.gz: \d+ files/, stderr: /not in it: log\/.*none: ENOENT/ });
+  t.match(made, { status: 0, stdout: /b.tar.gz: \d+ files/, stderr: /not included: log\/.*none: ENOENT/ });
   const archive = gunzipSync(readFileSync(file)).toString("latin1");
   const secret = token.trim().split(".")[1] ?? "";
   t.ok(secret.length > 40);
@@ -46,7 +46,7 @@ t.test("a bundle has what helps, and nothing that users keep or that opens a doo
   t.ok(/kvd_applied_slot \d+/.test(archive), "what was gathered is there");
   t.ok(/started node=n1/.test(archive), "what was gathered is there");
   t.ok(/data_dir: \/data/.test(archive), "what was gathered is there");
-  t.ok(/Could not be got:.*none: ENOENT/s.test(archive), "what was gathered is there");
+  t.ok(/Could not be collected:.*none: ENOENT/s.test(archive), "what was gathered is there");
   t.ok(/1 put/.test(archive), "what was gathered is there");
   t.match(await run(KVADM, "bundle", file), { status: 9, stderr: /exists|there/ });
 });
@@ -55,7 +55,7 @@ t.test("a bundle is made though no node answers, and says so", async (t) => {
   await cluster.kill("n1");
   const { status, stdout, stderr } = await run(KVADM, "bundle", "-", "--timeout", "500ms");
   t.equal(status, 0);
-  t.match(stderr, /not in it: status.txt: /);
+  t.match(stderr, /not included: status.txt: /);
   t.match(gunzipSync(Buffer.from(stdout, "latin1")).toString("latin1"), /host.txt/);
   t.same(
     readdirSync(dir).filter((name) => name.endsWith(".part")),

@@ -37,7 +37,7 @@ t.test("what cannot be set says what can", async (t) => {
   for (const value of ["301ms", "1s", "100ms", "on", "0"])
     t.match(await kvadm("config", "set", "lease", value), {
       status: 2,
-      stderr: /not off, nor 150ms to 300ms/,
+      stderr: /neither off nor 150ms to 300ms/,
     });
   t.match(await kvadm("config", "set", "leese", "off"), { status: 2 });
   t.match(await kvadm("config", "set", "lease"), { status: 2 });

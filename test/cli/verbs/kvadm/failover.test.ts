@@ -43,7 +43,7 @@ t.test("where a leader answers nothing is forced, and a dry run names who would 
     stdout: /would hand over to the most advanced of n\d, n\d\n/,
   });
   t.match(await kvadm("failover", "--to", leader, "--dry-run"), {
-    stdout: `${leader} leads and would go on\n`,
+    stdout: `${leader} would remain the leader\n`,
   });
   t.match(await kvadm("failover", "--to", ""), { status: 2, stderr: /--to needs the name of a node/ });
   const forced = await kvadm("failover", "--force");

@@ -41,7 +41,7 @@ t.test("a dry run says what would be, and nothing is changed", async (t) => {
   const told = await member("add", "n2", THERE, "--dry-run", "-f", FILE);
   t.match(told, {
     status: 0,
-    stdout: /^n2 would be a member without a vote; of n1 a majority, 1, would vote/,
+    stdout: /^n2 would be a member without a vote; the voters would be n1, and a majority is 1/,
   });
   t.equal(existsSync(FILE), false);
   t.match(await member("remove", "n1", "--dry-run"), { status: 8, stderr: /n1 alone has a vote/ });
@@ -91,7 +91,7 @@ t.test("what cannot be is refused with the reason", async (t) => {
   t.match(elsewhere, {
     status: 2,
     stdout: "",
-    stderr: /a member is called n2 already, at .*: not at 127.0.0.1:3/,
+    stderr: /n2 is already a member at .*, not at 127.0.0.1:3/,
   });
   t.match(await member("replace", "n1", "n2", THERE), { status: 1, stdout: /n2 does not vote yet/ });
 });
@@ -99,7 +99,7 @@ t.test("what cannot be is refused with the reason", async (t) => {
 t.test("a learner that never came is let go, and its id with it", async (t) => {
   t.match(await member("remove", "n2"), {
     status: 0,
-    stdout: /^n2 is no member any more; of n1 a majority, 1, /,
+    stdout: /^n2 is no longer a member; the voters are n1, and a majority is 1/,
   });
   const { next_id, epoch, members } = JSON.parse((await member("ls", "-o", "json")).stdout);
   t.same([next_id, epoch, members.length], [3, 4, 1]);

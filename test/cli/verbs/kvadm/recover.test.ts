@@ -98,7 +98,7 @@ t.test(
     const { status, keys, stdout, stderr } = await recovered(path);
     t.match({ status, stderr }, { status: 0, stderr: "" });
     t.same([...keys.keys()], ["k1", "k2", "k3", "k4", "k5", "k6"]);
-    t.match(stdout, /\naccepted +slots 5 to 6: not known to be chosen, and taken/);
+    t.match(stdout, /\naccepted +slots 5 to 6: not known to be chosen, but included/);
     t.match(stdout, /\nmay be lost +writes that a majority without n1 acknowledged from slot 7 on/);
     t.equal(contentsOf(path), before);
     t.same(
@@ -277,7 +277,7 @@ t.test("it is not done by accident", async (t) => {
   t.match(await kvadm("snapshot", "verify", file), { status: 0 });
   const nowhere = join(dir, "nowhere");
   const mistyped = await kvadm("recover", path, "--out", join(nowhere, "x.snap"), "--unsafe");
-  t.match(mistyped, { status: 9, stdout: "", stderr: /cannot write .*ENOENT; name a place with room/ });
+  t.match(mistyped, { status: 9, stdout: "", stderr: /cannot write .*ENOENT; choose a writable location/ });
   t.notOk(existsSync(nowhere));
 });
 
@@ -289,10 +289,10 @@ t.test("a directory that is in use, none, or of another cluster is refused", asy
   t.match(await planned(join(dir, "nowhere")), { status: 9, stderr: /does not exist/ });
   t.match(await planned(dir), { status: 8, stderr: /not a kvd data directory/ });
   const stranger = await left({ node: 2, slots: puts(3), learned: 3, cluster: 8 });
-  t.match(await planned(path, stranger), { status: 2, stderr: /two clusters/ });
+  t.match(await planned(path, stranger), { status: 2, stderr: /different clusters/ });
   t.match(await planned(path, path), { status: 8, stderr: /in use/ });
   const copy = await left({ node: 1, slots: puts(2), learned: 2 });
-  t.match(await planned(path, copy), { status: 2, stderr: /both of n1: name the later one/ });
+  t.match(await planned(path, copy), { status: 2, stderr: /both belong to n1: name only the newer one/ });
   rmSync(join(path, "log"), { recursive: true });
   t.match(await planned(path), { status: 7, stderr: /lost its log.*nothing can be recovered/ });
 });
@@ -315,7 +315,7 @@ t.test("logs that contradict each other are not recovered together", async (t) =
   const two = await left({ node: 2, voters: 5, slots: other, learned: 5, flushed: 2 });
   t.match(await recovered(one, two), {
     status: 7,
-    stderr: /n1 and n2 hold different values for slot 3, where there can be but one/,
+    stderr: /n1 and n2 hold different values for slot 3, which must never happen/,
   });
   t.equal((await recovered(one)).status, 0);
 });
@@ -332,6 +332,6 @@ t.test("a state that does not lead to a log's digest is not taken", async (t) =>
   const level = await left({ node: 1, slots: puts(4), learned: 5, applied: astray });
   t.match((await planned(level)).plan, {
     base: "the log of n1 alone",
-    directories: [{ faults: ["state-1 is of no use: it does not belong to the log"] }],
+    directories: [{ faults: ["state-1 is unusable: it does not belong to the log"] }],
   });
 });

@@ -90,7 +90,11 @@ t.test(
 
 t.test("a file that is there stays, unless it is to be replaced by one that may be older", async (t) => {
   const before = readFileSync(file);
-  t.match(await kvadm("snapshot", "save", file), { status: 9, stdout: "", stderr: /there already.*--force/ });
+  t.match(await kvadm("snapshot", "save", file), {
+    status: 9,
+    stdout: "",
+    stderr: /already exists.*--force/,
+  });
   t.same(readFileSync(file), before);
   const again = await kvadm("snapshot", "save", file, "--force", "--max-age", "1h");
   t.match(again, { status: 0, stdout: /kvd\.snap: .*, 18 keys at revision \d+, from n\d\n$/ });
@@ -129,6 +133,6 @@ t.test("without a quorum what a node knows is saved, and that is said", async (t
   const target = join(out, "alone.snap");
   let saved = await kvadm("snapshot", "save", target, "--timeout", "2s");
   while (saved.status !== 0) saved = await kvadm("snapshot", "save", target, "--timeout", "2s");
-  t.match(saved.stderr, /no quorum answers: what is saved is what one node knows/);
+  t.match(saved.stderr, /no quorum answers: saving one node's state/);
   t.match(await kvadm("snapshot", "verify", target), { status: 0 });
 });

@@ -120,7 +120,7 @@ t.test(
     t.match(await kvadm(...command, fresh), {
       status: 0,
       stdout: new RegExp(
-        `: node n1 of the new cluster [0-9a-f]{16}, ${KEYS} keys; revisions go on above ${revision + 1_000_000}`,
+        `: node n1 of the new cluster [0-9a-f]{16}, ${KEYS} keys; revisions continue above ${revision + 1_000_000}`,
       ),
     });
     const storage = await openDataDirectory(fresh, deps);

@@ -28,7 +28,7 @@ t.test("the status of a cluster that serves nobody is shown, and is a negative a
   t.match(await kvadm("member", "ls"), {
     status: 1,
     stdout:
-      /^as n1 knows them, without a leader: .*\nNODE .*\nn1 +1 .*voter +answers +0\nn2 +- .* no answer +-\n$/,
+      /^no leader; this is the view of n1 .*\nNODE .*\nn1 +1 .*voter +answers +0\nn2 +- .* no answer +-\n$/,
     stderr: outage,
   });
   t.match(JSON.parse((await kvadm("member", "ls", "-o", "json")).stdout), {

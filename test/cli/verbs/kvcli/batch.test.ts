@@ -123,7 +123,7 @@ t.test("wait ends as soon as it is so, or in its time with status 1", async (t) 
   await client.put("later", "no");
   await client.put("later", "yes");
   t.match(await waiting, { status: 0, stdout: /^later {2}rev=\d+ {2}version=2\n$/ });
-  t.match(await kvcli("wait", "never", "--timeout", "3s"), { status: 1, stderr: /never: time is up/ });
+  t.match(await kvcli("wait", "never", "--timeout", "3s"), { status: 1, stderr: /never: timed out/ });
 });
 
 t.test("what is exported comes back byte for byte, with the time that was left", async (t) => {

@@ -49,9 +49,9 @@ t.test("without a command the token is printed, and the end of the input ends it
 t.test("a lock that another holds is waited for, or not", async (t) => {
   const lock = await client.lock("busy", { value: "test" });
   t.match(await kvcli("lock", "busy", "--wait", "0", "--", "true"), { status: 1, stderr: /held by another/ });
-  t.match(await kvcli("lock", "busy", "--wait", "20ms", "--", "true"), {
+  t.match(await kvcli("lock", "busy", "--wait", "1s", "--", "true"), {
     status: 3,
-    stderr: /not within 20 ms/,
+    stderr: /not within 1000 ms/,
   });
   const shown = await kvcli("lock", "busy", "--show", "-o", "json");
   t.match(JSON.parse(shown.stdout), { holder: { token: lock.token, value: "test" }, waiters: 0 });
@@ -101,7 +101,7 @@ t.test("changes depend on a lock by --fence", async (t) => {
 });
 
 t.test("an election has a leader while a command runs, and can be looked at", async (t) => {
-  t.match(await kvcli("elect", "office"), { status: 1, stderr: /nobody leads office/ });
+  t.match(await kvcli("elect", "office"), { status: 1, stderr: /the election office has no leader/ });
   t.match(await kvcli("elect", "office", "me", "--", "sh", "-c", "exit 3"), { status: 3 });
   t.match(await kvcli("elect", "office", "me"), { status: 0, stdout: /^me {2}token=\d+ {2}lease=\d+\n$/ });
   const leadership = await client.campaign("office", "10.0.0.7");

@@ -81,7 +81,7 @@ t.test(
       t.match(await kvcli(...argv), { status: 0, stdout: /below\/a +1 .*\nbelow\/b +2 / }, argv.join(" "));
     t.equal((await kvcli("keys", "below/*")).stdout, "below/a\nbelow/b\n");
     t.match(await kvcli("keys", "*"), { status: 0, stdout: /below\/a\n/ });
-    t.match(await kvcli("keys", "b*w/a"), { status: 2, stderr: /only a \* at the end is known/ });
+    t.match(await kvcli("keys", "b*w/a"), { status: 2, stderr: /only a \* at the end is supported/ });
     t.match(await kvcli("ls", "below/*"), {
       status: 0,
       stdout: "",

@@ -80,7 +80,7 @@ t.test("a command is run for each change, and its failure ends the watch", async
   const run = await kvcli("watch", "--prefix", "x/", "--from", from, "--exec", script);
   t.equal(run.status, 9);
   t.equal(run.stdout, "put//eC///1\nbytesput/x/t/eC90/1\ntextdelete/x/t/eC90/\n");
-  t.match(run.stderr, /ended with status 1 at revision (\d+); go on with --from \1/);
+  t.match(run.stderr, /ended with status 1 at revision (\d+); resume with --from \1/);
   const quiet = await kvcli("watch", "x/t", "--from", from, "--once", "--exec", "kill -9 $$");
   t.match(quiet.stderr, /was ended by SIGKILL/);
 });
@@ -125,7 +125,7 @@ t.test("a watch and an observer end when their time is up", async (t) => {
     kvcli("elect", "--observe", "office", "--timeout", "2s"),
   ]);
   t.match(watch, { status: 0, stdout: /^progress {2}rev=\d+\n/, stderr: "" });
-  t.match(once, { status: 1, stdout: "", stderr: /time is up, and nothing has changed/ });
+  t.match(once, { status: 1, stdout: "", stderr: /timed out, and nothing has changed/ });
   t.match(observer, { status: 0, stdout: "nobody\n", stderr: "" });
 });
 
@@ -134,7 +134,7 @@ t.test("a watch from a revision that is not reached says so", async (t) => {
   const [ahead, next] = await Promise.all(
     [at + 2, at + 1].map((from) => kvcli("watch", "mark", "--from", `${from}`, "--timeout", "2s")),
   );
-  t.match(ahead, { status: 0, stderr: `kvcli: waiting for revision ${at + 2}; the store stands at ${at}\n` });
+  t.match(ahead, { status: 0, stderr: `kvcli: waiting for revision ${at + 2}; the store is at ${at}\n` });
   t.match(next, { status: 0, stderr: "" });
 });
 
@@ -203,7 +203,7 @@ t.test("the past of a key is listed, and read", async (t) => {
   t.match((await kvcli("history", "past", "--before", `${first.revision}`)).status, 1);
   const ahead = await kvcli("get", "past", "--rev", "999999");
   t.match(ahead, { status: 2, stderr: /not reached; the store stands at \d+/ });
-  t.match(await kvcli("history", "nothing"), { status: 1, stderr: /no change of it is known/ });
+  t.match(await kvcli("history", "nothing"), { status: 1, stderr: /no changes found/ });
 });
 
 t.test("what cannot be meant is a usage error", async (t) => {
