@@ -15,7 +15,7 @@ await runCommand(async () => {
     "Puts of an encrypted node that has cores to itself: alone, and as the leader of three.",
   )
     .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 2, "warm-up": 4 })
+    .default({ seconds: 2, "warm-up": 8 })
     .option("outstanding", { type: "number", default: 1024, describe: "requests in flight" })
     .option("cores", { type: "number", describe: "the cores that the pinned leader gets; half by default" })
     .example("$0 --cores 2", "two cores for the leader, the rest for the others")

@@ -15,7 +15,7 @@ await runCommand(async () => {
     "Two versions of kvd in turns. Each is a commit or a built checkout.\n\n$0 A B [options]",
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
-    .default({ ops: "put,get", seconds: 2 })
+    .default({ ops: "put,get", seconds: 2, "warm-up": 8 })
     .option("nodes", { type: "number", default: 3, describe: "the size of both clusters" })
     .option("encrypted", {
       type: "boolean",

@@ -14,7 +14,7 @@ await runCommand(async () => {
     "Puts, memory and restart time of an encrypted cluster as one dimension grows.",
   )
     .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 2, "warm-up": 4 })
+    .default({ seconds: 2, "warm-up": 8 })
     .option("only", { type: "string", default: DIMENSIONS.join(","), describe: "the dimensions to measure" })
     .option("points", { type: "string", describe: "the values of the one curve that --only names" })
     .option("budget", {
@@ -32,7 +32,10 @@ await runCommand(async () => {
     .filter((name): name is Curve => name in CURVES)
     .map((curve) => {
       const { points, min, max } = CURVES[curve];
-      return { curve, points: wholes("points", options.points ?? points, max, min) };
+      return {
+        curve,
+        points: wholes("points", options.points ?? points, max, min).toSorted((left, right) => left - right),
+      };
     });
   if (options.points !== undefined && curves.length !== 1)
     throw new PlanError("--points needs one curve: add, for example, --only keys");

@@ -25,7 +25,7 @@ await runCommand(async () => {
     "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
   )
     .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 2, "warm-up": 10 })
+    .default({ seconds: 2, "warm-up": 15 })
     .option("only", { type: "string", default: PARTS.join(","), describe: "the parts to measure" })
     .option("peers", {
       type: "string",
@@ -39,7 +39,7 @@ await runCommand(async () => {
     })
     .option("peer-connections", {
       type: "string",
-      default: "1,8",
+      default: "8",
       describe: "numbers of connections that each peer tries; its best counts",
     })
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
@@ -69,7 +69,7 @@ await runCommand(async () => {
     }
     for (const cluster of clusters) await cluster.remove();
     reportRatios(report, cells, counts);
-    report.add(cellTable(cells, schedule));
+    report.add(cellTable(cells, schedule, connections.length === 1 ? "connections" : undefined));
     report.add(floorTable(floor));
   }
   if (parts.includes("failover")) await reportOutages(report, starts, kills);

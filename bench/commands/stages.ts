@@ -37,7 +37,7 @@ await runCommand(async () => {
     .describe("outstanding", "numbers of requests in flight")
     .option("by", { choices: GRAINS, default: "folder" as Grain, describe: "what counts as a stage" })
     .option("seconds", { type: "number", default: 5, describe: "the length of each profile" })
-    .option("warm-up", { type: "number", default: 8, describe: "unrecorded seconds at the start" })
+    .option("warm-up", { type: "number", default: 15, describe: "unrecorded seconds at the start" })
     .check(
       ({ rate }) => rate === undefined || "--rate: profiles are taken in a closed loop; use --outstanding",
     )

@@ -34,8 +34,9 @@ interface Point extends Cell, ReturnType<typeof memoryOf> {
 }
 
 /**
- * Measures each point on a new cluster. When the budget is used up, no further point begins, and a point
- * that is still writing its keys is measured with the keys that it has.
+ * Measures the points, which must ascend. They share one warm cluster, unless its size is what varies. When
+ * the budget is used up, no further point begins, and a point that is still writing its keys is measured
+ * with the keys that it has.
  */
 export async function measureCurve(
   curve: Curve,
@@ -45,17 +46,23 @@ export async function measureCurve(
   const { setting } = CURVES[curve];
   const endMs = performance.now() + growth.budgetMs;
   const rows: Point[] = [];
+  let warm: Cluster<Kvd> | undefined;
   for (const point of points) {
     if (performance.now() >= endMs) break;
     const { nodes, ...load } = { ...growth.load, nodes: 3, [setting]: point };
     if (setting === "valueBytes") load.keys = keysFor(point);
-    const cluster = await startKvd({ name: `${curve} ${point}`, nodes });
+    console.error(`measuring: ${curve} ${point}`);
+    const cluster = warm ?? (await startKvd({ nodes }));
+    // In a warm cluster only the restarted follower has to compile again.
+    const warmUpSeconds = growth.warmUpSeconds / (warm === undefined ? 1 : 2);
     if (setting === "keys") load.keys = await cluster.fill(load, Math.max(1000, endMs - performance.now()));
-    const cell = await measureCell({ cluster, load }, growth);
+    const cell = await measureCell({ cluster, load }, { ...growth, warmUpSeconds });
     const memory = memoryOf(cluster.pid(await cluster.leader()));
     rows.push({ ...cell, ...memory, restartMs: await measureRestart(cluster) });
-    await cluster.remove();
+    if (setting === "nodes") await cluster.remove();
+    else warm = cluster;
   }
+  await warm?.remove();
   const missed = points.filter((point, index) => rows[index]?.[setting] !== point);
   return {
     title: `Puts against ${curve}`,

@@ -93,10 +93,7 @@ export class Workload {
 }
 
 /** Returns a function that sends one request of the load. A get rejects when its value cannot be right. */
-export function requestOf(
-  load: Load,
-  clients: readonly Pick<Client, "put" | "get">[],
-): () => Promise<unknown> {
+function requestOf(load: Load, clients: readonly Client[]): () => Promise<unknown> {
   const prefix = prefixFor(load.valueBytes);
   const draw = indexDraw(load.distribution, load.keys, Math.random);
   const values = Array.from({ length: VALUES }, () => randomBytes(load.valueBytes));

@@ -48,8 +48,13 @@ export function warningsOf(cells: readonly Figures[]): readonly string[] {
   ];
 }
 
-export function cellTable(cells: readonly Cell[], { rounds, seconds }: Schedule): Table<Cell> {
-  const series = varying(cells).filter((setting) => setting !== "op");
+/** `implied` is a setting that follows from the others, and so does not split the lines of a plot. */
+export function cellTable(
+  cells: readonly Cell[],
+  { rounds, seconds }: Schedule,
+  implied?: Setting,
+): Table<Cell> {
+  const series = varying(cells).filter((setting) => setting !== "op" && setting !== implied);
   const x = series.pop();
   const y = ["opsPerSecond", "p50Ms", "p99Ms", "serverCpuUsPerOp"] as const;
   return {

@@ -36,7 +36,7 @@ function chartOf<Row>(
     data: { labels: steps.map(textOf), datasets },
     options: {
       animation: false,
-      aspectRatio: isLine ? 1.2 : Math.min(2, 18 / steps.length),
+      aspectRatio: isLine ? 2 : Math.min(3, 27 / steps.length),
       indexAxis: isLine ? "x" : "y",
       plugins: {
         title: { display: true, text: title },

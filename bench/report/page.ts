@@ -8,8 +8,8 @@ h2 { margin: 1.6em 0 0.3em } p { color: #555; margin: 0.3em 0 }
 table { display: block; overflow-x: auto; border-collapse: collapse; margin-top: 1em; font-size: 13px }
 th, td { padding: 0.25em 0.7em; text-align: right; border-bottom: 1px solid #ddd }
 tr > :first-child { text-align: left }
-.plots { display: grid; grid-template-columns: repeat(auto-fit, minmax(290px, 1fr)); gap: 1em }
-.plots div { position: relative; min-width: 0; max-width: 560px }`;
+.plots { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 420px), 1fr)); gap: 1em }
+.plots div { position: relative; min-width: 0; max-width: 640px }`;
 
 const escaped = (text: string): string =>
   text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);

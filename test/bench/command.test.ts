@@ -1,0 +1,26 @@
+import { execFile } from "node:child_process";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import t from "tap";
+
+const PROGRAM = join(import.meta.dirname, "../../bench/cluster/main.js");
+
+t.test("the bench loads a real node, prints one JSON line per cell and removes its files", async (t) => {
+  const directory = t.testdir();
+  const args =
+    "--json --encrypted --nodes 1 --ops mix --reads 50 --keys 100 --outstanding 4 --seconds 0.2 --rounds 1";
+  const env = { PATH: process.env["PATH"], TMPDIR: directory };
+  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...args.split(" ")], { env });
+  t.match(JSON.parse(stdout), {
+    op: "mix",
+    outstanding: 4,
+    errors: 0,
+    opsPerSecond: Number,
+    floorFdatasyncUs: Number,
+  });
+  t.strictSame(
+    readdirSync(directory).filter((name) => name.startsWith("kvd-bench-")),
+    [],
+  );
+});
