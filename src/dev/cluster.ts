@@ -51,6 +51,8 @@ export interface DevOptions {
   readonly nodes?: number;
   /** Whether a new cluster is encrypted; by default it is plain. */
   readonly isEncrypted?: boolean;
+  /** Whether to call `startTracing` before the nodes start. */
+  readonly isTraced?: boolean;
   /** Further arguments of every `kvd start`. */
   readonly startArguments?: readonly string[];
 }
@@ -100,6 +102,7 @@ export class DevCluster {
     const cluster = new DevCluster(dir, entries, options.startArguments);
     if (isEncrypted && cluster.keyFile === undefined)
       throw new MisuseError(`${dir} holds a plain cluster: take another directory, or remove it`);
+    if (options.isTraced === true) cluster.startTracing();
     const stopped = cluster.list().filter(({ state }) => state === "stopped");
     for (const { id } of stopped) cluster.start(id);
     await cluster.waitForLeader();
@@ -138,6 +141,18 @@ export class DevCluster {
   get keyFile(): string | undefined {
     const path = join(this.dir, SECRETS_DIRECTORY, "admin.key");
     return existsSync(path) ? path : undefined;
+  }
+
+  /** While this directory exists, each node that starts appends its trace to `NAME.jsonl` in it. */
+  get traceDir(): string {
+    return join(this.dir, "traces");
+  }
+
+  startTracing(): void {
+    if (existsSync(this.traceDir)) return;
+    if (this.pids().length > 0)
+      throw new MisuseError("nodes are running without a trace: stop them first with kvadm dev down");
+    makeDirectories(this.traceDir);
   }
 
   /** `HOST:PORT` of every node. */
@@ -202,6 +217,7 @@ export class DevCluster {
     const entry = this.#entry(id);
     if (stateOf(entry.process) !== "stopped") throw new Error(`${id} is running already`);
     const own = ["--data-dir", entry.dir, "--listen", entry.endpoint, "--security", "auto"];
+    if (existsSync(this.traceDir)) own.push("--trace", join(this.traceDir, `${id}.jsonl`));
     const args = ["start", ...own, "--http-listen", entry.http, ...this.#startArguments];
     const process = startDaemon(args, entry.log);
     this.#entries = this.#entries.map((other) => (other.id === id ? { ...entry, process } : other));

@@ -37,6 +37,7 @@ export const devCommand: Command = {
         ...DIR,
         ...NODES,
         encrypted: { type: "boolean", describe: "encrypt a new cluster, as in production" },
+        trace: { type: "boolean", describe: "record for kvlab view in DIR/traces, until that is removed" },
       },
       examples: [
         ['eval "$($0 dev up)"', "start it and point kvcli at it"],
@@ -103,7 +104,12 @@ function nodeCommand(
 async function up(run: Run): Promise<Result> {
   const nodes = run.args.integer("nodes", 1, NODES_MAX);
   const isEncrypted = run.args.flag("encrypted");
-  const wanted = { ...dirOf(run), isEncrypted, ...(nodes === undefined ? {} : { nodes }) };
+  const wanted = {
+    ...dirOf(run),
+    isEncrypted,
+    isTraced: run.args.flag("trace"),
+    ...(nodes === undefined ? {} : { nodes }),
+  };
   const cluster = await DevCluster.up(wanted).catch(explainMisuse);
   const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
   return {
