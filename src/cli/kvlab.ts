@@ -4,6 +4,7 @@ import { labExploreCommand } from "./lab/verbs/explore.ts";
 import { labReplayCommand } from "./lab/verbs/replay.ts";
 import { labRunCommand } from "./lab/verbs/run.ts";
 import { labTraceCommand } from "./lab/verbs/trace.ts";
+import { labViewCommand } from "./lab/verbs/view.ts";
 import { LAB_EXIT_TABLE } from "./program/exit-codes.ts";
 import type { Program } from "./program/program.ts";
 import { runProgram } from "./program/program.ts";
@@ -14,7 +15,14 @@ import { processTerminal } from "./terminal/terminal.ts";
 export const KVLAB: Program = {
   name: "kvlab",
   describe: "run kvd's own code in a world that goes wrong on purpose, and can be repeated",
-  commands: [labRunCommand, labReplayCommand, labTraceCommand, labExploreCommand, labChiCommand],
+  commands: [
+    labRunCommand,
+    labReplayCommand,
+    labTraceCommand,
+    labViewCommand,
+    labExploreCommand,
+    labChiCommand,
+  ],
   options: {
     output: {
       alias: "o",

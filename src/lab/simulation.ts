@@ -15,7 +15,7 @@ import { judgeCalls, judgeHistory } from "./oracles/judgement.ts";
 import { SlotOracle } from "./oracles/slot-oracle.ts";
 import { SnapshotOracle } from "./oracles/snapshot-oracle.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
-import { Trace, type TraceEvent } from "./trace.ts";
+import { Trace, type TraceObserver } from "./trace.ts";
 import { Clients } from "./workload/clients.ts";
 import { LEASE_TTL_MS, TTL_MS } from "./workload/drawn-change.ts";
 import { encryptedTransports } from "./world/encrypted-transport.ts";
@@ -89,10 +89,9 @@ export interface SimulationOptions extends Partial<RunSize> {
 }
 
 /** Observes a run while it goes on, and must not change anything. Times are in virtual ms. */
-export interface SimulationObserver {
+export interface SimulationObserver extends TraceObserver {
   /** Called before anything happens, with the names of the members, whose numbers are 1, 2, ... */
   readonly onBegin?: (members: readonly string[]) => void;
-  readonly onEvent: (event: TraceEvent) => void;
   readonly onStep: (atMs: number, node: string, step: Step) => void;
 }
 
@@ -153,7 +152,7 @@ class Simulation {
     this.#size = { ...NOTHING, ...options };
     const plan = drawPlan(this.#random.fork(), options.faultsForMs, options.without);
     this.#plan = plan;
-    this.#trace = new Trace(options.crypto, () => this.#scheduler.nowMs, options.observer?.onEvent);
+    this.#trace = new Trace(options.crypto, () => this.#scheduler.nowMs, options.observer);
     const deps = { scheduler: this.#scheduler, random: this.#random.fork(), trace: this.#trace };
     this.#network = new SimulatedNetwork(deps, plan.weather);
     this.#history = new History(() => this.#scheduler.nowMs);
@@ -195,6 +194,10 @@ class Simulation {
       this.#judge();
     } catch (thrown) {
       this.#failure ??= thrown;
+    }
+    if (this.#failure !== undefined) {
+      const detail = this.#failure instanceof Error ? this.#failure.message : String(this.#failure);
+      this.#options.observer?.onEvent({ atMs: this.#scheduler.nowMs, who: "lab", kind: "violation", detail });
     }
     return this.#result();
   }

@@ -1,4 +1,6 @@
 import type { Crypto } from "../base/seams.ts";
+import type { LinkId, TransportFactory } from "../transport/service.ts";
+import { watchedTransport } from "./world/watched-transport.ts";
 
 /**
  * Bytes are gathered up to here before they go into the digest: one call of a checksum costs more than a
@@ -17,6 +19,18 @@ export interface TraceEvent {
   readonly detail: string;
 }
 
+/** A process hands a payload to its transport, or gets one from it. */
+export interface PayloadEvent extends Omit<TraceEvent, "detail"> {
+  readonly kind: "sends" | "receives";
+  readonly link: LinkId;
+  readonly payload: Uint8Array;
+}
+
+export interface TraceObserver {
+  readonly onEvent: (event: TraceEvent) => void;
+  readonly onPayload?: (event: PayloadEvent) => void;
+}
+
 /**
  * Records what happened: as a digest over everything, by which two runs of one seed are compared, and as the
  * last lines of what people want to read.
@@ -27,15 +41,15 @@ export class Trace {
   readonly #encoder = new TextEncoder();
   readonly #lines: string[] = [];
   readonly #counts = new Map<string, { count: number }>();
-  readonly #onEvent: ((event: TraceEvent) => void) | undefined;
+  readonly #observer: TraceObserver | undefined;
   readonly #gathered = new Uint8Array(GATHERED_BYTES_MAX);
   #gatheredBytes = 0;
   #digest = 0;
 
-  constructor(crypto: Pick<Crypto, "crc32">, nowMs: () => number, onEvent?: (event: TraceEvent) => void) {
+  constructor(crypto: Pick<Crypto, "crc32">, nowMs: () => number, observer?: TraceObserver) {
     this.#crypto = crypto;
     this.#nowMs = nowMs;
-    this.#onEvent = onEvent;
+    this.#observer = observer;
   }
 
   /** Over every event and every byte sent so far. */
@@ -57,12 +71,21 @@ export class Trace {
   /** Records an event for people to read. */
   add(who: string, kind: string, detail = ""): void {
     const atMs = this.#nowMs();
-    this.#onEvent?.({ atMs, who, kind, detail });
+    this.#observer?.onEvent({ atMs, who, kind, detail });
     const line = `${atMs.toFixed(3).padStart(11)}  ${who.padEnd(4)} ${kind} ${detail}`;
     this.#fold(this.#encoder.encode(line));
     this.count(kind);
     this.#lines.push(line);
     if (this.#lines.length > 4 * LINES_KEPT) this.#lines.splice(0, 3 * LINES_KEPT);
+  }
+
+  /** Shows the observer the payloads of the transports that `who` opens. The digest does not change. */
+  observed(who: string, open: TransportFactory): TransportFactory {
+    const onPayload = this.#observer?.onPayload;
+    if (onPayload === undefined) return open;
+    const report = (kind: PayloadEvent["kind"]) => (payload: Uint8Array, link: LinkId) =>
+      onPayload({ atMs: this.#nowMs(), who, kind, link, payload });
+    return watchedTransport(open, { onPayload: report("receives"), onSend: report("sends") });
   }
 
   /** Counts an event that happens too often for a line. */

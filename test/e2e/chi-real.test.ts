@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { REPOSITORY } from "../tidy/source-files.ts";
+import { timelineIn } from "../view/executions.ts";
 import { runProgram } from "./programs.ts";
 
 /** Waits as short as real nodes allow; what is refused is asked of nobody's patience twice. */
@@ -38,8 +39,11 @@ const TEMPORARY = mkdtempSync(join(tmpdir(), "kvd-e2e-"));
 t.teardown(() => rmSync(TEMPORARY, { recursive: true, force: true }));
 const ENVIRONMENT = { TMPDIR: TEMPORARY };
 
-function runReal(file: string) {
-  return runProgram("kvlab", ["chi", file, "--real"], { environment: ENVIRONMENT, timeoutMs: 90_000 });
+function runReal(file: string, ...more: readonly string[]) {
+  return runProgram("kvlab", ["chi", file, "--real", ...more], {
+    environment: ENVIRONMENT,
+    timeoutMs: 90_000,
+  });
 }
 
 t.test("a scenario of the lab goes the same way in real processes", { timeout: 300_000 }, async (t) => {
@@ -51,8 +55,13 @@ t.test("a scenario of the lab goes the same way in real processes", { timeout: 3
 t.test("real nodes are parted, paused, killed and brought back", { timeout: 300_000 }, async (t) => {
   const path = join(TEMPORARY, "parted.chi");
   writeFileSync(path, PARTED);
-  const { status, stdout, stderr } = await runReal(path);
+  const page = join(TEMPORARY, "parted.html");
+  const { status, stdout, stderr } = await runReal(path, "--html", page);
   t.equal(status, 0, stdout + stderr);
+  const kinds = new Set(timelineIn(page).execution.moments.map(({ kind }) => kind));
+  for (const kind of ["pause", "partition", "down", "accept"])
+    t.ok(kinds.has(kind), `the page shows ${kind}`);
+  rmSync(page);
   t.same(readdirSync(TEMPORARY), ["parted.chi"], "nothing else is left behind");
   rmSync(path);
 });

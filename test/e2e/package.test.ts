@@ -58,6 +58,7 @@ t.test("what npm packs works in an empty folder, without a registry", { timeout:
     const bin = join(folder, "node_modules/.bin");
     for (const program of ["kvd", "kvadm", "kvcli", "kvlab"])
       t.match(run(join(bin, program), ["--version"]), /^\d+\.\d+\.\d+/, program);
+    t.ok(existsSync(join(folder, "node_modules/kvd/build/programs/view/page.js")), "the debugger");
     t.strictSame(emptyMaps(join(folder, "node_modules/kvd/build")), []);
     t.notOk(existsSync(join(folder, "node_modules/kvd/build/test")));
 

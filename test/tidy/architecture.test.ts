@@ -3,7 +3,7 @@ import { IMPORT_TABLE, importBreaches, importCycle } from "./import-table.ts";
 import { importsOf } from "./imports.ts";
 import { type SourceFile, sourceFiles } from "./source-files.ts";
 
-const SOURCES = sourceFiles("src", [".ts"]);
+const SOURCES = sourceFiles("src", [".ts", ".tsx"]);
 const file = (path: string, text: string): SourceFile => ({ path, text });
 
 t.test("every import in src/ is one that the table allows", async (t) => {

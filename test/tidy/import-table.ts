@@ -94,7 +94,12 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:stream",
     ],
   },
-  lab: { folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "client"] },
+  lab: { folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "client", "view"] },
+  // Runs in a browser.
+  view: {
+    folders: ["base"],
+    exceptions: { "src/view/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
+  },
   dev: {
     folders: ["base", "client", "io"],
     outside: [
@@ -124,7 +129,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "pino", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
-      "src/cli/lab/": { folders: ["lab"] },
+      "src/cli/lab/": { folders: ["lab", "view"] },
     },
   },
 };

@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { present, unreachable } from "../../base/assert.ts";
@@ -15,16 +15,28 @@ import { leaderAmong } from "../../lab/chi/leader-among.ts";
 import { NodeCaller } from "../../lab/chi/node-caller.ts";
 import { cutPairs } from "../../lab/chi/partition.ts";
 import type { NodeAction, Question } from "../../lab/chi/script.ts";
+import type { ScriptEvent } from "../../lab/chi/step-events.ts";
+import {
+  type EventLine,
+  encodeTraceLine,
+  type HeaderLine,
+  TRACE_VERSION,
+} from "../../node/trace/trace-line.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
+import { WRITER } from "./lab-recorder.ts";
 
 /** A node that runs tells how it is within this, however busy the machine. */
 const STATUS_MS = 1_000;
+/** A node writes its trace every 100 ms. */
+const TRACE_DELAY_MS = 150;
 
 /** A cluster of real processes in a temporary directory, and a relay between them that can part them. */
 export class ChiCluster implements ChiWorld {
   readonly #members: readonly string[];
   readonly #cluster: DevCluster;
   readonly #relay: UdpRelay;
+  readonly #beganMs = Date.now();
+  readonly #events: EventLine[] = [];
   #closing: Promise<void> | undefined;
 
   private constructor(members: readonly string[], cluster: DevCluster, relay: UdpRelay) {
@@ -34,13 +46,14 @@ export class ChiCluster implements ChiWorld {
   }
 
   /** Makes the members, and founds their cluster: one that a scenario never starts counts as down. None is left running. */
-  static async create(members: readonly string[]): Promise<ChiCluster> {
+  static async create(members: readonly string[], isTraced = false): Promise<ChiCluster> {
     const dir = await mkdtemp(join(tmpdir(), "kvd-chi-"));
     const relay = await UdpRelay.open(members);
     try {
       const cluster = await DevCluster.create({ dir, names: members, advertised: relay.advertised });
       relay.connect(cluster.addresses());
       await found(cluster);
+      if (isTraced) cluster.startTracing();
       return new ChiCluster(members, cluster, relay);
     } catch (error) {
       relay.close();
@@ -62,7 +75,8 @@ export class ChiCluster implements ChiWorld {
           throw this.#closing === undefined ? error : new Error("interrupted");
         });
       case "fail":
-        return await this.#cluster.kill(node);
+        await this.#cluster.kill(node);
+        return this.record({ who: node, kind: "down", detail: "killed" });
       case "pause":
         return this.#cluster.pause(node);
       case "resume":
@@ -96,6 +110,33 @@ export class ChiCluster implements ChiWorld {
     const running = this.#cluster.list().filter(({ state }) => state === "running");
     const statuses = running.map(({ id }) => this.#call(id, (caller) => caller.status(STATUS_MS)));
     return leaderAmong(await Promise.all(statuses));
+  }
+
+  /** Adds an event at the present time to the trace of the script. */
+  record(event: ScriptEvent): void {
+    this.#events.push({ type: "event", at: Date.now() - this.#beganMs, ...event });
+  }
+
+  /** The traces of the nodes and of the script, if the cluster is traced. They exist until `close`. */
+  async traceFiles(): Promise<readonly string[]> {
+    await pause(TRACE_DELAY_MS);
+    const { dir, traceDir } = this.#cluster;
+    const header: HeaderLine = {
+      type: "trace",
+      version: TRACE_VERSION,
+      writer: WRITER,
+      members: {},
+      at: 0,
+      wallMs: this.#beganMs,
+    };
+    const own = join(dir, "script.jsonl");
+    await writeFile(own, [header, ...this.#events].map(encodeTraceLine).join(""));
+    const files = [own];
+    for (const name of await readdir(traceDir)) {
+      // A node that was killed at once has not even written its header.
+      if ((await stat(join(traceDir, name))).size > 0) files.push(join(traceDir, name));
+    }
+    return files;
   }
 
   /** Leaves nothing behind: no process, no file. More than once is harmless. */

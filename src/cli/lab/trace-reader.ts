@@ -1,6 +1,7 @@
 import type { ReadStream } from "node:fs";
 import { open } from "node:fs/promises";
 import { createInterface } from "node:readline";
+import { withLeaseLeft } from "../../lab/report/lease-left.ts";
 import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/trace/trace-line.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
@@ -21,6 +22,8 @@ export class TraceReader {
   #number = 0;
   /** To be added to `at`: what makes it wall time, or virtual time. */
   #offsetMs = 0;
+  /** Whether `at` is the clock of the node that wrote the file. */
+  #isNodeClock = false;
   #lastMs = Number.NEGATIVE_INFINITY;
 
   constructor(path: string, complain: (text: string) => void) {
@@ -41,6 +44,11 @@ export class TraceReader {
     const line = parseTraceLine(text);
     if ("reason" in line) throw this.#refusal(`is no trace: ${line.reason}`);
     if (line.type !== "trace") throw this.#refusal("is no trace: its first line is no header");
+    if (Object.values(line.members).some((name) => typeof name !== "string"))
+      throw this.#refusal("is no trace: its members have no names");
+    const { wallMs = 0 } = line;
+    if (typeof wallMs !== "number" || Number.isNaN(new Date(wallMs).getTime()))
+      throw this.#refusal("is no trace: its wallMs is no date");
     return this.#place(line) as HeaderLine;
   }
 
@@ -68,9 +76,13 @@ export class TraceReader {
   }
 
   #place(line: PlacedLine): PlacedLine {
-    if (line.type === "trace") this.#offsetMs = line.wallMs === undefined ? 0 : line.wallMs - line.at;
+    if (line.type === "trace") {
+      this.#offsetMs = line.wallMs === undefined ? 0 : line.wallMs - line.at;
+      this.#isNodeClock = line.node !== undefined;
+    }
     this.#lastMs = Math.max(this.#lastMs, line.at + this.#offsetMs);
-    return { ...line, at: this.#lastMs };
+    const whole = line.type === "step" && this.#isNodeClock ? withLeaseLeft(line, line.at) : line;
+    return { ...whole, at: this.#lastMs };
   }
 
   async #nextText(): Promise<string | undefined> {

@@ -7,10 +7,17 @@ const WIDTH_MAX = 1000;
 /** Where nobody looks at a terminal: a file is searched and scrolled. */
 const WIDE = 40;
 
-/** How a transcript is laid out, and which part of it. */
+/** The part of a run to show. */
+export const STRETCH_OPTIONS: Readonly<Record<string, Options>> = {
+  from: { type: "string", describe: "first moment to show, ms" },
+  to: { type: "string", describe: "last moment to show, ms" },
+};
+
+export const WHOLE_RUN = { fromMs: 0, toMs: Number.POSITIVE_INFINITY } as const;
+
+/** The part of a run that a transcript shows, and its layout. */
 export const TRANSCRIPT_OPTIONS: Readonly<Record<string, Options>> = {
-  from: { type: "string", describe: "first moment of the transcript, ms" },
-  to: { type: "string", describe: "last moment of the transcript, ms" },
+  ...STRETCH_OPTIONS,
   width: { type: "string", describe: "characters in a row [the terminal's; 40 for each node when piped]" },
 };
 

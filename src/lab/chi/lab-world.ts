@@ -8,6 +8,7 @@ import { Endpoint } from "../../transport/endpoint.ts";
 import { ProtocolOracle } from "../oracles/protocol-oracle.ts";
 import { SlotOracle } from "../oracles/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";
+import type { SimulationObserver } from "../simulation.ts";
 import { Trace } from "../trace.ts";
 import { Host } from "../world/host.ts";
 import { Member } from "../world/member.ts";
@@ -19,6 +20,7 @@ import { leaderAmong } from "./leader-among.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { cutPairs } from "./partition.ts";
 import type { NodeAction, Question } from "./script.ts";
+import type { ScriptEvent } from "./step-events.ts";
 
 /** How often the status of every member is checked. */
 const INSPECT_EVERY_MS = 50;
@@ -32,6 +34,7 @@ export interface LabWorldOptions {
   readonly crypto: Crypto;
   /** Resolves once no promise has anything left to do: after one turn of the real event loop. */
   readonly settle: () => Promise<void>;
+  readonly observer?: SimulationObserver | undefined;
 }
 
 /**
@@ -56,7 +59,8 @@ export class LabWorld implements ChiWorld {
   constructor(options: LabWorldOptions) {
     this.#options = options;
     this.#random = new SeededRandom(options.seed);
-    this.#trace = new Trace(options.crypto, () => this.#scheduler.nowMs);
+    this.#trace = new Trace(options.crypto, () => this.#scheduler.nowMs, options.observer);
+    options.observer?.onBegin?.(options.members);
     const deps = { scheduler: this.#scheduler, random: this.#random.fork(), trace: this.#trace };
     this.#network = new SimulatedNetwork(deps, CALM);
     this.#slots = new SlotOracle(options.crypto, () => [...this.#members.values()].map(({ disk }) => disk));
@@ -123,6 +127,11 @@ export class LabWorld implements ChiWorld {
     return leaderAmong(awake.map((member) => member.status()));
   }
 
+  /** Shows the observer an event at the present time. */
+  record(event: ScriptEvent): void {
+    this.#options.observer?.onEvent({ atMs: this.#scheduler.nowMs, ...event });
+  }
+
   async close(): Promise<void> {
     for (const member of this.#members.values()) this.#kill(member);
   }
@@ -146,7 +155,10 @@ export class LabWorld implements ChiWorld {
           keeping: { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD },
           onDown: () => this.#onDown(name),
           onCrash: () => this.#protocol.onDeath(index),
-          onStep: (_, step) => this.#protocol.onStep(index, step),
+          onStep: (_, step) => {
+            this.#options.observer?.onStep(this.#scheduler.nowMs, name, step);
+            this.#protocol.onStep(index, step);
+          },
           fail: (error) => this.#fail(error),
         }),
       ]),
@@ -180,7 +192,7 @@ export class LabWorld implements ChiWorld {
         .finally(() => caller.close());
     });
     await this.#run(2 * PATIENCE_MS, () => outcome !== undefined);
-    return present(outcome, "whoever asks is answered when its patience ends, at the latest").value;
+    return present(outcome, "a request is answered by its time-out at the latest").value;
   }
 
   /** A new client for each question, which knows nothing of what the one before was told. */
@@ -189,7 +201,7 @@ export class LabWorld implements ChiWorld {
     const local = { host: "10.0.1.1", port: CLIENT_PORT + this.#asked };
     return new NodeCaller(address, {
       network: this.#network.open({ host: this.#asker, local }),
-      openTransport: (options, deps) => new Endpoint(options, deps),
+      openTransport: this.#trace.observed("client", (options, deps) => new Endpoint(options, deps)),
       clock: this.#asker,
       timers: this.#asker,
       random: this.#random.fork(),

@@ -1,6 +1,15 @@
 import { present, unreachable } from "../../base/assert.ts";
-import { BALLOT_ZERO, formatBallot, type NodeId, nodeOf, type Slot, slot } from "../../base/ids.ts";
+import {
+  BALLOT_ZERO,
+  formatBallot,
+  GROUP_ZERO,
+  type NodeId,
+  nodeOf,
+  type Slot,
+  slot,
+} from "../../base/ids.ts";
 import type { Crypto, Random } from "../../base/seams.ts";
+import type { StepObserver } from "../../node/trace/step.ts";
 import type { Effects, Envelope, Input, Write } from "../../paxos/effects.ts";
 import type { RecoveredLog } from "../../paxos/log-reader.ts";
 import type { Membership } from "../../paxos/membership.ts";
@@ -85,6 +94,8 @@ export class MemberRun {
   };
   /** How many writes ended during the last event. */
   commits = 0;
+  /** Called after each step of the replica, before its rules are checked. */
+  onStep: StepObserver | undefined;
   readonly #deps: MemberRunDeps;
   readonly #disk: MemoryLog;
   readonly #rules: MemberRules;
@@ -300,8 +311,9 @@ export class MemberRun {
 
   #give(input: Input): Effects {
     const effects = this.#replica.step(input, this.#nowMs);
-    for (const { to, message } of effects.messages) for (const node of to) this.#send(node, message);
     const view = this.#replica.view(this.#nowMs);
+    this.onStep?.({ group: GROUP_ZERO, nowMs: this.#nowMs, input, effects, view });
+    for (const { to, message } of effects.messages) for (const node of to) this.#send(node, message);
     this.#rules.onStep({ input, effects, view, entryAt: (at) => this.#replica.read(at) });
     for (const { slot: at, value } of effects.chosen) {
       this.#note(() => `learns s${at}=${valueText(value)}`);

@@ -6,6 +6,20 @@ export function fieldText(record: JsonObject, field: string): string {
   return typeof value === "object" || value === undefined ? "?" : String(value);
 }
 
+/** A field as a number; 0 when it is absent or of another type. */
+export function fieldNumber(record: JsonObject, field: string): number {
+  const value = record[field];
+  return typeof value === "number" ? value : 0;
+}
+
+/** The scalars of a list as texts. A single scalar counts as a list of one. */
+export function texts(record: JsonObject, field: string): readonly string[] {
+  const value = record[field];
+  if (value === undefined) return [];
+  const list: readonly Json[] = Array.isArray(value) ? value : [value];
+  return list.filter((item) => typeof item !== "object").map(String);
+}
+
 /** The items of a list that are objects; none when the field is no list. */
 export function items(record: JsonObject, field: string): readonly JsonObject[] {
   const value = record[field];

@@ -1,17 +1,21 @@
 import type { JsonObject, StepLine } from "../../node/trace/trace-line.ts";
 import { messageText, slotsText } from "./message-text.ts";
-import { fieldText, items, part } from "./record-fields.ts";
+import { fieldText, items, part, texts } from "./record-fields.ts";
 import { valueText } from "./value-text.ts";
 
 /** Messages that members exchange all the time. */
-const CHATTER: ReadonlySet<string> = new Set(["heartbeat", "heartbeat-ack"]);
+export const CHATTER: ReadonlySet<string> = new Set(["heartbeat", "heartbeat-ack"]);
 /** The fields of a state whose changes are worth a line. */
 const WATCHED = ["role", "serving", "leader", "damaged"] as const;
 
-/** How a step is shown: lines for the node's column, or only a count when it was nothing but heartbeats. */
-export type StepShown =
-  | { readonly kind: "quiet"; readonly heartbeats: number }
-  | { readonly kind: "lines"; readonly lines: readonly string[] };
+/** A step in words. */
+export interface StepTold {
+  readonly input: string;
+  /** Effects and changes of state, without heartbeats. */
+  readonly effects: readonly string[];
+  /** Whether the step is not worth a line in a transcript. */
+  readonly isQuiet: boolean;
+}
 
 /** Tells the steps of one node in short lines; remembers its last state to tell what changed. */
 export class StepText {
@@ -31,20 +35,18 @@ export class StepText {
     this.#awaited = undefined;
   }
 
-  show(step: StepLine): StepShown {
+  tell(step: StepLine): StepTold {
     const isEventful = this.#isEventful(step.input);
     const changes = this.#changes(step);
     const effects = this.#effectLines(step.effects);
     const slot = step.effects["proposed"] === undefined ? "" : ` as #${fieldText(step.effects, "proposed")}`;
     const input = this.#inputText(step.input) + slot;
     this.#view = step.view;
-    if (!isEventful && changes.length + effects.length === 0) {
-      return { kind: "quiet", heartbeats: isChatter(step.input) ? 1 : 0 };
-    }
-    return { kind: "lines", lines: [input, ...[...effects, ...changes].map((line) => `  ${line}`)] };
+    const isQuiet = !isEventful && changes.length + effects.length === 0;
+    return { input, effects: [...effects, ...changes], isQuiet };
   }
 
-  /** Whether what came in is worth a line by itself. */
+  /** Whether the input is worth a line by itself. */
   #isEventful(input: JsonObject): boolean {
     switch (input["kind"]) {
       case "tick":
@@ -182,8 +184,7 @@ function sent(effects: JsonObject, field: string): readonly Sent[] {
   for (const envelope of items(effects, field)) {
     const message = part(envelope, "message");
     if (envelope["message"] === undefined || CHATTER.has(fieldText(message, "kind"))) continue;
-    const { to } = envelope;
-    const names = (Array.isArray(to) ? to : [to]).map(String);
+    const names = [...texts(envelope, "to")];
     const last = all[all.length - 1];
     if (last !== undefined && messageText(last.message) === messageText(message)) last.to.push(...names);
     else all.push({ to: names, message });
@@ -215,6 +216,7 @@ function writeText(write: JsonObject): string {
   }
 }
 
-function isChatter(input: JsonObject): boolean {
+/** Whether a step's input is a heartbeat or its answer. */
+export function isChatter(input: JsonObject): boolean {
   return CHATTER.has(fieldText(part(input, "message"), "kind"));
 }

@@ -1,6 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { EventLine, StepLine, TraceLine } from "../../node/trace/trace-line.ts";
-import { StepText } from "./step-text.ts";
+import { eventText, LIFE_EVENTS, PAYLOAD_EVENTS, TOLD_BY_STEPS } from "./event-text.ts";
+import { isChatter, StepText } from "./step-text.ts";
 import { type Layout, layoutOf } from "./transcript-layout.ts";
 
 /** The column of everything that is not a node. */
@@ -8,18 +9,6 @@ const WORLD = "world";
 /** A shorter pause is not worth a line. */
 const PAUSE_MS_MIN = 20;
 const ROWS_PER_HEADER = 60;
-/** Events that a node logs although its steps show the same. */
-const TOLD_BY_STEPS: ReadonlySet<string> = new Set([
-  "became_candidate",
-  "became_leader",
-  "serving",
-  "stepped_down",
-  "following",
-  "slow_disk",
-  "alarm",
-]);
-/** After one of these a node is another process, or none. */
-const LIFE_EVENTS: ReadonlySet<string> = new Set(["down", "started"]);
 
 export interface TranscriptOptions {
   /** Names of the members by their numbers; each gets a column, in this order. */
@@ -66,18 +55,20 @@ export class Transcript {
   }
 
   #addStep(line: StepLine): readonly string[] {
-    const shown = this.#steps.get(line.node)?.show(line);
-    if (shown === undefined) return [];
-    if (shown.kind === "lines") return this.#show(line.at, line.node, shown.lines);
-    this.#heartbeats += shown.heartbeats;
+    const told = this.#steps.get(line.node)?.tell(line);
+    if (told === undefined) return [];
+    if (!told.isQuiet)
+      return this.#show(line.at, line.node, [told.input, ...told.effects.map((text) => `  ${text}`)]);
+    if (isChatter(line.input)) this.#heartbeats++;
     return [];
   }
 
-  #addEvent({ at, who, kind, detail }: EventLine): readonly string[] {
-    if (TOLD_BY_STEPS.has(kind)) return [];
+  #addEvent(event: EventLine): readonly string[] {
+    const { at, who, kind } = event;
+    if (TOLD_BY_STEPS.has(kind) || PAYLOAD_EVENTS.has(kind)) return [];
     const steps = this.#steps.get(who);
     if (LIFE_EVENTS.has(kind)) steps?.forget();
-    const text = `${kind} ${detailText(detail)}`.trimEnd();
+    const text = eventText(event).split("\n")[0];
     return steps === undefined
       ? this.#show(at, WORLD, [`${who} ${text}`])
       : this.#show(at, who, [`■ ${text}`]);
@@ -103,15 +94,5 @@ export class Transcript {
     if (pauseMs < PAUSE_MS_MIN) return [];
     const heartbeats = this.#heartbeats === 0 ? "" : `, heartbeats and answers: ${this.#heartbeats}`;
     return [this.#layout.across(`⋯ ${pauseMs.toFixed(0)} ms${heartbeats}`)];
-  }
-}
-
-/** A node logs its fields as JSON. Their values are enough here. */
-function detailText(detail: string): string {
-  if (!detail.startsWith("{")) return detail;
-  try {
-    return Object.values(JSON.parse(detail) as object).join(" ");
-  } catch {
-    return detail;
   }
 }

@@ -1,39 +1,39 @@
 import type { Operation } from "../../kv/command.ts";
 import type { JsonObject } from "../../node/trace/trace-line.ts";
-import { decodeBatch } from "../../wire/command-codec.ts";
+import { commandsIn, contentOf, printableKey } from "./commands.ts";
 import { fieldText, part } from "./record-fields.ts";
 
 const COMMANDS_SHOWN_MAX = 2;
 const KEY_CHARACTERS_MAX = 24;
-
-const decoder = new TextDecoder();
+/** The explorer proposes such names instead of batches. */
+const EXPLORER_VALUE = /^[a-z]\d*$/;
 
 /** A recorded value as text: its commands when its bytes were recorded, else its kind and size. */
 export function valueText(value: JsonObject): string {
   const kind = fieldText(value, "kind");
-  const { length, base64 } = part(value, "bytes");
+  const bytes = part(value, "bytes");
+  const { length } = bytes;
   if (typeof length !== "number" || length === 0) return kind;
-  const commands = kind === "batch" && typeof base64 === "string" ? commandsText(base64) : undefined;
-  return commands ?? `${kind} ${length} B`;
+  const content = kind === "batch" ? contentOf(bytes) : undefined;
+  return (content && commandsText(content)) ?? `${kind} ${length} B`;
 }
 
-function commandsText(base64: string): string | undefined {
-  const batch = decodeBatch(new Uint8Array(Buffer.from(base64, "base64")));
-  if (typeof batch === "string") return undefined;
-  const { commands } = batch;
+function commandsText(content: Uint8Array): string | undefined {
+  const commands = commandsIn(content);
+  if (commands === undefined) return EXPLORER_VALUE.exec(printableKey(content))?.[0];
   if (commands.length === 0) return "time stamp";
   const texts = commands.slice(0, COMMANDS_SHOWN_MAX).map(({ operation }) => operationText(operation));
   const more = commands.length - texts.length;
   return texts.join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
-function operationText(operation: Operation): string {
+export function operationText(operation: Operation): string {
   const { kind } = operation;
-  return "key" in operation ? `${kind} ${keyText(operation.key)}` : kind;
+  return "key" in operation ? `${kind} ${shortWord(operation.key)}` : kind;
 }
 
-/** The key as text, short and without anything that could disturb a row. */
-function keyText(key: Uint8Array): string {
-  const text = decoder.decode(key).replace(/[\p{C}\p{Z}]/gu, "·");
+/** A key or a value as one short word. */
+export function shortWord(bytes: Uint8Array): string {
+  const text = printableKey(bytes).replace(/\p{Z}/gu, "·");
   return text.length > KEY_CHARACTERS_MAX ? `${text.slice(0, KEY_CHARACTERS_MAX)}…` : text;
 }

@@ -146,7 +146,6 @@ export class Clients {
   #counted({ openTransport, trace }: ClientsDeps): TransportFactory {
     return watchedTransport(openTransport, {
       onPayload: (payload) => trace.count(payloadName(payload) ?? "reply:unknown"),
-      isSwallowed: () => false,
     });
   }
 
@@ -201,7 +200,7 @@ export class Clients {
     return new Session({
       host: machine.host,
       network,
-      openTransport,
+      openTransport: this.#deps.trace.observed(machine.host.name, openTransport),
       listener,
       nextAddress: () => {
         const port = PORT_FIRST + PORTS_PER_CLIENT * machine.index + (machine.sockets % PORTS_PER_CLIENT);

@@ -256,7 +256,7 @@ export class Member {
       {
         storage: this.#observed(storage),
         network: this.#network(),
-        openTransport: watchedTransport(openTransport, {
+        openTransport: watchedTransport(trace.observed(this.name, openTransport), {
           onPayload: (payload) => trace.count(payloadName(payload) ?? "message:unknown"),
           isSwallowed: (payload) => this.isAcceptorSilent && isOfAcceptor(payload),
         }),

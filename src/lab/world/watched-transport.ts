@@ -13,9 +13,11 @@ import type {
 
 export interface TransportWatcher {
   /** A payload is about to be handed to the process. */
-  readonly onPayload: (payload: Uint8Array) => void;
+  readonly onPayload: (payload: Uint8Array, link: LinkId) => void;
+  /** The process is about to send a payload. */
+  readonly onSend?: (payload: Uint8Array, link: LinkId) => void;
   /** Whether to lose this message without telling the sender. */
-  readonly isSwallowed: (payload: Uint8Array) => boolean;
+  readonly isSwallowed?: (payload: Uint8Array) => boolean;
 }
 
 /**
@@ -44,7 +46,7 @@ class WatchedTransport implements TransportService {
         admit: (hello, from, remote) => handler.admit(hello, from, remote),
         onUp: (link, body, from, initiator) => handler.onUp(link, body, from, initiator),
         onPayload: (link, payload) => {
-          watcher.onPayload(payload);
+          watcher.onPayload(payload, link);
           handler.onPayload(link, payload);
         },
         onDown: (link, reason, detail) => handler.onDown(link, reason, detail),
@@ -61,11 +63,13 @@ class WatchedTransport implements TransportService {
   }
 
   sendDatagram(link: LinkId, payload: Uint8Array): void {
+    this.#watcher.onSend?.(payload, link);
     this.#transport.sendDatagram(link, payload);
   }
 
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean {
-    return this.#watcher.isSwallowed(payload) || this.#transport.sendMessage(link, payload, about, urgency);
+    this.#watcher.onSend?.(payload, link);
+    return this.#watcher.isSwallowed?.(payload) || this.#transport.sendMessage(link, payload, about, urgency);
   }
 
   withdraw(link: LinkId, below: Withdrawable): void {

@@ -33,3 +33,8 @@ t.test("what cannot be read is told by its size", async (t) => {
   t.equal(valueText({ kind: "noop", bytes: { length: 0, base64: "" } }), "noop");
   t.equal(valueText({}), "?");
 });
+
+t.test("a value of the explorer is told by its name", async (t) => {
+  for (const name of ["x", "y", "v11"])
+    t.equal(valueText({ kind: "batch", bytes: { length: name.length, base64: btoa(name) } }), name);
+});

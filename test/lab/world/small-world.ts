@@ -32,11 +32,9 @@ export class SmallWorld {
   /** `joiners`: nodes beyond the members of the beginning. */
   constructor(count: number, joiners = 0) {
     const crypto = new SystemCrypto();
-    this.trace = new Trace(
-      crypto,
-      () => this.scheduler.nowMs,
-      (event) => this.events.push(event),
-    );
+    this.trace = new Trace(crypto, () => this.scheduler.nowMs, {
+      onEvent: (event) => this.events.push(event),
+    });
     const { scheduler, random, trace } = this;
     this.network = new SimulatedNetwork({ scheduler, random: random.fork(), trace }, CALM);
     const genesis = genesisOf(count, false);

@@ -1,5 +1,4 @@
 import { SystemCrypto } from "../../../io/system-crypto.ts";
-import type { ChiWorld } from "../../../lab/chi/chi-world.ts";
 import { LabWorld } from "../../../lab/chi/lab-world.ts";
 import { LineError } from "../../../lab/chi/line-error.ts";
 import { parseScript } from "../../../lab/chi/parser.ts";
@@ -7,6 +6,7 @@ import { runScript } from "../../../lab/chi/runner.ts";
 import type { Script } from "../../../lab/chi/script.ts";
 import { ScriptError } from "../../../lab/chi/script-error.ts";
 import { type Step, stepJson, stepText } from "../../../lab/chi/step.ts";
+import { stepEvent, violationEvent } from "../../../lab/chi/step-events.ts";
 import { readText, textIn } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
@@ -15,7 +15,10 @@ import { formatOf, print, printJson } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
 import { ChiCluster } from "../chi-cluster.ts";
 import { CloseOnExit } from "../close-on-exit.ts";
+import { readTraces } from "../joint-trace.ts";
+import { labRecorder } from "../lab-recorder.ts";
 import { SEED_MAX } from "../options.ts";
+import { htmlOption, PageFile } from "../page-file.ts";
 
 /** What a terminal would obey rather than show; lines stay apart. */
 const UNPRINTABLE = /[^\P{C}\n]/gu;
@@ -29,10 +32,12 @@ export const labChiCommand: Command = {
     real: { type: "boolean", describe: "with real processes on this host, in real time" },
     seed: { type: "string", describe: "of the simulated world; the same gives the same run [1]" },
     "keep-going": { type: "boolean", describe: "go on behind an expectation that was not met" },
+    ...htmlOption("the run of one scenario"),
   },
   examples: [
     ["$0 chi examples/*.chi", "all that come with kvd"],
     ["$0 chi examples/blackout.chi --real", "the same in real processes"],
+    ["$0 chi examples/blackout.chi --html run.html", "to step through in a browser"],
   ],
   run: chi,
 };
@@ -41,14 +46,22 @@ async function chi(run: Run): Promise<ExitCode> {
   const scripts: Script[] = [];
   // All of them before the first is run: what is misspelt shows at once.
   for (const file of run.args.texts("files")) scripts.push(parse(file, await textOf(run, file)));
-  const openWorld = worldOf(run);
+  const page = await PageFile.wanted(run);
+  if (page !== undefined && scripts.length > 1)
+    throw usageError("--html shows one scenario: name only one file");
+  const openWorld = worldOf(run, page);
   const ending = new CloseOnExit(run.terminal);
   try {
     let failed = 0;
     for (const script of scripts) {
       const { file, members } = script;
       report(run, { json: { file, members }, text: `# ${file}: ${members.join(" ")}` });
-      if (await ending.use(openWorld(script), (world) => isBroken(run, script, world))) failed++;
+      await ending.use(openWorld(script), async (world) => {
+        if (await isBroken(run, script, world)) failed++;
+        if (page === undefined) return;
+        if (world instanceof ChiCluster) await readTraces(run, await world.traceFiles(), page.recording.add);
+        await page.write(file);
+      });
     }
     report(run, { json: { files: scripts.length, failed }, text: summary(scripts.length, failed) });
     return failed === 0 ? EXIT_CODES.done : EXIT_CODES.negative;
@@ -57,18 +70,20 @@ async function chi(run: Run): Promise<ExitCode> {
   }
 }
 
-type OpenWorld = (script: Script) => Promise<ChiWorld>;
+type World = LabWorld | ChiCluster;
+type OpenWorld = (script: Script) => Promise<World>;
 
-function worldOf(run: Run): OpenWorld {
+function worldOf(run: Run, page: PageFile | undefined): OpenWorld {
   if (run.args.flag("real")) {
     if (run.args.has("seed")) throw usageError("--seed is of the simulated world: leave it out with --real");
-    return ({ members }) => ChiCluster.create(members);
+    return ({ members }) => ChiCluster.create(members, page !== undefined);
   }
   const seed = run.args.integer("seed", 0, SEED_MAX) ?? 1;
   return async ({ members }) =>
     new LabWorld({
       members,
       seed,
+      observer: page && labRecorder({ seed, onLine: page.recording.add }),
       crypto: new SystemCrypto(),
       settle: () =>
         new Promise((resolve) => {
@@ -77,15 +92,19 @@ function worldOf(run: Run): OpenWorld {
     });
 }
 
-async function isBroken(run: Run, script: Script, world: ChiWorld): Promise<boolean> {
+async function isBroken(run: Run, script: Script, world: World): Promise<boolean> {
   const { file } = script;
   try {
     const keepsGoing = run.args.flag("keep-going");
-    const onStep = (step: Step): void => reportStep(run, file, step);
+    const onStep = (step: Step): void => {
+      world.record(stepEvent(step));
+      reportStep(run, file, step);
+    };
     return (await runScript(script, world, { keepsGoing, onStep })) > 0;
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     const { line, message } = error;
+    world.record(violationEvent(line, message));
     report(run, { json: { file, line, failure: message }, text: `${file}:${line}: ${message}` });
     return true;
   }

@@ -1,5 +1,6 @@
 import { nearestName } from "../../../base/nearest.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { replayObserved } from "../../../lab/explore/observed-replay.ts";
 import type { Scenario } from "../../../lab/explore/scenario.ts";
 import { SCENARIOS, withTimers } from "../../../lab/explore/scenarios.ts";
 import { type Progress, Search, type SearchResult } from "../../../lab/explore/search.ts";
@@ -12,7 +13,9 @@ import { usageError } from "../../program/program-error.ts";
 import { untilInterrupted } from "../../program/signals.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { formatTable } from "../../terminal/table.ts";
+import { labRecorder } from "../lab-recorder.ts";
 import { openCore } from "../open-core.ts";
+import { htmlOption, PageFile } from "../page-file.ts";
 
 const STATES = 300_000;
 const STATES_LIMIT = 100_000_000;
@@ -36,6 +39,7 @@ export const labExploreCommand: Command = {
       type: "boolean",
       describe: "check what each disk would recover, and that equal states behave alike",
     },
+    ...htmlOption("the first counter-example"),
     verbose: {
       alias: "v",
       type: "boolean",
@@ -45,6 +49,7 @@ export const labExploreCommand: Command = {
   examples: [
     ["$0 explore", "every scenario, up to its bounds"],
     ["$0 explore --scenario rivals --states 10000000", "one of them, to its end"],
+    ["$0 explore --html broken.html", "if a rule breaks, step through it in a browser"],
   ],
   run: explore,
 };
@@ -59,6 +64,7 @@ interface Explored {
 async function explore(run: Run): Promise<ExitCode> {
   const scenarios = scenariosOf(run);
   if (run.args.flag("list")) return list(run, scenarios);
+  const page = await PageFile.wanted(run);
   const core = await openCore();
   const line = new ProgressLine(run.terminal, () => performance.now());
   let searched = 0;
@@ -78,6 +84,7 @@ async function explore(run: Run): Promise<ExitCode> {
       });
       line.clear();
       show(run, explored);
+      if (page !== undefined && broken === 0) await writeCounterExample(page, explored);
       states += explored.result.states;
       if (explored.result.end.kind === "broken") broken++;
       if (explored.result.end.kind === "interrupted") return;
@@ -92,7 +99,14 @@ async function explore(run: Run): Promise<ExitCode> {
   if (isCut)
     run.terminal.err(`kvlab: interrupted; ${searched} of ${scenarios.length} scenarios were searched\n`);
   if (broken > 0) return EXIT_CODES.negative;
+  page?.say("no page was written, because there is no counter-example");
   return isCut ? EXIT_CODES.interrupted : EXIT_CODES.done;
+}
+
+async function writeCounterExample(page: PageFile, { scenario, search, result }: Explored): Promise<void> {
+  if (result.end.kind !== "broken") return;
+  replayObserved(search.table, result.end.counterExample, labRecorder({ onLine: page.recording.add }));
+  await page.write(`counter-example of ${scenario.name}`, "step");
 }
 
 function searchFor(run: Run, scenario: Scenario, core: Awaited<ReturnType<typeof openCore>>): Search {

@@ -1,6 +1,4 @@
 import { closeSync, openSync, writeSync } from "node:fs";
-import { SystemCrypto } from "../../../io/system-crypto.ts";
-import { recorderOf } from "../../../lab/report/recorder.ts";
 import { Transcript, type TranscriptOptions } from "../../../lab/report/transcript.ts";
 import { WindowLines } from "../../../lab/report/window.ts";
 import { encodeTraceLine, type TraceLine } from "../../../node/trace/trace-line.ts";
@@ -9,11 +7,12 @@ import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { formatOf, print, printJson } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { VERSION } from "../../version.ts";
 import { failureOf, failureText } from "../failure.ts";
+import { labRecorder } from "../lab-recorder.ts";
 import { SEED_MAX, WITHOUT_OPTION, withoutOf } from "../options.ts";
+import { htmlOption, PageFile } from "../page-file.ts";
 import { runSeed, type SeedOutcome } from "../seed.ts";
-import { stretchOf, TRANSCRIPT_OPTIONS, widthOf } from "../transcript-options.ts";
+import { stretchOf, TRANSCRIPT_OPTIONS, WHOLE_RUN, widthOf } from "../transcript-options.ts";
 
 /** Before a failure; most of what led to it is nearer than this. */
 const LAST_STRETCH_MS = 1000;
@@ -26,11 +25,13 @@ export const labReplayCommand: Command = {
   options: {
     ...TRANSCRIPT_OPTIONS,
     ...WITHOUT_OPTION,
+    ...htmlOption("the run"),
     trace: { type: "string", describe: "write every step to this file, as docs/TRACE.md describes" },
   },
   examples: [
     ["$0 replay 17", "its last second, and the report when it fails"],
     ["$0 replay 17 --from 2000 --to 2500 | less -S", "half a second of it"],
+    ["$0 replay 17 --html run.html", "all of it, to step through in a browser"],
     ["$0 replay 17 --trace run.jsonl", "everything, for other programs"],
   ],
   run: replay,
@@ -42,7 +43,8 @@ async function replay(run: Run): Promise<ExitCode> {
   const stretch = stretchOf(run);
   const widthFor = widthOf(run);
   const format = formatOf(run, "table");
-  if (format === "json" && stretch !== undefined)
+  const page = await PageFile.wanted(run);
+  if (format === "json" && stretch !== undefined && page === undefined)
     throw usageError(
       "-o json tells what came of the seed, without the steps: --trace FILE writes those as JSON lines",
     );
@@ -58,14 +60,14 @@ async function replay(run: Run): Promise<ExitCode> {
   };
   process.once("SIGINT", onInterrupt);
   const file = openTrace(run.args.optionalText("trace"));
+  const { fromMs, toMs } = stretch ?? WHOLE_RUN;
   const onLine = (line: TraceLine): void => {
     if (line.type === "trace") members = line.members;
-    window.add(line);
+    if (page === undefined) window.add(line);
+    else if (line.type === "trace" || (line.at >= fromMs && line.at <= toMs)) page.recording.add(line);
     file.add(line);
   };
-  const writer = `kvlab ${VERSION}`;
-  const recorder = recorderOf({ seed, writer, crypto: new SystemCrypto(), onLine });
-  const outcome = await runSeed({ seed, without }, recorder).finally(() => {
+  const outcome = await runSeed({ seed, without }, labRecorder({ seed, onLine })).finally(() => {
     process.off("SIGINT", onInterrupt);
     file.close();
   });
@@ -73,13 +75,17 @@ async function replay(run: Run): Promise<ExitCode> {
     printJson(run, "lab_replay", jsonOf(outcome));
   } else {
     show(run, { members, width: widthFor(Object.keys(members).length) }, window.lines);
-    if (window.lines.length === 0 && stretch !== undefined) print(run, emptyText(outcome));
+    if (window.lines.length === 0 && stretch !== undefined && page === undefined)
+      print(run, emptyText(outcome));
     const failure = failureOf(outcome, false);
     print(
       run,
-      failure === undefined ? cleanText(outcome, stretch !== undefined) : `\n${failureText(failure)}`,
+      failure === undefined
+        ? cleanText(outcome, (stretch ?? page) !== undefined)
+        : `\n${failureText(failure)}`,
     );
   }
+  await page?.write(`seed ${seed}${without.length === 0 ? "" : ` without ${without.join(", ")}`}`);
   return outcome.failure === undefined ? EXIT_CODES.done : EXIT_CODES.negative;
 }
 

@@ -1,0 +1,77 @@
+import type { HeaderLine } from "../../node/trace/trace-line.ts";
+import type { Run } from "../program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
+import { formatOf } from "../program/output.ts";
+import { usageError } from "../program/program-error.ts";
+import { mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
+import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
+
+export const TRACE_FILES = {
+  files: { type: "string", describe: "as kvd start --trace or kvlab replay --trace wrote them" },
+} as const;
+
+/**
+ * Reads several traces as one: a joint header, then the lines between `--from` and `--to`, timed from the
+ * beginning of the earliest trace. Reports unreadable lines on stderr and in the exit code.
+ */
+export async function readTraces(
+  run: Run,
+  files: readonly string[],
+  onLine: (line: PlacedLine) => void,
+): Promise<ExitCode> {
+  const { fromMs, toMs } = stretchOf(run) ?? WHOLE_RUN;
+  const isJson = formatOf(run, "table") === "json";
+  let isDamaged = false;
+  const complain = (message: string): void => {
+    isDamaged = true;
+    const text = isJson ? JSON.stringify({ error: { code: "trace", message } }) : `kvlab: ${message}`;
+    run.terminal.err(`${text}\n`);
+  };
+  const twice = files.find((path, index) => files.indexOf(path) !== index);
+  if (twice !== undefined) throw usageError(`'${twice}' is named twice`);
+  const readers = files.map((path) => new TraceReader(path, complain));
+  const headers = await Promise.all(readers.map((reader) => reader.open()));
+  const startMs = Math.min(...headers.map(({ at }) => at));
+  const isReal = headers.some(({ wallMs }) => wallMs !== undefined);
+  onLine(jointHeader(headers, membersOf(headers), isReal ? startMs : undefined));
+  for await (const line of mergedLines(readers)) {
+    const at = Math.round((line.at - startMs) * 1000) / 1000;
+    if (at > toMs) break;
+    if (at >= fromMs) onLine(restartOf({ ...line, at }));
+  }
+  for (const reader of readers) reader.close();
+  return isDamaged ? EXIT_CODES.local : EXIT_CODES.done;
+}
+
+/** All members by number, in that order. Throws a usage error when two traces cannot be of one cluster. */
+function membersOf(headers: readonly HeaderLine[]): Readonly<Record<string, string>> {
+  const members: Record<string, string> = {};
+  for (const header of headers) {
+    for (const [id, name] of Object.entries(header.members)) {
+      const known = members[id] ?? name;
+      if (known !== name)
+        throw usageError(`the traces are of two clusters: node ${id} is ${known} and ${name}`);
+      members[id] = name;
+    }
+  }
+  return members;
+}
+
+function jointHeader(
+  headers: readonly HeaderLine[],
+  members: HeaderLine["members"],
+  wallMs: number | undefined,
+): HeaderLine {
+  const { version, writer, seed } = headers[0] as HeaderLine;
+  const origin = {
+    ...(seed === undefined || headers.length > 1 ? {} : { seed }),
+    ...(wallMs === undefined ? {} : { wallMs }),
+  };
+  return { type: "trace", version, writer, members, at: 0, ...origin };
+}
+
+/** A further header in a file was written by the node's next process. */
+function restartOf(line: PlacedLine): PlacedLine {
+  if (line.type !== "trace" || line.node === undefined) return line;
+  return { type: "event", at: line.at, who: line.node, kind: "started", detail: line.writer };
+}

@@ -1,0 +1,11 @@
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { type RecorderOptions, recorderOf } from "../../lab/report/recorder.ts";
+import type { SimulationObserver } from "../../lab/simulation.ts";
+import { VERSION } from "../version.ts";
+
+/** The name of this program in the header of a trace. */
+export const WRITER = `kvlab ${VERSION}`;
+
+export function labRecorder(options: Pick<RecorderOptions, "seed" | "onLine">): SimulationObserver {
+  return recorderOf({ writer: WRITER, crypto: new SystemCrypto(), ...options });
+}

@@ -1,0 +1,38 @@
+import type { EventLine, JsonObject } from "../../node/trace/trace-line.ts";
+
+/** Events that a node logs although its steps show the same. */
+export const TOLD_BY_STEPS: ReadonlySet<string> = new Set([
+  "became_candidate",
+  "became_leader",
+  "serving",
+  "stepped_down",
+  "following",
+  "slow_disk",
+  "alarm",
+]);
+
+/** Events after which a node is another process, or none. */
+export const LIFE_EVENTS: ReadonlySet<string> = new Set(["down", "started"]);
+
+/** Events for a request, a reply or a part of a snapshot. */
+export const PAYLOAD_EVENTS: ReadonlySet<string> = new Set(["sends", "receives"]);
+
+/** The fields of an event whose detail is JSON; undefined when it is plain text. */
+export function eventFields({ detail }: EventLine): JsonObject | undefined {
+  if (!detail.startsWith("{")) return undefined;
+  try {
+    return JSON.parse(detail) as JsonObject;
+  } catch {
+    return undefined;
+  }
+}
+
+/** An event's kind and detail. Fields appear without their names. */
+export function eventText(event: EventLine): string {
+  const fields = eventFields(event);
+  if (fields === undefined) return `${event.kind} ${event.detail}`.trimEnd();
+  const values = Object.values(fields).map((value) =>
+    typeof value === "object" ? JSON.stringify(value) : value,
+  );
+  return [event.kind, ...values].join(" ").trimEnd();
+}

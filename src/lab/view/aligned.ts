@@ -1,0 +1,62 @@
+import { append } from "../../base/lists.ts";
+import { isChatter } from "../report/step-text.ts";
+import type { Entry } from "./entries.ts";
+
+interface Queue {
+  /** The next entry is the last one. */
+  readonly entries: Entry[];
+  shiftMs: number;
+}
+
+/**
+ * Orders the entries of real nodes so that no message arrives before it left, and raises their times to match.
+ * A heartbeat that arrives too early proves that the recipient's clock is behind, so all later entries of
+ * that node move by the same amount. Other messages may be repeats, and prove nothing.
+ */
+export function aligned(entries: readonly Entry[]): readonly Entry[] {
+  const byNode = new Map<string, Entry[]>();
+  const unsent = new Map<string, number>();
+  const underWay = new Map<string, number>();
+  for (const entry of entries) {
+    append(byNode, entry.who, entry);
+    for (const { signature } of entry.departures) count(unsent, signature, 1);
+  }
+  const queues = [...byNode.values()].map((own): Queue => ({ entries: own.reverse(), shiftMs: 0 }));
+  const isReady = ({ arrival }: Entry): boolean =>
+    arrival === undefined || underWay.has(arrival) || !unsent.has(arrival);
+  const ordered: Entry[] = [];
+  for (;;) {
+    // With gaps in the traces, every node may seem to wait for another one.
+    const queue = earliest(queues, isReady) ?? earliest(queues, () => true);
+    const entry = queue?.entries.pop();
+    if (queue === undefined || entry === undefined) return ordered;
+    const at = Math.max(entry.at + queue.shiftMs, ordered.at(-1)?.at ?? 0);
+    if (entry.line.type === "step" && isChatter(entry.line.input)) queue.shiftMs = at - entry.at;
+    entry.at = Math.round(at * 1000) / 1000;
+    ordered.push(entry);
+    if (entry.arrival !== undefined) count(underWay, entry.arrival, -1);
+    for (const { signature } of entry.departures) {
+      count(unsent, signature, -1);
+      count(underWay, signature, 1);
+    }
+  }
+}
+
+function earliest(queues: readonly Queue[], isReady: (entry: Entry) => boolean): Queue | undefined {
+  let best: Queue | undefined;
+  let bestAt = Number.POSITIVE_INFINITY;
+  for (const queue of queues) {
+    const next = queue.entries.at(-1);
+    if (next === undefined || next.at + queue.shiftMs >= bestAt || !isReady(next)) continue;
+    best = queue;
+    bestAt = next.at + queue.shiftMs;
+  }
+  return best;
+}
+
+/** The map holds only counts above zero. */
+function count(counts: Map<string, number>, signature: string, change: number): void {
+  const sum = (counts.get(signature) ?? 0) + change;
+  if (sum > 0) counts.set(signature, sum);
+  else counts.delete(signature);
+}

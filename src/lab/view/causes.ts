@@ -1,0 +1,240 @@
+import { append } from "../../base/lists.ts";
+import type { EventLine, JsonObject, StepLine } from "../../node/trace/trace-line.ts";
+import type { Cause } from "../../view/execution.ts";
+import { fieldText, items, part, texts } from "../report/record-fields.ts";
+import type { Departure, Entry, NameOf } from "./entries.ts";
+import { type Faults, isFault, statusAfter } from "./faults.ts";
+
+/** Faults that one moment names as causes. */
+const FAULTS_MAX = 3;
+
+/** The entries of one process that may cause later ones. */
+interface Memory {
+  /** The last message from the leader that it followed. */
+  heard?: { readonly entry: Entry; readonly leader: string } | undefined;
+  started?: Entry;
+  timedOut?: Entry;
+  /** Where it last became candidate or leader. */
+  rose?: Entry;
+  steppedDown?: Entry;
+  /** The last step that chose slots or gave reads their index. */
+  decided?: Entry;
+  /** The last payload that arrived. */
+  received?: Entry;
+  fault?: Entry;
+  /** Requests that arrived, by link and number, and by request id. */
+  readonly requests: Map<string, Entry>;
+  /** Answers that count towards a quorum, by kind, ballot and slot. */
+  readonly votes: Map<string, Entry[]>;
+}
+
+export interface CausesDeps {
+  readonly nameOf: NameOf;
+  readonly faults: Faults;
+  /** The moment of each entry so far. */
+  readonly moments: ReadonlyMap<Entry, number>;
+}
+
+/**
+ * Finds the causes of each entry. Messages, writes and votes are certain causes. A time-out or a loss has no
+ * recorded cause, so the faults that were in effect are named as likely ones.
+ */
+export class Causes {
+  readonly #deps: CausesDeps;
+  readonly #memories = new Map<string, Memory>();
+  #lastActive: Entry | undefined;
+
+  constructor(deps: CausesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Takes each entry in order, with the departure of the message that arrives there. */
+  of(entry: Entry, source: Departure | undefined): readonly Cause[] {
+    const { line, payload } = entry;
+    const sent = source === undefined ? [] : this.#ofMessage(source);
+    if (line.type === "event" && payload === undefined) return this.#ofEvent(entry, line);
+    this.#lastActive = entry;
+    if (line.type === "event") return [...sent, ...this.#ofPayload(entry, payload ?? {})];
+    const causes = [...(source === undefined ? this.#ofInput(entry, line) : sent), ...this.#quorum(line)];
+    this.#remember(entry, line);
+    return causes;
+  }
+
+  ofLoss(departure: Departure): readonly Cause[] {
+    const { left, to } = departure;
+    return [...this.#faults(left.who, to, left), ...this.#ofMessage(departure)];
+  }
+
+  /** The arrival of the request that a reply answers. */
+  requestOf({ who, payload, arrival }: Entry): Entry | undefined {
+    const isReply = payload?.["kind"] === "reply" && arrival === undefined;
+    return isReply ? this.#memory(who).requests.get(callOf(payload)) : undefined;
+  }
+
+  #ofMessage({ made, left, message }: Departure): readonly Cause[] {
+    const kind = fieldText(message, "kind");
+    const disk = left === made ? undefined : left;
+    return [...this.#cause(made, `sent the ${kind}`), ...this.#cause(disk, `released the ${kind}`)];
+  }
+
+  #ofInput(entry: Entry, step: StepLine): readonly Cause[] {
+    const { received, requests, rose, timedOut, fault, decided } = this.#memory(entry.who);
+    const asked = this.#cause(inTurnOf(entry, received), "asked for it");
+    switch (step.input["kind"]) {
+      case "tick":
+        return this.#ofTick(entry, step);
+      case "durable":
+        return entry.written.toReversed().flatMap((write) => this.#cause(write, "began the write"));
+      case "propose": {
+        const batched = texts(step.input, "requests").flatMap((id) =>
+          this.#cause(requests.get(id), "asked for it"),
+        );
+        return batched.length > 0 ? batched : this.#cause(rose, "made it leader");
+      }
+      case "received":
+        return part(step.input, "message")["kind"] === "pre-vote-reply"
+          ? this.#cause(timedOut, "sent the pre-vote")
+          : [];
+      case "change":
+        return asked.length > 0 ? asked : this.#cause(rose, "made it leader");
+      case "lease":
+        return this.#cause(inTurnOf(entry, decided), "learned the setting");
+      case "hand-over":
+        return fault?.line.type === "event" && fault.line.kind === "stopping"
+          ? this.#cause(fault, "made it hand over")
+          : asked;
+      default:
+        return asked;
+    }
+  }
+
+  #ofTick(entry: Entry, step: StepLine): readonly Cause[] {
+    const { who } = entry;
+    const { heard, rose, started, steppedDown, fault } = this.#memory(who);
+    if (hasNotice(step, "slow-disk")) return this.#cause(fault, "likely: its last fault");
+    if (hasNotice(step, "stepped-down")) return this.#faults(who, undefined, entry);
+    if (step.view["role"] !== "follower") return this.#cause(rose, `made it ${fieldText(step.view, "role")}`);
+    if (step.view["leader"] !== 0) return this.#cause(heard?.entry, "last heard from its leader");
+    if (heard === undefined) return this.#cause(steppedDown ?? started, "has heard no leader since");
+    const resigned = this.#memory(heard.leader).steppedDown;
+    return [
+      ...this.#faults(who, heard.leader, heard.entry),
+      ...this.#cause(
+        (resigned?.at ?? -1) >= heard.entry.at ? resigned : undefined,
+        "its leader stepped down",
+      ),
+      ...this.#cause(heard.entry, `last heard from ${heard.leader}`),
+    ];
+  }
+
+  /** The earlier answers that form a quorum together with this step. */
+  #quorum(step: StepLine): readonly Cause[] {
+    const { votes } = this.#memory(step.node);
+    const ballot = fieldText(step.view, "ballot");
+    const subjects = items(step.effects, "chosen").map(
+      (chosen) => `accepted ${ballot} ${fieldText(chosen, "slot")}`,
+    );
+    if (hasNotice(step, "became-leader")) subjects.push(`promise ${ballot}`);
+    if (hasNotice(step, "became-candidate")) subjects.push(`pre-vote-reply ${ballot}`);
+    const voters = new Set(subjects.flatMap((subject) => votes.get(subject) ?? []));
+    for (const subject of subjects) votes.delete(subject);
+    return [...voters].flatMap((vote) => this.#cause(vote, "counted towards the quorum"));
+  }
+
+  #remember(entry: Entry, step: StepLine): void {
+    const memory = this.#memory(entry.who);
+    const { input, effects, view } = step;
+    if (input["kind"] === "received" && input["from"] === view["leader"]) {
+      memory.heard = { entry, leader: this.#deps.nameOf(fieldText(input, "from")) };
+    }
+    if (hasNotice(step, "became-leader")) memory.heard = undefined;
+    if (hasNotice(step, "became-candidate") || hasNotice(step, "became-leader")) memory.rose = entry;
+    if (hasNotice(step, "stepped-down")) memory.steppedDown = entry;
+    if (effects["chosen"] !== undefined || effects["reads"] !== undefined) memory.decided = entry;
+    if (isTimeOut(entry)) {
+      memory.timedOut = entry;
+      memory.votes.clear();
+    }
+    for (const subject of votesIn(part(input, "message"))) append(memory.votes, subject, entry);
+  }
+
+  #ofPayload(entry: Entry, payload: JsonObject): readonly Cause[] {
+    const memory = this.#memory(entry.who);
+    const ids = texts(payload, "requests");
+    if (entry.arrival !== undefined) {
+      memory.received = entry;
+      if (payload["kind"] === "request")
+        for (const id of [callOf(payload), ...ids]) memory.requests.set(id, entry);
+      return [];
+    }
+    if (payload["kind"] === "request")
+      return ids.flatMap((id) => this.#cause(memory.requests.get(id), "is passed on"));
+    const request = this.requestOf(entry);
+    const trigger = inTurnOf(entry, memory.decided) ?? inTurnOf(entry, memory.received);
+    return [
+      ...this.#cause(trigger === request ? undefined : trigger, "allowed the answer"),
+      ...this.#cause(request, "asked for it"),
+    ];
+  }
+
+  #ofEvent(entry: Entry, event: EventLine): readonly Cause[] {
+    if (event.kind === "violation") return this.#cause(this.#lastActive, "came last before the check");
+    const memory = this.#memory(entry.who);
+    const { fault } = memory;
+    if (event.kind === "started") {
+      this.#memories.delete(entry.who);
+      this.#memory(entry.who).started = entry;
+    }
+    // `crash-kept`, `crash-lost` and `torn` are effects of a crash.
+    if (isFault(event) && !/^(?:crash-|torn)/.test(event.kind)) memory.fault = entry;
+    return statusAfter(event) === "down" ? this.#cause(inTurnOf(entry, fault), "ended the process") : [];
+  }
+
+  #faults(node: string, peer: string | undefined, since: Entry): readonly Cause[] {
+    const { faults, moments } = this.#deps;
+    // A pause ends just before the step that notices it.
+    const found = faults.between(node, peer, (moments.get(since) ?? 0) - (peer === undefined ? 2 : 0));
+    const reason = `likely cut ${node} off from ${peer ?? "the others"}`;
+    return found.slice(0, FAULTS_MAX).map((moment) => ({ moment, reason }));
+  }
+
+  #cause(entry: Entry | undefined, reason: string): readonly Cause[] {
+    const moment = entry && this.#deps.moments.get(entry);
+    return moment === undefined ? [] : [{ moment, reason }];
+  }
+
+  #memory(who: string): Memory {
+    const memory = this.#memories.get(who) ?? { requests: new Map(), votes: new Map() };
+    this.#memories.set(who, memory);
+    return memory;
+  }
+}
+
+export function hasNotice({ effects }: StepLine, kind: string): boolean {
+  return items(effects, "notices").some((notice) => notice["kind"] === kind);
+}
+
+/** Whether the node's election time-out passed at this entry. */
+export function isTimeOut({ line, departures }: Entry): boolean {
+  return (
+    line.type === "step" &&
+    line.input["kind"] === "tick" &&
+    departures.some(({ message }) => message["kind"] === "pre-vote")
+  );
+}
+
+/** Returns `earlier` if it belongs to the same turn of a simulated process, during which time stands still. */
+function inTurnOf(entry: Entry, earlier: Entry | undefined): Entry | undefined {
+  return earlier?.at === entry.at ? earlier : undefined;
+}
+
+function callOf(payload: JsonObject): string {
+  return `${fieldText(payload, "link")}/${fieldText(payload, "id")}`;
+}
+
+function votesIn(message: JsonObject): readonly string[] {
+  const kind = fieldText(message, "kind");
+  const subject = `${kind} ${fieldText(message, "ballot")}`;
+  if (kind === "accepted") return texts(message, "slots").map((slot) => `${subject} ${slot}`);
+  return kind === "promise" || (kind === "pre-vote-reply" && message["granted"] === true) ? [subject] : [];
+}

@@ -1,0 +1,92 @@
+import type { EventLine } from "../../node/trace/trace-line.ts";
+import type { NodeState } from "../../view/execution.ts";
+import type { Entry } from "./entries.ts";
+
+const STATUSES = new Map<string, NodeState["status"]>([
+  ["started", "running"],
+  ["resumed", "running"],
+  ["pause", "paused"],
+  ["pause-client", "paused"],
+  ["suspend", "paused"],
+  ["pause-leader", "paused"],
+  ["leap", "paused"],
+  ["silent", "silent"],
+  ["down", "down"],
+  ["killed", "down"],
+  ["stopped", "down"],
+]);
+
+/** The kinds of fault whose end is not recorded. */
+const MOMENTARY =
+  /^(?:killed:|crash-|damaged|disk-)|-disk$|^(?:torn|old-copy|fatal|stopping|retired|dropped)$/;
+
+/** The status of a process after an event; undefined when the event does not change it. */
+export function statusAfter({ kind }: EventLine): NodeState["status"] | undefined {
+  return STATUSES.get(kind);
+}
+
+export function isFault(event: EventLine): boolean {
+  return isLasting(event) || MOMENTARY.test(event.kind);
+}
+
+function isLasting(event: EventLine): boolean {
+  if (event.who === "net") return event.kind !== "healed";
+  return event.kind === "silent-acceptor" || (statusAfter(event) ?? "running") !== "running";
+}
+
+interface Fault {
+  readonly event: EventLine;
+  readonly moment: number;
+  /** The moment that ended it; infinite while it lasts. */
+  until: number;
+}
+
+/** Follows the lasting faults of an execution: processes that do not run, and a disturbed network. */
+export class Faults {
+  readonly all: Fault[] = [];
+  #open: Fault[] = [];
+
+  /** Takes each entry in order. Returns the moments of the faults that it ends. */
+  add(entry: Entry, moment: number): readonly number[] {
+    const ended = this.#open.filter(({ event }) => ends(entry, event));
+    for (const fault of ended) fault.until = moment;
+    this.#open = this.#open.filter(({ until }) => until > moment);
+    if (entry.line.type === "event" && isLasting(entry.line)) {
+      const fault = { event: entry.line, moment, until: Number.POSITIVE_INFINITY };
+      this.all.push(fault);
+      this.#open.push(fault);
+    }
+    return ended.map((fault) => fault.moment);
+  }
+
+  /**
+   * The faults that stood between `node` and `peer` at some time after the moment `since`, oldest first.
+   * Without a peer, any other node counts.
+   */
+  between(node: string, peer: string | undefined, since: number): readonly number[] {
+    return this.all
+      .filter(({ event, until }) => until > since && separates(event, node, peer))
+      .map(({ moment }) => moment);
+  }
+}
+
+function ends({ who, line }: Entry, fault: EventLine): boolean {
+  if (fault.kind === "silent" || fault.kind === "killed") return who === fault.who;
+  if (line.type === "step") return false;
+  if (who === "lab" && line.kind === "heal") return statusAfter(fault) !== "down";
+  if (who !== fault.who) return false;
+  if (fault.kind === "silent-acceptor") return line.kind === "acceptor-returns";
+  return who === "net" || statusAfter(line) !== undefined;
+}
+
+function separates({ who, kind, detail }: EventLine, node: string, peer: string | undefined): boolean {
+  if (["killed", "pause-client", "cut-clients"].includes(kind)) return false;
+  if (who !== "net") return peer === undefined || who === node || who === peer;
+  const hasBoth = (names: readonly string[]): boolean => names.includes(node) && names.includes(peer ?? node);
+  if (detail.includes(" > ")) return hasBoth(detail.split(" > "));
+  return (
+    peer === undefined ||
+    kind === "last-holder" ||
+    !detail.split(" | ").some((side) => hasBoth(side.split(" ")))
+  );
+}

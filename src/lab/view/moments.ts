@@ -1,0 +1,180 @@
+import { present } from "../../base/assert.ts";
+import type { EventLine, JsonObject, StepLine } from "../../node/trace/trace-line.ts";
+import type { Arrow, Execution, Lane, Mark, Moment } from "../../view/execution.ts";
+import { eventText, LIFE_EVENTS } from "../report/event-text.ts";
+import { messageText } from "../report/message-text.ts";
+import { fieldText, part, texts } from "../report/record-fields.ts";
+import { CHATTER, StepText } from "../report/step-text.ts";
+import { Causes, hasNotice, isTimeOut } from "./causes.ts";
+import { deliveriesOf, pathOf } from "./deliveries.ts";
+import type { Departure, Entry, NameOf } from "./entries.ts";
+import { Faults, isFault } from "./faults.ts";
+import { NodeStates } from "./node-states.ts";
+import { Subjects } from "./subjects.ts";
+
+type Draft = { -readonly [Field in keyof Moment]: Moment[Field] };
+type Content = Omit<Moment, "at" | "lane" | "causes">;
+
+export interface MomentsOptions {
+  readonly lanes: readonly Lane[];
+  readonly nameOf: NameOf;
+  /** Whether the recording would show the arrival of this message. Only then can it show a loss. */
+  readonly isObserved: (departure: Departure) => boolean;
+}
+
+/** Makes a moment of each entry, and one of each lost message right after its departure. */
+export function momentsOf(
+  entries: readonly Entry[],
+  options: MomentsOptions,
+): Pick<Execution, "moments" | "states"> {
+  const { sources, lost } = deliveriesOf(entries);
+  const moments = new Moments(options);
+  const losingPaths = new Set<string>();
+  for (const entry of entries) {
+    moments.add(entry, sources.get(entry));
+    for (const departure of entry.departures.filter(options.isObserved)) {
+      const path = pathOf(departure);
+      if (lost.has(departure)) {
+        moments.addLoss(departure, !losingPaths.has(path));
+        losingPaths.add(path);
+      } else losingPaths.delete(path);
+    }
+  }
+  return moments.finish();
+}
+
+class Moments {
+  readonly #options: MomentsOptions;
+  readonly #drafts: Draft[] = [];
+  readonly #indexes = new Map<Entry, number>();
+  readonly #stepTexts = new Map<string, StepText>();
+  /** The ballots that had a leader. After a change of members a leader prepares its ballot again. */
+  readonly #elected = new Set<string>();
+  readonly #faults = new Faults();
+  readonly #subjects = new Subjects();
+  readonly #states: NodeStates;
+  readonly #causes: Causes;
+
+  constructor(options: MomentsOptions) {
+    const { nameOf } = options;
+    this.#options = options;
+    this.#states = new NodeStates(nameOf);
+    this.#causes = new Causes({ nameOf, faults: this.#faults, moments: this.#indexes });
+  }
+
+  add(entry: Entry, source: Departure | undefined): void {
+    const lane = this.#laneOf(entry.who);
+    this.#indexes.set(entry, this.#drafts.length);
+    const ended = this.#faults.add(entry, this.#drafts.length);
+    const content = this.#contentOf(entry, source);
+    const outlasted = content.marks.includes("fault") ? [] : ended;
+    this.#drafts.push({
+      at: entry.at,
+      lane,
+      causes: [
+        ...this.#causes.of(entry, source),
+        ...outlasted.map((moment) => ({ moment, reason: "lasted until then" })),
+      ],
+      arrow: source && this.#arrowOf(source, false),
+      state: this.#options.lanes[lane]?.kind === "node" ? this.#states.add(entry) : undefined,
+      ...content,
+    });
+  }
+
+  /** `isFirst`: the message before it on the same path was not lost. */
+  addLoss(departure: Departure, isFirst: boolean): void {
+    const { left, to = "", message } = departure;
+    const kind = fieldText(message, "kind");
+    this.#drafts.push({
+      at: left.at,
+      lane: this.#laneOf(to),
+      kind,
+      title: `✕ ${left.who} ${messageText(message)}`,
+      effects: ["never arrived"],
+      marks: isFirst ? ["loss"] : [],
+      isRoutine: !isFirst && CHATTER.has(kind),
+      causes: this.#causes.ofLoss(departure),
+      arrow: this.#arrowOf(departure, true),
+      ...this.#subjects.of(left.who, [message]),
+    });
+  }
+
+  finish(): Pick<Execution, "moments" | "states"> {
+    const moments = this.#drafts;
+    for (const { moment, until } of this.#faults.all)
+      this.#draft(moment).until = Math.min(until, moments.length);
+    // A visible arrow needs a visible beginning.
+    for (const { arrow, isRoutine } of moments)
+      if (arrow !== undefined && !isRoutine) this.#draft(arrow.from).isRoutine = false;
+    return { moments, states: this.#states.all };
+  }
+
+  #contentOf(entry: Entry, source: Departure | undefined): Content {
+    const { line, payload } = entry;
+    if (line.type === "step") return this.#stepContent(entry, line);
+    if (LIFE_EVENTS.has(line.kind)) this.#stepTexts.delete(line.who);
+    return payload === undefined ? eventContent(line) : this.#payloadContent(entry, payload, source);
+  }
+
+  #stepContent(entry: Entry, step: StepLine): Content {
+    const { input, effects } = step;
+    const text = this.#stepTexts.get(step.node) ?? new StepText(this.#options.nameOf);
+    this.#stepTexts.set(step.node, text);
+    const told = text.tell(step);
+    const untold = entry.departures.filter(
+      ({ made, message }) => made !== entry || CHATTER.has(fieldText(message, "kind")),
+    );
+    const marks: Mark[] = [];
+    const ballot = fieldText(step.view, "ballot");
+    if (hasNotice(step, "became-leader") && !this.#elected.has(ballot)) marks.push("election");
+    if (step.view["role"] === "leader") this.#elected.add(ballot);
+    if (effects["writes"] !== undefined || input["kind"] === "durable") marks.push("write");
+    if (effects["chosen"] !== undefined) marks.push("learned");
+    const subject = this.#subjects.ofStep(entry, step);
+    return {
+      kind: fieldText(entry.arrival === undefined ? input : part(input, "message"), "kind"),
+      title: isTimeOut(entry)
+        ? "election time-out"
+        : `${marks.includes("election") ? "elected " : ""}${told.input}`,
+      effects: [...told.effects, ...untold.map(({ to, message }) => `→ ${to} ${fieldText(message, "kind")}`)],
+      marks,
+      isRoutine: told.isQuiet && subject.slots.length === 0,
+      input: JSON.stringify(input, (field, value: unknown) => (field === "base64" ? undefined : value)),
+      ...subject,
+    };
+  }
+
+  #payloadContent(entry: Entry, payload: JsonObject, source: Departure | undefined): Content {
+    const kind = fieldText(payload, "kind");
+    const direction = entry.arrival === undefined ? "sends" : `← ${source?.left.who ?? "?"}`;
+    // A reply is about the keys of its request.
+    const origin = source?.left ?? this.#causes.requestOf(entry);
+    const keys = origin === undefined ? texts(payload, "keys") : this.#draft(this.#indexOf(origin)).keys;
+    const title = `${direction} ${kind}: ${fieldText(payload, "text")}`;
+    return { kind, title, effects: [], marks: [], isRoutine: false, slots: [], keys };
+  }
+
+  #arrowOf({ left, message }: Departure, isLost: boolean): Arrow {
+    return { from: this.#indexOf(left), ballot: texts(message, "ballot").join(), isLost };
+  }
+
+  #laneOf(who: string): number {
+    return this.#options.lanes.findIndex(({ name, kind }) => name === who || kind === "world");
+  }
+
+  #indexOf(entry: Entry): number {
+    return present(this.#indexes.get(entry), "a message leaves before it arrives");
+  }
+
+  #draft(index: number): Draft {
+    return present(this.#drafts[index], "an earlier entry has its moment");
+  }
+}
+
+function eventContent(event: EventLine): Content {
+  const { kind } = event;
+  const [title = kind, ...effects] = eventText(event).split("\n");
+  const marks: Mark[] = isFault(event) ? ["fault"] : [];
+  if (kind === "violation") marks.push(kind);
+  return { kind, title, effects, marks, isRoutine: false, slots: [], keys: [] };
+}

@@ -1,0 +1,75 @@
+import type { EventLine, HeaderLine, StepLine, TraceLine } from "../../node/trace/trace-line.ts";
+import type { Execution, Lane } from "../../view/execution.ts";
+import { TOLD_BY_STEPS } from "../report/event-text.ts";
+import { aligned } from "./aligned.ts";
+import { type Departure, type Entry, entriesOf } from "./entries.ts";
+import { momentsOf } from "./moments.ts";
+import { withSilences } from "./silences.ts";
+
+/** Bounds the memory of this process and of the browser. */
+const LINES_MAX = 200_000;
+
+/** Collects the lines of a trace, and makes the debugger's execution of the last `linesMax` of them. */
+export class Recording {
+  readonly #linesMax: number;
+  /** A ring: each new line replaces the oldest one. */
+  readonly #lines: (StepLine | EventLine)[] = [];
+  #count = 0;
+  #header: HeaderLine | undefined;
+
+  constructor(linesMax = LINES_MAX) {
+    this.#linesMax = linesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.#count === 0;
+  }
+
+  /** The number of lines that did not fit. */
+  get omitted(): number {
+    return this.#count - this.#lines.length;
+  }
+
+  /** The wall time of time 0, in ms since 1970; undefined in a simulated run. */
+  get wallMs(): number | undefined {
+    return this.#header?.wallMs;
+  }
+
+  readonly add = (line: TraceLine): void => {
+    if (line.type === "trace") this.#header ??= line;
+    else if (line.type === "dropped") {
+      const detail = `${line.count} lines of a trace: messages near here may seem lost`;
+      this.add({ type: "event", at: line.at, who: "lab", kind: "dropped", detail });
+    } else if (line.type === "step" || (line.type === "event" && !TOLD_BY_STEPS.has(line.kind))) {
+      this.#lines[this.#count++ % this.#linesMax] = line;
+    }
+  };
+
+  execution(about: Pick<Execution, "title" | "unit" | "notes">): Execution {
+    const members = new Map(Object.entries(this.#header?.members ?? {}));
+    const nameOf = (id: string): string => members.get(id) ?? `node ${id}`;
+    const oldest = this.#count % this.#linesMax;
+    const recorded = entriesOf([...this.#lines.slice(oldest), ...this.#lines.slice(0, oldest)], nameOf);
+    const isReal = this.wallMs !== undefined;
+    const entries = isReal ? withSilences(aligned(recorded)) : recorded;
+    const traced = new Set(entries.flatMap(({ who, line }) => (line.type === "step" ? [who] : [])));
+    const lanes = lanesOf(new Set([...members.values(), ...traced]), entries);
+    const isObserved = ({ to, message }: Departure): boolean =>
+      to !== undefined &&
+      (!isReal || traced.has(to)) &&
+      // The explorer usually answers pre-votes itself.
+      !(about.unit === "step" && message["kind"] === "pre-vote");
+    return { ...about, lanes, ...momentsOf(entries, { lanes, nameOf, isObserved }) };
+  }
+}
+
+function lanesOf(nodes: ReadonlySet<string>, entries: readonly Entry[]): readonly Lane[] {
+  const clients = new Set(
+    entries.flatMap(({ who, payload }) => (payload === undefined || nodes.has(who) ? [] : [who])),
+  );
+  return [
+    ...[...nodes].map((name): Lane => ({ name, kind: "node" })),
+    ...[...clients].sort().map((name): Lane => ({ name, kind: "client" })),
+    { name: "world", kind: "world" },
+  ];
+}

@@ -1,0 +1,49 @@
+import { type Entry, eventEntry } from "./entries.ts";
+import { statusAfter } from "./faults.ts";
+
+/** A leader records a heartbeat every 50 ms. */
+const LEADER_SILENCE_MS = 250;
+/** Any other voter records a heartbeat or a pre-vote within its longest election time-out. */
+const SILENCE_MS = 3000;
+
+/**
+ * Adds a `silent` event wherever a real node stops recording for too long. A process cannot record that it is
+ * paused or killed, so the gap is the only evidence.
+ */
+export function withSilences(entries: readonly Entry[]): readonly Entry[] {
+  const endMs = entries.at(-1)?.at ?? 0;
+  const successors = successorsOf(entries);
+  /** Only for nodes that run and talk to others: an idle cluster of one records nothing. */
+  const limitsMs = new Map<string, number>();
+  return entries.flatMap((entry) => {
+    const { at, who, line, departures } = entry;
+    if (line.type === "event") {
+      if (statusAfter(line) !== undefined) limitsMs.delete(who);
+    } else if (departures.length > 0 || limitsMs.has(who)) {
+      limitsMs.set(who, line.view["role"] === "leader" ? LEADER_SILENCE_MS : SILENCE_MS);
+    }
+    const next = successors.get(entry);
+    const gapMs = (next?.at ?? endMs) - at;
+    const limitMs = limitsMs.get(who);
+    const isRestarted = next?.line.type === "event" && next.line.kind === "started";
+    if (limitMs === undefined || (gapMs < limitMs && !isRestarted)) return [entry];
+    const reason = isRestarted ? "the process ended" : "paused, or short of CPU";
+    const detail =
+      next === undefined
+        ? "from here on: ended, paused, or no longer traced"
+        : `for ${gapMs.toFixed(0)} ms: ${reason}`;
+    return [entry, eventEntry({ type: "event", at, who, kind: "silent", detail })];
+  });
+}
+
+/** For each entry, the next one of the same node. */
+function successorsOf(entries: readonly Entry[]): ReadonlyMap<Entry, Entry> {
+  const successors = new Map<Entry, Entry>();
+  const latest = new Map<string, Entry>();
+  for (const entry of entries) {
+    const before = latest.get(entry.who);
+    if (before !== undefined) successors.set(before, entry);
+    latest.set(entry.who, entry);
+  }
+  return successors;
+}

@@ -1,0 +1,57 @@
+import type { NodeState } from "./execution.ts";
+
+/** The style sheet has this many colours for ballots. */
+const COLOURS = 7;
+
+/** The samples [from, to). */
+export interface Span {
+  readonly from: number;
+  to: number;
+}
+
+/** A run of samples in which a node keeps its role and ballot. */
+export interface Band extends Span {
+  /** A role, or the status of a process that does not run. */
+  readonly look: "leader" | "candidate" | "follower" | "leaderless" | Exclude<NodeState["status"], "running">;
+  readonly ballot: string;
+  /** The parts in which it holds the leader's lease. */
+  readonly leases: Span[];
+}
+
+export interface Sample {
+  readonly at: number;
+  readonly state: NodeState | undefined;
+}
+
+/** Joins equal neighbours among the samples of one node. A sample without a state leaves a gap. */
+export function bandsOf(samples: readonly Sample[]): readonly Band[] {
+  const bands: Band[] = [];
+  samples.forEach(({ at, state }, index) => {
+    if (state === undefined) return;
+    const look = lookOf(state);
+    const ballot = state.replica?.ballot ?? "";
+    let band = bands.at(-1);
+    if (band?.to !== index || band.look !== look || band.ballot !== ballot) {
+      band = { from: index, to: index, look, ballot, leases: [] };
+      bands.push(band);
+    }
+    band.to++;
+    if ((state.replica?.leaseEndsAt ?? 0) <= at) return;
+    const lease = band.leases.at(-1);
+    if (lease?.to === index) lease.to++;
+    else band.leases.push({ from: index, to: index + 1 });
+  });
+  return bands;
+}
+
+function lookOf({ status, replica }: NodeState): Band["look"] {
+  if (status !== "running") return status;
+  if (replica?.role === "leader" || replica?.role === "candidate") return replica.role;
+  return replica?.leader ? "follower" : "leaderless";
+}
+
+/** The class of a ballot's colour. Among three nodes, the ballots of two successive rounds all differ. */
+export function colourOf(ballot: string): string {
+  const [round = 0, node = 0] = ballot.split(".").map(Number);
+  return round > 0 ? `ballot-${(3 * round + node) % COLOURS}` : "ballot-none";
+}

@@ -1,0 +1,91 @@
+/** Everything that the debugger shows, as plain data. Moments, lanes and states refer to each other by index. */
+export interface Execution {
+  readonly title: string;
+  /** The unit of all times. A counter-example has an order of steps, but no clock. */
+  readonly unit: "ms" | "step";
+  /** Remarks on the recording, such as the wall time of its beginning. */
+  readonly notes: readonly string[];
+  /** Nodes first, then clients, then the world. */
+  readonly lanes: readonly Lane[];
+  /** At least one, in the order of time. A cause always comes before its effect. */
+  readonly moments: readonly Moment[];
+  readonly states: readonly NodeState[];
+}
+
+export interface Lane {
+  readonly name: string;
+  readonly kind: "node" | "client" | "world";
+}
+
+export const MARKS = ["election", "loss", "fault", "violation", "write", "learned"] as const;
+
+/** A property of a moment that the user can jump to or filter by. */
+export type Mark = (typeof MARKS)[number];
+
+/** One step of a replica, one event, or the loss of one message. */
+export interface Moment {
+  readonly at: number;
+  readonly lane: number;
+  /** The kind of the message that arrived or was lost, else of the input or the event. */
+  readonly kind: string;
+  readonly title: string;
+  readonly effects: readonly string[];
+  readonly marks: readonly Mark[];
+  /** Heartbeats, and other steps that change nothing of interest. */
+  readonly isRoutine: boolean;
+  readonly slots: readonly number[];
+  readonly keys: readonly string[];
+  /** The main cause comes first. */
+  readonly causes: readonly Cause[];
+  /** The message that ends here, if its departure was recorded. */
+  readonly arrow?: Arrow | undefined;
+  /** The state of the lane's node afterwards; absent when it has not changed. */
+  readonly state?: number | undefined;
+  /** For a lasting fault: the moment that ends it, or the number of moments if none does. */
+  readonly until?: number | undefined;
+  /** All recorded fields of a step's input, as JSON. */
+  readonly input?: string;
+}
+
+export interface Arrow {
+  /** The moment at which the message left. */
+  readonly from: number;
+  readonly ballot: string;
+  readonly isLost: boolean;
+}
+
+export interface Cause {
+  readonly moment: number;
+  /** How that moment led to its effect: "sent the message". */
+  readonly reason: string;
+}
+
+export interface NodeState {
+  /** `silent`: a real node recorded nothing, and its trace cannot say why. */
+  readonly status: "running" | "paused" | "silent" | "down";
+  /** Absent before the first step of a process. */
+  readonly replica?: ReplicaState;
+}
+
+/** `docs/TRACE.md` explains the fields under `view`. */
+export interface ReplicaState {
+  readonly role: string;
+  readonly isServing: boolean;
+  readonly ballot: string;
+  readonly promised: string;
+  readonly acceptedMax: string;
+  /** A name; empty when the node knows no leader. */
+  readonly leader: string;
+  /** When the leader's lease ends, in the time of the execution; 0 without a lease. */
+  readonly leaseEndsAt: number;
+  readonly chosen: number;
+  readonly firstKept: number;
+  readonly end: number;
+  /** The watermark of the state on disk; 0 until the node reports one. */
+  readonly stateDurable: number;
+  readonly inFlight: number;
+  /** Batches of writes that are not on disk yet. */
+  readonly writing: number;
+  readonly damaged: number;
+  readonly epoch: number;
+}

@@ -1,0 +1,48 @@
+import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { filtered, including } from "../filter.ts";
+import type { Position } from "../moves.ts";
+import { fragmentOf, type Place, placeOf } from "../place.ts";
+import type { Timeline } from "../timeline.ts";
+import { type Explanation, explain } from "../why.ts";
+
+/** Browsers limit how often a page may change its address. */
+const ADDRESS_DELAY_MS = 150;
+
+/** The state of the page. Its rows are the matches, the highlighted moments and the cursor. */
+export interface Session extends Position {
+  /** The moments that pass the filter. */
+  readonly matches: readonly number[];
+  readonly explanation: Explanation | undefined;
+  /** The explained moment and its causes; empty without an explanation. */
+  readonly highlighted: readonly number[];
+  readonly change: (place: Partial<Place>) => void;
+}
+
+export interface SessionProps {
+  readonly session: Session;
+}
+
+/** Keeps the place, and mirrors it in the address of the page. */
+export function useSession(timeline: Timeline): Session {
+  const [place, setPlace] = useState(() => placeOf(location.hash, timeline));
+  const { cursor, why, filter } = place;
+  useLayoutEffect(() => {
+    const follow = (event: HashChangeEvent): void => setPlace(placeOf(new URL(event.newURL).hash, timeline));
+    addEventListener("hashchange", follow);
+    return () => removeEventListener("hashchange", follow);
+  }, [timeline]);
+  useEffect(() => {
+    const timer = setTimeout(() => history.replaceState(null, "", fragmentOf(place)), ADDRESS_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, [place]);
+  const matches = useMemo(() => filtered(timeline.execution, filter), [timeline, filter]);
+  const explained = useMemo(() => {
+    if (why === undefined) return { explanation: undefined, highlighted: [] };
+    const explanation = explain(timeline, why);
+    return { explanation, highlighted: [why, ...explanation.causes.map(({ moment }) => moment)] };
+  }, [timeline, why]);
+  const steady = useMemo(() => including(matches, explained.highlighted), [matches, explained]);
+  const rows = useMemo(() => including(steady, [cursor]), [steady, cursor]);
+  const change = (next: Partial<Place>): void => setPlace((before) => ({ ...before, ...next }));
+  return { ...place, ...explained, timeline, matches, rows, change };
+}

@@ -1,0 +1,25 @@
+import type { Cause } from "./execution.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** A longer chain is cut. The user can ask again at its end. */
+const CHAIN_LENGTH_MAX = 40;
+
+export interface Explanation {
+  /** Each main cause is followed by the other causes of the same effect, and then by its own main cause. */
+  readonly causes: readonly (Cause & { readonly isMain: boolean })[];
+  /** The last main cause; the moment itself when it has none. */
+  readonly root: number;
+  readonly isCut: boolean;
+}
+
+/** Walks back from a moment through its main causes. */
+export function explain(timeline: Timeline, index: number): Explanation {
+  const causes: Explanation["causes"][number][] = [];
+  let root = index;
+  for (let length = 0; ; length++) {
+    const [main, ...others] = timeline.moment(root).causes;
+    if (main === undefined || length === CHAIN_LENGTH_MAX) return { causes, root, isCut: main !== undefined };
+    causes.push({ ...main, isMain: true }, ...others.map((other) => ({ ...other, isMain: false })));
+    root = main.moment;
+  }
+}
