@@ -52,7 +52,7 @@ export class Trace {
     this.#observer = observer;
   }
 
-  /** Over every event and every byte sent so far. */
+  /** A checksum of every event and every byte sent so far. */
   get digest(): number {
     this.#foldGathered();
     return this.#digest;

@@ -25,12 +25,12 @@ import {
 import { Endpoint } from "../../transport/endpoint.ts";
 import { WRITER } from "./lab-recorder.ts";
 
-/** A node that runs tells how it is within this, however busy the machine. */
+/** A running node reports its status within this time, even on a busy machine. */
 const STATUS_MS = 1_000;
 /** A node writes its trace every 100 ms. */
 const TRACE_DELAY_MS = 150;
 
-/** A cluster of real processes in a temporary directory, and a relay between them that can part them. */
+/** A cluster of real processes in a temporary directory. A relay between them makes partitions. */
 export class ChiCluster implements ChiWorld {
   readonly #members: readonly string[];
   readonly #cluster: DevCluster;
@@ -45,7 +45,7 @@ export class ChiCluster implements ChiWorld {
     this.#relay = relay;
   }
 
-  /** Makes the members, and founds their cluster: one that a scenario never starts counts as down. None is left running. */
+  /** Creates and founds the cluster, then stops all nodes. A node that the scenario never starts counts as down. */
   static async create(members: readonly string[], isTraced = false): Promise<ChiCluster> {
     const dir = await mkdtemp(join(tmpdir(), "kvd-chi-"));
     const relay = await UdpRelay.open(members);
@@ -62,7 +62,7 @@ export class ChiCluster implements ChiWorld {
     }
   }
 
-  /** A node that starts is waited for: how long a process takes to load is no part of any scenario. */
+  /** Waits until a started node answers, so that its load time does not affect the scenario. */
   async act(action: NodeAction, node: string): Promise<void> {
     switch (action) {
       case "start":
@@ -139,7 +139,7 @@ export class ChiCluster implements ChiWorld {
     return files;
   }
 
-  /** Leaves nothing behind: no process, no file. More than once is harmless. */
+  /** Ends all processes and removes all files. Further calls do nothing. */
   close(): Promise<void> {
     this.#closing ??= this.#clear();
     return this.#closing;

@@ -1,14 +1,14 @@
 import { END_SIGNALS, onSignals } from "../program/signals.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
-/** What would outlive this process unless it is closed. */
+/** A resource that would outlive this process unless it is closed. */
 export interface Closable {
   close(): Promise<void>;
 }
 
 /**
- * Lets this process end by a signal, or because nobody takes its output any more, only when what it has
- * open is closed. The first reason counts; those that come during the closing wait for it, too.
+ * Closes the open resource before this process exits on a signal or on lost output. The first reason to exit
+ * decides the status; later ones are ignored.
  */
 export class CloseOnExit {
   #open: Promise<Closable> | undefined;
@@ -24,27 +24,27 @@ export class CloseOnExit {
     terminal.whenOutputLost((status) => void this.#end(() => process.exit(status)));
   }
 
-  /** Closes what `opening` gives after `act`. Of a process that ends by then, nothing comes back. */
+  /** Runs `act` on the resource, then closes it. Never resolves if the process is exiting by then. */
   async use<T extends Closable, R>(opening: Promise<T>, act: (open: T) => Promise<R>): Promise<R> {
     this.#open = opening;
     try {
       const open = await opening;
       return await act(open).finally(() => open.close());
     } finally {
-      // What comes next would open something new.
+      // The caller would go on to open the next resource.
       if (this.#isEnding) await new Promise(() => undefined);
       this.#open = undefined;
     }
   }
 
-  /** What is still being opened is closed as soon as it is there. */
+  /** Waits for a resource that is still opening, closes it, and exits. */
   async #end(exit: () => void): Promise<void> {
     if (this.#isEnding) return;
     this.#isEnding = true;
     try {
       await (await this.#open)?.close();
     } catch {
-      // It could not be opened, or not be closed: this process ends all the same.
+      // The process exits even if opening or closing failed.
     }
     this.release();
     exit();

@@ -15,7 +15,7 @@ export interface LabFailure {
   readonly report: string;
 }
 
-/** The failure of an outcome that has one. */
+/** Undefined when the seed passed. */
 export function failureOf(outcome: SeedOutcome, isShrunk: boolean): LabFailure | undefined {
   const { seed, without, faults, failure } = outcome;
   if (failure === undefined) return undefined;
@@ -24,7 +24,7 @@ export function failureOf(outcome: SeedOutcome, isShrunk: boolean): LabFailure |
   return { seed, faults, isShrunk, replay: `kvlab replay ${seed}${flags}`, ...failure };
 }
 
-/** Everything that somebody needs who is to find the cause. */
+/** The report of a failure, with the revision and the command that reproduce it. */
 export function failureText(failure: LabFailure): string {
   const { seed, violated, faults, isShrunk, replay, report } = failure;
   const kinds = faults.length === 0 ? "none" : faults.join(", ");

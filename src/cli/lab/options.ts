@@ -7,7 +7,7 @@ import { usageError } from "../program/program-error.ts";
 /** Seeds are 32 bits wide. */
 export const SEED_MAX = 2 ** 32 - 1;
 
-/** Instead of the names of all kinds of fault. */
+/** The word that stands for all kinds of fault. */
 export const ALL_FAULTS = "all";
 
 /** Takes kinds of fault out of every world. */
@@ -18,7 +18,7 @@ export const WITHOUT_OPTION: Readonly<Record<string, Options>> = {
   },
 };
 
-/** The kinds of fault of `--without`. Throws a usage error for a name that is none. */
+/** Parses `--without`. Throws a usage error for an unknown name. */
 export function withoutOf(run: Run): readonly Fault[] {
   const text = run.args.optionalText("without") ?? "";
   if (text === ALL_FAULTS) return FAULTS;
@@ -35,13 +35,13 @@ export function withoutOf(run: Run): readonly Fault[] {
     });
 }
 
-/** Both ends belong to it. */
+/** Includes both ends. */
 export interface SeedRange {
   readonly first: number;
   readonly last: number;
 }
 
-/** The range of `5..80`, or of `5` alone. Throws a usage error otherwise. */
+/** Parses `5..80` or `5`. Throws a usage error for any other text. */
 export function parseSeedRange(text: string): SeedRange {
   const match = /^(\d{1,10})(?:\.\.(\d{1,10}))?$/.exec(text);
   const first = Number(match?.[1]);

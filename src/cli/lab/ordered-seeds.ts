@@ -1,7 +1,7 @@
 /** How to run many seeds. */
 export interface SeriesOptions<Outcome> {
   readonly first: number;
-  /** Undefined: until `isOver`. */
+  /** Undefined means that the run goes on until `isOver`. */
   readonly last: number | undefined;
   /** How many seeds may be under way, or done and waiting for a lower one. */
   readonly ahead: number;
@@ -10,7 +10,7 @@ export interface SeriesOptions<Outcome> {
   readonly isOver: () => boolean;
 }
 
-/** The outcomes of many seeds, in the order of the seeds whichever ends first. Ends with `interrupt`. */
+/** Yields the outcomes in the order of their seeds, even if they finish in another order. Stops at `interrupt`. */
 export async function* outcomesInOrder<Outcome>(
   options: SeriesOptions<Outcome>,
   interrupt: Promise<"interrupted">,
@@ -21,7 +21,7 @@ export async function* outcomesInOrder<Outcome>(
   for (;;) {
     while (started.length < ahead && (last === undefined || next <= last) && !isOver()) {
       const outcome = run(next++);
-      // It is looked at later, in its turn: until then a failure is no unhandled one.
+      // The promise is awaited later. Until then its rejection must not count as unhandled.
       outcome.catch(() => undefined);
       started.push(outcome);
     }

@@ -7,25 +7,25 @@ import { outcomesInOrder } from "./ordered-seeds.ts";
 import type { SeedOutcome, SeedTask } from "./seed.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
-/** Real time after which a seed, which takes seconds, surely hangs. */
+/** A seed takes seconds. After this much real time it counts as hanging. */
 const SEED_MS_MAX = 10 * 60_000;
 /** How many seeds may be under way or wait for a slower one with a lower number, for each thread. */
 const AHEAD_PER_JOB = 16;
-/** The first failures are worth the many runs of shrinking; more of them have the same cause as a rule. */
+/** Shrinking takes many runs, and later failures usually have the same cause as the first ones. */
 const SHRUNK_MAX = 5;
 /** Failures beyond these are counted, not kept. */
 const KEPT_MAX = 100;
 
 export interface LabRunPlan {
   readonly seeds: SeedRange;
-  /** When given, the run goes on beyond the range until so much real time is over. */
+  /** If set, the run continues beyond the range until this much real time has passed. */
   readonly minutes: number | undefined;
   readonly jobs: number;
   readonly without: readonly Fault[];
   readonly shrinks: boolean;
 }
 
-/** No outcome depends on any of these but the worker. */
+/** Only the worker affects the outcomes. */
 export interface LabRunDeps {
   /** The module of the threads that run the seeds. */
   readonly worker: URL;
@@ -35,7 +35,7 @@ export interface LabRunDeps {
   readonly onFailure: (failure: LabFailure) => void;
 }
 
-/** Many seeds on several threads; what came of them, in the order of the seeds. */
+/** Runs many seeds on several threads, and collects their outcomes in the order of the seeds. */
 export class LabRun {
   readonly tally = new Tally();
   readonly failures: LabFailure[] = [];
@@ -67,7 +67,7 @@ export class LabRun {
       : this.realMs / (minutes * 60_000);
   }
 
-  /** Ends when all is done, or with `interrupt`, and takes all threads with it. */
+  /** Resolves when all seeds are done or at `interrupt`, after ending all threads. */
   async execute(interrupt: Promise<"interrupted">): Promise<void> {
     const { seeds, minutes, jobs, without } = this.plan;
     const outcomes = outcomesInOrder(

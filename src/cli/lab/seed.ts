@@ -3,13 +3,13 @@ import { SystemCrypto } from "../../io/system-crypto.ts";
 import { type SimulationObserver, simulate } from "../../lab/simulation.ts";
 import { type Fault, FULL_RUN } from "../../lab/world/swarm-plan.ts";
 
-/** One seed to be run; as it goes to a worker. */
+/** The message that asks a worker to run one seed. */
 export interface SeedTask {
   readonly seed: number;
   readonly without: readonly Fault[];
 }
 
-/** What came of it; as it comes back. */
+/** The worker's answer. */
 export interface SeedOutcome extends SeedTask {
   /** The kinds of fault that the seed's world has, without those left out. */
   readonly faults: readonly Fault[];
@@ -27,7 +27,7 @@ export async function runSeed(task: SeedTask, observer?: SimulationObserver): Pr
   const result = await simulate({
     ...task,
     ...FULL_RUN,
-    // Whoever leaves faults out does not ask whether there were enough of them.
+    // A run that omits faults on purpose needs no minimum of them.
     ...(task.without.length === 0 ? {} : { faultKindsMin: 0 }),
     crypto: new SystemCrypto(),
     settle: settledPromises,

@@ -21,7 +21,7 @@ export function summaryText(tally: Tally, realMs: number): string {
   );
 }
 
-/** Every group as a table, its names beside each other, and what never occurred by name. */
+/** A table for each group of counters, and the names of the events that never occurred. */
 export function coverageText(groups: readonly CoverageGroup[], columns: number): string {
   return groups.map((group) => groupText(group, columns)).join("\n");
 }
@@ -46,7 +46,7 @@ function groupText({ title, covered }: CoverageGroup, columns: number): string {
   return [`${title.toUpperCase()}`, ...lines, ...missing, ""].join("\n");
 }
 
-/** The words in lines of at most so many columns, indented. */
+/** Wraps the words into indented lines of the given width. */
 function filled(words: readonly string[], columns: number): readonly string[] {
   const lines: string[] = [];
   let line = " ";
@@ -60,7 +60,7 @@ function filled(words: readonly string[], columns: number): readonly string[] {
   return [...lines, line];
 }
 
-/** How a run goes that has taken `realMs` so far, for one line. */
+/** The progress line of a run that has taken `realMs` so far. */
 export function progressText(tally: Tally, realMs: number): string {
   const seconds = Math.max(0.001, realMs / 1000);
   const failed = tally.failures === 0 ? "" : `  ${tally.failures} FAILED`;

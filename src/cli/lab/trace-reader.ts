@@ -6,13 +6,13 @@ import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/trac
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 
-/** A line of one of several traces, its `at` replaced by ms of the time that all of them share. */
+/** A line whose `at` is in the time that all traces share, in ms. */
 export type PlacedLine = Exclude<TraceLine, { readonly type: "clock" }>;
 
 /**
- * One trace file, line by line. Lines that cannot be read are told to `complain` and left out. Left out silently are
- * lines of a type that a later version may know, and a last one of a process that is no JSON: one that was killed
- * leaves it unfinished.
+ * Reads one trace file line by line. It reports unreadable lines to `complain` and skips them. It silently
+ * skips lines of unknown types, which a later version may write, and the unfinished last line of a killed
+ * process.
  */
 export class TraceReader {
   readonly #path: string;
@@ -20,7 +20,7 @@ export class TraceReader {
   #input: ReadStream | undefined;
   #lines: AsyncIterator<string> | undefined;
   #number = 0;
-  /** To be added to `at`: what makes it wall time, or virtual time. */
+  /** Adding this to `at` gives wall time, or virtual time. */
   #offsetMs = 0;
   /** Whether `at` is the clock of the node that wrote the file. */
   #isNodeClock = false;
@@ -104,7 +104,7 @@ export class TraceReader {
   }
 }
 
-/** The lines of all readers by time; of equal times the earlier reader's first. */
+/** Merges the lines of all readers by time. The earlier reader wins a tie. */
 export async function* mergedLines(readers: readonly TraceReader[]): AsyncGenerator<PlacedLine> {
   const heads = await Promise.all(readers.map((reader) => reader.next()));
   for (;;) {

@@ -4,7 +4,7 @@ import { usageError } from "../program/program-error.ts";
 
 const WIDTH_MIN = 40;
 const WIDTH_MAX = 1000;
-/** Where nobody looks at a terminal: a file is searched and scrolled. */
+/** Characters for each column when the output is not a terminal. */
 const WIDE = 40;
 
 /** The part of a run to show. */

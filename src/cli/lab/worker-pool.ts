@@ -27,7 +27,7 @@ export class WorkerPool<Task, Answer> {
     this.#options = options;
   }
 
-  /** The answer to `task`; an urgent one goes before those that still wait. */
+  /** Resolves with the answer to `task`. An urgent task goes to the front of the queue. */
   run(task: Task, isUrgent = false): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const job = { task, resolve, reject };
@@ -50,7 +50,7 @@ export class WorkerPool<Task, Answer> {
     const idle = this.#idle.pop();
     const worker = idle ?? this.#open();
     const start = this.#do(worker, job);
-    // How long a busy machine takes to start a thread says nothing of the task.
+    // The time-out excludes the start of the thread, which is slow on a busy machine.
     if (idle === undefined) worker.once("online", start);
     else start();
   }
@@ -61,7 +61,7 @@ export class WorkerPool<Task, Answer> {
     return worker;
   }
 
-  /** Hands the job over; what is returned starts its time. */
+  /** Sends the job to a thread. Returns a function that starts its time-out. */
   #do(worker: Worker, job: Job<Task, Answer>): () => void {
     const { taskMsMax } = this.#options;
     let hung: Timer | undefined;

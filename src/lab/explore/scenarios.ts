@@ -23,7 +23,7 @@ const CHOSEN_BY_TWO: readonly DiskAtStart[] = [
   { promised: [at(1, 1)], accepted: [X] },
 ];
 
-/** n3 failed with a value that nobody else has; then another one was chosen by n1 and n2. */
+/** n3 failed as the only holder of its value; then n1 and n2 chose another one. */
 const CHOSEN_ABOVE: readonly DiskAtStart[] = [
   { promised: [at(1, 3), at(2, 1)], accepted: [{ slot: slot(1), ballot: at(2, 1), text: "x" }] },
   { promised: [at(2, 1)], accepted: [{ slot: slot(1), ballot: at(2, 1), text: "x" }] },

@@ -121,7 +121,7 @@ function passiveVoters(scenario: Scenario): readonly NodeId[] {
   return passive.filter((member) => image(member) === image(passive.at(-1)));
 }
 
-/** All renamings that move only `movable`; the first one moves nobody. */
+/** All renamings that move only `movable`. The first one is the identity. */
 function renamingsOf(count: number, movable: readonly NodeId[]): readonly Renaming[] {
   const identity = Array.from({ length: count }, (_, index) => nodeId(index + 1));
   return permutations(movable).map((permuted) => {

@@ -1,6 +1,6 @@
 import type { TraceLine } from "../../node/trace/trace-line.ts";
 
-/** Bounds the memory; nobody reads more lines than this anyway. */
+/** Bounds the memory. A longer transcript would be too long to read. */
 const LINES_MAX = 200_000;
 
 /** The part of a run that is wanted: all of [fromMs, toMs], or the last stretch of that length. */

@@ -84,7 +84,7 @@ const NEED_TWO: ReadonlySet<Fault> = new Set<Fault>([
   "hand-over",
   "change-members",
 ]);
-/** Faults that need two other members: nobody can restore what only one or two disks held. */
+/** Faults that need two other members, because a smaller cluster cannot restore the lost data. */
 const NEED_THREE: ReadonlySet<Fault> = new Set<Fault>([
   "absence",
   "damage",

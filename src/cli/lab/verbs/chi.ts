@@ -20,7 +20,7 @@ import { labRecorder } from "../lab-recorder.ts";
 import { SEED_MAX } from "../options.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
 
-/** What a terminal would obey rather than show; lines stay apart. */
+/** Control characters other than the line feed. */
 const UNPRINTABLE = /[^\P{C}\n]/gu;
 
 /** `kvlab chi`: scenarios in files. */
@@ -44,7 +44,7 @@ export const labChiCommand: Command = {
 
 async function chi(run: Run): Promise<ExitCode> {
   const scripts: Script[] = [];
-  // All of them before the first is run: what is misspelt shows at once.
+  // Parse all files before running any, so that a typo shows at once.
   for (const file of run.args.texts("files")) scripts.push(parse(file, await textOf(run, file)));
   const page = await PageFile.wanted(run);
   if (page !== undefined && scripts.length > 1)

@@ -22,7 +22,7 @@ const STATES_LIMIT = 100_000_000;
 const DEPTH_LIMIT = 10_000;
 /** Slices of a search from one line of --verbose to the next. */
 const SLICES_PER_LINE = 8;
-/** Transcripts are laid out for this width when nobody looks. */
+/** The width of a transcript when the output is not a terminal. */
 const COLUMNS = 140;
 
 /** `kvlab explore`: all orders of events of small instances. */
@@ -132,7 +132,7 @@ interface Watch {
   readonly onSlice: (progress: Progress) => void;
 }
 
-/** Before each slice signals and a lost reader are heard of. */
+/** Yields to the event loop before each slice, to notice signals and a closed output. */
 async function exploreOne(search: Search, { scenario, isOver, onSlice }: Watch): Promise<Explored> {
   const startMs = performance.now();
   const slices = search.slices();
@@ -150,12 +150,12 @@ async function exploreOne(search: Search, { scenario, isOver, onSlice }: Watch):
 
 interface Place {
   readonly scenario: Scenario;
-  /** Scenarios before it, and in all. */
+  /** The number of scenarios searched so far, out of `count`. */
   readonly searched: number;
   readonly count: number;
 }
 
-/** Says how far a search is: lines that stay with --verbose, else one at the foot of a terminal. */
+/** Reports progress: in permanent lines with --verbose, else in the terminal's progress line. */
 function reporterOf(run: Run, line: ProgressLine, place: Place): (progress: Progress) => void {
   const { scenario, searched, count } = place;
   const isVerbose = run.args.flag("verbose");

@@ -14,7 +14,7 @@ import { htmlOption, PageFile } from "../page-file.ts";
 import { runSeed, type SeedOutcome } from "../seed.ts";
 import { stretchOf, TRANSCRIPT_OPTIONS, WHOLE_RUN, widthOf } from "../transcript-options.ts";
 
-/** Before a failure; most of what led to it is nearer than this. */
+/** The default length of the transcript. Most causes of a failure lie within it. */
 const LAST_STRETCH_MS = 1000;
 
 /** `kvlab replay SEED`: one seed again, as a transcript. */
@@ -52,7 +52,7 @@ async function replay(run: Run): Promise<ExitCode> {
     stretch === undefined ? { kind: "last", ms: LAST_STRETCH_MS } : { kind: "between", ...stretch },
   );
   let members: Readonly<Record<string, string>> = {};
-  // Before there is a file: it is not to be left behind empty.
+  // Install the handler before the file is opened, so that an interrupt cannot leave it empty.
   const onInterrupt = (): void => {
     file.close();
     run.terminal.err("kvlab: interrupted\n");
@@ -131,7 +131,7 @@ interface TraceSink {
 
 const CHUNK_CHARACTERS = 1 << 20;
 
-/** A file that takes every line; nothing when no path is given. */
+/** Writes every line to the file. Without a path it discards them. */
 function openTrace(path: string | undefined): TraceSink {
   if (path === undefined) return { add: () => undefined, close: () => undefined };
   const file = openSync(path, "w");

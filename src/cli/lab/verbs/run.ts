@@ -14,7 +14,7 @@ import { coverageText, progressText, summaryText } from "../summary.ts";
 const SEEDS = "1..100";
 const JOBS_MAX = 256;
 const MINUTES_MAX = 100_000;
-/** Coverage is laid out for this width when nobody looks. */
+/** The width of the coverage tables when the output is not a terminal. */
 const COLUMNS = 110;
 
 /** `kvlab run`: many seeds, and what came of them. */
