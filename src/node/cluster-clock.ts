@@ -29,8 +29,8 @@ export class ClusterClock {
   }
 
   /**
-   * What a leader tells the others, who may go on from there. 0, which tells nothing, before its clock has begun and
-   * before anything was stamped: a wall clock that nobody has agreed to must not get into cluster time.
+   * The time in a leader's heartbeats, from which a successor goes on. It is 0 until the leader's clock has begun
+   * and a batch was stamped, because a wall clock must enter cluster time only through the log.
    */
   get toldMs(): number {
     return this.#leading === undefined || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
