@@ -61,7 +61,9 @@ export async function warmUp(trials: readonly Trial[], seconds: number): Promise
     if (trial !== first || seconds === 0) continue;
     console.error(`warming up: ${cluster.system.name}, ${load.op}`);
     const busy = { ...load, rate: 0, outstanding: DEFAULT_LOAD.outstanding };
-    await measureWindow(cluster, busy, { ...timingOf(seconds), warmUpMs: 0 });
+    await measureWindow(cluster, busy, { ...timingOf((seconds * 2) / 3), warmUpMs: 0 });
+    // Code that runs once per batch stays cold while the batches are large.
+    await measureWindow(cluster, load, { ...timingOf(seconds / 3), warmUpMs: 0 });
     await settle(cluster);
   }
 }
