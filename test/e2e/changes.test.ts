@@ -15,7 +15,7 @@ import { withSharedCluster } from "./shared-cluster.ts";
 
 const MIB = 1024 * 1024;
 
-/** What one way of asking made of a change: done or not, and the revisions that it took. */
+/** The outcome of a change through one interface, and the revisions that it took. */
 interface Seen {
   readonly done: boolean;
   readonly revisions: number;
@@ -36,7 +36,7 @@ const TXN = (prefix: string): TxnRequest => ({
   else: [{ get: `${prefix}n` }],
 });
 
-/** The same changes by both ways, each with what it must come to. */
+/** The same changes through both interfaces, each with its expected outcome. */
 const STEPS: readonly Step[] = [
   {
     cli: (prefix) => ["put", `${prefix}a`, "1", "--if-absent"],
@@ -167,7 +167,7 @@ t.test("library and kvcli make the same of every change, at any node", { timeout
   });
 });
 
-/** A node says no to what a newer client may ask for, and lives on. */
+/** A node refuses an unknown request of a newer client, and keeps running. */
 async function refusesUnknown(t: Test, address: Address): Promise<void> {
   const caller = await NodeCaller.open(address);
   const identity = { client: randomBytes(16), sequence: 1, acknowledged: 0, deadlineMs: Date.now() + 30_000 };

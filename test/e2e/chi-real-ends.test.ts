@@ -9,7 +9,7 @@ import t from "tap";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 
-/** Where the program under test puts what is temporary: nobody else does. */
+/** The temporary directory of the program under test, and of no other. */
 const TEMPORARY = mkdtempSync(join(tmpdir(), "kvd-e2e-"));
 t.teardown(() => rmSync(TEMPORARY, { recursive: true, force: true }));
 const ENVIRONMENT = { TMPDIR: TEMPORARY };
@@ -62,7 +62,7 @@ t.test("a real scenario whose reader went away leaves nothing behind", async (t)
   child.stdout?.destroy();
   t.same(await exit, [0, null]);
   t.same(readdirSync(TEMPORARY), []);
-  // A process that has ended keeps its number until whoever inherited it has noticed.
+  // An ended process keeps its pid until its new parent has reaped it.
   t.same(cluster.pids(), []);
 });
 

@@ -6,7 +6,7 @@ import { REPOSITORY } from "../tidy/source-files.ts";
 import { timelineIn } from "../view/executions.ts";
 import { runProgram } from "./programs.ts";
 
-/** Waits as short as real nodes allow; what is refused is asked of nobody's patience twice. */
+/** Waits are as short as real nodes allow, and a refused request is not repeated. */
 const PARTED = `
 start -n node-1
 start -n node-2
@@ -34,7 +34,7 @@ get -n node-3 -k A
 expect absent
 `;
 
-/** Where the programs under test put what is temporary: nobody else does. */
+/** The temporary directory of the programs under test, and of no others. */
 const TEMPORARY = mkdtempSync(join(tmpdir(), "kvd-e2e-"));
 t.teardown(() => rmSync(TEMPORARY, { recursive: true, force: true }));
 const ENVIRONMENT = { TMPDIR: TEMPORARY };

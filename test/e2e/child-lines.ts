@@ -24,7 +24,7 @@ export class ChildLines {
     this.#lines = createInterface({ input: output })[Symbol.asyncIterator]();
   }
 
-  /** The next line that starts so; throws when the child ends before. */
+  /** The next line with this beginning. Throws when the child ends first. */
   async until(start: string): Promise<string> {
     for (;;) {
       const { value, done } = await this.#lines.next();

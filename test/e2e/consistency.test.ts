@@ -41,7 +41,7 @@ t.test(
         const others = cluster.list().filter((node) => node.id !== id);
         for (const other of others) cluster.pause(other.id);
         try {
-          // Beyond what a read before the pause could vouch for.
+          // Longer than a read before the pause can vouch for.
           const bounded: ReadOptions = { consistency: "stale", maxStalenessMs: 1 };
           t.match(await read(alone, { consistency: "stale" }), { level: "stale", record: {} }, which);
           const refusals = ["no_leader", "timeout", "unavailable", "behind"];

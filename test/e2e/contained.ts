@@ -5,7 +5,7 @@ import { InnerProgram } from "../hosts/inner-program.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { runProgram } from "./programs.ts";
 
-/** A process id, and an abstract socket, mean nothing outside; what is killed takes all within with it. */
+/** Process ids and abstract sockets are private to the container. Killing it ends all processes in it. */
 const NAMESPACES = ["--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
 /** Why no container can be had here, for `skip`; false when one can. */

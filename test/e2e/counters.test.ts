@@ -22,7 +22,7 @@ const COMMANDS = 4;
 const HTTP_REQUESTS = 20;
 /** Shorter than a retransmission now and then: outcomes stay unknown, and requests are repeated. */
 const SHORT_MS = 60;
-/** For a request to be repeated under its id, in cluster time. */
+/** How long a request can be repeated under its id, in cluster time. */
 const REPEATABLE_MS = 10 * 60_000;
 
 t.test(
@@ -55,7 +55,7 @@ t.test(
 
 interface LossyCluster {
   readonly endpoints: readonly Address[];
-  /** Of the HTTP interfaces, which reach the cluster through the relay, but for their own node. */
+  /** The URLs of the HTTP interfaces. Each reaches the other nodes through the relay. */
   readonly urls: readonly string[];
   readonly loseNothing: () => void;
 }
@@ -84,7 +84,7 @@ async function withLossyCluster(use: (lossy: LossyCluster) => Promise<void>): Pr
   });
 }
 
-/** Adds 1 so often, each time until it is told that it was done; answers how often it had to ask again. */
+/** Adds 1 repeatedly, each time until it is acknowledged. Returns the number of retries. */
 async function countUp(endpoints: readonly Address[], random: SeededRandom): Promise<number> {
   const clients = await Promise.all(
     endpoints.map((endpoint) => openClient({ endpoints: [endpoint], repeatableMs: REPEATABLE_MS })),
@@ -96,7 +96,7 @@ async function countUp(endpoints: readonly Address[], random: SeededRandom): Pro
       for (;;) {
         const refusal = await increment(random.pick(clients), requestId);
         if (refusal === undefined) break;
-        // What was surely not applied is asked for anew, what is unknown under the same id: at another node, perhaps.
+        // A request that was not applied gets a new id. One of unknown outcome keeps its id, perhaps at another node.
         if (requestId === undefined && refusal.failure.outcome === "unknown") requestId = refusal.requestId;
         repeats += 1;
       }

@@ -9,7 +9,7 @@ import { type Ended, runProgram } from "./programs.ts";
 /** Three nodes, n1 to n3, with keys, as processes on loopback; all of it is in one directory. */
 export class EncryptedCluster {
   readonly endpoints: readonly Address[];
-  /** Of the admin that it was made with. */
+  /** Belongs to the admin that the cluster was created with. */
   readonly keyFile: string;
   readonly #directory: string;
   readonly #daemons = new Map<string, ChildProcess>();

@@ -64,7 +64,7 @@ t.test(
   async (t) => {
     await cluster.kill("n3");
     await falsify(join(dir, "n3"));
-    // It may end before it has answered anybody.
+    // It may end before it has answered any request.
     await cluster.restart("n3").catch(() => undefined);
     for (let at = 0; at < 3; at++) await client.modify("n", { op: "incr" });
     const address = present(cluster.addresses()[2], "n3 has an address");

@@ -53,7 +53,7 @@ t.test("signals end what does not listen for them, as outside of a container", o
     const ended = waiting.ended.finally(() => {
       isOver = true;
     });
-    // Those that come before the program runs are lost.
+    // A signal that arrives before the program runs is lost.
     while (!isOver) {
       waiting.signal(signal as keyof typeof statuses);
       await sleep(50);

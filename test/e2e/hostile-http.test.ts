@@ -19,7 +19,7 @@ const set = (heads: string, body = "") => `POST /kv/set?key=a HTTP/1.1\r\n${HOST
 const entries = (count: number) =>
   JSON.stringify(Object.fromEntries(Array.from({ length: count }, (_, index) => [`k${index}`, ""])));
 
-/** What is sent, the status that is documented for it, and what the answer has to say. */
+/** The request, its documented status, and a pattern for the answer. */
 const HOSTILE: Readonly<Record<string, readonly [sent: string, status: number, says: RegExp]>> = {
   "a percent without digits in the query": [get("/kv/get?key=%zz"), 400, /two hexadecimal digits/],
   "a percent without digits in the path": [get("/v1/kv/%zz"), 400, /two hexadecimal digits/],

@@ -9,7 +9,7 @@ import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.
 import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 import { withDirectory } from "./with-cluster.ts";
 
-/** By then every node goes by what has changed among the principals. */
+/** Every node applies a change of the principals within this time. */
 const KNOWN_MS = 1_100;
 
 interface Told {
@@ -66,7 +66,7 @@ t.test(
         const verifier = verifierOf(made);
         t.match(await ask(`${first}/kv/get?key=app/k`, token), { status: 401 }, "nobody has let it in yet");
         await client.createPrincipal("web", { role: "read-write", prefix: "app/", verifier });
-        // Whoever has just looked the principals up may go by them for a second.
+        // A node caches the principals for a second.
         await sleep(KNOWN_MS);
         for (const url of urls) {
           t.match(await ask(`${url}/kv/set?key=app/k&value=1`, token, "POST"), { status: 200 }, url);

@@ -29,7 +29,7 @@ t.test(
         status: 200,
       });
 
-      // Nobody keeps the first one's lease alive: it ends while the second one waits at another node.
+      // The first lease is not kept alive: it expires while the second client waits at another node.
       const { json: granted } = await ask("POST", `${second}/v1/leases?${PATIENCE}`, { ttl: "10m" });
       const claim = { lease: granted["id"], value: "second", wait: "60s" };
       const next = await ask("POST", `${second}/v1/locks/app/job?${PATIENCE}`, claim);
@@ -48,7 +48,7 @@ t.test(
       });
       t.equal(written.status, 200);
 
-      // Whoever goes away while it waits leaves no place behind.
+      // A client that disconnects while it waits leaves the queue.
       const leaving = new AbortController();
       const { signal } = leaving;
       const waiting = ask("POST", `${third}/v1/locks/app/job`, { ttl: "10m", wait: "60s" }, { signal });

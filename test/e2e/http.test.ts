@@ -84,7 +84,7 @@ t.test(
         return { status: answer.status, replayed, json: (await answer.json()) as object };
       };
       const once = await incr(first, "a");
-      // On a slow machine the node itself may have had to repeat it, and then it says so at once.
+      // On a slow machine the node may have repeated the request itself, and then reports that in the first answer.
       t.match(once, { status: 200, json: { old: null, new: "1" } });
       for (const url of [...others, first]) t.same(await incr(url, "a"), { ...once, replayed: "true" });
       t.match(await incr(others[0] ?? "", "b"), { status: 200, json: { new: "2" } });
@@ -92,7 +92,7 @@ t.test(
       t.equal((await fetch(`${others[1]}/kv/set?key=n&value=9`, body)).status, 422);
       t.match(await (await fetch(`${first}/kv/get?key=n`)).json(), { value: "2" });
 
-      // At any of them, an ETag means the same.
+      // An ETag means the same at every node.
       const put = async (url: string, headers: Record<string, string>) =>
         (await fetch(`${url}/v1/kv/a%2Fb`, { method: "PUT", body: "x", headers })).status;
       t.equal(await put(first, { "If-None-Match": "*" }), 201);

@@ -6,11 +6,11 @@ import type { Client } from "../../src/client/client.ts";
 import { withCluster } from "./with-cluster.ts";
 
 const CHANGES = 20_000;
-/** After so many the memory of a node stays as it is. */
+/** The memory of a node is steady after this many puts. */
 const CHANGES_BEFORE = 60_000;
 const CHANGES_OF_A_PUT = 100;
 const VALUE = "v".repeat(2_000);
-/** Of the 40 MB that are made while nobody reads. */
+/** The share that a node may hold of the 40 MB that are written while the watcher does not read. */
 const MIB_KEPT_MAX = 24;
 const MIB = 1024 * 1024;
 const DESCRIPTORS_MORE_MAX = 2;
@@ -21,7 +21,7 @@ t.test(
   async (t) => {
     await withCluster(async (cluster, client) => {
       const [node] = cluster.list();
-      // What the node needs for such a load anyway is there before it is measured.
+      // Warm up, so that the memory for the load itself is allocated before the measurement.
       await change(client, "before/", CHANGES_BEFORE);
       const stream = await opened(`${node?.url}/v1/watch?prefix=w/`);
       const before = usageOf(node?.pid ?? 0);
@@ -43,7 +43,7 @@ t.test(
   },
 );
 
-/** So many puts, a hundred at a revision. Gives back the first revision. */
+/** Puts keys, a hundred for each revision. Returns the first revision. */
 async function change(client: Client, prefix: string, count: number): Promise<number> {
   let first = 0;
   for (let done = 0; done < count; done += CHANGES_OF_A_PUT) {

@@ -8,7 +8,7 @@ import { withCluster } from "./with-cluster.ts";
 const TTL_MS = 2_000;
 /** How much earlier than by this process's clock a key may go: cluster time runs at most 1 % fast, in whole ms. */
 const EARLY_MS_MAX = TTL_MS * 0.01 + 1;
-/** Whoever leads is found within this, and what is due ended, on however busy a machine. */
+/** An upper bound for electing a leader and expiring what is due, even on a busy machine. */
 const LATE_MS_MAX = 30_000;
 const PATIENCE_MS = 30_000;
 
@@ -24,14 +24,14 @@ t.test(
   async (t) => {
     await withCluster(async (cluster, client) => {
       for (const fault of FAULTS) {
-        const outlived = fault === "return" ? await pauseLeader(cluster, client) : undefined;
+        const stale = fault === "return" ? await pauseLeader(cluster, client) : undefined;
         const askedMs = performance.now();
         const { leaseId } = await client.grantLease({ ttlMs: TTL_MS, timeoutMs: PATIENCE_MS });
         await client.put(`leased ${fault}`, "1", { leaseId, timeoutMs: PATIENCE_MS });
         await client.put(`timed ${fault}`, "1", { ttlMs: TTL_MS, timeoutMs: PATIENCE_MS });
         const putMs = performance.now();
         const leader = fault === "none" ? undefined : await servingLeader(cluster);
-        if (outlived !== undefined) cluster.resume(outlived);
+        if (stale !== undefined) cluster.resume(stale);
         if (leader !== undefined) await (fault === "pause" ? cluster.pause(leader) : cluster.kill(leader));
         for (const key of [`leased ${fault}`, `timed ${fault}`]) {
           const goneMs = await untilGone(client, key);
@@ -49,7 +49,7 @@ t.test(
   },
 );
 
-/** Stops the leader for so long that another one serves; its name. */
+/** Pauses the leader until another node leads. Returns the name of the paused one. */
 async function pauseLeader(cluster: DevCluster, client: Client): Promise<string> {
   const name = await servingLeader(cluster);
   cluster.pause(name);

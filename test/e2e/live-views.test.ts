@@ -14,10 +14,10 @@ const times = (text: string, part: string): number => text.split(part).length - 
 t.test("live views on a terminal", { skip, timeout: 300_000 }, async (t) => {
   await withCluster(async (cluster, client) => {
     const environment = { KVD_ENDPOINTS: cluster.endpoints().join(",") };
-    // A shell with jobs, as somebody sits at it.
+    // An interactive shell with job control.
     const terminal = new PseudoTerminal(["bash", "--norc", "--noprofile", "-i"], environment);
     const atPrompt = async (): Promise<string> => PROMPT.exec(await terminal.until(PROMPT))?.[1] ?? "";
-    /** What the terminal is set to. */
+    /** The settings of the terminal. */
     const settings = async (): Promise<string> => {
       terminal.type("stty -a\r");
       return terminal.until(PROMPT);
@@ -48,7 +48,7 @@ t.test("live views on a terminal", { skip, timeout: 300_000 }, async (t) => {
           })();
           terminal.type(`${KVADM} top\r`);
           await terminal.until(/n1 leads|n2 leads/);
-          // Of the second look on there are rates.
+          // Rates appear from the second sample on.
           const shown = await terminal.until(/slots\/s chosen[\s\S]*WRITE\/S[\s\S]*q quit/);
           t.match(shown, /\nn1 +(?:leader|follower) +[\d.k]+ /);
           terminal.type("s");
@@ -67,7 +67,7 @@ t.test("live views on a terminal", { skip, timeout: 300_000 }, async (t) => {
         },
       );
 
-      await t.test("top prints so many tables, or objects, where nobody sits", async (t) => {
+      await t.test("without a terminal, top prints the given number of tables or objects", async (t) => {
         terminal.type(`${KVADM} top -n 2 --period 200ms | cat\r`);
         const printed = await terminal.until(PROMPT);
         t.equal(times(printed, "WRITE/S"), 2);

@@ -40,7 +40,7 @@ t.test(
 const CONTENDERS = 10;
 const ROUNDS = 3;
 
-/** Goes in and out, under the fence: only one at a time can be in. */
+/** Enters and leaves the critical section under the fence. */
 async function goThrough(client: Client, lock: Lock): Promise<"done" | "overlap" | "fenced"> {
   const { fence, leaseId } = lock;
   const me = `${lock.token}`;

@@ -34,7 +34,7 @@ function node(cluster: DevCluster, name: string) {
 }
 
 t.test(
-  "a cluster grows from one node to five and shrinks to three under load, whoever leads or is killed",
+  "a cluster grows from one node to five and shrinks to three under load, whichever node leads or is killed",
   { timeout: 600_000 },
   async (t) => {
     await withDirectory(async (directory) => {
@@ -46,7 +46,7 @@ t.test(
         await grow(cluster, client, "n3");
         t.same(await voters(client), ["n1", "n2", "n3"]);
 
-        // Whoever leads dies while n4 is on its way to its vote, and n5 joins meanwhile.
+        // The leader dies while n4 is becoming a voter, and n5 joins meanwhile.
         await cluster.join("n4");
         const killed = await servingLeader(cluster);
         await cluster.kill(killed);

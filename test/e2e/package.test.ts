@@ -46,7 +46,7 @@ t.test("what npm packs works in an empty folder, without a registry", { timeout:
     const env = { ...Object.fromEntries(inherited), npm_config_cache: join(folder, "cache") };
     const run = (program: string, args: readonly string[], more = {}) =>
       execFileSync(program, args, { cwd: folder, env: { ...env, ...more }, encoding: "utf8" });
-    // What runs this test is built.
+    // No scripts: the build that runs this test is up to date.
     const packed = run("npm", ["pack", process.cwd(), "--ignore-scripts", "--silent"]).trim();
     const installed = spawnSync("npm", ["install", "--offline", "--no-audit", packed], {
       cwd: folder,

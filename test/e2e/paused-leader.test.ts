@@ -13,7 +13,7 @@ t.test("a leader that was paused never answers with an old value", { timeout: 30
     const writer = await openClient({ endpoints: cluster.addresses() });
     try {
       for (let round = 1; round <= 3; round++) {
-        // Under a lease the leader asks nobody: then it is the clock that must tell it.
+        // Under a lease the leader asks no other node, so only its clock can tell it that it is stale.
         if (round === 2) await writer.operator.setLeaderLease(250);
         await writer.put("paused", `${round} before`);
         const leader = await servingLeader(cluster);

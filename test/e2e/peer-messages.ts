@@ -9,7 +9,7 @@ import { decodePeer } from "../../src/wire/peer-codec.ts";
 
 const protection = new ChecksumProtection(new SystemCrypto());
 
-/** What members say to each other in one datagram: its messages in one piece, in order. */
+/** The unfragmented messages between members in one datagram, in order. */
 export function peerMessages(datagram: Uint8Array): readonly Message[] {
   const packet = protection.open(datagram);
   if (packet === undefined || datagram[PACKET_OFFSET.type] !== PACKET_TYPE.data) return [];

@@ -32,7 +32,7 @@ async function withPrompt(
   });
 }
 
-t.test("somebody who sits at a terminal is served well", { skip, timeout: 300_000 }, async (t) => {
+t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) => {
   await withPrompt(async (terminal, historyFile, environment) => {
     const enter = async (line: string): Promise<string> => {
       terminal.type(`${line}\r`);
@@ -82,7 +82,7 @@ t.test("somebody who sits at a terminal is served well", { skip, timeout: 300_00
       await terminal.until(PROMPT);
     });
 
-    await t.test("Ctrl-C cancels the command alone", async (t) => {
+    await t.test("Ctrl-C cancels only the command", async (t) => {
       terminal.type("wait never\r");
       await terminal.until(/wait never\r\r\n/);
       terminal.type("\x03");

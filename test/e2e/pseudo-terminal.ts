@@ -49,7 +49,7 @@ export function noPseudoTerminalReason(): string | undefined {
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
 const CONTROL = /\x1b(?:\[[0-9;?]*[A-Za-z]|[78])/g;
 
-/** A program in a pseudo-terminal, as somebody who sits there sees it and types into it. */
+/** A program in a pseudo-terminal, as its user sees it. */
 export class PseudoTerminal {
   readonly #bridge: ChildProcess;
   readonly #ended: Promise<number | null>;
@@ -80,7 +80,7 @@ export class PseudoTerminal {
     this.#bridge.stdin?.write(text);
   }
 
-  /** What was shown since the last `until`, without control sequences, once `pattern` is in it. Rejects after `timeoutMs`. */
+  /** Waits for `pattern`, and returns the output since the last call without control sequences. Rejects after `timeoutMs`. */
   async until(pattern: RegExp, timeoutMs = 60_000): Promise<string> {
     const endMs = performance.now() + timeoutMs;
     for (;;) {

@@ -1,8 +1,8 @@
 import { connect } from "node:net";
 
-/** What came back over a connection until it was closed, or nothing came for a while. */
+/** The bytes that came back until the connection closed or went quiet. */
 export interface RawAnswer {
-  /** Of the first answer; 0 when there was none. */
+  /** The status of the first answer; 0 without one. */
   readonly status: number;
   /** Everything, heads included. */
   readonly text: string;

@@ -59,7 +59,7 @@ async function countAt(client: Client, writer: number): Promise<number> {
   return Number(new TextDecoder().decode(record?.value));
 }
 
-/** Of the two files that hold everything. */
+/** Covers the two files that hold all data. */
 function fingerprintOf(path: string): string {
   const hash = createHash("sha256");
   for (const file of ["log", "state-1"]) hash.update(readFileSync(join(path, file, "data.mdb")));

@@ -10,7 +10,7 @@ import { withDirectory } from "./with-cluster.ts";
 
 const WRITERS = 16;
 
-/** Puts that never end, until they are told to. */
+/** Puts keys until it is stopped. */
 class Load {
   #isStopping = false;
   readonly #running: Promise<unknown>;
@@ -30,7 +30,7 @@ class Load {
   }
 }
 
-/** Kills the node and waits until the others' logs begin above all that it has learned; where that is. */
+/** Kills the node and waits until the other logs begin above all that it has learned. Returns that slot. */
 async function leaveBehind(client: Client, cluster: DevCluster, name: string): Promise<number> {
   const before = (await statusOf(client, cluster, name))?.chosen ?? 0;
   await cluster.kill(name);
@@ -51,7 +51,7 @@ async function caughtUp(client: Client, cluster: DevCluster, name: string): Prom
 }
 
 t.test(
-  "a node that no log reaches is given a snapshot under load, whoever is killed meanwhile",
+  "a node that no log reaches is given a snapshot under load, whichever node is killed meanwhile",
   { timeout: 600_000 },
   async (t) => {
     await withDirectory(async (directory) => {

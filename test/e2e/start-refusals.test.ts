@@ -12,7 +12,7 @@ import { FORMAT_KEY, LOG_TABLES } from "../../src/storage/schema.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";
 
-/** What an operator sees: one line, and an exit status that says whether a restart can help. */
+/** An operator sees one line, and an exit status that says whether a restart can help. */
 async function refused(
   t: Test,
   args: readonly string[],

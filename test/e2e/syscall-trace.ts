@@ -1,4 +1,4 @@
-/** What a node's system calls tell of its socket and its log. */
+/** A system call of a node that concerns its socket or its log. */
 export type TracedCall =
   | { readonly kind: "received"; readonly datagram: Uint8Array }
   | { readonly kind: "sent"; readonly datagram: Uint8Array }
@@ -9,7 +9,7 @@ export type TracedCall =
   /** The meta page, written through a descriptor that is synchronous by itself, is on disk. */
   | { readonly kind: "meta-written" };
 
-/** What strace must be told so that `parseTrace` understands it; the process and the output file come after it. */
+/** The options of strace that `parseTrace` needs. The process and the output file follow them. */
 export const STRACE_ARGUMENTS: readonly string[] = [
   "-f",
   "-y",

@@ -90,7 +90,7 @@ class Load {
 
 type Told = Exclude<WatchEvent, { kind: "progress" }>;
 
-/** A client of its own that begins at one node, and what it is told meanwhile. */
+/** A watcher with its own client, which starts at one node and collects its events. */
 class Watcher {
   readonly name: string;
   readonly first: number;
@@ -125,7 +125,7 @@ class Watcher {
     return revision >= this.first && (one === undefined ? name.startsWith(`${prefix}`) : name === one);
   }
 
-  /** All that it was told until it had heard of all up to `revision`. */
+  /** Waits until the watcher has reached `revision`, and returns its events. */
   async upTo(revision: number): Promise<readonly Told[]> {
     this.#awaited = revision;
     if (this.#reached >= revision) this.#watch.close();

@@ -128,7 +128,7 @@ async function isCaughtUp({ receiver, cluster, client }: Transfer): Promise<bool
 /** Waits until a leader serves, and returns its name. */
 async function nameOfLeader({ cluster, client }: Transfer): Promise<string> {
   return until(
-    "somebody leads",
+    "a node leads",
     async () => {
       const all = await Promise.all(cluster.list().map(({ id }) => statusOf(client, cluster, id)));
       return all.find((status) => status?.role === "leader" && status.serving)?.name;
@@ -183,7 +183,7 @@ function mib(bytes: number): string {
 /** Chooses a node that does not lead, and opens a client to observe the cluster. */
 export async function chooseReceiver(cluster: DevCluster): Promise<Transfer> {
   const leader = await servingLeader(cluster);
-  const receiver = present(cluster.list().find(({ id }) => id !== leader)?.id, "somebody does not lead");
+  const receiver = present(cluster.list().find(({ id }) => id !== leader)?.id, "there is a follower");
   return {
     receiver,
     cluster,

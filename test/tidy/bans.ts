@@ -4,7 +4,7 @@ import { lineAt, visibleText } from "./source-text.ts";
 export interface Ban {
   readonly name: string;
   readonly pattern: RegExp;
-  /** What to do instead. */
+  /** The alternative to suggest. */
   readonly instead: string;
   /** Folders of src/ where it may stand. Absent: nowhere. */
   readonly allowedIn?: readonly string[];
@@ -12,9 +12,9 @@ export interface Ban {
   readonly bannedIn?: readonly string[];
 }
 
-/** Where kvd meets the machine; the rest is told the time, and draws chance from a seam. */
+/** The folders that touch the machine. All others get time and randomness through seams. */
 const MACHINE = ["io", "dev", "cli"];
-/** Where a finished write, a datagram and a tick are all inputs: no microtask may hide an order. */
+/** The pure folders: every event is an input, so no microtask may hide an order. */
 const PURE = ["base", "paxos", "kv", "transport"];
 
 export const BANS: readonly Ban[] = [

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { importsOf } from "./imports.ts";
 import type { SourceFile } from "./source-files.ts";
 
-/** What one folder of src/ may name. Its own folder is always allowed. */
+/** The imports that one folder of src/ may have. Its own folder is always allowed. */
 interface Row {
   /** Other folders of src/, whole. */
   readonly folders: readonly string[];
@@ -81,7 +81,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   gateway: {
     folders: ["base", "kv", "client"],
-    // What a token is, and what is derived from it.
+    // The format of a token, and the keys derived from it.
     files: ["src/io/principal-token.ts"],
     outside: [
       "fastify",

@@ -1,4 +1,4 @@
-/** What of a source text a scan wants to see; the rest is blanked, so that offsets and lines stay true. */
+/** The part of a source text that a scan sees. The rest is blanked, so offsets and lines stay valid. */
 export type Visible = "code-and-strings" | "code";
 
 type Mode =
@@ -41,7 +41,7 @@ function regexpEnd(text: string, at: number, seen: string): number | undefined {
 
 /**
  * The text with comments and regular expressions blanked, and, for "code", the inside of strings too.
- * What stands in `${}` of a template is code.
+ * The inside of `${}` in a template counts as code.
  */
 export function visibleText(text: string, visible: Visible): string {
   const modes: Mode[] = [{ kind: "code", braces: 0 }];

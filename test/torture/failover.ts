@@ -89,7 +89,7 @@ export async function servingLeader(cluster: DevCluster): Promise<string> {
       }
       await sleep(50);
     }
-    throw new Error("nobody leads");
+    throw new Error("no node leads");
   } finally {
     client.close();
   }

@@ -72,7 +72,7 @@ export class NodeCaller {
   mutate(identity: RequestId, operation: Operation, timeoutMs: number): Promise<Reply> {
     const command = encodeCommand({ ...identity, acknowledged: 0 }, operation);
     return this.ask(
-      (id, patience) => ({ kind: "mutate", id, timeoutMs: patience, command, forwarded: false }),
+      (id, leftMs) => ({ kind: "mutate", id, timeoutMs: leftMs, command, forwarded: false }),
       timeoutMs,
       true,
     );
@@ -85,10 +85,10 @@ export class NodeCaller {
   ): Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }> {
     const bytes = new TextEncoder().encode(key);
     const consistency: Consistency = { level: "linearizable" };
-    const request = (id: number, patience: number): Request => ({
+    const request = (id: number, leftMs: number): Request => ({
       kind: "get",
       id,
-      timeoutMs: patience,
+      timeoutMs: leftMs,
       key: bytes,
       consistency,
     });
@@ -119,7 +119,7 @@ export class NodeCaller {
         keysOnly: false,
         consistency,
       } as const;
-      const { body } = await this.ask((id, patience) => ({ ...page, id, timeoutMs: patience }), timeoutMs);
+      const { body } = await this.ask((id, leftMs) => ({ ...page, id, timeoutMs: leftMs }), timeoutMs);
       if (body.kind !== "range") throw new Error(`a range was answered by ${body.kind}`);
       yield body.items;
       const last = body.items.at(-1);

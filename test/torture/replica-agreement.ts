@@ -9,7 +9,7 @@ export interface ReplicaState {
 
 /**
  * The state is a function of the applied slots. So all nodes that have applied equally many, now or later,
- * have the same revision and as many keys. This finds a replica that has diverged even if nobody reads from
+ * have the same revision and as many keys. This finds a replica that has diverged even if no client reads from
  * it.
  */
 export class ReplicaAgreement {

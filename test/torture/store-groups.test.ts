@@ -10,7 +10,7 @@ t.test(
     t.same(groups.takeRetired(), []);
     const second = groups.begin(0);
     t.not(second, first);
-    t.same(groups.takeRetired(), [], "somebody still waits for an answer");
+    t.same(groups.takeRetired(), [], "a client still waits for an answer");
     t.same(groups.names, [first, second]);
     groups.ended(first, false);
     t.same(groups.takeRetired(), [first]);

@@ -204,7 +204,7 @@ export class Torture {
     await Promise.all(gone);
   }
 
-  /** Finds a node that ended though nobody killed it. */
+  /** Finds a node that ended without being killed. */
   #endedByItself(): Violation | undefined {
     const ended = this.#cluster.list().find(({ state }) => state !== "running");
     if (ended === undefined) return undefined;

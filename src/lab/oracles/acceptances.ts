@@ -31,7 +31,7 @@ export interface ProposalSeen {
 }
 
 /**
- * Keeps every proposal of every ballot, and every acceptance that any disk ever held. They alone decide what
+ * Keeps every proposal of every ballot, and every acceptance that any disk ever held. Only these decide what
  * is chosen, whatever the members believe. Checks I1, I5, I7 and I9.
  * Source: Lamport 2001, "Paxos Made Simple", 2.2 (P2, P2c).
  */
@@ -114,7 +114,7 @@ export class Acceptances {
     return this.#chosenBallots.has(ballot);
   }
 
-  /** Forgets the slots below `floor`, which nobody will ask for again. */
+  /** Forgets the slots below `floor`, which no member will ask for again. */
   forgetBelow(floor: Slot): void {
     for (let at = this.#floor; at < floor; at = slot(at + 1)) this.#slots.delete(at);
     if (floor > this.#floor) this.#floor = floor;

@@ -70,7 +70,7 @@ interface Removal<One> {
 
 /**
  * Drops one operation after the other. A read may always go, since it changes nothing. A write may go when
- * nobody has seen its effect: then everything but the failed answer can be explained without it.
+ * no client has seen its effect: then everything but the failed answer can be explained without it.
  */
 function dropNeedless<One>(operations: readonly One[], removal: Removal<One>): readonly One[] {
   let kept = operations;

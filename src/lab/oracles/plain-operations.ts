@@ -99,7 +99,8 @@ export function roomOf(batch: Batch): number {
   return batch.commands.reduce((room, { operation }) => room - keysMaxOf(operation), SLOT_KEYS_MAX);
 }
 
-function keysMaxOf(operation: Operation): number {
+/** How many keys an operation changes at most. */
+export function keysMaxOf(operation: Operation): number {
   switch (operation.kind) {
     case "put":
     case "delete":

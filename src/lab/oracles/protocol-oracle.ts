@@ -97,7 +97,7 @@ export class ProtocolOracle {
       () => `${track.name} shows ${view.chosen} and has told of ${track.learned}`,
     );
     for (const { id, index: readAt } of effects.reads) this.#onReadIndex(track, `${id}`, readAt);
-    // An index that this node got from the leader at its request is good, whoever leads when it arrives.
+    // An index that this node got from the leader at its request stays valid when the leader changes.
     const isAsked = input.kind === "received" && input.message.kind === "read-index-reply";
     const isGiven = !isAsked && effects.reads.some((read) => read.index !== undefined);
     if (view.serving || (view.role === "leader" && isGiven)) this.#demandOwnEntry(track, view.ballot);
@@ -295,7 +295,7 @@ export class ProtocolOracle {
   #demandOwnEntry(track: MemberTrack, ballot: Ballot): void {
     demand(
       this.#acceptances.hasChosen(ballot),
-      "I30 an own entry is chosen before anybody is served",
+      "I30 an own entry is chosen before any request is served",
       () => `${track.name} serves at ${formatBallot(ballot)}, which has chosen nothing`,
     );
   }

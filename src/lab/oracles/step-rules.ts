@@ -69,12 +69,12 @@ function checkHandOver(track: MemberTrack, { effects, input, nowMs }: Step): voi
       input.kind === "received" &&
         input.from === notice.target &&
         (told?.progress.writeAgeMs ?? Number.POSITIVE_INFINITY) * 2 < notice.writeAgeMs,
-      "office goes to a quicker disk",
+      "leadership goes to a faster disk",
       () => `${track.name} hands over to n${notice.target}, which has not told that its disk keeps up`,
     );
     demand(
       nowMs - track.leadershipMovedMs >= LEADERSHIP_STAYS_MS,
-      "office stays for a minute",
+      "leadership stays for a minute",
       () => `${track.name} hands over again, ${nowMs - track.leadershipMovedMs} ms after the last hand-over`,
     );
     track.leadershipMovedMs = nowMs;
@@ -111,7 +111,7 @@ function checkMessage(track: MemberTrack, { view }: Step, message: Message): voi
     case "heartbeat-ack":
       demand(
         message.ballot >= track.promised,
-        "I6 nobody is followed below the promise",
+        "I6 no leader is followed below the promise",
         () =>
           `${track.name} follows ${formatBallot(message.ballot)}, promised ${formatBallot(track.promised)}`,
       );

@@ -29,7 +29,7 @@ export class KeyRing {
   #made = 0;
   #retired: string[] = [];
 
-  /** `hotKeys` keys belong to everybody, and get the share `hotShare` of the writes. */
+  /** `hotKeys` keys are shared by all clients, and get the share `hotShare` of the writes. */
   constructor(writers: readonly string[], hotKeys = 0, hotShare = 0) {
     this.#hotShare = hotKeys > 0 ? hotShare : 0;
     this.#owners = hotKeys > 0 ? [...writers, EVERYBODY] : writers;

@@ -7,13 +7,13 @@ export interface Workload {
   /** Requests per second of all workers together, as long as they are answered at once. */
   readonly ratePerSecond: number;
   readonly readShare: number;
-  /** The number of keys that everybody writes, and their share of all writes. */
+  /** The number of keys that all clients write, and their share of all writes. */
   readonly hotKeys: number;
   readonly hotShare: number;
   /** How many programs watch, besides everything else. */
   readonly watchers: number;
   /**
-   * The chance that a request is one of the many kinds, on the keys that everybody changes by all of them.
+   * The chance that a request is one of the many kinds, on the keys that all clients share.
    */
   readonly mixedChance: number;
   /** How often each kind is drawn, in relation to the others. */

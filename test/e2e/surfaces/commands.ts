@@ -74,8 +74,8 @@ class Commands {
     const form = ["-o", verb === "range" ? "jsonl" : "json"];
     // Options go after a sub-verb and before `--`.
     const depth = verb === "lease" ? 1 : 0;
-    const patience = ["--timeout", "30s", "--endpoints", endpoint];
-    const argv = [verb, ...words.slice(0, depth), ...form, ...patience, ...more];
+    const where = ["--timeout", "30s", "--endpoints", endpoint];
+    const argv = [verb, ...words.slice(0, depth), ...form, ...where, ...more];
     const status = await runProgram(KVCLI, [...argv, ...words.slice(depth)], terminal);
     const shown = terminal.stdout.trim() === "" ? terminal.stderr : terminal.stdout;
     return { status, lines: jsonLines(shown) };
