@@ -7,7 +7,7 @@ import * as membershipStep from "../../src/paxos/membership-step.ts";
 import { PhaseTwo } from "../../src/paxos/phase-two.ts";
 import type { QuorumSystem } from "../../src/paxos/quorum.ts";
 import { MemoryStorage } from "../../src/storage/memory-storage.ts";
-import { explorer, type Mutant, SWARM } from "./mutant.ts";
+import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
 /** Rules of founding a cluster and of changing its members. */
@@ -76,9 +76,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     name: "node-id-given-again",
     breaks: "a new member does not use up its id",
     invariants: [35],
-    detectors: [SWARM],
+    detectors: [testFile("paxos/membership-step")],
     apply() {
-      override(membershipStep, "isStep", () => (current, entry) => entry.replaces === current.epoch);
       override(membershipStep, "withLearner", (add) => (current, ...rest) => ({
         ...add(current, ...rest),
         nextNodeId: current.nextNodeId,
