@@ -5,6 +5,8 @@ import { type KeyAccess, keyAccess } from "./key-access.ts";
 import type { KeyInterval } from "./key-record.ts";
 import type { Role } from "./principal.ts";
 
+const ADVICE = "ask an admin for a key that allows it (kvadm key create)";
+
 /** A principal's id and permissions. */
 export interface Rights {
   readonly id: string;
@@ -26,9 +28,9 @@ export function keyRefusal(rights: Rights, { access, start, end }: KeyAccess): s
   const { id, role, prefix } = rights;
   if (role === undefined) return strangerRefusal(rights);
   if (access === "write" && role === "read-only")
-    return `principal ${id} is read-only: this takes the role read-write`;
+    return `principal ${id} is read-only: this takes the role read-write; ${ADVICE}`;
   if (isWithin(prefix, { start, end })) return undefined;
-  return `principal ${id} may touch only keys that start with ${shown(prefix)}, and this request reaches others`;
+  return `principal ${id} may touch only keys that start with ${shown(prefix)}, and this request reaches others; ${ADVICE}`;
 }
 
 /** Why a principal may not manage the cluster. An admin with a prefix may not. */
@@ -36,7 +38,7 @@ export function adminRefusal(rights: Rights): string | undefined {
   const { id, role, prefix } = rights;
   if (role === "admin" && prefix.length === 0) return undefined;
   if (role === undefined) return strangerRefusal(rights);
-  return `principal ${id} is no admin of the whole cluster: this takes the role admin, and no prefix`;
+  return `principal ${id} is no admin of the whole cluster: this takes the role admin, and no prefix; ${ADVICE}`;
 }
 
 /** Why a principal may not have this done. Leases are no keys: see `narrowed`. */

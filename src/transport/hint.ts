@@ -22,7 +22,7 @@ export function hintText(detail: Uint8Array): string {
     case HINT.plainOnly:
       return "takes plain links only, for its data directory has no keys: connect without a key";
     case HINT.clusterKey:
-      return "has another cluster key: it belongs to another cluster, or the key was changed while one of the two was away";
+      return "has another cluster key: it belongs to another cluster, or the key was rotated while one of the two was away; stop the node that `kvadm member ls` lacks";
     case HINT.nodeKey:
       return "does not have the key that the membership names for it: another node answers there, or its key was replaced; `kvadm member ls` shows who is where";
     case HINT.unknownPrincipal:

@@ -76,6 +76,7 @@ t.test(
     t.match(await kvadm(`key create --id reader --role read-only --out ${reader}`), { status: 0 });
     t.match(await kvcli(`--key-file ${reader} get a`), { status: 0 });
     t.match(await kvcli(`--key-file ${reader} put a 2`), { status: 5, stderr: /reader.*read-only/ });
+    t.match(await kvadm("key revoke admin"), { status: 8, stderr: /last admin.*key rotate admin/ });
     t.match(await kvadm("key revoke reader"), { status: 0 });
     t.match(await kvcli(`--key-file ${reader} get a`), { status: 5, stderr: /it was revoked/ });
   },

@@ -1,4 +1,4 @@
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { REPOSITORY } from "../tidy/source-files.ts";
@@ -19,8 +19,13 @@ function removeGroups(directory: string): void {
   rmdirSync(directory);
 }
 
+function noBootReason(): string | false {
+  const isMissing = spawnSync("systemd-nspawn", ["--version"]).error !== undefined;
+  return isMissing && "systemd-nspawn is missing: apt-get install systemd-container";
+}
+
 async function main(): Promise<number> {
-  const reason = IS_ROOT ? noHostNetworkReason() || NO_CAPTURE : "it takes root";
+  const reason = IS_ROOT ? noHostNetworkReason() || NO_CAPTURE || noBootReason() : "it takes root";
   if (reason !== false) {
     console.error(`npm run hosts: ${reason}`);
     return 2;

@@ -1,6 +1,10 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { readPrivateFile } from "../../io/private-file.ts";
 import type { NodeKeys } from "../../node/access/node-keys.ts";
 import type { Member } from "../../paxos/membership.ts";
+import { NOTHING_THERE_ADVICE } from "../../storage/data-directory-error.ts";
+import { LOG_DIRECTORY } from "../../storage/schema.ts";
 import { secretsPath } from "../../storage/secrets-file.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
@@ -15,8 +19,11 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
   const path = secretsPath(directory);
   if (path === undefined) {
     if (security !== "encrypted") return undefined;
+    const advice = existsSync(join(directory, LOG_DIRECTORY))
+      ? "give its cluster keys with 'kvadm cluster secure'"
+      : NOTHING_THERE_ADVICE;
     throw usageError(
-      `security is not set, and ${directory} has no keys: make it with 'kvd init FILE', of a file that 'kvadm cluster new --out' wrote; ` +
+      `security is not set, and ${directory} has no keys: ${advice}; ` +
         "or say security: plain for a node that serves loopback only",
     );
   }

@@ -5,6 +5,7 @@ import { formatEndpoint, parseEndpoint } from "../../client/endpoint-text.ts";
 import { isLoopback } from "../../client/links.ts";
 import type { Run } from "../program/command.ts";
 import { usageError } from "../program/program-error.ts";
+import { withoutLocalhost } from "./listen-address.ts";
 
 interface Placed {
   readonly name: string;
@@ -20,10 +21,12 @@ export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:POR
 }
 
 /**
- * The address to record for a member. A host name stays a name, which each machine resolves itself, unless it
- * resolves to loopback: then its IP address is recorded.
+ * The address to record for a member. A host name stays a name, which each machine resolves itself, unless the
+ * cluster is plain and it resolves to loopback: then its IP address is recorded.
  */
-export async function memberAddress(address: Address): Promise<Address> {
+export async function memberAddress(address: Address, isEncrypted = false): Promise<Address> {
+  // Debian resolves a machine's own name to 127.0.1.1, which other machines cannot use.
+  if (isEncrypted) return withoutLocalhost(address);
   if (isIP(address.host) !== 0) return address;
   const found = await lookup(address.host, { family: 4 }).catch(() => undefined);
   if (found === undefined || !isLoopback({ host: found.address, port: address.port })) return address;
@@ -37,9 +40,12 @@ export function warnOfUnreachable(run: Run, members: readonly Placed[]): void {
 }
 
 export function unreachableReason(members: readonly Placed[]): string | undefined {
+  const at = ({ name, address }: Placed): string => `${name} at ${formatEndpoint(address)}`;
+  const wildcard = members.find(({ address }) => address.host === "0.0.0.0" || address.host === "::");
+  if (wildcard !== undefined)
+    return `other machines cannot reach ${at(wildcard)}: give its host name or one of its IP addresses`;
   const local = members.find(({ address }) => isLoopback(address));
   if (local === undefined) return undefined;
-  const at = ({ name, address }: Placed): string => `${name} at ${formatEndpoint(address)}`;
   const remote = members.find(({ address }) => !isLoopback(address));
   if (remote !== undefined)
     return `${at(remote)} cannot reach ${at(local)}: only its own machine finds a loopback address`;

@@ -1,4 +1,4 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -21,6 +21,9 @@ const configured = (security?: string) => {
 
 t.test("without keys a node is plain only when that was said", async (t) => {
   t.throws(() => keysOf(configured()), { exitCode: 2, message: /security is not set.* has no keys/ });
+  t.throws(() => keysOf(configured()), /if this node ran before, check that its disk is mounted/);
+  mkdirSync(join(dir, "log"));
+  t.throws(() => keysOf(configured()), /kvadm cluster secure/);
   t.equal(keysOf(configured("plain")), undefined);
   t.equal(keysOf(configured("auto")), undefined);
 });

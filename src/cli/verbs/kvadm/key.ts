@@ -11,6 +11,7 @@ import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { tableText } from "../../program/output.ts";
 import { ProgramError } from "../../program/program-error.ts";
 import type { Json, Result } from "../../program/result.ts";
+import { accessOf } from "../../session/cluster-access.ts";
 import { withClient } from "../../session/session.ts";
 import { createTokenFile, replaceTokenFile, type TokenFile } from "../../settings/token-file.ts";
 import { parseDuration, showDuration } from "../../syntax/duration.ts";
@@ -90,8 +91,23 @@ async function rotate(run: Run): Promise<Result> {
 
 async function revoke(run: Run): Promise<Result> {
   const id = run.args.text("id");
-  const { servedBy } = await withClient(run, (client) => client.revokePrincipal(id));
+  const { servedBy } = await withClient(run, async (client) => {
+    if ((await accessOf(run)).keyFile !== undefined) await refuseLastAdmin(client, id);
+    return client.revokePrincipal(id);
+  });
   return { kind: "key", json: { id, revoked: true, served_by: servedBy }, text: `${id}  revoked\n` };
+}
+
+/** An encrypted cluster without an admin can never change its keys or members again. */
+async function refuseLastAdmin(client: Client, id: string): Promise<void> {
+  const { principals } = await client.principals();
+  const admins = principals.filter(({ role, prefix }) => role === "admin" && prefix.length === 0);
+  if (admins.length !== 1 || admins[0]?.id !== id) return;
+  throw new ProgramError(
+    `${id} is the last admin, and the cluster cannot be managed without one: ` +
+      `run 'kvadm key create --role admin' first, or replace its secret with 'kvadm key rotate ${id}'`,
+    { exitCode: EXIT_CODES.unsafe, code: "unsafe" },
+  );
 }
 
 async function list(run: Run): Promise<Result> {

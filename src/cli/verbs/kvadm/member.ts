@@ -20,7 +20,7 @@ import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { print, printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
 import type { Json, Result } from "../../program/result.ts";
-import { tokenOf } from "../../session/cluster-access.ts";
+import { accessOf, tokenOf } from "../../session/cluster-access.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../settings/cluster-secrets.ts";
 import { formatNodeFile, type NodePlan, plannedMember } from "../../settings/node-file.ts";
@@ -127,7 +127,7 @@ const updateCommand: Command = {
   options: { "dry-run": DRY_RUN },
   examples: [["$0 member update n1 db1.example:7400", "before or after the machine has its new address"]],
   run: async (run) => {
-    const address = await addressOf(run.args.text("address"));
+    const address = await addressOf(run, run.args.text("address"));
     return step(run, { kind: "update", name: run.args.text("name"), address });
   },
 };
@@ -217,7 +217,7 @@ function listKnown(run: Run, surveyed: readonly Surveyed[]): never {
 async function add(run: Run): Promise<ExitCode> {
   const { args } = run;
   const name = args.text("name");
-  const address = await addressOf(args.text("address"));
+  const address = await addressOf(run, args.text("address"));
   const isLearner = args.flag("learner");
   if (isLearner && args.flag("wait"))
     throw usageError("--wait waits for a vote, which --learner does not give");
@@ -331,12 +331,12 @@ async function replace(run: Run): Promise<Result | ExitCode> {
     const isHere = (name: string): boolean => members.some((member) => member.name === name);
     if (!isHere(fresh)) {
       if (!isHere(old)) throw usageError(`no member is called '${old}': there is nothing to replace`);
-      const address = await addressOf(args.text("address"));
+      const address = await addressOf(run, args.text("address"));
       await letIn(run, client, { kind: "add", name: fresh, address, vote: true });
       if (args.flag("dry-run")) return EXIT_CODES.done;
     } else {
       if (args.has("address")) {
-        refuseOtherAddress(memberOfView(view, fresh), await addressOf(args.text("address")));
+        refuseOtherAddress(memberOfView(view, fresh), await addressOf(run, args.text("address")));
       }
       await confirmHalfDone(run, view, { old, fresh });
     }
@@ -369,6 +369,6 @@ async function finishReplacing(
   return resultOf(after, { step: wanted, dryRun });
 }
 
-function addressOf(text: string): Promise<Address> {
-  return memberAddress(typedAddress(text));
+async function addressOf(run: Run, text: string): Promise<Address> {
+  return memberAddress(typedAddress(text), (await accessOf(run)).keyFile !== undefined);
 }
