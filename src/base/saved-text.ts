@@ -101,8 +101,8 @@ function foreignBytes(parts: readonly Uint8Array[], firstLine: number, cause: un
 function foreignReason(line: Uint8Array, at: number): string {
   const byte = (line[at] ?? 0).toString(16).padStart(2, "0");
   const before = new TextDecoder().decode(line.subarray(0, at)).trimStart().slice(-20);
-  const where = before === "" ? "" : ` behind '${before}'`;
-  return `not UTF-8: the byte 0x${byte}${where} is of some older code page; save the text as UTF-8`;
+  const where = before === "" ? "" : ` after '${before}'`;
+  return `not UTF-8: the byte 0x${byte}${where} is from a legacy code page; save the text as UTF-8`;
 }
 
 /**
@@ -164,7 +164,7 @@ function fromUtf16(encoding: Exclude<Encoding, "utf-8">): (piece: Uint8Array, is
     try {
       return ENCODER.encode(decoder.decode(piece, { stream: !isLast }));
     } catch (error) {
-      throw new TextError("not UTF-16, as which it begins; save the text as UTF-8", {
+      throw new TextError("not valid UTF-16, although it starts like it; save the text as UTF-8", {
         line: 1,
         cause: error,
       });

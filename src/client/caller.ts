@@ -64,7 +64,7 @@ export class Caller {
     make: () => Extract<Operation, { kind: Kind }>,
     options: ChangeOptions,
   ): Promise<Extract<Result, { kind: Kind }> & Answered> {
-    objectOf(options, "what each option is named in");
+    objectOf(options, "options");
     const operation = make();
     refuseUnfitChangeOptions(options, operation.kind);
     const reply = await this.#mutate(operation, options);

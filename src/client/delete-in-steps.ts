@@ -77,6 +77,6 @@ function limitOf({ expectedCount, limit, requestId, identity }: DeleteRangeOptio
 function afterSteps(error: unknown, count: number): unknown {
   if (!(error instanceof KvdError)) return error;
   const { failure } = error;
-  const message = `${count} keys are deleted, and then: ${failure.message}; deleting again goes on`;
+  const message = `${count} keys are deleted, and then: ${failure.message}; delete again to continue`;
   return new KvdError({ ...failure, outcome: "unknown", message });
 }

@@ -107,6 +107,6 @@ export class HeldLease {
 }
 
 function unconfirmed(leaseId: number): KvdError {
-  const message = `lease ${leaseId} was not confirmed in its time; it may have ended`;
+  const message = `lease ${leaseId} was not renewed in time; it may have ended`;
   return new KvdError(failure("lease_not_found", "not_applied", message));
 }

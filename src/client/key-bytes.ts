@@ -12,9 +12,9 @@ const HALF_CHARACTER = /\p{Cs}/u;
 export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   if (bytes instanceof Uint8Array) return bytes;
   if (typeof bytes !== "string")
-    throw refused(`a key or value is ${kindOf(bytes)}; hand in text or a Uint8Array`);
+    throw refused(`a key or value is ${kindOf(bytes)}; pass text or a Uint8Array`);
   if (HALF_CHARACTER.test(bytes))
-    throw refused("a key or value has half of a surrogate pair, which has no UTF-8; hand in its bytes");
+    throw refused("a key or value has half of a surrogate pair, which has no UTF-8; pass its bytes");
   return encoder.encode(bytes);
 }
 

@@ -80,7 +80,7 @@ export class Leases {
   async page(options: LeasesOptions): Promise<LeasesPage> {
     refuseUnfit("option", options, READ_NAMES.leases);
     if (this.#owner !== undefined) {
-      const message = `principal ${this.#owner} may touch some keys alone: listing all leases takes one without a prefix`;
+      const message = `principal ${this.#owner} is restricted to a key prefix, and cannot list all leases`;
       throw new KvdError(failure("forbidden", "not_applied", message));
     }
     return this.#page(options, {

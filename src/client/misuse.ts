@@ -19,7 +19,7 @@ const MS_MAX = 2 ** 31 - 1;
  * condition or a TTL. `undefined` counts as absent.
  */
 export function refuseUnfit(what: string, given: unknown, names: Readonly<Record<string, Rule>>): void {
-  const values = objectOf(given, `what each ${what} is named in`);
+  const values = objectOf(given, what === "option" ? "options" : what.replace("part of ", ""));
   for (const name in values) {
     if (!Object.hasOwn(names, name)) throw misuse(unknownText(what, name, names));
     const [rule, value] = [names[name], values[name]];
@@ -65,13 +65,13 @@ function isSignal(value: unknown): boolean {
 export function objectOf(given: unknown, what: string): Readonly<Record<string, unknown>> {
   if (typeof given === "object" && given !== null && !Array.isArray(given))
     return given as Readonly<Record<string, unknown>>;
-  throw misuse(`${what} is an object; this is ${shown(given)}`);
+  throw misuse(`${what} must be an object; this is ${shown(given)}`);
 }
 
 /** A list; throws a `bad_request` for anything else. */
 export function listOf<Item>(given: readonly Item[], what: string): readonly Item[] {
   if (Array.isArray(given)) return given;
-  throw misuse(`${what} is an array; this is ${shown(given)}`);
+  throw misuse(`${what} must be an array; this is ${shown(given)}`);
 }
 
 /** Describes a value for an error message. */

@@ -119,9 +119,9 @@ export function changeOf(modification: Modification): Change {
 
 function decimalOf(number: bigint | number): Uint8Array {
   if (typeof number !== "number" && typeof number !== "bigint")
-    throw misuse(`the argument is of type ${typeof number}; hand in a number or a bigint`);
+    throw misuse(`the argument is of type ${typeof number}; pass a number or a bigint`);
   if (typeof number === "number" && !Number.isSafeInteger(number)) {
-    throw misuse(`${number} is not a safe integer; hand larger ones in as bigint`);
+    throw misuse(`${number} is not a safe integer; pass larger ones as bigint`);
   }
   return bytesOf(BigInt(number).toString());
 }

@@ -10,13 +10,13 @@ import { PROBLEM_TYPE } from "./problem.ts";
 const LINGER_MS = 1_000;
 
 const ENCODE =
-  "has to be percent-encoded where it is not ASCII, or has blanks: %C3%A9 for é; curl -G --data-urlencode 'key=é' does it";
+  "has to be percent-encoded where it is not ASCII, or has spaces: %C3%A9 for é; curl -G --data-urlencode 'key=é' does it";
 
 const REFUSALS: Readonly<Record<string, readonly [status: number, detail: string]>> = {
   HPE_HEADER_OVERFLOW: [431, "the head of the request is larger than 16 KiB; send a large value as the body"],
-  HPE_INVALID_URL: [400, `this is no HTTP request: the address ${ENCODE}`],
-  HPE_INVALID_CONSTANT: [400, `this is no HTTP request: the address ${ENCODE}`],
-  ERR_SSL_HTTP_REQUEST: [400, "this is plain HTTP, and TLS is spoken here; say https://"],
+  HPE_INVALID_URL: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
+  HPE_INVALID_CONSTANT: [400, `this is not a valid HTTP request: the address ${ENCODE}`],
+  ERR_SSL_HTTP_REQUEST: [400, "this is plain HTTP, but this port uses TLS; use https://"],
   ERR_HTTP_REQUEST_TIMEOUT: [408, "the request did not arrive completely in time"],
 };
 
@@ -52,5 +52,7 @@ export function refuseConnection(error: ParserError, socket: Duplex, timers: Pic
 }
 
 function notHttp({ reason }: ParserError): string {
-  return reason === undefined ? "this is no HTTP request" : `this is no HTTP request: ${reason}`;
+  return reason === undefined
+    ? "this is not a valid HTTP request"
+    : `this is not a valid HTTP request: ${reason}`;
 }

@@ -37,7 +37,7 @@ export const ITEM_HISTORY: Route = {
   document: {
     tag: "items",
     summary: "A key's changes in the retained window, newest first, with the path of the next page.",
-    path: { "*": "the key, percent-encoded; slashes may stand as they are" },
+    path: { "*": "the key, percent-encoded; slashes need no encoding" },
     replies: {
       200: jsonContent(
         "the changes; none when there was no such key",

@@ -26,7 +26,7 @@ export const ITEM_PATCH: Route = {
     tag: "items",
     summary:
       'Changes the value, depending on the present one, or gives the key a new time to live: {"ttl":"30s"}.',
-    path: { "*": "the key, percent-encoded; slashes may stand as they are" },
+    path: { "*": "the key, percent-encoded; slashes need no encoding" },
     body: {
       describe: "a merge patch (RFC 7396), or an op with its arguments as for /kv/rmw, or only a ttl",
       content: {
@@ -62,7 +62,7 @@ function planPatch(input: Input): Plan {
     throw new HttpError(
       415,
       "unsupported_media_type",
-      `'${type}' is not taken here; send application/json or ${MERGE_PATCH}`,
+      `'${type}' is not supported here; send application/json or ${MERGE_PATCH}`,
     );
   const fields = new JsonFields(jsonBody(input.body), ["op", "arg", "expected", "new", "ttl"]);
   const lifetime = newTtlField(fields);

@@ -28,7 +28,7 @@ export const ITEM_READ: Route = {
     tag: "items",
     summary:
       "A key's record; its ETag begins with the revision of its last change, and depends on the form of the answer and on the time that the key has left.",
-    path: { "*": "the key, percent-encoded; slashes may stand as they are" },
+    path: { "*": "the key, percent-encoded; slashes need no encoding" },
     headers: {
       "If-None-Match": "answers 304 when the record still has this ETag",
       "If-Match": "answers 412 unless it has",

@@ -20,7 +20,7 @@ const PREVIOUS: Parameter = {
   kind: "flag",
   describe: "also returns the record that was there before",
 };
-const PATH = { "*": "the key, percent-encoded; slashes may stand as they are" };
+const PATH = { "*": "the key, percent-encoded; slashes need no encoding" };
 const CONDITIONS = { "If-Match": "only if the record has this ETag; *: only if there is one" };
 const FAILED = jsonContent("the condition does not hold", object({}));
 
@@ -98,7 +98,7 @@ function planPut(input: Input): Plan {
   if (mediaType(input.headers["content-type"]) === FORM_TYPE && namesValue(input.body))
     throw badRequest(
       "the body is the value here, and this one is a form that names it: send only the value, or the form to /kv/set; " +
-        "as application/octet-stream it is stored as it stands",
+        "as application/octet-stream it is stored unchanged",
     );
   const value = checkedValue(input.body);
   const lifetime = lifetimeField(input.query);

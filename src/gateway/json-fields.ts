@@ -144,7 +144,11 @@ export function mediaType(contentType: string | undefined): string {
  */
 export function isForm(type: string, body: Uint8Array): boolean {
   if (!JSON_TYPES.test(type))
-    throw new HttpError(415, "unsupported_media_type", `'${type}' is not taken here; send application/json`);
+    throw new HttpError(
+      415,
+      "unsupported_media_type",
+      `'${type}' is not supported here; send application/json`,
+    );
   return type === FORM_TYPE && !/^\s*['"]?[{[]/.test(bodyText(body));
 }
 
@@ -154,7 +158,7 @@ export function formText(body: Uint8Array): string {
   // A form has its line ends percent-encoded. A body with bare ones is another kind of file.
   if (text.includes("\n"))
     throw badRequest(
-      "the body has several lines, and is no form; send JSON, or write a line end as %0A; kvcli import reads CSV and other files",
+      "the body has several lines, so it is not a form; send JSON, or write a line end as %0A; kvcli import reads CSV and other files",
     );
   const bare = text.split("&").find((part) => part !== "" && !part.includes("="));
   if (bare !== undefined)

@@ -28,7 +28,7 @@ export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
       : await claimByGrant(context, wanted, standing.ttlMs);
   if (claimed !== undefined) return claimed;
   const waited = wanted.waitMs === 0 ? "" : `, and stayed so for ${wanted.waitMs} ms`;
-  throw new HttpError(409, "lock_held", `it is held by somebody else${waited}`, { retryable: true });
+  throw new HttpError(409, "lock_held", `it is held by another client${waited}`, { retryable: true });
 }
 
 function claimFor(

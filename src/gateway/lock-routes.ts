@@ -59,7 +59,7 @@ interface Words {
 const LOCKS: Words = {
   path: "/v1/locks/*",
   tag: "locks",
-  name: "the lock's name, percent-encoded; slashes may stand as they are",
+  name: "the lock's name, percent-encoded; slashes need no encoding",
   get: "Who has the lock, and how many wait; with Accept: text/event-stream, an event whenever that changes.",
   claim: "Takes the lock for a lease. With wait, it waits for its turn; first come, first served.",
   keep: "Keeps the lease alive, and tells whether it has the lock; the holder may give another value.",
@@ -68,7 +68,7 @@ const LOCKS: Words = {
 const ELECTIONS: Words = {
   path: "/v1/elections/*",
   tag: "elections",
-  name: "the election's name, percent-encoded; slashes may stand as they are",
+  name: "the election's name, percent-encoded; slashes need no encoding",
   get: "Who leads, and how many stand by; with Accept: text/event-stream, an event whenever that changes.",
   claim: "Stands for election with a lease; answers once it leads.",
   keep: "Keeps the lease alive, and tells whether it leads; the leader may proclaim another value.",
@@ -108,7 +108,7 @@ function routesOf(words: Words): readonly Route[] {
         replies: {
           200: jsonContent("held; send fence as the header Kvd-Fence with changes", HELD),
           404: NO_PLACE,
-          409: jsonContent("somebody else has it, and the wait is over", object({})),
+          409: jsonContent("another client has it, and the wait is over", object({})),
         },
       },
       plan: planClaim,
@@ -127,7 +127,7 @@ function routesOf(words: Words): readonly Route[] {
         replies: {
           200: jsonContent("kept alive; fencing_token is null unless it is held", KEPT),
           404: NO_PLACE,
-          409: jsonContent("a value was given, and somebody else is the holder", object({})),
+          409: jsonContent("a value was given, and another client is the holder", object({})),
         },
       },
       plan: planKeep,
@@ -210,7 +210,7 @@ function planKeep({ rest, query, headers, body }: Input): Plan {
       // while another holds the lock.
       const kept = { held, fencing_token: held ? token : null, lease: leaseId, ttl_ms: ttlMs };
       if (value === undefined) return told({ ...kept, revision }, revision);
-      if (!held) throw new HttpError(409, "fenced", "somebody else is the holder; nothing was changed");
+      if (!held) throw new HttpError(409, "fenced", "another client is the holder; nothing was changed");
       const reply = await client.put(key, value, { ...change, leaseId, fence: { key, token } });
       return json({ ...kept, revision: reply.revision }, reply);
     },
@@ -245,7 +245,7 @@ function standingOf(fields: JsonFields): Standing {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   if (leaseId !== undefined && ttlMs === undefined) return { kind: "lease", leaseId };
   if (ttlMs !== undefined && leaseId === undefined) return { kind: "ttl", ttlMs };
-  throw badRequest("name a lease that you keep alive, or the ttl of one to be granted: one of both");
+  throw badRequest("name a lease that you keep alive, or the ttl of one to be granted, but not both");
 }
 
 function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] {

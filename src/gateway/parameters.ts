@@ -136,5 +136,5 @@ function unknownReason(name: string, allowed: readonly string[]): string {
   const shown = name.slice(0, 60);
   const nearest = nearestName(shown, allowed);
   const known = allowed.length === 0 ? "there are none here" : `there are ${allowed.join(", ")}`;
-  return `'${shown}' is no parameter; ${nearest === undefined ? known : `did you mean ${nearest}?`}`;
+  return `'${shown}' is not a parameter; ${nearest === undefined ? known : `did you mean ${nearest}?`}`;
 }

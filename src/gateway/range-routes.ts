@@ -188,7 +188,7 @@ async function* pagesOf({ client, gone, stopping }: Context, options: RangeOptio
     if (!page.more || last === undefined) return;
     if (gone.aborted) return;
     if (stopping.aborted)
-      throw new HttpError(503, "unavailable", "the node is stopping; go on at another one");
+      throw new HttpError(503, "unavailable", "the node is stopping; continue at another node");
     left -= page.items.length;
     start = keyAfter(last.key);
   }

@@ -196,7 +196,7 @@ function refuseItem(body: Uint8Array): void {
   const names = [...document.members.keys()];
   if (names.every(isItemName) && names.some((name) => name.startsWith("value")))
     throw badRequest(
-      "the body may be the value, or say what it is: name the key in it as well, or send it as application/octet-stream to store it as it stands",
+      "the body may be the value, or an object that contains it: name the key in it as well, or send it as application/octet-stream to store it unchanged",
     );
 }
 

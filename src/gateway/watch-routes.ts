@@ -122,7 +122,7 @@ function startOf({ query, headers }: Input): Start {
   const last = headers["last-event-id"];
   if (last === undefined) return { from, skip: 0 };
   const parts = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(`${last}`);
-  if (parts === null) throw badRequest(`Last-Event-ID: ${last}: this is no event of a watch`);
+  if (parts === null) throw badRequest(`Last-Event-ID: ${last}: this is not the id of a watch event`);
   const revision = Number(parts[1]);
   return parts[2] === undefined
     ? { from: revision + 1, skip: 0 }

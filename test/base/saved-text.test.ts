@@ -23,7 +23,7 @@ t.test("what would need a guess is refused with its line and cause", async (t) =
   const latin = Buffer.from("a: 1\r\nname: Jos\xe9\r\n", "latin1");
   t.throws(() => savedText(latin), {
     line: 2,
-    message: /^not UTF-8: the byte 0xe9 behind 'name: Jos' .*save/,
+    message: /^not UTF-8: the byte 0xe9 after 'name: Jos' .*save/,
   });
   t.throws(() => savedText(Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])), { line: 1, message: /UTF-32/ });
   t.throws(() => savedText(Buffer.from([0xff, 0xfe, 0x61])), TextError);

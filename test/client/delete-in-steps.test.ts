@@ -106,6 +106,6 @@ t.test("once a step has deleted something, no error says that nothing was change
   t.match(await errorOf(store(25_000, 2).run({ prefix: "" })), {
     requestId: undefined,
     failure: { code: "no_leader", outcome: "unknown", retryable: true },
-    message: /10000 keys are deleted.*nobody leads.*goes on/,
+    message: /10000 keys are deleted.*nobody leads.*delete again/,
   });
 });

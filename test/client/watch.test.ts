@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import t from "tap";
 import { compacted, failure, KvdError } from "../../src/base/errors.ts";
 import { type Poll, Watch, type WatchPage, type WatchPlan } from "../../src/client/watch.ts";
@@ -181,4 +182,17 @@ t.test("one that was made to fail throws, so that nobody takes it for the end", 
   await settled();
   watch.fail(failure("unavailable", "not_applied", "the client was closed"));
   t.match(await next.catch((error: unknown) => error), { failure: { code: "unavailable" } });
+});
+
+t.test("retries during an outage leave no listeners behind", async (t) => {
+  const { watch, asked } = begin();
+  asked[0]?.answer(4);
+  void watch[Symbol.asyncIterator]().next();
+  while (asked.length < 5) {
+    await settled();
+    asked.at(-1)?.refuse(refusal("timeout"));
+  }
+  // The fake `ask` adds one listener for each poll.
+  t.equal(asked[0] && getEventListeners(asked[0].poll.signal, "abort").length, asked.length);
+  watch.close();
 });

@@ -28,7 +28,10 @@ t.test("what is no HTTP is answered with the reason, and its connection freed", 
   const { socket, timers, told, letTimePass } = connection();
   const error = Object.assign(new Error("Parse Error"), { code: "HPE_INVALID", reason: "Bad length" });
   refuseConnection(error, socket, timers);
-  t.match(told(), /^HTTP\/1\.1 400 Bad Request\r\n.*Connection: close.*no HTTP request: Bad length/s);
+  t.match(
+    told(),
+    /^HTTP\/1\.1 400 Bad Request\r\n.*Connection: close.*not a valid HTTP request: Bad length/s,
+  );
   const [, body = ""] = told().split("\r\n\r\n");
   t.match(JSON.parse(body), { status: 400, code: "bad_request", outcome: "not_applied" });
   t.notOk(socket.destroyed, "it may be read");
@@ -40,7 +43,7 @@ t.test("a head that is too large, and one that never ends, have statuses of thei
   for (const [code, status, text] of [
     ["HPE_HEADER_OVERFLOW", 431, /as the body/],
     ["ERR_HTTP_REQUEST_TIMEOUT", 408, /in time/],
-    ["OTHER", 400, /no HTTP request/],
+    ["OTHER", 400, /not a valid HTTP request/],
   ] as const) {
     const { socket, timers, told } = connection();
     refuseConnection(Object.assign(new Error("x"), { code }), socket, timers);

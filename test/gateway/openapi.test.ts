@@ -75,8 +75,11 @@ t.test("a key's history is a path of its own, with parameters of its own", async
   t.match(namesAt("/v1/kv/{key}/history"), ["key", "limit", "before"]);
   t.notOk(namesAt("/v1/kv/{key}").includes("limit"));
   const { ask } = simulatedGateway(t);
-  t.match(await ask("GET /v1/kv/a?limit=1"), { status: 400, json: { detail: /'limit' is no parameter/ } });
-  t.match(await ask("GET /v1/kv/a/history?raw"), { status: 400, json: { detail: /'raw' is no parameter/ } });
+  t.match(await ask("GET /v1/kv/a?limit=1"), { status: 400, json: { detail: /'limit' is not a parameter/ } });
+  t.match(await ask("GET /v1/kv/a/history?raw"), {
+    status: 400,
+    json: { detail: /'raw' is not a parameter/ },
+  });
   t.match(await ask("GET /v1/kv/a/history?limit=1"), { status: 200, json: { key: "a", changes: [] } });
 });
 

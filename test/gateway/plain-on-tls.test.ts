@@ -36,7 +36,7 @@ async function told(port: number, bytes: string): Promise<string> {
 t.test("plain HTTP sent to a port with TLS is told so", async (t) => {
   const port = await listening(t);
   const answer = await told(port, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
-  t.match(answer, /^HTTP\/1\.1 400 Bad Request\r\n.*Connection: close.*TLS is spoken here.*https:/s);
+  t.match(answer, /^HTTP\/1\.1 400 Bad Request\r\n.*Connection: close.*this port uses TLS.*https:/s);
   t.notMatch(await told(port, "nonsense\r\n\r\n"), /HTTP/, "what is neither gets no answer of HTTP");
 });
 

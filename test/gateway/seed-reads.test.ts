@@ -70,7 +70,7 @@ for (const [line, detail] of [
   ["GET /kv/get?key_b64=%%", /two hexadecimal digits/],
   ["GET /kv/get?key_b64=a", /not base64/],
   ["GET /kv/get?kee=a", /did you mean key/],
-  ["GET /kv/get?key=a&__proto__=x", /'__proto__' is no parameter/],
+  ["GET /kv/get?key=a&__proto__=x", /'__proto__' is not a parameter/],
   ["GET /kv/get?key=a&consistency=strong", /one of linearizable, sequential, stale/],
   ["GET /kv/get?key=a&max_staleness=1s", /belongs to consistency=stale/],
   ["GET /kv/get?key=a&timeout=0s", /from 1ms to/],

@@ -88,10 +88,10 @@ t.test("a file that people have saved is read as it is meant, or refused with th
   t.match((await ask("GET /kv/get?key=c")).json, { value: "1" });
   const { revision } = world;
   for (const [body, detail] of [
-    ["key,value\r\na,1\r\n", /several lines, and is no form/],
+    ["key,value\r\na,1\r\n", /several lines, so it is not a form/],
     // As `curl -d @FILE` sends it: without line ends.
     ["key,valuea,1", /'key,valuea,1' in the form has no value/],
-    ["A=1\nB=2\n", /several lines, and is no form/],
+    ["A=1\nB=2\n", /several lines, so it is not a form/],
     ["'{a:1,b:2}'", /not JSON.*a shell may have taken its quotes/],
     ["{a:1,b:2}", /a shell may have taken its quotes/],
     [Buffer.from("a=Jos\xe9", "latin1"), /line 1 of the body is not UTF-8: the byte 0xe9/],
@@ -118,7 +118,7 @@ t.test("a form or a JSON object can say what is set, and what is deleted", async
     t.equal(await value(), stored, body);
   }
   const both = await ask("POST /kv/set?key=k", { body: '{"value":"1"}', headers: json });
-  t.match(both, { status: 400, json: { detail: /may be the value, or say what it is/ } });
+  t.match(both, { status: 400, json: { detail: /may be the value, or an object that contains it/ } });
   t.match(await ask("POST /kv/set?key=k&ttl=1h", { body: "value=1&ttl=2h", headers: FORM }), {
     status: 400,
     json: { detail: /ttl comes twice/ },

@@ -48,13 +48,13 @@ function entryOfText(line: string, number: number): Entry | undefined {
   const read = ENTRY.safeParse(jsonOf(text));
   if (read.success) return entryOfFields(read.data, `line ${number}`);
   const json = parseJson(Buffer.from(text, "utf8"), "refused");
-  if (typeof json === "string") throw usageError(`line ${number} is no JSON: ${json}`);
+  if (typeof json === "string") throw usageError(`line ${number} is not JSON: ${json}`);
   return entryOfJson(json, `line ${number}`);
 }
 
 /** Reads a record of any supported program. Throws a usage error that starts with `where`. */
 export function entryOfJson(json: Json, where: string, origin?: Origin): Entry {
-  if (json.kind !== "object") throw usageError(`${where} is no JSON object`);
+  if (json.kind !== "object") throw usageError(`${where} is not a JSON object`);
   return entryOfFields(ownFields(json, where, origin), where);
 }
 
@@ -85,7 +85,7 @@ function flawIn(fields: Readonly<Record<string, unknown>>): string {
     if (isPlain === encoded in fields) return `needs ${plain} or ${encoded}${isPlain ? ", not both" : ""}`;
   }
   const wrong = FIELDS.find(({ name, schema }) => name in fields && !schema.safeParse(fields[name]).success);
-  return wrong === undefined ? "is no entry" : `has a ${wrong.name} that is not ${wrong.is}`;
+  return wrong === undefined ? "is not an entry" : `has a ${wrong.name} that is not ${wrong.is}`;
 }
 
 /** Undefined for invalid JSON. */

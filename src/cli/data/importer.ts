@@ -127,10 +127,13 @@ export class Importer {
   async #demandSame(key: Uint8Array, value: Uint8Array): Promise<void> {
     const { record } = await this.#client.get(key);
     if (record !== undefined && Buffer.compare(record.value, value) === 0) return;
-    throw new ProgramError("is there with another value; --overwrite replaces it, --if-absent leaves it", {
-      exitCode: EXIT_CODES.negative,
-      code: "conflict",
-    });
+    throw new ProgramError(
+      "already exists with another value; --overwrite replaces it, --if-absent leaves it",
+      {
+        exitCode: EXIT_CODES.negative,
+        code: "conflict",
+      },
+    );
   }
 }
 
@@ -146,7 +149,7 @@ function placed(error: unknown, key: Uint8Array, place: string): unknown {
   if (!(error instanceof KvdError)) return error;
   const { failure } = error;
   const { code, outcome, retryable } = failure;
-  const advice = retryable ? "; importing again goes on" : "";
+  const advice = retryable ? "; run the import again to continue" : "";
   return new ProgramError(`${where}: ${failure.message}${advice}`, {
     exitCode: exitCodeOf(failure),
     code,

@@ -46,9 +46,9 @@ function marksFor(text: string): readonly LineProblem[] {
 }
 
 const NO_VALUE =
-  "a setting is missing its colon and a blank behind it: write NAME: VALUE; or the file is cut off here";
+  "a setting lacks its colon, or the space after it: write NAME: VALUE; or the file is cut off here";
 const OUT_OF_LINE =
-  "it begins at another column than its neighbours: take its blanks away, or the # before the section that it belongs to";
+  "this line is indented differently from its neighbours: remove the indentation, or uncomment the section that it belongs to";
 
 const MISPLACED =
   "a quote, a bracket or a comma is missing here, or one too many: put the whole value in quotes";
@@ -63,12 +63,12 @@ function explain(
   const here = { line: lineOf(pos[0]) };
   const content = { line: lineOf(Math.min(at, Math.max(0, text.trimEnd().length - 1))) };
   if (/^(?:<{7}|={7}|>{7})/m.test(lineAt(text, pos[0])))
-    return { ...here, reason: "this is left of a merge that was not finished: choose one side" };
+    return { ...here, reason: "this is a merge conflict marker: choose one side" };
   switch (code) {
     case "BLOCK_AS_IMPLICIT_KEY": {
       const [, next = ""] = text.slice(pos[0]).split("\n");
       if (/^\s+[\w.-]+:/.test(next)) return { line: here.line + 1, reason: OUT_OF_LINE };
-      return { ...here, reason: "the value has a colon and a blank in it: put it in quotes" };
+      return { ...here, reason: "the value contains a colon and a space: put it in quotes" };
     }
     case "MULTILINE_IMPLICIT_KEY":
       return { ...here, reason: NO_VALUE };
@@ -79,9 +79,9 @@ function explain(
       if (/^Flow/.test(message)) return { ...content, reason: "a bracket is not closed, here or above" };
       return { ...content, reason: OUT_OF_LINE };
     case "TAB_AS_INDENT":
-      return { ...here, reason: "a tab stands at its beginning: write blanks" };
+      return { ...here, reason: "this line is indented with a tab: use spaces" };
     case "DUPLICATE_KEY":
-      return { ...here, reason: "this setting stands there twice: take one away" };
+      return { ...here, reason: "this setting appears twice: remove one" };
     case "BAD_DQ_ESCAPE":
       return { ...here, reason: "in double quotes a backslash begins an escape: use single quotes" };
     case "BAD_SCALAR_START":
@@ -93,7 +93,7 @@ function explain(
     case "TAG_RESOLVE_FAILED":
       return { ...here, reason: badStart(text[pos[0]]) };
     case "MULTIPLE_DOCS":
-      return { ...here, reason: "--- begins a second document: take it away" };
+      return { ...here, reason: "--- begins a second document: remove it" };
     default: {
       // An error at the start of a line means that its indentation fits no section.
       const isLineStart = /(?:^|\n)\s*$/.test(text.slice(0, at));
@@ -109,7 +109,7 @@ function lineAt(text: string, offset: number): string {
   return text.slice(start, end === -1 ? text.length : end);
 }
 
-function badStart(sign = "this sign"): string {
+function badStart(sign = "this character"): string {
   return `a value cannot begin with ${sign}: put it in quotes`;
 }
 
@@ -133,7 +133,7 @@ export function parseYaml<Schema extends z.ZodType>(
   const parsed = schema.safeParse(document.toJS());
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0];
-  const reason = issue?.code === "invalid_type" ? `a ${issue.expected} is needed` : issue?.message;
+  const reason = issue?.code === "invalid_type" ? `${/^[aeiou]/.test(issue.expected) ? "an" : "a"} ${issue.expected} is needed` : issue?.message;
   throw new Error(`${issue?.path.join(".") || "the file"}: ${reason ?? `not ${what}`}`);
 }
 

@@ -53,7 +53,9 @@ export async function entriesOfCsv(saved: string): Promise<Table> {
   const [broken] = errors;
   if (broken !== undefined) {
     const line = firstLine + linesOf(data.slice(0, broken.row ?? 0));
-    throw usageError(`line ${line} is no CSV: ${broken.message}; is a quote missing, or the file cut off?`);
+    throw usageError(
+      `line ${line} is not valid CSV: ${broken.message}; is a quote missing, or the file cut off?`,
+    );
   }
   refuseSum(rows, text);
   const header = headerOf(rows);
@@ -85,7 +87,7 @@ function refuseTitle([first, ...others]: readonly NumberedRow[]): void {
   const isEmpty = ({ cells }: NumberedRow): boolean => (cells[1] ?? "") === "";
   if (first === undefined || !isEmpty(first) || others.every(isEmpty)) return;
   throw usageError(
-    `line ${first.line}: '${first.cells[0]}' has no value, and may be a title: take it away, or name the columns key and value above it`,
+    `line ${first.line}: '${first.cells[0]}' has no value, and may be a title: remove it, or add the header key,value above it`,
   );
 }
 
@@ -96,9 +98,7 @@ function headerOf(rows: readonly NumberedRow[]): NumberedRow | undefined {
   // A spreadsheet may have a title above the header.
   const first = above.find(({ cells }) => cells.filter((cell) => cell !== "").length > 1);
   if (header !== undefined && first !== undefined)
-    throw usageError(
-      `line ${first.line} stands above the names of the columns, which are in line ${header.line}: take it away`,
-    );
+    throw usageError(`line ${first.line} is above the header in line ${header.line}: remove it`);
   const names = first?.cells.map(columnName) ?? [];
   for (const [name, missing] of [
     ["key", "value"],
@@ -106,7 +106,7 @@ function headerOf(rows: readonly NumberedRow[]): NumberedRow | undefined {
   ] as const)
     if (names.includes(name))
       throw usageError(
-        `line ${first?.line} names a column '${name}' and none '${missing}': name the columns key and value`,
+        `line ${first?.line} names a column '${name}' but no column '${missing}': name the columns key and value`,
       );
   return header;
 }
@@ -117,7 +117,7 @@ function refuseSum(rows: readonly NumberedRow[], text: string): void {
   const [key = ""] = last?.cells ?? [];
   if (last === undefined || !SUM.test(key) || text.includes(`"${key}"`)) return;
   throw usageError(
-    `line ${last.line}: '${key}' may be a sum below the table: take the line away, or put the key in quotes`,
+    `line ${last.line}: '${key}' may be a sum below the table: remove the line, or put the key in quotes`,
   );
 }
 
@@ -130,11 +130,11 @@ function delimiterOf(sample: (delimiter: string) => readonly Row[]): string {
   const [delimiter, other] = fitting;
   if (delimiter === undefined)
     throw usageError(
-      "this table has no column of keys and one of values: name its columns key and value in the first line",
+      "cannot find the key and value columns of this table: name its columns key and value in the first line",
     );
   if (other !== undefined)
     throw usageError(
-      `the fields may be parted by '${delimiter}' or by '${other}': put key${delimiter}value or key${other}value into the first line`,
+      `the fields may be separated by '${delimiter}' or by '${other}': put key${delimiter}value or key${other}value into the first line`,
     );
   return delimiter;
 }
@@ -178,7 +178,7 @@ function withoutPadding(text: string, delimiter: string, firstLine: number): str
 function blanksError({ index, input, 2: content }: RegExpExecArray, firstLine: number): Error {
   const line = firstLine + input.slice(0, index).split("\n").length - 1;
   return usageError(
-    `line ${line}: the blanks around '${content}' may belong to it or not: take them away, or put it in quotes together with them`,
+    `line ${line}: the spaces around '${content}' may be padding or data: remove them, or quote the field to keep them`,
   );
 }
 
@@ -231,7 +231,7 @@ function fieldsOf(
     } else if (column !== undefined) fields[column] = cell;
     else if (cell !== "")
       throw usageError(
-        `line ${line}: the column '${columns[index] ?? index + 1}' is not known; there are key, value and ttl_ms: take it away`,
+        `line ${line}: the column '${columns[index] ?? index + 1}' is not one of key, value and ttl_ms: remove it`,
       );
   }
   if ("value_b64" in fields) delete fields["value"];

@@ -14,11 +14,11 @@ export function entriesOfDocument(text: string, origin: Origin | undefined): rea
   const json = parseJson(new TextEncoder().encode(text), "refused");
   if (typeof json === "string")
     throw usageError(
-      `the text is no JSON: ${json}; is it cut off? Of several documents jq -c . makes lines that are read`,
+      `the text is not JSON: ${withLine(json, text)}; is it cut off? If it has several documents, convert them with jq -c .`,
     );
   if (json.kind === "array")
     return json.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, origin));
-  if (json.kind === "scalar") throw usageError("the text is no JSON object, nor a list of them");
+  if (json.kind === "scalar") throw usageError("the text is not a JSON object or array");
   const { members } = json;
   if (isFromEtcd(json)) return entriesOfEtcd(json);
   for (const name of ["items", "records"]) {
@@ -39,6 +39,14 @@ export function entriesOfDocument(text: string, origin: Origin | undefined): rea
   });
 }
 
+/** Turns the parser's offset into a line and a column. */
+function withLine(reason: string, text: string): string {
+  return reason.replace(/at character (\d+)$/, (_, offset: string) => {
+    const lines = text.slice(0, Number(offset) - 1).split("\n");
+    return `at line ${lines.length}, character ${(lines.at(-1)?.length ?? 0) + 1}`;
+  });
+}
+
 /** An empty result has only the header. `header` and `kvs` may also be ordinary keys. */
 function isFromEtcd({ members }: JsonObject): boolean {
   const header = members.get("header")?.value;
@@ -53,17 +61,15 @@ function entriesOfEtcd(document: JsonObject): readonly Entry[] {
   refusePart(document);
   const list = document.members.get("kvs")?.value;
   if (list === undefined) return [];
-  if (list.kind !== "array") throw usageError("kvs is no list");
+  if (list.kind !== "array") throw usageError("kvs is not an array");
   const hasValues = list.items.some((item) => item.kind === "object" && item.members.has("value"));
   if (!hasValues && list.items.length > 0)
-    throw usageError(
-      "none of the keys has a value: leave --keys-only away; etcdctl get --prefix '' -w json has them",
-    );
+    throw usageError("none of the keys has a value: omit --keys-only, as in etcdctl get --prefix '' -w json");
   return list.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, "etcd"));
 }
 
 function refusePart({ members }: JsonObject): void {
   const more = members.get("more")?.value;
   if (more?.kind === "scalar" && more.text === "true")
-    throw usageError("this is a part of what there is ('more' is true): export all of it, without a limit");
+    throw usageError("this export is incomplete ('more' is true): export all of it, without a limit");
 }

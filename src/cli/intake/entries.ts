@@ -30,7 +30,7 @@ export interface Intake {
   readonly doubt?: string;
 }
 
-const UNNAMED = "no line of the table names the columns key and value, so its first line is an entry, too";
+const UNNAMED = "the table has no key,value header, so its first line is imported as data";
 
 /**
  * Reads entries in `format`, or in the detected format. JSON lines are streamed, so their number is
@@ -88,7 +88,7 @@ async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
     bytes += piece.length;
     if (bytes > DOCUMENT_BYTES_MAX)
       throw usageError(
-        `the text is larger than ${DOCUMENT_BYTES_MAX} bytes, and only JSON lines are read piece by piece: of a JSON list jq -c '.[]' makes them`,
+        `the text is larger than ${DOCUMENT_BYTES_MAX} bytes, and only JSON lines are streamed: convert a JSON array with jq -c '.[]'`,
       );
     parts.push(piece);
   }

@@ -32,7 +32,7 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   // After an odd number of quotes, the line continues a quoted cell of a table.
   if (json !== -1 && filled.slice(0, json).join("").split('"').length % 2 === 1)
     throw usageError(
-      `line ${lines.indexOf(first) + 1} stands before the JSON and is none: leave in the file what was exported, and nothing else`,
+      `line ${lines.indexOf(first) + 1} is not JSON, but a later line is: remove everything except the export, or use --format`,
     );
   if (/^sep=.$/i.test(first)) return "csv";
   const setting = filled.find((line) => !line.startsWith("#")) ?? "";
@@ -47,8 +47,8 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   if (filled.some((line) => /[,;\t|]/.test(line))) return "csv";
   const number = lines.indexOf(first) + 1;
   throw usageError(
-    `line ${number} is no JSON, and no CSV either; import reads ${IMPORT_FORMATS.join(", ")}: name one by --format; ` +
-      "etcdctl needs -w json, and of a kvd cluster kvcli export writes what is read",
+    `line ${number} is not JSON or CSV; import reads ${IMPORT_FORMATS.join(", ")}: choose one with --format; ` +
+      "etcdctl needs -w json, and kvcli export exports a kvd cluster",
   );
 }
 

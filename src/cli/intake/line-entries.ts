@@ -37,7 +37,7 @@ export function entriesOfRedis(text: string): readonly Entry[] {
     const fields = redisFields(line.trim(), where);
     if (fields.length % 2 !== 0)
       throw usageError(
-        `${where} has ${fields.length} fields: names and values are needed in turn, as HGETALL gives them`,
+        `${where} has ${fields.length} fields: expected alternating names and values, as from HGETALL`,
       );
     return fields.flatMap((key, at) => {
       if (at % 2 !== 0) return [];

@@ -19,6 +19,10 @@ const MEANT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     flushdb: "kvcli del --prefix ''",
     getrange: "kvcli range START END",
     getset: "kvcli put KEY VALUE --prev",
+    hdel: "kvcli del NAME/FIELD",
+    hget: "kvcli get NAME/FIELD",
+    hgetall: "kvcli range --prefix NAME/",
+    hset: "kvcli put NAME/FIELD VALUE",
     incrby: "kvcli incr KEY N",
     info: "kvadm status",
     kv: "kvcli get KEY, put KEY VALUE, del KEY",
@@ -44,6 +48,7 @@ const MEANT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     strlen: "kvcli ls -l KEY",
     subscribe: "kvcli watch KEY",
     top: "kvadm top",
+    unlink: "kvcli del KEY",
     user: "kvadm key",
     write: "kvcli put KEY VALUE",
   },
@@ -72,4 +77,26 @@ export function meantBy(word: string, program: string): string | undefined {
   const known = MEANT[program] ?? {};
   const name = word.toLowerCase();
   return Object.hasOwn(known, name) ? known[name] : undefined;
+}
+
+/** Arguments and options of other tools, after a verb that kvcli has too. */
+const HABITS: readonly (readonly [line: RegExp, advice: string])[] = [
+  [
+    /^kvcli (?:set|put) \S+ \S.* (?:[EP]X \d+|NX|KEEPTTL)$/i,
+    "write EX, NX and KEEPTTL as --ttl 10s, --if-absent and --keep-ttl",
+  ],
+  [/^kvcli (?:get|range) .*--keys-only/i, "to list keys without values: kvcli ls PREFIX"],
+  [
+    /^kvcli (?:get|del|watch) (?!-)\S* --prefix(?: -|$)/i,
+    "--prefix needs a value: write --prefix PREFIX, not PREFIX --prefix",
+  ],
+  [/^kvcli get .*--print-value-only/i, "to print only the value, use -o value"],
+  [/^kvcli (?:get|put|del) .*(?<= )(?:-w|--write-out)\b/i, "choose the output format with -o, as in -o json"],
+  [/^kvcli import (?!-)/i, "import reads standard input, or a file: kvcli import -f FILE"],
+  [/^kvcli lease timetolive\b/i, "to see a lease's remaining time: kvcli lease show ID"],
+];
+
+/** Advice for a refused command line that follows another tool's syntax. */
+export function adviceFor(line: string): string | undefined {
+  return HABITS.find(([pattern]) => pattern.test(line))?.[1];
 }

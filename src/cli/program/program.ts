@@ -14,7 +14,7 @@ import { Arguments, commandOf, nameOf } from "./command.ts";
 import type { ExitCode } from "./exit-codes.ts";
 import { EXIT_CODES, exitCodeOf } from "./exit-codes.ts";
 import { placesBehindFlags, withPlainFlags } from "./flag-words.ts";
-import { meantBy } from "./foreign-verbs.ts";
+import { adviceFor, meantBy } from "./foreign-verbs.ts";
 import { printResult } from "./output.ts";
 import { ProgramError, READ_AGAIN, usageError } from "./program-error.ts";
 import { ShieldedWords } from "./shielded-words.ts";
@@ -233,6 +233,8 @@ function addCommand(parser: Argv, command: Command): void {
 
 /** Rewrites a yargs error to say what is wrong and what was probably meant. */
 function explain(program: Program, argv: readonly string[], message: string): string {
+  const advice = adviceFor([program.name, ...argv].join(" "));
+  if (advice !== undefined) return advice;
   const help = helpOn(program, argv[0]);
   const missing = MISSING_ARGUMENT.exec(message);
   if (missing !== null) return explainMissing(program, argv, Number(missing[1]));

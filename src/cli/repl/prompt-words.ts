@@ -1,11 +1,11 @@
 /** Commands that exist only at the prompt. */
 export const PROMPT_WORDS: readonly (readonly [usage: string, describe: string])[] = [
-  ["help [COMMAND]", "this list, or all about one command; also ?"],
-  ["connect HOST:PORT[,...]", "talk to another cluster"],
+  ["help [COMMAND]", "list the commands, or describe one; also ?"],
+  ["connect HOST:PORT[,...]", "switch to another cluster"],
   ["clear", "clear the screen"],
   ["quit", "leave; also exit and Ctrl-D"],
-  [":set hints|nohints", "show in grey what may follow, or not"],
-  [".timer on|off", "say how long each command took"],
-  [".consistency LEVEL", "of the reads from now on: linearizable, sequential or stale"],
-  [".output FORMAT", "of the answers from now on: table, json, jsonl, value or raw"],
+  [":set hints|nohints", "show or hide argument hints"],
+  [".timer on|off", "show how long each command took"],
+  [".consistency LEVEL", "reads: linearizable, sequential or stale"],
+  [".output FORMAT", "output: table, json, jsonl, value or raw"],
 ];

@@ -243,7 +243,7 @@ class Prompt {
     const verbs = this.#program.commands.map(({ usage, describe }) => [usage, describe] as const);
     const rows = [...verbs, ...own].map(([usage, describe]) => `  ${usage.padEnd(26)} ${describe}\n`);
     this.#terminal.out(
-      `${rows.join("")}help COMMAND says more. Tab completes, Ctrl-C cancels, Ctrl-R searches what was typed.\n`,
+      `${rows.join("")}help COMMAND says more. Tab completes, Ctrl-C cancels, Ctrl-R searches history.\n`,
     );
     return true;
   }
@@ -309,6 +309,6 @@ const LEVELS = ["linearizable", "sequential", "stale"] as const;
 
 function chosen<Choice extends string>(word: string | undefined, choices: readonly Choice[]): Choice {
   const choice = choiceOf(word ?? "", choices);
-  if (choice === undefined) throw usageError(`that is one of ${choices.join(", ")}`);
+  if (choice === undefined) throw usageError(`expected one of ${choices.join(", ")}`);
   return choice;
 }

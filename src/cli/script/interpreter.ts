@@ -93,7 +93,7 @@ export class Interpreter {
         return EXIT_CODES.done;
       case "exec":
       case "discard":
-        throw usageError(`${verb} ends what multi has begun, and nothing is`);
+        throw usageError(`${verb} without multi`);
       case "wait":
         if (rest.length === 1 && durationMs(rest[0] ?? "") !== undefined) return this.#pause(rest[0] ?? "");
     }
@@ -128,13 +128,14 @@ export class Interpreter {
 
   #expect(words: readonly string[]): void {
     const [wanted] = words;
-    if (wanted === undefined || words.length > 1) throw usageError("expect takes one value; quote blanks");
+    if (wanted === undefined || words.length > 1)
+      throw usageError("expect takes one value; quote it if it has spaces");
     const value = Buffer.from(bytesOfWord(wanted));
     const printed = this.#options.terminal.captured;
     const forms = [value, Buffer.concat([value, Buffer.from("\n")]), Buffer.from(`${quoteBytes(value)}\n`)];
     if (printed !== undefined && forms.some((form) => form.equals(printed))) return;
     const got = printed === undefined ? "too much to compare" : `'${showKey(printed)}'`;
-    throw new ProgramError(`expected '${showKey(value)}', and the command before printed ${got}`, {
+    throw new ProgramError(`expected '${showKey(value)}', but the previous command printed ${got}`, {
       exitCode: EXIT_CODES.negative,
       code: "not_as_expected",
     });

@@ -3,15 +3,12 @@ import { nameOf } from "../program/command.ts";
 
 /** Commands of scripts and the prompt, in addition to the program's verbs. */
 export const SCRIPT_WORDS: readonly (readonly [usage: string, describe: string])[] = [
-  ["expect VALUE", "that the command before printed exactly this"],
-  ["wait 300ms", "do nothing for so long"],
-  ["5 incr ctr", "a command several times"],
-  [
-    "multi [COMPARE && ...]",
-    "gather operations of one txn, up to exec or discard; else begins the other list",
-  ],
-  ["exec", "do what was gathered since multi, whole or not at all"],
-  ["discard", "forget it"],
+  ["expect VALUE", "check the output of the previous command"],
+  ["wait 300ms", "pause"],
+  ["5 incr ctr", "repeat a command"],
+  ["multi [COMPARE && ...]", "start a transaction; else starts its other branch"],
+  ["exec", "run the transaction"],
+  ["discard", "abandon the transaction"],
 ];
 
 /** Every word that can start a line. */

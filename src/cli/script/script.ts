@@ -27,13 +27,15 @@ export async function runScript(
   for await (const { bytes, number } of lines) {
     const line = lineText({ bytes, number });
     if (echo && line.trim() !== "") say(`+ ${line}`);
+    if (/^\s*(?:quit|exit)\s*$/i.test(line)) break;
     const ended = await interpreter.run(line);
     if (ended === EXIT_CODES.done) continue;
     say(`line ${number} ended with status ${ended}: ${shortened(line.trim())}`);
     if (!keepGoing || interpreter.hasRefusedTxnLine) return status === EXIT_CODES.done ? ended : status;
     if (status === EXIT_CODES.done) status = ended;
   }
-  if (interpreter.isInTxn) throw usageError("the script ends between multi and exec: nothing of it was done");
+  if (interpreter.isInTxn)
+    throw usageError("the script ends between multi and exec: the transaction was not run");
   return status;
 }
 

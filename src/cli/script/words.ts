@@ -86,7 +86,7 @@ function jsonEndAt(line: string, start: number): number | undefined {
   if (end !== undefined && (end === line.length || isBlank(line[end]))) return end;
   if (!QUOTE_IN_BRACKETS.test(line.slice(start))) return undefined;
   throw usageError(
-    `character ${start + 1}: this is no whole JSON; to have it as it stands put it in single quotes: '{"a":1}'`,
+    `character ${start + 1}: this is not valid JSON; to store it unchanged, put it in single quotes: '{"a":1}'`,
   );
 }
 
@@ -105,7 +105,7 @@ function escapeAt(line: string, at: number): Escape {
   if (at + 1 < line.length && !/[\p{L}\p{N}]/u.test(character)) {
     return { text: character, length: 1 + character.length };
   }
-  throw usageError(`character ${at + 1}: after a backslash comes xHH, n, r, t or the sign itself`);
+  throw usageError(`character ${at + 1}: a backslash must be followed by xHH, n, r, t or punctuation`);
 }
 
 function isBlank(character: string | undefined): boolean {

@@ -59,7 +59,7 @@ export function joinPlan(view: MembersView, { id: node }: Member, pair: KeyPair 
   const plan = { clusterId, genesis, joined, node };
   if (pair === undefined) return plan;
   if (clusterKeys === undefined)
-    throw new Error("the leader did not tell the cluster's key: it is of an older version; upgrade it first");
+    throw new Error("the leader did not send the cluster key: it runs an older version; upgrade it first");
   const isSecured = genesis.members.some(({ key }) => key === undefined);
   const known = joined.members.flatMap(({ id, key }) => (key === undefined ? [] : [[id, key] as const]));
   const memberKeys = isSecured ? { memberKeys: new Map(known) } : {};

@@ -206,7 +206,7 @@ function listenConflict({
   const address = parseEndpoint(listen ?? "");
   if (security !== "plain" || address === undefined || isLoopback(address)) return undefined;
   const rule =
-    "with security: plain kvd listens on loopback alone (127.0.0.1 or ::1), because nothing is encrypted";
+    "with security: plain kvd listens only on loopback (127.0.0.1 or ::1), because nothing is encrypted";
   return { key: "listen", rule };
 }
 
@@ -312,16 +312,16 @@ function unknownVariables(environment: ConfigSources["environment"]): readonly P
     .map((name) => {
       const nearest = nearestName(name, known);
       const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;
-      return { text: `the environment variable ${name} is no setting${hint}` };
+      return { text: `the environment variable ${name} is not a setting${hint}` };
     });
 }
 
 function explainUnknown(name: string): string {
   if (SETTING_KEYS.some((known) => known.startsWith(`${name}.`)))
-    return `'${name}' begins a section: its settings stand in the lines below it, behind two blanks`;
+    return `'${name}' begins a section: put its settings on the lines below, indented by two spaces`;
   const nearest = nearestName(name, SETTING_KEYS);
   const hint = nearest === undefined ? `there are ${SETTING_KEYS.join(", ")}` : `did you mean '${nearest}'?`;
-  return `'${name}' is no setting; ${hint}`;
+  return `'${name}' is not a setting; ${hint}`;
 }
 
 interface Invalid {

@@ -27,7 +27,7 @@ export async function readContexts(terminal: Pick<Terminal, "environment">): Pro
     return parseContexts(text);
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw local(`${path}: ${why}; mend it, or remove it and repeat kvadm context add`, error);
+    throw local(`${path}: ${why}; fix it, or remove it and repeat kvadm context add`, error);
   }
 }
 
@@ -36,7 +36,8 @@ export async function writeContexts(
   contexts: Contexts,
 ): Promise<void> {
   const path = contextsPath(terminal);
-  if (path === undefined) throw local("neither XDG_CONFIG_HOME nor HOME says where to remember it");
+  if (path === undefined)
+    throw local("neither XDG_CONFIG_HOME nor HOME is set, so the context cannot be saved");
   const { formatContexts } = await import("./context-file.ts");
   makeDirectories(dirname(path));
   const file = await WholeFile.create(path, true);

@@ -24,12 +24,12 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
       : NOTHING_THERE_ADVICE;
     throw usageError(
       `security is not set, and ${directory} has no keys: ${advice}; ` +
-        "or say security: plain for a node that serves loopback only",
+        "or set security: plain for a node that serves loopback only",
     );
   }
   if (security === "plain") {
     throw usageError(
-      `${directory} has keys, and its cluster speaks with no plain node: take 'security: plain' out of the settings`,
+      `${directory} has keys, and its cluster refuses plain nodes: take 'security: plain' out of the settings`,
     );
   }
   try {

@@ -39,8 +39,8 @@ export function httpConflict(
   }
   if (auth !== "token" && !isLoopback(address)) {
     const rule =
-      "with http.auth: off the HTTP interface listens on loopback alone (127.0.0.1 or ::1), because everybody " +
-      "may do everything; elsewhere say http.auth: token";
+      "with http.auth: off the HTTP interface listens only on loopback (127.0.0.1 or ::1), because every caller " +
+      "may do everything; for other addresses set http.auth: token";
     return { key: "http.listen", rule };
   }
   return undefined;

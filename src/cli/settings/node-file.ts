@@ -89,7 +89,7 @@ export function parseNodeFile(text: string, crypto: Crypto): NodePlan {
     ...(keys && { keys: nodeKeysOf(keys) }),
   };
   if (!equalBytes(checkOf(body, crypto), bytesOf(check, "check")))
-    throw new Error("check does not belong to the rest: the file was changed; make it again");
+    throw new Error("the checksum does not match: the file was changed; make it again");
   plannedMember(plan);
   return plan;
 }

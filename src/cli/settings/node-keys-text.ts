@@ -11,8 +11,8 @@ const KEY_BYTES = 32;
 /** Old keys are kept while handshakes may still use them. */
 const KEYS_MAX = 16;
 const HEAD =
-  "# The secrets of this node, the one in force first of each kind. Whoever reads them can pass for it.\n" +
-  "# kvd writes this file anew when keys rotate.\n";
+  "# The secrets of this node, current keys first. Anyone who reads them can impersonate it.\n" +
+  "# kvd rewrites this file when keys rotate.\n";
 
 const key = () => z.string().refine((text) => keyOf(text) !== undefined, "64 hexadecimal digits are needed");
 
@@ -37,7 +37,7 @@ export function formatNodeKeys(keys: NodeKeys): string {
 /** The keys in such a text. Throws an Error that says what is wrong with it. */
 export function parseNodeKeys(text: string): NodeKeys {
   const { format: _, ...body } = parseYaml(text, fileSchema, "the keys of a node", [FORMAT]);
-  if (body.private_keys.length === 0) throw new Error("private_keys: one at least is needed");
+  if (body.private_keys.length === 0) throw new Error("private_keys: at least one is needed");
   return nodeKeysOf(body);
 }
 

@@ -10,7 +10,7 @@ const bytes = () =>
   z.string().transform((text, context) => {
     const read = fromHex(text);
     if (read !== undefined) return read;
-    context.addIssue("these are no hexadecimal digits");
+    context.addIssue("hexadecimal digits are needed");
     return z.NEVER;
   });
 
@@ -42,7 +42,9 @@ export function parsePrincipals(text: string): CopiedPrincipals {
   const parsed = schema.safeParse(JSON.parse(text));
   if (!parsed.success) {
     const issue = parsed.error.issues[0];
-    throw new Error(`${issue?.path.join(".") || "the file"}: ${issue?.message ?? "no table of principals"}`);
+    throw new Error(
+      `${issue?.path.join(".") || "the file"}: ${issue?.message ?? "not a table of principals"}`,
+    );
   }
   return new Map(parsed.data.principals.map(({ id, ...principal }) => [id, principal]));
 }

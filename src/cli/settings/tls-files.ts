@@ -21,12 +21,12 @@ export function readTls(paths: TlsPaths): TlsPair {
   const cert = textOf(paths.cert);
   const key = textOf(paths.key);
   if ((statSync(paths.key).mode & READ_BY_OTHERS) !== 0)
-    throw problem(`'${paths.key}' may be read by everybody; chmod o= it`);
+    throw problem(`'${paths.key}' is world-readable; chmod o= it`);
   try {
     createSecureContext({ cert, key });
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    throw problem(`'${paths.cert}' and '${paths.key}' are no certificate and its key: ${why}`, error);
+    throw problem(`'${paths.cert}' and '${paths.key}' are not a certificate and its key: ${why}`, error);
   }
   return { cert, key };
 }

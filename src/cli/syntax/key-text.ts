@@ -51,7 +51,7 @@ function simpleEscape(letter: string | undefined, text: string): string {
   if (letter === "n") return "\n";
   if (letter === "t") return "\t";
   if (letter === "r") return "\r";
-  throw usageError(`'${text}': after a backslash comes xHH, n, r, t or another backslash`);
+  throw usageError(`'${text}': a backslash must be followed by xHH, n, r, t or another backslash`);
 }
 
 /** Formats a key on one line with unprintable bytes escaped. The `escaped` encoding reads it back. */

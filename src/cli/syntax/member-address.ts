@@ -16,7 +16,7 @@ interface Placed {
 export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:PORT"): Address {
   const address = parseEndpoint(text);
   if (address !== undefined) return address;
-  const advice = isIPv6(text.trim()) ? ": an IPv6 address stands in brackets, as in [::1]:7400" : "";
+  const advice = isIPv6(text.trim()) ? ": an IPv6 address needs brackets, as in [::1]:7400" : "";
   throw usageError(`${typed} is not ${form}${advice}`);
 }
 

@@ -140,7 +140,7 @@ export class ScriptReader {
       return Buffer.from(hex, "hex");
     }
     const byte = ESCAPES[this.#text[this.#at] ?? ""];
-    if (byte === undefined) throw this.error('after a backslash comes n, r, t, \\, " or xHH');
+    if (byte === undefined) throw this.error('a backslash must be followed by n, r, t, \\, " or xHH');
     this.#at++;
     return Buffer.of(byte);
   }

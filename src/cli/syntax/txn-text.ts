@@ -43,7 +43,7 @@ function comparesOf(reader: ScriptReader, contentOf: ContentOf): readonly TxnCom
 function compareOf(reader: ScriptReader, contentOf: ContentOf): TxnCompare {
   const target = reader.takeName();
   if (!reader.takeMark("("))
-    throw reader.error("expected a question like rev(KEY)=5, absent(KEY) or value(KEY)=x");
+    throw reader.error("expected a condition like rev(KEY)=5, absent(KEY) or value(KEY)=x");
   const key = reader.takeWord(")");
   if (!reader.takeMark(")")) throw reader.error("expected ')'");
   if (target === "exists" || target === "absent") return { key, exists: target === "exists" };
@@ -74,7 +74,7 @@ function stepsOf(reader: ScriptReader, contentOf: ContentOf): readonly TxnDo[] {
     reader.skipBlanks(";");
     if (reader.isAtEnd || reader.isAtKeyword("else")) return steps;
     steps.push(stepOf(reader, contentOf));
-    if (!isAtStepEnd(reader)) throw reader.error("expected ';' or the end of the line");
+    if (!isAtStepEnd(reader)) throw reader.error("expected ';' or the end of the line; quote a value that has spaces");
   }
 }
 
@@ -132,9 +132,7 @@ function valueAt(reader: ScriptReader, contentOf: ContentOf, take: () => Uint8Ar
 /** The next word. Refuses an unquoted option, which would otherwise be stored in place of a missing argument. */
 function argumentOf(reader: ScriptReader, what: string): Uint8Array {
   if (!reader.isAtOption) return reader.takeArgument(what);
-  throw reader.error(
-    `expected ${what}, and not an option; in quotes, '--like this', it is taken as it stands`,
-  );
+  throw reader.error(`expected ${what}, not an option; to use it literally, quote it: '--like this'`);
 }
 
 function lifetimeOf(reader: ScriptReader): LifetimeOptions {
@@ -144,7 +142,7 @@ function lifetimeOf(reader: ScriptReader): LifetimeOptions {
   if (ttl.ttlMs !== undefined || !reader.takeFlag("--lease")) return ttl;
   reader.skipSpaces();
   const leaseId = reader.takeNumber();
-  if (leaseId === 0) throw reader.error("leases have ids from 1 on");
+  if (leaseId === 0) throw reader.error("lease ids start at 1");
   return { leaseId };
 }
 

@@ -27,10 +27,10 @@ t.test("each line is an entry, as text or as bytes", async (t) => {
 
 t.test("a line that is no entry is refused by its number, and nothing is guessed", async (t) => {
   for (const [line, flaw] of [
-    ["{", "is no JSON"],
-    ['{"key":"a","value":"b"},', "is no JSON: something follows the document, at character 24"],
-    ["[]", "is no JSON object"],
-    ["null", "is no JSON object"],
+    ["{", "is not JSON"],
+    ['{"key":"a","value":"b"},', "is not JSON: something follows the document, at character 24"],
+    ["[]", "is not a JSON object"],
+    ["null", "is not a JSON object"],
     ['{"key":"a"}', "needs value or value_b64"],
     ['{"key":1,"value":"b"}', "has a key that is not text"],
     [

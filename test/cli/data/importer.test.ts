@@ -70,7 +70,7 @@ t.test("a key with another value is kept, replaced, or stops it with line and ke
   store.values.set("b", Buffer.from("other"));
   const entries = [entry("a", "1"), entry("b", "2")];
   await t.rejects(imported(store, entries, "same"), {
-    message: /^line 2: b is there with another/,
+    message: /^line 2: b already exists with another/,
     exitCode: 1,
   });
   t.same(await imported(store, entries, "if-absent"), { put: 0, kept: 2, leased: 0 });
@@ -106,7 +106,7 @@ t.test("many puts wait at a time, and never more than a bound; a failure names i
   t.ok(store.waitingMax > 8 && store.waitingMax <= 64, `${store.waitingMax} waited`);
   store.failing = "k77";
   await t.rejects(imported(store, many, "overwrite"), {
-    message: "line 78: k77: time is up; importing again goes on",
+    message: "line 78: k77: time is up; run the import again to continue",
     exitCode: 4,
   });
 });

@@ -65,29 +65,27 @@ t.test("a text is known by its beginning, and read as it is meant", async (t) =>
 
 t.test("what may be meant otherwise is refused, with the place and what to do", async (t) => {
   for (const [text, says] of [
-    ['```\n{"key":"a","value":"1"}\n```\n', /line 1 stands before the JSON/],
-    ['{"key":"a","value":"1",}\n', /line 1 is no JSON: .*at character 2\d/],
-    ['{"key":"a","value":"1"}\n{"key":"b","value":NaN}\n', /line 2 is no JSON: .*character/],
-    ["hello\n", /line 1 is no JSON.*--format.*etcdctl needs -w json/],
-    ['[{"key":"a","value":"1"}', /no JSON: an array does not end.*cut off/],
-    ['{"items":[{"key":"a","value":"1"}],"more":true}', /a part of what there is/],
-    [
-      '{"header":{},"kvs":[{"key":"YQ=="}],"count":1}',
-      /none of the keys has a value: leave --keys-only away/,
-    ],
-    ["a,1\nb\n", /no column of keys|a key and a value are needed/],
-    ["a;1,5\nb;2,5\n", /parted by ',' or by ';'/],
-    ["key,value,owner\na,1,ops\n", /line 2: the column 'owner' is not known/],
+    ['```\n{"key":"a","value":"1"}\n```\n', /line 1 is not JSON, but a later line is/],
+    ['{"key":"a","value":"1",}\n', /line 1 is not JSON: .*at character 2\d/],
+    ['{"key":"a","value":"1"}\n{"key":"b","value":NaN}\n', /line 2 is not JSON: .*character/],
+    ['[\n{"key":"a","value":"1"},\n]', /not JSON: .*at line 3, character 1/],
+    ["hello\n", /line 1 is not JSON.*--format.*etcdctl needs -w json/],
+    ['[{"key":"a","value":"1"}', /not JSON: an array does not end.*cut off/],
+    ['{"items":[{"key":"a","value":"1"}],"more":true}', /export is incomplete/],
+    ['{"header":{},"kvs":[{"key":"YQ=="}],"count":1}', /none of the keys has a value: omit --keys-only/],
+    ["a,1\nb\n", /cannot find the key and value columns|a key and a value are needed/],
+    ["a;1,5\nb;2,5\n", /separated by ',' or by ';'/],
+    ["key,value,owner\na,1,ops\n", /line 2: the column 'owner' is not one of/],
     ["```\nkey,value\na,1\n```\n", /line 4 has 1 field: a key and a value are needed/],
     ["Report,\n,\na,1\n", /line 1: 'Report' has no value, and may be a title/],
-    ["a,1\nb, 2\n", /line 2: the blanks around '2' may belong to it or not/],
-    ["key,value\na,1\nb,2 \n", /line 3: the blanks around '2'/],
-    ["key,ttl_ms\na,100\n", /line 1 names a column 'key' and none 'value'/],
-    ["setting,value\na,1\n", /line 1 names a column 'value' and none 'key'/],
-    ["Details,,Values\nkey,value,ttl_ms\na,1,\n", /line 1 stands above the names.*in line 2/],
+    ["a,1\nb, 2\n", /line 2: the spaces around '2' may be padding or data/],
+    ["key,value\na,1\nb,2 \n", /line 3: the spaces around '2'/],
+    ["key,ttl_ms\na,100\n", /line 1 names a column 'key' but no column 'value'/],
+    ["setting,value\na,1\n", /line 1 names a column 'value' but no column 'key'/],
+    ["Details,,Values\nkey,value,ttl_ms\na,1,\n", /line 1 is above the header.*in line 2/],
     ["key,value\na,1\nTotal,1\n", /line 3: 'Total' may be a sum/],
-    ['key,value\na,"1\nb,2\n', /no CSV.*is a quote missing/],
-    ['"a","1","b"\n', /3 fields: names and values are needed in turn/],
+    ['key,value\na,"1\nb,2\n', /not valid CSV.*is a quote missing/],
+    ['"a","1","b"\n', /3 fields: expected alternating names and values/],
     ['"a",NULL,"b","2"\n', /a value is NULL/],
     ["A=1\nB=x#y\n", /line 2: a # may begin a comment/],
     ["A=1\nB='x\n", /line 2: a quote is not closed/],
@@ -97,7 +95,7 @@ t.test("what may be meant otherwise is refused, with the place and what to do", 
     ["key,name,value\na,Ada,1\n", /both 'key' and 'name' may be the key column/],
     ["key,value\na,1\n\ufeffkey,value\nb,2\n", /line 3 repeats the header/],
     ["key;value;ttl_ms\na;1;60.000\n", /line 2 has a ttl_ms that is not a whole number/],
-    ["key,value\na\u00a0,1\n", /line 2: the blanks around 'a'/],
+    ["key,value\na\u00a0,1\n", /line 2: the spaces around 'a'/],
     ["A=1\nB\n", /line 2 is not NAME=VALUE/],
   ] as const)
     await t.rejects(read(text), { exitCode: 2, message: says }, text);
@@ -106,5 +104,5 @@ t.test("what may be meant otherwise is refused, with the place and what to do", 
 t.test("a format can be insisted on", async (t) => {
   t.same((await read('[{"key":"a","value":"MQ=="}]', "consul")).found, ["a=1"]);
   t.same((await read('"a","1\\n"\n', "redis")).found, ["a=1\n"]);
-  await t.rejects(read("a,1\n", "jsonl"), /line 1 is no JSON/);
+  await t.rejects(read("a,1\n", "jsonl"), /line 1 is not JSON/);
 });

@@ -245,6 +245,11 @@ t.test("what users of other programs type is answered with the verb that they me
   for (const [program, argv, says] of [
     [KVCLI, ["expire", "k", "10"], /unknown command 'expire'; use: kvcli touch KEY 30s/],
     [KVCLI, ["INFO"], /use: kvadm status/],
+    [KVCLI, ["SET", "k", "v", "EX", "10"], /--ttl 10s/],
+    [KVCLI, ["get", "app/", "--prefix"], /write --prefix PREFIX/],
+    [KVCLI, ["get", "--prefix", "app/", "--keys-only"], /kvcli ls PREFIX/],
+    [KVCLI, ["get", "k", "-w", "json"], /-o json/],
+    [KVCLI, ["import", "keys.csv"], /import -f FILE/],
     [KVCLI, ["setnx", "k", "v"], /put KEY VALUE --if-absent/],
     [KVADM, ["get", "k"], /use: kvcli get KEY/],
     [KVCLI, ["gte", "a"], /did you mean get\? kvcli get \[key\]/],

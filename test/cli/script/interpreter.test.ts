@@ -94,7 +94,7 @@ t.test("a script stops at the first line that fails, with its status and its num
 
 t.test("expect compares what was printed, exactly", async (t) => {
   t.match(await script("say a\nexpect a\nsay ''\nexpect ''\n"), { status: 0 });
-  t.match(await script("say a\nexpect b\n"), { status: 1, stderr: /expected 'b', and .* printed 'a\\x0a'/ });
+  t.match(await script("say a\nexpect b\n"), { status: 1, stderr: /expected 'b', but .* printed 'a\\x0a'/ });
   t.match(await script("say a b\nexpect a b\n"), { status: 2 });
   t.match(await script("say a\nno\nexpect a\n", { keepGoing: true }), { status: 1, stderr: /printed ''/ });
 });
@@ -166,4 +166,8 @@ t.test("--keep-going never runs a part of a transaction", async (t) => {
     const { status, stdout } = await script(text, { keepGoing: true });
     t.strictSame({ status, stdout }, { status: 2, stdout: "" }, text);
   }
+});
+
+t.test("quit ends a script", async (t) => {
+  t.strictSame(await script("say 1\nQUIT\nsay 2\n"), { status: 0, stdout: "1\n", stderr: "" });
 });

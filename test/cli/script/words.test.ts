@@ -23,9 +23,9 @@ t.test("words are cut as a shell cuts them", async (t) => {
 t.test("an unclosed quote and an unknown escape are refused, not guessed", async (t) => {
   t.throws(() => wordsOf("put a 'b"), /a ' is missing/);
   t.throws(() => wordsOf('put a "b'), /a " is missing/);
-  t.throws(() => wordsOf("put a \\y"), /character 7: after a backslash/);
-  t.throws(() => wordsOf("put a \\xg0"), /after a backslash/);
-  t.throws(() => wordsOf("put a \\"), /after a backslash/);
+  t.throws(() => wordsOf("put a \\y"), /character 7: a backslash must be followed/);
+  t.throws(() => wordsOf("put a \\xg0"), /a backslash must be followed/);
+  t.throws(() => wordsOf("put a \\"), /a backslash must be followed/);
 });
 
 t.test("any bytes come back from quotes, and from the bare form that completion types", async () => {
@@ -70,5 +70,5 @@ t.test("JSON is a word as it stands", async (t) => {
     t.same(wordsOf(line), words, line);
   t.same(wordsOf('put {user}:1 "a b"'), ["put", "{user}:1", "a b"]);
   for (const value of ['{"a":1', '[{"a":1}', "{'a':1}", '{a:"b"}'])
-    t.throws(() => wordsOf(`put j ${value}`), /character 7: this is no whole JSON; .* single quotes/);
+    t.throws(() => wordsOf(`put j ${value}`), /character 7: this is not valid JSON; .* single quotes/);
 });

@@ -84,11 +84,11 @@ t.test("the settings of a section are found by flag, variable, section and whole
   });
   t.match(
     errorOf(`${GOOD}http:\n  lisen: off\n`),
-    "kvd.yaml:4: 'http.lisen' is no setting; did you mean 'http.listen'?",
+    "kvd.yaml:4: 'http.lisen' is not a setting; did you mean 'http.listen'?",
   );
   t.match(
     errorOf(`${GOOD}http:\n  listen: 0.0.0.0:7480\n`),
-    /kvd\.yaml:4: http\.listen: .*loopback alone.*0\.0\.0\.0/,
+    /kvd\.yaml:4: http\.listen: .*only on loopback.*0\.0\.0\.0/,
   );
   t.match(errorOf(`${GOOD}http:\n  auth: none\n`), /one of off, token is needed/);
   t.match(
@@ -121,7 +121,7 @@ t.test("the window of the past has a default, and bounds", async (t) => {
 t.test("an unknown setting is refused with its line and the nearest name", async (t) => {
   t.equal(
     errorOf(`${GOOD}lisen: 127.0.0.1:1\n`),
-    "kvd.yaml:3: 'lisen' is no setting; did you mean 'listen'?",
+    "kvd.yaml:3: 'lisen' is not a setting; did you mean 'listen'?",
   );
   t.match(errorOf(GOOD, { environment: { KVD_SERVER_DATADIR: "/x" } }), /did you mean KVD_SERVER_DATA_DIR\?/);
 });
@@ -146,7 +146,7 @@ t.test("a plain node listens on loopback alone, any other where it is told to", 
     listen: { host: "10.0.0.1" },
   });
   t.match(errorOf("data_dir: /d\nsecurity: tls\n"), /^kvd\.yaml:2: security: .*it is "tls"$/);
-  t.match(errorOf(`${GOOD}listen: 10.0.0.1:7400\n`), /loopback alone/);
+  t.match(errorOf(`${GOOD}listen: 10.0.0.1:7400\n`), /only on loopback/);
   t.same(load(`${GOOD}listen: "[::1]:7400"\n`).config.listen, { host: "::1", port: 7400 });
 });
 
@@ -154,13 +154,13 @@ t.test("everything that is wrong is said at once, in the order of the file", asy
   const text = "lisen: x\nlog_level: loud\nlisten: somewhere:1\n";
   const lines = errorOf(text, { environment: { KVD_SERVER_NAM: "n1", KVD_SERVER_TRACE: "" } }).split("\n");
   t.same(lines, [
-    "kvd.yaml:1: 'lisen' is no setting; did you mean 'listen'?",
+    "kvd.yaml:1: 'lisen' is not a setting; did you mean 'listen'?",
     'kvd.yaml:2: log_level: one of debug, info, warning, error is needed; it is "loud"',
     'kvd.yaml:3: listen: IP:PORT is needed; it is "somewhere:1"',
     "kvd.yaml: data_dir is not set: a directory is needed: the one that kvd init made; " +
       "set it in the file, by --data-dir or KVD_SERVER_DATA_DIR",
     'KVD_SERVER_TRACE: trace: a file, or off, is needed; it is ""',
-    "the environment variable KVD_SERVER_NAM is no setting; did you mean KVD_SERVER_NAME?",
+    "the environment variable KVD_SERVER_NAM is not a setting; did you mean KVD_SERVER_NAME?",
   ]);
 });
 
@@ -190,10 +190,7 @@ t.test("settings are taken as people write them", async (t) => {
 });
 
 t.test("a path that would be made beside the right one is refused", async (t) => {
-  t.match(
-    errorOf("data_dir: ~/kvd\nsecurity: plain\n"),
-    /^kvd\.yaml:1: data_dir: .*~ is known to shells only/,
-  );
+  t.match(errorOf("data_dir: ~/kvd\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: .*only shells expand ~/);
   t.match(errorOf("data_dir: off\nsecurity: plain\n"), /^kvd\.yaml:1: data_dir: a directory is needed/);
   t.match(errorOf(`${GOOD}trace: on\n`), /^kvd\.yaml:3: trace: a file, or off, is needed/);
   t.match(errorOf(`${GOOD}tail.slots: true\n`), /^kvd\.yaml:3: tail\.slots: a whole number/);
@@ -204,21 +201,24 @@ t.test("what is no YAML is told by line, rule and what to do", async (t) => {
     [`${GOOD}secur`, /^kvd\.yaml:3: not YAML: .*colon.*or the file is cut off here$/],
     [
       `${GOOD}#http:\n  listen: off\n`,
-      /^kvd\.yaml:4: not YAML: it begins at another column.*take .* the # before/,
+      /^kvd\.yaml:4: not YAML: this line is indented differently.*uncomment the section/,
     ],
-    ["data_dir: /d\n  listen: x\nsecurity: plain\n", /^kvd\.yaml:2: not YAML: it begins at another column/],
+    [
+      "data_dir: /d\n  listen: x\nsecurity: plain\n",
+      /^kvd\.yaml:2: not YAML: this line is indented differently/,
+    ],
     ["data_dir:/d\nsecurity: plain\n", /^kvd\.yaml:1: not YAML: .*write NAME: VALUE/],
     ["data_dir: 'd\n", /^kvd\.yaml:1: not YAML: a quote is not closed/],
     ['data_dir: "C:\\srv"\n', /^kvd\.yaml:1: not YAML: .*use single quotes/],
     [
       `${GOOD}http:\n\tlisten: off\n\tauth: off\ntail:\n\tslots: 1\n`,
-      /^kvd\.yaml:4: not YAML: a tab .*write blanks/,
+      /^kvd\.yaml:4: not YAML: .*a tab: use spaces/,
     ],
-    ["http:\n\tlisten: off\n", /^kvd\.yaml:2: not YAML: a tab .*write blanks/],
-    ["#data_dir: /d\n  listen: off\nsecurity: plain\n", /^kvd\.yaml:3: .*begins at another column/],
+    ["http:\n\tlisten: off\n", /^kvd\.yaml:2: not YAML: .*a tab: use spaces/],
+    ["#data_dir: /d\n  listen: off\nsecurity: plain\n", /^kvd\.yaml:3: .*this line is indented differently/],
     [`${GOOD}listen: *:7400\n`, /^kvd\.yaml:3: not YAML: a value cannot begin with \*: put it in quotes/],
     [`${GOOD}name: "n1" n2\n`, /^kvd\.yaml:3: not YAML: a quote, a bracket or a comma is missing/],
-    [`<<<<<<< HEAD\n${GOOD}=======\n`, /^kvd\.yaml:1: not YAML: this is left of a merge/],
+    [`<<<<<<< HEAD\n${GOOD}=======\n`, /^kvd\.yaml:1: not YAML: this is a merge conflict/],
     [`${GOOD}http:\nlisten: 127.0.0.1:1\n`, /^kvd\.yaml:3: 'http' begins a section/],
   ] as const)
     t.match(errorOf(text), says, text);

@@ -12,7 +12,7 @@ t.test("off loopback a token is needed, and for a token TLS", async (t) => {
   t.equal(httpConflict({ ...everywhere, ...files }), undefined);
   t.match(httpConflict({ ...everywhere, "http.auth": "off", ...files }), {
     key: "http.listen",
-    rule: /everybody may do everything; elsewhere say http\.auth: token/,
+    rule: /every caller may do everything; for other addresses set http\.auth: token/,
   });
   t.match(httpConflict(everywhere), { key: "http.auth", rule: /no token goes over plain HTTP/ });
   t.match(httpConflict({ "http.listen": "0.0.0.0:7480" }), { key: "http.listen" });

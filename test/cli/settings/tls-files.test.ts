@@ -22,10 +22,10 @@ t.test("a certificate and its key are read; what is no pair says why", async (t)
   t.same(readTls(paths), { cert: TEST_CERT, key: TEST_KEY });
   write(TEST_CERT, "no key");
   t.throws(() => readTls(paths), ProgramError);
-  t.throws(() => readTls(paths), { message: /no certificate and its key/ });
+  t.throws(() => readTls(paths), { message: /not a certificate and its key/ });
   write(TEST_CERT, TEST_KEY);
   chmodSync(paths.key, 0o644);
-  t.throws(() => readTls(paths), { message: /may be read by everybody; chmod o=/ });
+  t.throws(() => readTls(paths), { message: /is world-readable; chmod o=/ });
   chmodSync(paths.key, 0o640);
   t.same(readTls(paths).key, TEST_KEY, "a group may");
 });

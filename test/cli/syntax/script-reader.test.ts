@@ -17,7 +17,7 @@ t.test("an error names the line and the character", async (t) => {
   const reader = readerOf("# note\n\n  'a");
   reader.skipBlanks();
   t.throws(() => reader.takeWord(), /line 3, character 5: a ' is missing/);
-  t.throws(() => word('"\\q"'), /after a backslash/);
+  t.throws(() => word('"\\q"'), /a backslash must be followed/);
   t.throws(() => word(""), /expected a word/);
   t.throws(() => readerOf("12x").takeNumber(), /whole number/);
   t.throws(() => readerOf("1234567890123456").takeNumber(), /whole number/);

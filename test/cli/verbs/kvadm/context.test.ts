@@ -81,3 +81,9 @@ t.test("a damaged file is named, and nothing is written over it", async (t) => {
   t.match(await context("ls"), { status: 9, stderr: /contexts\.yaml: / });
   t.match(await context("add", "x", "-E", "10.0.0.1"), { status: 9 });
 });
+
+t.test("the contexts file may be saved as UTF-16", async (t) => {
+  const terminal = new FakeTerminal(HOME);
+  writeFileSync(contextsPath(terminal) ?? "", "\ufeffcurrent: prod\r\n", "utf16le");
+  t.equal((await readContexts(terminal)).current, "prod");
+});

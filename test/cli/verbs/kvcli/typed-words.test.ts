@@ -58,8 +58,11 @@ t.test("what others export is imported, and a dry run shows how it is understood
   t.match(await kvcli("import", "-f", file), { status: 0, stdout: "2 keys put, 0 kept as they are\n" });
   t.equal((await kvcli("get", "in/b")).stdout, "two words");
   writeFileSync(file, "in/c,3\n");
-  t.match(await kvcli("import", "-f", file), { status: 0, stderr: /its first line is an entry, too/ });
-  t.match(await kvcli("import", "-f", file, "--format", "jsonl"), { status: 2, stderr: /line 1 is no JSON/ });
+  t.match(await kvcli("import", "-f", file), { status: 0, stderr: /its first line is imported as data/ });
+  t.match(await kvcli("import", "-f", file, "--format", "jsonl"), {
+    status: 2,
+    stderr: /line 1 is not JSON/,
+  });
   writeFileSync(file, "in/a=3\n");
   t.match(await kvcli("mput", "-f", file), { status: 0 });
   t.equal((await kvcli("get", "in/a")).stdout, "3");
