@@ -133,7 +133,10 @@ export function parseYaml<Schema extends z.ZodType>(
   const parsed = schema.safeParse(document.toJS());
   if (parsed.success) return parsed.data;
   const issue = parsed.error.issues[0];
-  const reason = issue?.code === "invalid_type" ? `${/^[aeiou]/.test(issue.expected) ? "an" : "a"} ${issue.expected} is needed` : issue?.message;
+  const reason =
+    issue?.code === "invalid_type"
+      ? `${/^[aeiou]/.test(issue.expected) ? "an" : "a"} ${issue.expected} is needed`
+      : issue?.message;
   throw new Error(`${issue?.path.join(".") || "the file"}: ${reason ?? `not ${what}`}`);
 }
 

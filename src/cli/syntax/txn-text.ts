@@ -74,7 +74,8 @@ function stepsOf(reader: ScriptReader, contentOf: ContentOf): readonly TxnDo[] {
     reader.skipBlanks(";");
     if (reader.isAtEnd || reader.isAtKeyword("else")) return steps;
     steps.push(stepOf(reader, contentOf));
-    if (!isAtStepEnd(reader)) throw reader.error("expected ';' or the end of the line; quote a value that has spaces");
+    if (!isAtStepEnd(reader))
+      throw reader.error("expected ';' or the end of the line; quote a value that has spaces");
   }
 }
 
