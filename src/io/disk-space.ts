@@ -29,7 +29,7 @@ const blockBytesByDirectory = new Map<string, number>();
  * which on some network file systems is 256 times as much; `stat` reports both. Asked only once, since it
  * does not change.
  */
-function blockBytesOf(directory: string): number {
+export function blockBytesOf(directory: string): number {
   const known = blockBytesByDirectory.get(directory);
   if (known !== undefined) return known;
   const { stdout } = spawnSync("stat", ["-f", "-c", "%S", "--", directory], { encoding: "utf8" });

@@ -1,5 +1,6 @@
 import t from "tap";
 import { withAccess } from "../../src/client/access.ts";
+import { threeNodes } from "./world.ts";
 
 const at = (host: string, port = 7400) => ({ host, port });
 const given = (variables: Readonly<Record<string, string>>) => (name: string) => variables[name];
@@ -25,4 +26,12 @@ t.test("without endpoints the environment names the cluster, and the key for it"
   t.same(withAccess({}, given({})), { endpoints: [at("127.0.0.1")] }, "or the default port of this host");
   t.equal(withAccess({}, given({ KVD_KEY_FILE: "admin.key" })).keyFile, "admin.key");
   t.throws(() => withAccess({}, given({ KVD_ENDPOINTS: "46119" })), /KVD_ENDPOINTS: .*'46119' is not HOST/);
+});
+
+t.test("a host name that does not resolve leaves the other endpoints usable", async (t) => {
+  const { world, nodes } = threeNodes();
+  const endpoints = [at("gone.invalid"), nodes[0].address];
+  const client = world.client({ endpoints }, (host, done) => done(host === "gone.invalid" ? [] : [host]));
+  t.match(await world.resolve(client.put("a", "1")), { revision: 1 });
+  client.close();
 });

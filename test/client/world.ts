@@ -7,6 +7,7 @@ import type {
   Clock,
   Crypto,
   DatagramHandler,
+  Lookup,
   Network,
   Random,
   Timers,
@@ -183,7 +184,7 @@ export class World implements Clock, Timers, Random {
     };
   }
 
-  client(options: Partial<ClientOptions> = {}): Client {
+  client(options: Partial<ClientOptions> = {}, lookup?: Lookup): Client {
     const network = this.network({ host: "127.0.0.1", port: ++this.#lastPort });
     const endpoints = options.endpoints ?? this.nodes.map((node) => node.address);
     return new Client(
@@ -195,6 +196,7 @@ export class World implements Clock, Timers, Random {
         timers: this,
         random: this,
         crypto: this.crypto,
+        ...(lookup && { lookup }),
       },
     );
   }

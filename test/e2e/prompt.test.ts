@@ -102,6 +102,17 @@ t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) =
       t.match(await enter("exec"), /then {2}rev=\d+\r\nq {2}put {2}version=1/);
     });
 
+    await t.test("a pasted transaction with a mistake is not run", async (t) => {
+      terminal.type("multi\rput half 1\rputt b 2\rexec");
+      await terminal.until(/line 1, character 5.*paste was dropped.*\(txn\)> $/s);
+      await enter("discard");
+      t.match(await enter("get half"), /not found/);
+    });
+
+    await t.test("connect refuses a bad address, and stays connected", async (t) => {
+      t.match(await enter("connect 7400"), /'7400' is not HOST:PORT/);
+    });
+
     await t.test("a question is asked, and its answer is no command", async (t) => {
       terminal.type("del --prefix q\r");
       await terminal.until(/delete 1 key \(q\)\? \[y\/N\] $/);

@@ -11,6 +11,7 @@ import {
   type,
   uptime,
 } from "node:os";
+import { blockBytesOf } from "../../io/disk-space.ts";
 import { sourceRevision } from "../source-revision.ts";
 import { VERSION } from "../version.ts";
 
@@ -32,7 +33,8 @@ const JOURNAL_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Describes this host in `NAME: VALUE` lines. */
 export function hostFacts(directory: string): string {
-  const { bsize, blocks, bavail, type: fileSystem } = statfsSync(directory);
+  const { blocks, bavail, type: fileSystem } = statfsSync(directory);
+  const blockBytes = blockBytesOf(directory);
   const facts: readonly (readonly [string, string])[] = [
     ["kvd", `${VERSION}, ${sourceRevision()}`],
     ["node", `${process.version} (${process.execPath})`],
@@ -51,7 +53,7 @@ export function hostFacts(directory: string): string {
     ["clock", new Date().toISOString()],
     [
       "disk",
-      `${directory}: ${bsize * blocks} bytes, ${bsize * bavail} free, file system ${fileSystem.toString(16)}`,
+      `${directory}: ${blockBytes * blocks} bytes, ${blockBytes * bavail} free, file system ${fileSystem.toString(16)}`,
     ],
     ...SYSCTLS.map((name) => [name, fileText(`/proc/sys/${name.replaceAll(".", "/")}`).trim()] as const),
   ];

@@ -13,6 +13,7 @@ import { Interpreter } from "../script/interpreter.ts";
 import { SCRIPT_WORDS } from "../script/script-words.ts";
 import { wordsOf } from "../script/words.ts";
 import type { SharedClients } from "../session/shared-clients.ts";
+import { typedAddress } from "../syntax/member-address.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { complete } from "./completer.ts";
 import { Connection, promptText } from "./connection.ts";
@@ -26,6 +27,7 @@ import { PROMPT_WORDS } from "./prompt-words.ts";
 import { TypedKeys } from "./typed-keys.ts";
 
 const RETRY_MS = 1_000;
+const USAGE_COLUMNS = 29;
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 
 export interface PromptOptions {
@@ -160,6 +162,11 @@ class Prompt {
     return true;
   }
 
+  #clearLine(): void {
+    this.#lines.write(null, { ctrl: true, name: "e" });
+    this.#lines.write(null, { ctrl: true, name: "u" });
+  }
+
   #showPrompt(): void {
     this.#lines.setPrompt(this.#promptText);
     this.#lines.prompt(true);
@@ -188,11 +195,10 @@ class Prompt {
 
   async #interpret(line: string): Promise<void> {
     await this.#interpreter.run(line);
-    if (!this.#interpreter.hasRefusedTxnLine || this.#queue.length === 0) return;
+    if (!this.#interpreter.hasRefusedTxnLine || (this.#queue.length === 0 && this.#lines.line === "")) return;
     this.#queue = [];
-    this.#terminal.err(
-      "the lines pasted after this one were dropped, so that no part of the transaction runs\n",
-    );
+    this.#clearLine();
+    this.#terminal.err("the rest of the paste was dropped, so that no part of the transaction runs\n");
   }
 
   /** Runs a prompt-only command. Returns false for any other line, and throws for a malformed one. */
@@ -241,7 +247,9 @@ class Prompt {
     }
     if (word !== undefined) return false;
     const verbs = this.#program.commands.map(({ usage, describe }) => [usage, describe] as const);
-    const rows = [...verbs, ...own].map(([usage, describe]) => `  ${usage.padEnd(26)} ${describe}\n`);
+    const rows = [...verbs, ...own].map(([usage, describe]) =>
+      helpRow(usage, describe, this.#terminal.outputColumns()),
+    );
     this.#terminal.out(
       `${rows.join("")}help COMMAND says more. Tab completes, Ctrl-C cancels, Ctrl-R searches history.\n`,
     );
@@ -250,6 +258,7 @@ class Prompt {
 
   #connect(endpoints: string | undefined): void {
     if (endpoints === undefined) throw usageError("connect HOST:PORT[,HOST:PORT...]");
+    for (const endpoint of endpoints.split(",")) if (endpoint !== "") typedAddress(endpoint);
     this.#terminal.environment["KVD_ENDPOINTS"] = endpoints;
     this.#clients.close();
   }
@@ -282,8 +291,7 @@ class Prompt {
           this.#lines.close();
           return;
         }
-        this.#lines.write(null, { ctrl: true, name: "e" });
-        this.#lines.write(null, { ctrl: true, name: "u" });
+        this.#clearLine();
         this.#interpreter.discard();
         this.#terminal.err(isIdle ? "\n(Ctrl-C again leaves)\n" : "^C\n");
         this.#activity = { kind: "awaiting", isLeaving: isIdle };
@@ -303,6 +311,15 @@ class Prompt {
     if (!this.#output.isMuted) process.stdout.write("\n");
     this.#leave();
   }
+}
+
+/** A usage and its description, which wraps at spaces to fit the terminal. */
+function helpRow(usage: string, describe: string, columns: number): string {
+  const width = Math.max(USAGE_COLUMNS, columns - USAGE_COLUMNS);
+  const lines = describe.match(new RegExp(`\\S.{0,${width - 1}}(?= |$)|\\S+`, "g")) ?? [];
+  const head = `  ${usage} `.padEnd(USAGE_COLUMNS);
+  const rows = head.length > USAGE_COLUMNS ? ["", ...lines] : lines;
+  return `${head}${rows.join(`\n${" ".repeat(USAGE_COLUMNS)}`)}\n`;
 }
 
 const LEVELS = ["linearizable", "sequential", "stale"] as const;

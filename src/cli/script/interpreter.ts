@@ -9,7 +9,7 @@ import { interrupted } from "../session/session.ts";
 import type { SharedClients } from "../session/shared-clients.ts";
 import { parseDuration } from "../syntax/duration.ts";
 import { showKey } from "../syntax/key-text.ts";
-import { parseTxn } from "../syntax/txn-text.ts";
+import { checkTxnLine, parseTxn } from "../syntax/txn-text.ts";
 import { bytesOfWord } from "../syntax/word-bytes.ts";
 import type { CapturedTerminal } from "./captured-terminal.ts";
 import { quoteBytes, withoutComment, wordsOf } from "./words.ts";
@@ -160,7 +160,7 @@ export class Interpreter {
       return this.#runVerb(["txn", "--", textOfTxn(mode)]);
     }
     // Reports a malformed line immediately, and keeps it out of the transaction.
-    if (verb !== "else") parseTxn(`then\n${line}`);
+    checkTxnLine(line);
     mode.lines.push(line);
     return EXIT_CODES.done;
   }

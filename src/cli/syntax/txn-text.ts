@@ -24,10 +24,19 @@ export function parseTxn(text: string, contentOf: ContentOf = () => undefined): 
   const compares = reader.takeKeyword("if") ? comparesOf(reader, contentOf) : [];
   reader.skipBlanks();
   if (!reader.takeKeyword("then")) throw reader.error("expected 'if' or 'then'");
+  return { if: compares, ...branchesOf(reader, contentOf) };
+}
+
+/** Checks one line of the text after `then`. Throws like `parseTxn`. */
+export function checkTxnLine(line: string): void {
+  branchesOf(new ScriptReader(line, usageError), () => undefined);
+}
+
+function branchesOf(reader: ScriptReader, contentOf: ContentOf): Pick<TxnRequest, "do" | "else"> {
   const steps = stepsOf(reader, contentOf);
   const otherwise = reader.takeKeyword("else") ? stepsOf(reader, contentOf) : [];
   if (!reader.isAtEnd) throw reader.error("expected the end");
-  return { if: compares, do: steps, else: otherwise };
+  return { do: steps, else: otherwise };
 }
 
 function comparesOf(reader: ScriptReader, contentOf: ContentOf): readonly TxnCompare[] {
