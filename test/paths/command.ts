@@ -48,21 +48,21 @@ async function main(seconds: number, only: string, mtus: readonly number[]): Pro
   let fragments = 0;
   console.log(row(["path", "MTU", "over", ...HEADINGS]));
   console.log(row(["---", "---:", "---", ...HEADINGS.map(() => "---:")]));
-  for (const mtuBytes of mtus) {
-    const cluster = await PathCluster.open(mtuBytes);
-    try {
-      for (const path of PATHS.filter(({ name }) => name.includes(only))) {
+  for (const path of PATHS.filter(({ name }) => name.includes(only))) {
+    for (const mtuBytes of mtus) {
+      // A cluster that has just sent a snapshot keeps its log for a minute, and would not send another.
+      const cluster = await PathCluster.open(mtuBytes);
+      try {
         const { kvd, tcp } = await cluster.measure(path, seconds);
         console.log(row([path.name, `${mtuBytes}`, "kvd", ...cellsOf(kvd)]));
         if (tcp !== undefined) console.log(row(["", "", "TCP", ...cellsOf(tcp)]));
+        fragments += (await cluster.count()).fragments;
+      } finally {
+        await cluster.close();
       }
-      const counted = await cluster.count();
-      fragments += counted.fragments;
-      console.error(`MTU ${mtuBytes}: ${counted.packets} packets, ${counted.fragments} of them fragments`);
-    } finally {
-      await cluster.close();
     }
   }
+  console.error(`${fragments} IP fragments`);
   return fragments === 0 ? 0 : 1;
 }
 

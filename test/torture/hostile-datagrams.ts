@@ -74,7 +74,7 @@ export class Recorder {
     // Mostly behind the acknowledgements: a change there spoils the whole packet, and nothing deeper is
     // reached.
     const from = PACKET_OFFSET.payload + (random.isLucky(0.8) ? ACK_BLOCK_BYTES : 0);
-    packet.set(mutated(packet.slice(from), random), from);
+    packet.subarray(from).set(mutated(packet.subarray(from), random));
     // The number must be new on this link, or the node drops the packet as a copy.
     const receiver = receiverOf(genuine);
     const number = Math.max(numberOf(genuine), this.#forgedNumbers.get(receiver) ?? 0) + 1;

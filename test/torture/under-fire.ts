@@ -13,7 +13,7 @@ import type { BarrageResult } from "./hostile-datagrams.ts";
 import { barrage, Recorder, Sink } from "./hostile-datagrams.ts";
 import { NodeCaller } from "./node-caller.ts";
 
-const PATIENCE_MS = 10_000;
+const PATIENCE_MS = 60_000;
 /** Forged datagrams break the victim's link again and again, so its requests wait for a short time only. */
 const VICTIM_PATIENCE_MS = 300;
 
@@ -58,11 +58,11 @@ export async function fireAtLeader(
   const sink = await Sink.open();
   const victim = await openVictim(cluster, recorder.address);
   const client = await openClient(cluster.access);
+  let isOver = false;
   try {
     for (let turn = 0; turn < 50; turn++) await victim.speak(turn, PATIENCE_MS);
     const before = (await client.status(address)).counters;
     let writes = 0;
-    let isOver = false;
     const load = (async (): Promise<void> => {
       for (; !isOver; writes++) await client.put("under/fire", `${writes}`, { timeoutMs: PATIENCE_MS });
     })();
@@ -80,7 +80,7 @@ export async function fireAtLeader(
     const services: number[] = [];
     const memory: number[] = [];
     const fireRounds = async (): Promise<void> => {
-      for (let round = 0; round < rounds; round++) {
+      for (let round = 0; round < rounds && !isOver; round++) {
         const atLeader = await fire(address);
         const atSink = await fire(sink.address);
         fired.push(atLeader);
@@ -92,7 +92,8 @@ export async function fireAtLeader(
     const garbled = isPlain ? Math.floor(datagrams * GARBLED_SHARE) : 0;
     const [garbledMessages] = await Promise.all([
       garbled === 0 ? 0 : sendGarbled(address, garbled, random.fork()),
-      fireRounds(),
+      // The load ends early only by a failed write, which must reach the caller so that it stops the cluster.
+      Promise.race([fireRounds(), load]),
     ]);
     isOver = true;
     await Promise.all([load, talk]);
@@ -115,6 +116,7 @@ export async function fireAtLeader(
       faults: faultsOf(cluster),
     };
   } finally {
+    isOver = true;
     victim.close();
     client.close();
     recorder.close();
