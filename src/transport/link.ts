@@ -57,6 +57,9 @@ const PROBES_UNTIL_SILENT = 8;
 const SILENCE_MS_MIN = 1000;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
+/** On a path that reorders packets, loss detection waits this much longer. */
+const REORDERING_FACTOR = 1.5;
+
 const MEASURING_PACKETS_MAX = 64;
 
 /** Every packet reserves room for a ping or close frame. */
@@ -316,7 +319,8 @@ export class Link {
   #detectLost(nowMs: number): void {
     const oldest = this.#sent.oldest;
     if (oldest === undefined || oldest.number > this.#sent.largestAcked) return;
-    const nothingMs = this.#sent.detectLost(nowMs - this.#rtt.lossDelayMs, this.#onLost);
+    const delayMs = this.#rtt.lossDelayMs * (this.#sent.isReordering ? REORDERING_FACTOR : 1);
+    const nothingMs = this.#sent.detectLost(nowMs - delayMs, this.#onLost);
     this.#windows.onNothingArrived(nothingMs);
     this.#resume();
   }

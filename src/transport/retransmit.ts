@@ -58,6 +58,9 @@ export class SentPackets {
   readonly #records = new Fifo<SentPacket | undefined>();
   #base = 0;
   #largestAcked = -1;
+  /** The packet that was last declared lost; -1 before the first. */
+  #lastLost = -1;
+  #isReordering = false;
   #bytes = 0;
   #charge = 0;
 
@@ -76,6 +79,11 @@ export class SentPackets {
   /** The number that the next packet must bear. */
   get next(): number {
     return this.#base + this.#records.length;
+  }
+
+  /** Whether a packet arrived after it was declared lost. From then on only its age makes a packet lost. */
+  get isReordering(): boolean {
+    return this.#isReordering;
   }
 
   get largestAcked(): number {
@@ -104,6 +112,8 @@ export class SentPackets {
   acknowledge(block: AckBlock, onAcked: (packet: SentPacket) => void): void {
     for (let index = 0; index < block.count; index++) {
       const high = block.highs[index] as number;
+      if (this.#lastLost <= high && this.#lastLost >= (block.lows[index] as number))
+        this.#isReordering = true;
       if (high < this.#base) break;
       if (high > this.#largestAcked) this.#largestAcked = high;
       const low = Math.max(this.#base, block.lows[index] as number);
@@ -126,7 +136,9 @@ export class SentPackets {
       const packet = this.#records.get(number - this.#base);
       if (packet === ACKED) nothingSinceMs = Number.POSITIVE_INFINITY;
       if (packet === undefined || packet === ACKED) continue;
-      if (number > this.#largestAcked - PACKET_THRESHOLD && packet.sentMs > sentBeforeMs) continue;
+      const isOvertaken = !this.#isReordering && number <= this.#largestAcked - PACKET_THRESHOLD;
+      if (!isOvertaken && packet.sentMs > sentBeforeMs) break;
+      this.#lastLost = number;
       this.#take(number, undefined);
       nothingSinceMs = Math.min(nothingSinceMs, packet.sentMs);
       nothingMs = Math.max(nothingMs, packet.sentMs - nothingSinceMs);

@@ -138,3 +138,16 @@ t.test("at 20 % loss a leader hears an answer to its heartbeats within every tim
   beat(100);
   t.equal(world.transmitted - before, 200, "a path that has recovered gets no copies");
 });
+
+t.test("a link learns that its path reorders, and retransmits fewer late packets", async (t) => {
+  const world = new LossyWorld(1);
+  world.filter = () => {
+    const delayMs = world.random.unit() < 0.1 ? 20 : 10;
+    world.faults = { loss: 0, duplicate: 0, delayMs: [delayMs, delayMs] };
+    return true;
+  };
+  const pair = world.pair();
+  const rate = transfer(world, pair, 2);
+  const { lost = 1, acked = 1 } = pair.a.endpoint.stats(pair.a.link) ?? {};
+  t.ok(lost / acked < 0.07, `${lost} lost, ${acked} acknowledged, ${rate} KiB/s`);
+});
