@@ -1,8 +1,5 @@
 import type { NodeState } from "./execution.ts";
 
-/** The style sheet has this many colours for ballots. */
-const COLOURS = 7;
-
 /** The samples [from, to). */
 export interface Span {
   readonly from: number;
@@ -48,10 +45,4 @@ function lookOf({ status, replica }: NodeState): Band["look"] {
   if (status !== "running") return status;
   if (replica?.role === "leader" || replica?.role === "candidate") return replica.role;
   return replica?.leader ? "follower" : "leaderless";
-}
-
-/** The class of a ballot's colour. Among three nodes, the ballots of two successive rounds all differ. */
-export function colourOf(ballot: string): string {
-  const [round = 0, node = 0] = ballot.split(".").map(Number);
-  return round > 0 ? `ballot-${(3 * round + node) % COLOURS}` : "ballot-none";
 }

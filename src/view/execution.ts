@@ -58,6 +58,8 @@ export interface Cause {
   readonly moment: number;
   /** How that moment led to its effect: "sent the message". */
   readonly reason: string;
+  /** Set if the causes of that moment do not explain the effect: a last heartbeat before a time-out. */
+  readonly endsChain?: boolean;
 }
 
 export interface NodeState {

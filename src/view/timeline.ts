@@ -3,6 +3,9 @@ import { append } from "../base/lists.ts";
 import type { Execution, Mark, Moment, NodeState } from "./execution.ts";
 import { countBefore } from "./sorted.ts";
 
+/** The style sheet has this many colours for ballots. */
+const COLOURS = 7;
+
 /** An execution with indexes, so that no move of the cursor has to read all moments. */
 export class Timeline {
   readonly execution: Execution;
@@ -10,11 +13,15 @@ export class Timeline {
   readonly nodes: readonly string[];
   readonly #changesByLane = new Map<number, number[]>();
   readonly #arrivalsBySender = new Map<number, number[]>();
+  readonly #colours = new Map<string, number>();
   readonly #marked = new Map<Mark, number[]>();
 
   constructor(execution: Execution) {
     this.execution = execution;
     this.nodes = execution.lanes.filter(({ kind }) => kind === "node").map(({ name }) => name);
+    const ballots = new Set(execution.states.map(({ replica }) => replica?.ballot ?? "0.0"));
+    ballots.delete("0.0");
+    for (const ballot of ballots) this.#colours.set(ballot, this.#colours.size % COLOURS);
     execution.moments.forEach(({ lane, state, arrow, marks }, index) => {
       if (state !== undefined) append(this.#changesByLane, lane, index);
       if (arrow !== undefined) append(this.#arrivalsBySender, arrow.from, index);
@@ -56,6 +63,11 @@ export class Timeline {
   /** The moments at which the messages that left at `index` arrived or were lost. */
   arrivalsOf(index: number): readonly number[] {
     return this.#arrivalsBySender.get(index) ?? [];
+  }
+
+  /** The class of a ballot's colour. Colours are dealt in turn, so successive ballots differ. */
+  colourOf(ballot: string): string {
+    return `ballot-${this.#colours.get(ballot) ?? "none"}`;
   }
 
   marked(mark: Mark): readonly number[] {

@@ -21,5 +21,6 @@ export function explain(timeline: Timeline, index: number): Explanation {
     if (main === undefined || length === CHAIN_LENGTH_MAX) return { causes, root, isCut: main !== undefined };
     causes.push({ ...main, isMain: true }, ...others.map((other) => ({ ...other, isMain: false })));
     root = main.moment;
+    if (main.endsChain === true) return { causes, root, isCut: false };
   }
 }

@@ -10,13 +10,15 @@ const FAULTS_MAX = 3;
 
 /** The entries of one process that may cause later ones. */
 interface Memory {
-  /** The last message from the leader that it followed. */
-  heard?: { readonly entry: Entry; readonly leader: string } | undefined;
+  /** The last message from the leader that it followed, and the moment of the first loss after it. */
+  heard?: { readonly entry: Entry; readonly leader: string; lost?: number } | undefined;
   started?: Entry;
   timedOut?: Entry;
   /** Where it last became candidate or leader. */
   rose?: Entry;
   steppedDown?: Entry;
+  /** Where it began to hand over. The message leaves once the successor has caught up. */
+  yielded?: Entry | undefined;
   /** The last step that chose slots or gave reads their index. */
   decided?: Entry;
   /** The last payload that arrived. */
@@ -55,13 +57,19 @@ export class Causes {
     if (line.type === "event" && payload === undefined) return this.#ofEvent(entry, line);
     this.#lastActive = entry;
     if (line.type === "event") return [...sent, ...this.#ofPayload(entry, payload ?? {})];
-    const causes = [...(source === undefined ? this.#ofInput(entry, line) : sent), ...this.#quorum(line)];
+    const causes = [
+      ...this.#handOver(entry, line),
+      ...(source === undefined ? this.#ofInput(entry, line) : sent),
+      ...this.#quorum(line),
+    ];
     this.#remember(entry, line);
     return causes;
   }
 
-  ofLoss(departure: Departure): readonly Cause[] {
-    const { left, to } = departure;
+  ofLoss(departure: Departure, moment: number): readonly Cause[] {
+    const { left, to = "" } = departure;
+    const { heard } = this.#memory(to);
+    if (heard?.leader === left.who) heard.lost ??= moment;
     return [...this.#faults(left.who, to, left), ...this.#ofMessage(departure)];
   }
 
@@ -117,14 +125,23 @@ export class Causes {
     if (step.view["leader"] !== 0) return this.#cause(heard?.entry, "last heard from its leader");
     if (heard === undefined) return this.#cause(steppedDown ?? started, "has heard no leader since");
     const resigned = this.#memory(heard.leader).steppedDown;
+    const hasResigned = (resigned?.at ?? -1) >= heard.entry.at;
+    const missed = heard.lost === undefined ? [] : [{ moment: heard.lost, reason: "first missed message" }];
+    const asEnd = (cause: Cause): Cause => ({ ...cause, endsChain: true });
     return [
       ...this.#faults(who, heard.leader, heard.entry),
-      ...this.#cause(
-        (resigned?.at ?? -1) >= heard.entry.at ? resigned : undefined,
-        "its leader stepped down",
-      ),
-      ...this.#cause(heard.entry, `last heard from ${heard.leader}`),
+      ...missed.map(asEnd),
+      ...this.#cause(hasResigned ? resigned : undefined, "its leader stepped down"),
+      ...this.#cause(heard.entry, `last heard from ${heard.leader}`).map(asEnd),
     ];
+  }
+
+  #handOver(entry: Entry, step: StepLine): readonly Cause[] {
+    const memory = this.#memory(entry.who);
+    if (hasNotice(step, "became-leader")) memory.yielded = undefined;
+    if (step.input["kind"] === "hand-over" || hasNotice(step, "slow-disk")) memory.yielded = entry;
+    const isSent = entry.departures.some(({ message }) => message["kind"] === "hand-over");
+    return isSent && memory.yielded !== entry ? this.#cause(memory.yielded, "began the hand-over") : [];
   }
 
   /** The earlier answers that form a quorum together with this step. */

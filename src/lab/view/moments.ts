@@ -93,7 +93,7 @@ class Moments {
       effects: ["never arrived"],
       marks: isFirst ? ["loss"] : [],
       isRoutine: !isFirst && CHATTER.has(kind),
-      causes: this.#causes.ofLoss(departure),
+      causes: this.#causes.ofLoss(departure, this.#drafts.length),
       arrow: this.#arrowOf(departure, true),
       ...this.#subjects.of(left.who, [message]),
     });

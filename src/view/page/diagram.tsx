@@ -24,8 +24,11 @@ export function Diagram({ session }: SessionProps): VNode {
   const rowPx = isNarrow ? 50 : 36;
   const lanePx = Math.min(76, Math.floor((width * (isNarrow ? 0.34 : 0.45)) / lanes.length));
   const columns = (width - lanes.length * lanePx - (isNarrow ? 0 : TIME_PX)) / CHARACTER_PX;
-  // A narrow row wraps its title and effects into three lines. A wide one has a line for each.
-  const roomAfter = (title: string): number => (isNarrow ? 2.7 * columns - title.length : columns);
+  // A narrow row wraps its title and effects into three lines. A wide one has two, and a long title takes both.
+  const roomAfter = (title: string): number => {
+    if (isNarrow) return 2.7 * columns - title.length;
+    return title.length > columns ? 0 : columns;
+  };
   const cursorPx = rowOf(rows, cursor) * rowPx;
   useLayoutEffect(() => {
     if (scroller.current === null) return;

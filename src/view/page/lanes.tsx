@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { bandsOf, colourOf, type Span } from "../bands.ts";
+import { bandsOf, type Span } from "../bands.ts";
 import type { Mark } from "../execution.ts";
 import { rowOf } from "../filter.ts";
 import type { SessionProps } from "./session.tsx";
@@ -62,7 +62,7 @@ function laneOf(lane: number, { session: { timeline }, frame }: LanesProps): VNo
     <g key={lane} transform={`translate(${(lane + 0.5) * lanePx} 0)`}>
       <line class="lifeline" y2="100%" />
       {bandsOf(samples).map((band) => (
-        <g key={band.from} class={`${colourOf(band.ballot)} ${band.look}`}>
+        <g key={band.from} class={`${timeline.colourOf(band.ballot)} ${band.look}`}>
           <rect class="band" x="-5" width="10" {...extentOf(band)} />
           {band.leases.map((lease) => (
             <rect key={lease.from} class="lease" x="5" width="3" {...extentOf(lease)} />
@@ -99,7 +99,7 @@ function arrowTo(index: number, props: LanesProps): VNode | undefined {
   };
   const degrees = (Math.atan2(to.y - bend.y, to.x - bend.x) * 180) / Math.PI;
   const isStrong = cursor === index || cursor === arrow.from || highlighted.includes(index);
-  const look = arrow.isLost ? "loss" : colourOf(arrow.ballot);
+  const look = arrow.isLost ? "loss" : timeline.colourOf(arrow.ballot);
   return (
     <g key={index} class={`arrow ${look} ${isStrong ? "strong" : ""}`}>
       <path class="shaft" d={`M${from.x} ${from.y}Q${bend.x} ${bend.y} ${to.x} ${to.y}`} />

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import { useMemo, useRef } from "preact/hooks";
-import { bandsOf, colourOf, type Sample } from "../bands.ts";
+import { bandsOf, type Sample } from "../bands.ts";
 import { JUMPS } from "../moves.ts";
 import type { Timeline } from "../timeline.ts";
 import type { SessionProps } from "./session.tsx";
@@ -75,7 +75,7 @@ function Drawing({ timeline, scale }: { readonly timeline: Timeline; readonly sc
     <g>
       {lanes.map((samples, lane) => (
         <g key={lane} transform={row(lane)}>
-          {roles(samples)}
+          {roles(timeline, samples)}
         </g>
       ))}
       <path class="watermark" transform={row(lanes.length)} d={watermarks(lanes)} />
@@ -88,9 +88,9 @@ function Drawing({ timeline, scale }: { readonly timeline: Timeline; readonly sc
   );
 }
 
-function roles(samples: readonly Sample[]): readonly VNode[] {
+function roles(timeline: Timeline, samples: readonly Sample[]): readonly VNode[] {
   return bandsOf(samples).map(({ from, to, look, ballot, leases }) => (
-    <g key={from} class={`${colourOf(ballot)} ${look}`}>
+    <g key={from} class={`${timeline.colourOf(ballot)} ${look}`}>
       <rect class="band" x={from} y="1" width={to - from} height="15" />
       {leases.map((lease) => (
         <rect key={lease.from} class="lease" x={lease.from} y="16" width={lease.to - lease.from} height="3" />

@@ -139,6 +139,23 @@ t.test("real traces show a pause as silence, even if their clocks differ by seco
   }
 });
 
+t.test("without a recorded fault, a time-out leads to the first lost message and no further", async (t) => {
+  const lines = await linesOf(incident("partition n1 | n2 n3", "heal"));
+  const timeline = timelineOf(lines.filter(({ type }) => type !== "event"));
+  t.match(rootOf(timeline, lastElection(timeline)), /^n[23] ✕ n1 /);
+});
+
+t.test("a hand-over that waited for its successor leads back to its beginning", async (t) => {
+  const effects = { messages: [{ to: [3], message: { kind: "hand-over" } }] };
+  const timeline = timelineOf([
+    HEADER,
+    step(1, "n2", { kind: "hand-over", to: 3 }),
+    send(2),
+    step(3, "n2", { kind: "received", from: 1, message: FETCH }, effects),
+  ]);
+  t.equal(rootOf(timeline, timeline.last), "n2 asked to hand over to n3");
+});
+
 t.test("messages to a node without a trace do not count as lost", async (t) => {
   t.strictSame(timelineOf(asReal({ n1: 0 })).marked("loss"), []);
 });
