@@ -5,7 +5,7 @@ import { Replies } from "../../src/node/replies.ts";
 import { Reads } from "../../src/node/requests/reads.ts";
 import { Staleness } from "../../src/node/requests/staleness.ts";
 import { WatchPage } from "../../src/node/requests/watch-page.ts";
-import { type Mutant, SWARM } from "./mutant.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override } from "./override.ts";
 
 /** Rules of the answers that clients get. */
@@ -14,7 +14,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "follower-reads-too-early",
     breaks: "a node answers a linearizable read before it has applied up to the index",
     invariants: [21],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("node/requests/reads")],
     apply() {
       override(Reads.prototype, "onOutcome", (onOutcome) => (id, index) => onOutcome(id, index && slot(1)));
     },
@@ -23,7 +23,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "forgotten-means-absent",
     breaks: "a read of the past shows a forgotten record as absent",
     invariants: [22],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("kv/past-record")],
     apply() {
       override(PastRecord.prototype, "run", (run) => (effort) => {
         const found = run(effort);

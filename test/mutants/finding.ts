@@ -30,7 +30,9 @@ export function findingOf(report: string): Finding {
 
 /** Reads the output of a test file that ended with `end`. The first test that failed is the rule. */
 export function findingOfTest(lines: readonly string[], end: string): Finding {
-  const bug = lines.find((line) => BUG.test(line));
+  // A later test may crash on a request that only the mutant lets through.
+  const first = lines.findIndex((line) => FAILED_TEST.test(line));
+  const bug = (first < 0 ? lines : lines.slice(0, first)).find((line) => BUG.test(line));
   if (bug !== undefined) return { kind: "crash", text: bug.trim() };
   const failed = lines.map((line) => FAILED_TEST.exec(line)?.[1]).find((name) => name !== undefined);
   return failed === undefined ? { kind: "crash", text: end } : { kind: "rule", rule: failed, text: end };

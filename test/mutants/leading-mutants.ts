@@ -1,12 +1,13 @@
-import { nodeOf } from "../../src/base/ids.ts";
-import { HandOver } from "../../src/paxos/hand-over.ts";
+import { BALLOT_ZERO, nodeOf } from "../../src/base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../src/base/limits.ts";
+import { HandOver, TakeOver } from "../../src/paxos/hand-over.ts";
 import { Heartbeats } from "../../src/paxos/heartbeats.ts";
 import { Leadership } from "../../src/paxos/leadership.ts";
 import * as lease from "../../src/paxos/lease.ts";
 import { PhaseTwo } from "../../src/paxos/phase-two.ts";
 import { Replica } from "../../src/paxos/replica.ts";
 import { SlowDisk } from "../../src/paxos/slow-disk.ts";
-import { explorer, type Mutant, SWARM } from "./mutant.ts";
+import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
 /** Rules of leaders: how they serve reads, and when they stop leading. */
@@ -15,7 +16,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leader-lease-too-long",
     breaks: "a leader relies on its lease for five seconds too long",
     invariants: [26],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("paxos/lease")],
     apply() {
       override(lease, "reliedOnMs", (reliedOnMs) => (leaseMs) => reliedOnMs(leaseMs) + 5000);
     },
@@ -24,7 +25,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "grant-not-kept",
     breaks: "an acceptor promises another ballot while a lease that it has granted forbids it",
     invariants: [27],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("paxos/lease")],
     apply() {
       override(lease.LeaseGrants.prototype, "allows", () => () => true);
     },
@@ -62,13 +63,17 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     },
   },
   {
-    name: "window-unbounded",
-    breaks: "a leader proposes however many slots are in flight",
+    name: "window-exceeded",
+    breaks: "a leader proposes one slot more than may be in flight",
     invariants: [40],
-    detectors: [SWARM],
+    detectors: [testFile("paxos/phase-two")],
     apply() {
       silence("I40");
-      override(PhaseTwo.prototype, "hasRoom", () => () => true);
+      override(
+        PhaseTwo.prototype,
+        "hasRoom",
+        (hasRoom, phase) => (bytes) => hasRoom(bytes) || phase.inFlight === IN_FLIGHT_SLOTS_MAX,
+      );
     },
   },
   {
@@ -87,8 +92,25 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     invariants: [],
     detectors: [explorer("hand-over")],
     apply() {
+      // The request passes the replica's check as one of the present leader, and then gets its own ballot back.
+      let asked = BALLOT_ZERO;
+      override(
+        TakeOver.prototype,
+        "onHandOver",
+        (onHandOver) =>
+          (_ballot, ...rest) =>
+            onHandOver(asked, ...rest),
+      );
+      override(
+        TakeOver.prototype,
+        "take",
+        (take) =>
+          ({ learned }, ...rest) =>
+            take({ learned, promised: BALLOT_ZERO }, ...rest),
+      );
       override(Replica.prototype, "step", (step, replica) => (input, nowMs) => {
         if (input.kind !== "received" || input.message.kind !== "hand-over") return step(input, nowMs);
+        asked = input.message.ballot;
         const ballot = replica.view(nowMs).promised;
         return step({ ...input, from: nodeOf(ballot), message: { ...input.message, ballot } }, nowMs);
       });
@@ -98,7 +120,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leadership-goes-round",
     breaks: "a leader hands over for its slow disk right after it took over",
     invariants: [],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("paxos/slow-disk")],
     apply() {
       override(SlowDisk.prototype, "onHandOver", () => () => {});
     },

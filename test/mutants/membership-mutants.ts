@@ -98,7 +98,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     name: "forgetful-disk-admitted",
     breaks: "members let in a disk that was wiped, or an old copy of one",
     invariants: [],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("node/members/peer-links")],
     apply() {
       override(
         PeerDisks.prototype,

@@ -56,6 +56,7 @@ t.test("a test that fails is a finding, unless the code makes no sense", async (
   const failed = ["ok 1 - one", "    not ok 1 - inside", "not ok 2 - two # time=9.7ms", "not ok 3 - three"];
   t.match(findingOfTest(failed, "exit code 1: "), { kind: "rule", rule: "two" });
   t.match(findingOfTest(["      type: TypeError", ...failed], "exit code 1: "), { kind: "crash" });
+  t.match(findingOfTest([...failed, "      type: TypeError"], "exit code 1: "), { kind: "rule" });
   t.match(findingOfTest([], "exit code 1: Cannot find module"), { kind: "crash", text: /Cannot find/ });
 });
 

@@ -7,7 +7,7 @@ import { PhaseOne } from "../../src/paxos/phase-one.ts";
 import { PhaseTwo } from "../../src/paxos/phase-two.ts";
 import { QuorumSystem } from "../../src/paxos/quorum.ts";
 import { NOOP } from "../../src/paxos/value.ts";
-import { explorer, type Mutant, SWARM } from "./mutant.ts";
+import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
 
 /** Rules of ballots, acceptors and quorums. */
@@ -136,7 +136,7 @@ export const QUORUM_MUTANTS: readonly Mutant[] = [
     name: "statement-not-held",
     breaks: "a message without a write of its own leaves before the earlier write that it reports",
     invariants: [8],
-    detectors: [SWARM],
+    detectors: [SWARM, testFile("node/commit-queue")],
     apply() {
       override(
         CommitQueue.prototype,
