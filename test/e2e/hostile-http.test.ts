@@ -59,7 +59,7 @@ const HOSTILE: Readonly<Record<string, readonly [sent: string, status: number, s
   "a chunk whose size is no number": [set(CHUNKED, "zz\r\n"), 400, /chunk size/],
   "a length of a hundred gigabytes": [set("Content-Length: 99999999999\r\n"), 413, /limit/],
   "a chunk above the limit": [set(CHUNKED, `200000\r\n${"x".repeat(0x20_0000)}\r\n`), 413, /limit/],
-  "a compressed body": [post("/kv/set?key=a", "x", "Content-Encoding: gzip\r\n"), 415, /taken as it is/],
+  "a compressed body": [post("/kv/set?key=a", "x", "Content-Encoding: gzip\r\n"), 415, /send it as it is/],
   "a type that is not taken": [
     post("/kv/rmw", "<a/>", "Content-Type: text/xml\r\n"),
     415,

@@ -17,7 +17,7 @@ t.test("members that all moved while they were down find each other again, with 
     const before = await DevCluster.up({ dir });
     t.match(await runAt(before, KVADM, ["member", "update", "n1", "127.0.0.1:1", "--dry-run"], "60s"), {
       status: 0,
-      stdout: /n1 would be looked for/,
+      stdout: /n1 would be expected at its new address/,
     });
     const writer = await openClient({ endpoints: before.addresses() });
     await writer.put("a", "1", { timeoutMs: 60_000 });
