@@ -109,6 +109,7 @@ t.test("a directory that lost its log is no init to be repeated", async (t) => {
   await initDataDirectory(path, IDENTITY, crypto);
   rmSync(join(path, "log"), { recursive: true });
   t.equal(await codeOf(t, open(path)), "amnesia");
+  await t.rejects(open(path), /kvadm snapshot restore/, "the advice also fits a cluster of one");
   t.equal(await codeOf(t, initDataDirectory(path, IDENTITY, crypto)), "not_empty");
 });
 

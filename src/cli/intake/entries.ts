@@ -63,7 +63,7 @@ export async function entriesIn(pieces: AsyncIterable<Uint8Array>, format?: Impo
 
 /** Decodes leniently, because the head may end in the middle of a character. */
 function beginningOf(head: readonly Uint8Array[]): string {
-  return new TextDecoder().decode(Buffer.concat(head)).replaceAll(/\r\n?/g, "\n");
+  return textIn(Buffer.from(Buffer.concat(head).toString()), "the text");
 }
 
 async function* joined(

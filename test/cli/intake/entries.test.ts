@@ -35,6 +35,7 @@ t.test("a text is known by its beginning, and read as it is meant", async (t) =>
     ["csv", 'key,value\na,"[\n{}]"\n', ["a=[\n{}]"]],
     ["csv", "key,value\n\u200ba,1\u200b\n\x1a", ["a=1"]],
     ["env", 'A="1" # one\nB=2\u00a0\n', ["A=1", "B=2"]],
+    ["redis", '"a","1","b","2"\u200b\n', ["a=1", "b=2"]],
     ["json", CONSUL, ["a=1"]],
     ["json", ETCD, ["a=1"]],
     ["csv", "key,value\na,1\n", ["a=1"]],
