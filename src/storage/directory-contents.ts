@@ -10,7 +10,12 @@ import {
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
-import { DataDirectoryError, fileSystemError, NOTHING_THERE_ADVICE } from "./data-directory-error.ts";
+import {
+  DataDirectoryError,
+  fileSystemError,
+  NOTHING_THERE_ADVICE,
+  REPLACE_NODE_ADVICE,
+} from "./data-directory-error.ts";
 import { unfinished } from "./replaced-file.ts";
 import { LOG_DIRECTORY, LOG_DIRECTORY_UNFINISHED, SECRETS_FILE, stateDirectoryName } from "./schema.ts";
 
@@ -40,7 +45,7 @@ export function checkDataDirectory(path: string, use: "start" | "read" = "start"
     throw new DataDirectoryError("empty", `${path} holds an unfinished 'kvd init': repeat it`);
   }
   if (isRemainder(names)) {
-    const message = `${path} has lost its log/, and with it every promise of this node: put the whole directory back, or replace the node (kvadm member replace)`;
+    const message = `${path} has lost its log/, and with it every promise of this node: ${REPLACE_NODE_ADVICE}`;
     throw new DataDirectoryError("amnesia", message);
   }
   throw notKvd(path);
