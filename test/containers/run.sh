@@ -71,11 +71,12 @@ podman image exists "$NODE_IMAGE" || make_node_image
 echo "building the image"
 podman build --quiet --network host --build-arg "NODE_IMAGE=$NODE_IMAGE" -t localhost/kvd-test/kvd \
   -f "$REPOSITORY/conf/container/Dockerfile" "$REPOSITORY"
-# The same as a later version, to be upgraded to.
+# The same as a later version, to be upgraded to. Bundled libraries have a VERSION too, which must stay.
 podman build --quiet -t localhost/kvd-test/kvd-upgrade - << 'END'
 FROM localhost/kvd-test/kvd
 USER root
-RUN sed -i 's/VERSION = "/&next-/' /usr/lib/kvd/build/programs/cli/*.js
+RUN own=$(kvd --version | grep -o '[0-9][0-9.]*' | head -n 1) \
+  && sed -i "s/VERSION = \"$own/&-next/" /usr/lib/kvd/build/programs/cli/*.js
 USER 7400:7400
 END
 # Bridges, addresses and published ports are seen by nothing else on this machine.

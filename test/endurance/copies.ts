@@ -1,6 +1,7 @@
 import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { VERSION } from "../../src/cli/version.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 
 const REPOSITORY = join(import.meta.dirname, "..", "..", "..");
@@ -14,7 +15,7 @@ export function copyBuild(directory: string, version: string): void {
   for (const name of readdirSync(join(directory, PROGRAMS))) {
     const file = join(directory, PROGRAMS, name);
     const text = readFileSync(file, "utf8");
-    const changed = text.replace(/VERSION = "[^"]*"/, `VERSION = "${version}"`);
+    const changed = text.replace(`VERSION = "${VERSION}"`, `VERSION = "${version}"`);
     if (changed !== text) writeFileSync(file, changed);
   }
 }
