@@ -7,8 +7,8 @@ const LONG = /^(?:compat|e2e|lab\/(?:explore|swarm)|runbook)\b/;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */
 const USUAL_SECONDS = [
   [/^lab\/swarm/, 300],
-  [/^(?:runbook|e2e\/torture)/, 70],
-  [LONG, 15],
+  [/^(?:runbook|e2e\/(?:package|prompt|snapshots|torture))/, 70],
+  [LONG, 20],
   [/\/verbs\/|^(?:contract|hosts)\//, 8],
   [/./, 0.7],
 ];
