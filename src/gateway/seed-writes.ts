@@ -28,8 +28,11 @@ const ITEM: readonly Parameter[] = [
 const NAMED_KEY = /^[^\w"]*\{|(?:^|&|\W)key(?:_b64)?=/;
 /** A comment, `export` or `NAME = VALUE` from a file that `curl -d` joined into one line, or a quote that cmd.exe kept. */
 const NOT_A_FORM = /^(?:[#'"]|export |[^=&]* =)/;
-/** `curl -d @FILE` drops line ends, which makes `A=1B=2` of two lines. Base64 padding and a URL's query do not match. */
-const JOINED_LINES = /^[^=&]+=[^?&]*\w=[^=&][^&]*$|^[A-Z\d_]+=[^&]*[A-Z]=[^=&]/;
+/**
+ * `curl -d @FILE` drops line ends, which makes `A=1B=2` of two lines. This matches a second name that is in capitals like
+ * the first, or follows a number. Other values may hold an `=`: base64, a URL, `dsn=host=db`.
+ */
+const JOINED_LINES = /^\w+=\d+[A-Za-z_]\w*=[^=&][^&]*$|^[A-Z\d_]+=[^&]*[A-Z]\d*=[^=&]/;
 const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json$/;
 
 /** How many bytes a body may have besides the values in it. */

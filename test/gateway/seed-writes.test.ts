@@ -200,6 +200,6 @@ t.test("set-multi never makes keys of field names, comments or quotes", async (t
   ])
     t.match(await ask("POST /kv/set-multi", { body, headers }), { status: 400 }, body);
   t.equal(world.revision, 0);
-  for (const body of ["A=YQ==", "url=http://x/?a=b", "a=b%3Dc", "a=b=c&d=1"])
+  for (const body of ["A=YQ==", "url=http://x/?a=b", "a=b%3Dc", "a=b=c&d=1", "dsn=host=db"])
     t.match(await ask("POST /kv/set-multi", { body, headers }), { status: 200 }, body);
 });
