@@ -7,6 +7,7 @@ import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { formatOf, print, printJson } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
+import { onSignals } from "../../program/signals.ts";
 import { failureOf, failureText } from "../failure.ts";
 import { labRecorder } from "../lab-recorder.ts";
 import { SEED_MAX, WITHOUT_OPTION, withoutOf } from "../options.ts";
@@ -58,7 +59,7 @@ async function replay(run: Run): Promise<ExitCode> {
     run.terminal.err("kvlab: interrupted\n");
     process.exit(EXIT_CODES.interrupted);
   };
-  process.once("SIGINT", onInterrupt);
+  const stopListening = onSignals(["SIGINT"], onInterrupt);
   const file = openTrace(run.args.optionalText("trace"));
   const { fromMs, toMs } = stretch ?? WHOLE_RUN;
   const onLine = (line: TraceLine): void => {
@@ -68,7 +69,7 @@ async function replay(run: Run): Promise<ExitCode> {
     file.add(line);
   };
   const outcome = await runSeed({ seed, without }, labRecorder({ seed, onLine })).finally(() => {
-    process.off("SIGINT", onInterrupt);
+    stopListening();
     file.close();
   });
   if (format === "json") {

@@ -3,6 +3,7 @@ import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { parseKeyLog } from "../../daemon/key-log.ts";
 import { datagramsOf } from "../../diagnosis/capture.ts";
 import { PacketReader } from "../../diagnosis/packet-lines.ts";
+import { textIn } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
@@ -25,7 +26,7 @@ async function decode(run: Run): Promise<ExitCode> {
   const capture = read(run.args.text("file"), (bytes) => [...datagramsOf(bytes)]);
   const keys = run.args.optionalText("keys");
   const secrets =
-    keys === undefined ? new Map() : read(keys, (bytes) => parseKeyLog(new TextDecoder().decode(bytes)));
+    keys === undefined ? new Map() : read(keys, (bytes) => parseKeyLog(textIn(bytes, "the key log")));
   const reader = new PacketReader(secrets, new SystemCrypto());
 
   for (const { wallMs, from, to, bytes } of capture) {
