@@ -46,6 +46,8 @@ export class TestProcess {
   #start() {
     this.#scratch = makeScratch();
     const env = { TAP_TIMEOUT: String(SILENT_SECONDS_MAX), ...process.env, TMPDIR: this.#scratch };
+    // Node reads these certificates at every start, which takes a tenth of a second, and no test needs them.
+    delete env.NODE_EXTRA_CA_CERTS;
     const child = fork(new URL("host.mjs", import.meta.url), {
       env,
       stdio: ["ignore", "pipe", "pipe", "ipc"],
