@@ -178,12 +178,12 @@ export class Client {
   }
 
   /** Stores a value, optionally with a condition and a lifetime. */
-  async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutReply> {
+  put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutReply> {
     return this.#change(() => fenced(putOperation(key, value, options), options), options);
   }
 
   /** Deletes a key, optionally with a condition. `deleted` is false if the key did not exist. */
-  async delete(key: Bytes, options: WriteOptions = {}): Promise<DeleteReply> {
+  delete(key: Bytes, options: WriteOptions = {}): Promise<DeleteReply> {
     return this.#change(() => fenced(deleteOperation(key, options), options), options);
   }
 
@@ -307,7 +307,8 @@ export class Client {
     });
     const reply = await this.#ask(readTarget(options), request, options);
     const { record, timeLeftMs } = expectBody(reply, "record");
-    return { record, timeLeftMs, ...answeredAs(reply, options) };
+    const { revision, servedBy, level, stalenessMs } = answeredAs(reply, options);
+    return { record, timeLeftMs, revision, servedBy, level, stalenessMs };
   }
 
   /** Reads one page of a range. Pages are consistent with each other only if `revision` is given. */

@@ -16,8 +16,14 @@ export type Modification =
 
 export function putOperation(key: Bytes, value: Bytes, options: PutOptions): OperationOf<"put"> {
   const previous = options.previous ?? false;
-  const how = { previous, ...conditionOf(options), ...lifetimeOf(options) };
-  return { kind: "put", key: bytesOf(key), value: bytesOf(value), ...how };
+  return {
+    kind: "put",
+    key: bytesOf(key),
+    value: bytesOf(value),
+    previous,
+    ...conditionOf(options),
+    ...lifetimeOf(options),
+  };
 }
 
 export function deleteOperation(key: Bytes, options: WriteOptions): OperationOf<"delete"> {
