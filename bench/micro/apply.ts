@@ -40,7 +40,7 @@ class Applier {
   apply(commandCount: number, value: Uint8Array): void {
     const commands: Command[] = [];
     for (let index = 0; index < commandCount; index++) commands.push(this.#put(value));
-    const batch: Batch = { stampMs: this.#next, wallMs: 0, reign: BALLOT_ZERO, commands };
+    const batch: Batch = { stampMs: this.#next, wallMs: 0, stampBallot: BALLOT_ZERO, commands };
     this.#overlay.add(this.#machine.apply(this.#next, batch).effects);
     this.#next = offsetSlot(this.#next, 1);
     if (this.#overlay.slots < SLOTS_UNFLUSHED_MAX) return;

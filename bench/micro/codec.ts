@@ -18,7 +18,7 @@ const COMMAND = encodeCommand(
   { kind: "put", key: KEY, value: new Uint8Array(256).fill(7), previous: false },
 );
 const COMMANDS = new Array<Uint8Array>(64).fill(COMMAND);
-const BATCH = encodeBatch({ stampMs: TIME_MS, wallMs: TIME_MS, reign: BALLOT_ZERO }, COMMANDS);
+const BATCH = encodeBatch({ stampMs: TIME_MS, wallMs: TIME_MS, stampBallot: BALLOT_ZERO }, COMMANDS);
 
 const ACCEPT: Message = {
   kind: "accept",
@@ -86,7 +86,7 @@ export async function openCodecSuite(): Promise<MicroSuite> {
       times(`decode mutate request, ${request.length} B`, decodes(decodeRequest, request)),
       times("decode its command", decodes(decodeCommand, COMMAND)),
       times(`encode batch of 64, ${BATCH.length} B`, () =>
-        encodeBatch({ stampMs: TIME_MS, wallMs: TIME_MS, reign: BALLOT_ZERO }, COMMANDS),
+        encodeBatch({ stampMs: TIME_MS, wallMs: TIME_MS, stampBallot: BALLOT_ZERO }, COMMANDS),
       ),
       times(`decode batch of 64, ${BATCH.length} B`, decodes(decodeBatch, BATCH)),
       ...pair("accept of that batch", ACCEPT),

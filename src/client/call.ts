@@ -14,7 +14,7 @@ export type CallPhase =
       readonly node: KnownNode;
       readonly atMs: number;
       /** For how long an answer is waited for before another node is tried. */
-      readonly patienceMs: number;
+      readonly timeoutMs: number;
     }
   | { readonly kind: "settled" };
 
@@ -104,10 +104,9 @@ export function verdict(call: Call, refusal: Failure): Failure {
 /** The final failure of a call that has timed out. `reason` says why no answer came. */
 export function timeUp(call: Call, reason: string): Failure {
   const isDoubtful = call.isDoubtful || call.phase.kind === "sent";
-  const patience = `within ${Math.round(call.timeoutMs)} ms`;
-  if (call.changes && isDoubtful) return failure("timeout", "unknown", `no answer ${patience}${reason}`);
+  const within = `within ${Math.round(call.timeoutMs)} ms`;
+  if (call.changes && isDoubtful) return failure("timeout", "unknown", `no answer ${within}${reason}`);
   const last = call.lastFailure;
-  if (last !== undefined)
-    return { ...last, outcome: "not_applied", message: `${last.message} (${patience})` };
-  return failure("unavailable", "not_applied", `no answer ${patience}${reason}`);
+  if (last !== undefined) return { ...last, outcome: "not_applied", message: `${last.message} (${within})` };
+  return failure("unavailable", "not_applied", `no answer ${within}${reason}`);
 }

@@ -93,8 +93,8 @@ export class Caller {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
     const repeatableMs = this.#deps.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
     const mutation = this.#deps.writer.begin(operation, repeatableMs, options);
-    const request = (id: number, patienceMs: number): Request =>
-      this.#deps.writer.request(mutation, id, patienceMs);
+    const request = (id: number, remainingMs: number): Request =>
+      this.#deps.writer.request(mutation, id, remainingMs);
     return this.#call({ target: { kind: "leader" }, changes: true, request, options, mutation });
   }
 

@@ -6,7 +6,7 @@ import { formatEndpoint } from "./endpoint-text.ts";
 import type { Target } from "./target.ts";
 
 /** A handshake that takes longer than this no longer holds up requests that another node could take. */
-const OPENING_PATIENCE_MS = 150;
+const OPENING_TIMEOUT_MS = 150;
 
 const REFUSALS_MIN = 2;
 
@@ -131,7 +131,7 @@ export class Directory {
     for (let index = 0; index < nodes.length; index++) {
       const node = nodes[(index + this.#rotation) % nodes.length] as KnownNode;
       if (node.phase.kind === "up" && node !== avoid) return { kind: "send", node, link: node.phase.link };
-      isOpening ||= node.phase.kind === "opening" && nowMs - node.phase.sinceMs < OPENING_PATIENCE_MS;
+      isOpening ||= node.phase.kind === "opening" && nowMs - node.phase.sinceMs < OPENING_TIMEOUT_MS;
     }
     if (isOpening) return WAIT;
     const closed = this.nextToOpen(nowMs);
@@ -158,7 +158,7 @@ function isReachable(node: KnownNode, nowMs: number): boolean {
     case "up":
       return true;
     case "opening":
-      return nowMs - node.phase.sinceMs < OPENING_PATIENCE_MS;
+      return nowMs - node.phase.sinceMs < OPENING_TIMEOUT_MS;
     case "closed":
       return node.phase.notBeforeMs <= nowMs;
     default:

@@ -26,9 +26,9 @@ const LATE_TICK_MS = 90;
 /** Without calls, ticks only keep the links alive. */
 const REST_MS = 250;
 /** A node that lives but does not answer an attempt for this long has it tried elsewhere; doubles with each. */
-const ATTEMPT_PATIENCE_MS = 2_000;
+const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
-const FORWARD_PATIENCE_MS = 500;
+const FORWARD_TIMEOUT_MS = 500;
 const REDIRECTS_MAX = 2;
 /** Replica reads in one sweep from which a link to every member pays. */
 const SPREAD_READS_MIN = 4;
@@ -124,11 +124,12 @@ export class Dispatcher implements LinksHandler {
   onLost(node: KnownNode): void {
     if (this.#isClosed) return;
     const nowMs = this.#deps.clock.nowMs();
-    const stranded: Call[] = [];
+    const unanswered: Call[] = [];
     for (const [id, call] of this.#attempts.entries()) {
-      if (call.phase.kind === "sent" && call.phase.id === id && call.phase.node === node) stranded.push(call);
+      if (call.phase.kind === "sent" && call.phase.id === id && call.phase.node === node)
+        unanswered.push(call);
     }
-    for (const call of stranded) this.#tryElsewhere(call, node, nowMs);
+    for (const call of unanswered) this.#tryElsewhere(call, node, nowMs);
     node.outstanding = 0;
     node.patient = 0;
     if (this.directory.isClosed) this.#refuseAll();
@@ -200,9 +201,9 @@ export class Dispatcher implements LinksHandler {
     node.outstanding += 1;
     if (call.waitMs > 0) node.patient += 1;
     const isForwarded = call.target.kind === "leader" && node !== this.directory.leader;
-    const baseMs = isForwarded ? FORWARD_PATIENCE_MS : ATTEMPT_PATIENCE_MS;
-    const patienceMs = call.waitMs + baseMs * 2 ** Math.min(call.abandoned.length, 4);
-    call.phase = { kind: "sent", id, node, atMs: nowMs, patienceMs };
+    const baseMs = isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
+    const timeoutMs = call.waitMs + baseMs * 2 ** Math.min(call.abandoned.length, 4);
+    call.phase = { kind: "sent", id, node, atMs: nowMs, timeoutMs };
     this.#attempts.set(id, call);
   }
 
@@ -306,8 +307,7 @@ export class Dispatcher implements LinksHandler {
     for (const call of this.#unsettledCalls()) {
       if (nowMs >= call.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
       else if (call.phase.kind === "sent") {
-        if (nowMs - call.phase.atMs >= call.phase.patienceMs)
-          this.#tryElsewhere(call, call.phase.node, nowMs);
+        if (nowMs - call.phase.atMs >= call.phase.timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
       }
     }
     this.links.watchSilence(nowMs);

@@ -52,6 +52,6 @@ export interface Batch {
   /** The leader's wall clock, in ms since 1970. It is only shown to people. */
   readonly wallMs: number;
   /** The ballot at which its stamp was given. A batch brought back behind a later leader's has no effect on time. */
-  readonly reign: Ballot;
+  readonly stampBallot: Ballot;
   readonly commands: readonly Command[];
 }

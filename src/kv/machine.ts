@@ -44,7 +44,7 @@ export class Machine {
   readonly #principals: Principals;
   #lastSlot: Slot | undefined;
   #timeMs: number;
-  #reign: Ballot;
+  #stampBallot: Ballot;
   #revision: number;
   #keyCount: number;
   #lastLeaseId: number;
@@ -58,7 +58,7 @@ export class Machine {
     this.#expiries = new Expiries(recovered);
     this.#principals = new Principals(recovered.principals());
     this.#timeMs = recovered.meta.timeMs;
-    this.#reign = recovered.meta.reign;
+    this.#stampBallot = recovered.meta.stampBallot;
     this.#revision = recovered.meta.revision;
     this.#keyCount = recovered.meta.keyCount;
     this.#lastLeaseId = recovered.meta.lastLeaseId;
@@ -88,7 +88,7 @@ export class Machine {
 
   /** Whether any batch was applied since the cluster was founded: a restored one begins anew. */
   get hasBegun(): boolean {
-    return this.#reign !== BALLOT_ZERO;
+    return this.#stampBallot !== BALLOT_ZERO;
   }
 
   /** Keys alive. */
@@ -121,8 +121,8 @@ export class Machine {
     this.#advance(slot);
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
-    if (batch.reign >= this.#reign) this.#timeMs = Math.max(this.#timeMs, batch.stampMs);
-    this.#reign = batch.reign > this.#reign ? batch.reign : this.#reign;
+    if (batch.stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, batch.stampMs);
+    this.#stampBallot = batch.stampBallot > this.#stampBallot ? batch.stampBallot : this.#stampBallot;
     const draft = new Draft(this.#reader, {
       revision: this.#revision,
       keyCount: this.#keyCount,
@@ -182,7 +182,7 @@ export class Machine {
     const meta: MachineMeta = {
       revision: this.#revision,
       timeMs: this.#timeMs,
-      reign: this.#reign,
+      stampBallot: this.#stampBallot,
       keyCount: this.#keyCount,
       expiryCount: this.#expiries.keyCount,
       leaseCount: this.#expiries.leaseCount,

@@ -117,7 +117,7 @@ export class StateHash {
   #meta(meta: MachineMeta): void {
     this.#double(meta.revision);
     this.#double(meta.timeMs);
-    this.#double(meta.reign);
+    this.#double(meta.stampBallot);
     this.#double(meta.keyCount);
     this.#double(meta.expiryCount);
     this.#double(meta.leaseCount);

@@ -73,7 +73,7 @@ export interface MachineMeta {
   readonly revision: number;
   readonly timeMs: number;
   /** The highest ballot at which any batch so far was stamped. */
-  readonly reign: Ballot;
+  readonly stampBallot: Ballot;
   /** Keys alive. */
   readonly keyCount: number;
   /** Keys alive that do not stay. */
@@ -92,7 +92,7 @@ export interface MachineMeta {
 export const FRESH_META: MachineMeta = {
   revision: 0,
   timeMs: 0,
-  reign: BALLOT_ZERO,
+  stampBallot: BALLOT_ZERO,
   keyCount: 0,
   expiryCount: 0,
   leaseCount: 0,

@@ -5,7 +5,7 @@ import type { Batch } from "../kv/command.ts";
 import type { State } from "./state/state.ts";
 
 /** What a leader writes on a batch besides its commands. */
-export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "reign">;
+export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
 
 /** Cluster time at this node: by its own clock while it leads, and else by what it heard or applied last. */
 export class ClusterClock {
@@ -69,7 +69,7 @@ export class ClusterClock {
     if (this.#leading === undefined) return undefined;
     const wallMs = this.#clock.wallMs();
     const stampMs = this.#leading.clock.stamp(this.#clock.nowMs(), wallMs);
-    return { stampMs, wallMs, reign: this.#leading.ballot };
+    return { stampMs, wallMs, stampBallot: this.#leading.ballot };
   }
 
   /**

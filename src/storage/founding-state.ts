@@ -52,7 +52,7 @@ export function restoredState(source: SnapshotSource, membership: Membership): F
       digest: new DataView(hash.buffer, hash.byteOffset, hash.length).getUint32(0),
       stateHash,
       membership,
-      machine: { ...machine, revision, compacted: revision, reign: BALLOT_ZERO },
+      machine: { ...machine, revision, compacted: revision, stampBallot: BALLOT_ZERO },
       counts: { eventRows: 0, tombstones: 0 },
     },
     async *rows() {

@@ -45,7 +45,7 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.stateHash)
     .safeInteger(revision)
     .double(timeMs)
-    .safeInteger(mark.machine.reign)
+    .safeInteger(mark.machine.stampBallot)
     .safeInteger(keyCount)
     .safeInteger(expiryCount)
     .safeInteger(leaseCount)
@@ -73,7 +73,7 @@ export function readStateMark(reader: FieldReader): StateMark {
   const machine = {
     revision: reader.safeInteger(),
     timeMs: reader.double(),
-    reign: readBallot(reader),
+    stampBallot: readBallot(reader),
     keyCount: reader.safeInteger(),
     expiryCount: reader.safeInteger(),
     leaseCount: reader.safeInteger(),

@@ -22,10 +22,10 @@ export function decodeCommand(bytes: Uint8Array): Command | string {
 
 /** The value of a slot: stamps of cluster and wall time in ms, and the commands as their clients encoded them. */
 export function encodeBatch(
-  { stampMs, wallMs, reign }: Omit<Batch, "commands">,
+  { stampMs, wallMs, stampBallot }: Omit<Batch, "commands">,
   commands: readonly Uint8Array[],
 ): Uint8Array {
-  return encodeBody(kvd.Batch, { stampMs, wallMs, reign, commands: commands as Uint8Array[] });
+  return encodeBody(kvd.Batch, { stampMs, wallMs, stampBallot, commands: commands as Uint8Array[] });
 }
 
 /** The batch, whose arrays are views of `bytes`, or a reason. One command that cannot be read spoils the whole. */
@@ -39,7 +39,7 @@ function readBatch(reader: protobuf.Reader): Batch {
   return {
     stampMs: countField(body.stampMs, "stamp"),
     wallMs: amountField(body.wallMs, "wall time"),
-    reign: ballotField(body.reign, "reign"),
+    stampBallot: ballotField(body.stampBallot, "ballot of the stamp"),
     commands: body.commands.map(commandField),
   };
 }

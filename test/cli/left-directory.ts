@@ -46,7 +46,7 @@ export function putAt(at: number, key: string, text: string): LeftSlot {
     deadlineMs: MADE_MS + 60_000,
   };
   const put = { kind: "put", key: bytesOf(key), value: bytesOf(text), previous: false } as const;
-  const stamps = { stampMs: MADE_MS + at, wallMs: MADE_MS + at, reign: BALLOT_ZERO };
+  const stamps = { stampMs: MADE_MS + at, wallMs: MADE_MS + at, stampBallot: BALLOT_ZERO };
   return { value: { kind: "batch", bytes: encodeBatch(stamps, [encodeCommand(identity, put)]) } };
 }
 

@@ -55,18 +55,22 @@ t.test("cluster time never goes back, and an empty batch moves it", async (t) =>
 t.test("a stamp of an outlived leader, brought back behind its successor's, moves no time", async (t) => {
   const bench = new Bench();
   const apply = (stampMs: number, round: number) => {
-    const stamped = { ...batch(stampMs), reign: ballot(round, nodeId(1)) };
+    const stamped = { ...batch(stampMs), stampBallot: ballot(round, nodeId(1)) };
     const { effects } = bench.machine.apply(bench.slot++ as Slot, stamped);
     bench.state.add(effects);
     return effects.meta;
   };
-  t.match(apply(100, 1), { timeMs: 100, reign: ballot(1, nodeId(1)) });
-  t.match(apply(90, 2), { timeMs: 100, reign: ballot(2, nodeId(1)) }, "a successor that is behind reigns");
-  t.match(apply(250, 1), { timeMs: 100, reign: ballot(2, nodeId(1)) });
+  t.match(apply(100, 1), { timeMs: 100, stampBallot: ballot(1, nodeId(1)) });
+  t.match(
+    apply(90, 2),
+    { timeMs: 100, stampBallot: ballot(2, nodeId(1)) },
+    "a successor that is behind reigns",
+  );
+  t.match(apply(250, 1), { timeMs: 100, stampBallot: ballot(2, nodeId(1)) });
   t.match(apply(110, 2), { timeMs: 110 });
-  t.match(apply(120, 3), { timeMs: 120, reign: ballot(3, nodeId(1)) });
+  t.match(apply(120, 3), { timeMs: 120, stampBallot: ballot(3, nodeId(1)) });
   const restarted = new Machine(bench.state, bench.state.recovered(), testCrypto);
-  const outlived = { ...batch(900), reign: ballot(2, nodeId(1)) };
+  const outlived = { ...batch(900), stampBallot: ballot(2, nodeId(1)) };
   t.match(
     restarted.apply(bench.slot as Slot, outlived).effects.meta,
     { timeMs: 120 },

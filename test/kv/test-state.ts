@@ -138,5 +138,5 @@ export function command(
 }
 
 export function batch(stampMs: number, ...commands: readonly Command[]): Batch {
-  return { stampMs, wallMs: 0, reign: BALLOT_ZERO, commands };
+  return { stampMs, wallMs: 0, stampBallot: BALLOT_ZERO, commands };
 }

@@ -11,7 +11,7 @@ import { SmallWorld } from "./world/small-world.ts";
 const WATCHED = "b";
 const KEYS = ["a", WATCHED];
 const KILLS = 6;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 /** So that what is kept in the lab reaches back to the beginning. */
 const WRITE_PAUSE_MS = 30;
 
@@ -31,7 +31,7 @@ function program(world: SmallWorld, index: number): { readonly host: Host; reado
     const local = { host: "127.0.0.1", port: 9000 + index };
     const endpoints = members.map(({ address }) => address);
     client = new Client(
-      { endpoints, timeoutMs: PATIENCE_MS },
+      { endpoints, timeoutMs: TIMEOUT_MS },
       {
         network: network.open({ host, local }),
         openTransport: (options, deps) => new Endpoint(options, deps),
@@ -84,16 +84,16 @@ t.test("a watch of one key is told what its history says, though members are kil
     victim?.kill();
   }
   isOver = true;
-  await world.run(PATIENCE_MS, () => !isOver);
+  await world.run(TIMEOUT_MS, () => !isOver);
   await writing;
-  await world.run(PATIENCE_MS, () => told.at(-1)?.revision === last);
+  await world.run(TIMEOUT_MS, () => told.at(-1)?.revision === last);
 
   const past: KeyChange[] = [];
   const reading = (async () => {
     for await (const change of writer.client.history(WATCHED)) past.push(change);
     isOver = true;
   })();
-  await world.run(PATIENCE_MS, () => isOver);
+  await world.run(TIMEOUT_MS, () => isOver);
   await reading;
   t.equal(past.at(-1)?.previousRevision, 0, "nothing is forgotten yet");
   t.ok(past.length > 20, `${past.length} changes`);

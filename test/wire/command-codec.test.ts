@@ -43,8 +43,13 @@ t.test("a batch keeps its stamps and each command's bytes", async () => {
   fc.assert(
     fc.property(count, amount, commands, (stampMs, wallMs, made) => {
       const encoded = made.map(([identity, operation]) => encodeCommand(identity, operation));
-      const batch = decodeBatch(encodeBatch({ stampMs, wallMs, reign: BALLOT_ZERO }, encoded));
-      deepStrictEqual(batch, { stampMs, wallMs, reign: BALLOT_ZERO, commands: encoded.map(decodeCommand) });
+      const batch = decodeBatch(encodeBatch({ stampMs, wallMs, stampBallot: BALLOT_ZERO }, encoded));
+      deepStrictEqual(batch, {
+        stampMs,
+        wallMs,
+        stampBallot: BALLOT_ZERO,
+        commands: encoded.map(decodeCommand),
+      });
     }),
     { numRuns: 300 },
   );
@@ -72,19 +77,22 @@ t.test("a command that no client writes is refused with a reason", async (t) => 
     const encoded = encodeCommand({ ...WHO, ...part }, PUT);
     t.match(decodeCommand(encoded), reason);
     t.match(
-      decodeBatch(encodeBatch({ stampMs: 1, wallMs: 1, reign: BALLOT_ZERO }, [encoded])),
+      decodeBatch(encodeBatch({ stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO }, [encoded])),
       reason,
       "within a batch too",
     );
   }
-  t.match(decodeBatch(encodeBatch({ stampMs: -1, wallMs: 1, reign: BALLOT_ZERO }, [])), /stamp -1/);
-  t.match(decodeBatch(encodeBatch({ stampMs: 1.5, wallMs: 1, reign: BALLOT_ZERO }, [])), /stamp 1.5/);
+  t.match(decodeBatch(encodeBatch({ stampMs: -1, wallMs: 1, stampBallot: BALLOT_ZERO }, [])), /stamp -1/);
+  t.match(decodeBatch(encodeBatch({ stampMs: 1.5, wallMs: 1, stampBallot: BALLOT_ZERO }, [])), /stamp 1.5/);
   t.match(
-    decodeBatch(encodeBatch({ stampMs: 1, wallMs: 1, reign: BALLOT_ZERO }, [new Uint8Array(0)])),
+    decodeBatch(encodeBatch({ stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO }, [new Uint8Array(0)])),
     /not protobuf|client id/,
   );
   const many = Array.from({ length: 1025 }, () => encodeCommand(WHO, PUT));
-  t.match(decodeBatch(encodeBatch({ stampMs: 1, wallMs: 1, reign: BALLOT_ZERO }, many)), /1025 commands/);
+  t.match(
+    decodeBatch(encodeBatch({ stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO }, many)),
+    /1025 commands/,
+  );
 });
 
 t.test("damaged commands and batches are refused, not thrown over", async (t) => {
@@ -93,7 +101,10 @@ t.test("damaged commands and batches are refused, not thrown over", async (t) =>
     .map(([identity, operation]) => encodeCommand(identity, operation));
   survivesDamage(t, decodeCommand, commands);
   const batches = commands.map((_, index) =>
-    encodeBatch({ stampMs: index, wallMs: index, reign: BALLOT_ZERO }, commands.slice(index, index + 4)),
+    encodeBatch(
+      { stampMs: index, wallMs: index, stampBallot: BALLOT_ZERO },
+      commands.slice(index, index + 4),
+    ),
   );
   survivesDamage(t, decodeBatch, batches);
 });

@@ -2,7 +2,7 @@ import type { ErrorCode, Outcome } from "../../base/errors.ts";
 import type { NodeAction, Question } from "./script.ts";
 
 /** How long a node that was asked may take. After that the answer is an error. */
-export const PATIENCE_MS = 5_000;
+export const TIMEOUT_MS = 5_000;
 /** How long a leader may try to hand over. */
 export const HAND_OVER_MS = 1_000;
 

@@ -15,7 +15,7 @@ import { Member } from "../world/member.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
-import { type Answer, type ChiWorld, HAND_OVER_MS, PATIENCE_MS } from "./chi-world.ts";
+import { type Answer, type ChiWorld, HAND_OVER_MS, TIMEOUT_MS } from "./chi-world.ts";
 import { leaderAmong } from "./leader-among.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { cutPairs } from "./partition.ts";
@@ -115,7 +115,7 @@ export class LabWorld implements ChiWorld {
   }
 
   ask(question: Question): Promise<Answer> {
-    return this.#call(question.node, (caller) => caller.ask(question, PATIENCE_MS));
+    return this.#call(question.node, (caller) => caller.ask(question, TIMEOUT_MS));
   }
 
   handOver(leader: string, node: string): Promise<void> {
@@ -191,7 +191,7 @@ export class LabWorld implements ChiWorld {
         .catch((error: unknown) => this.#fail(error))
         .finally(() => caller.close());
     });
-    await this.#run(2 * PATIENCE_MS, () => outcome !== undefined);
+    await this.#run(2 * TIMEOUT_MS, () => outcome !== undefined);
     return present(outcome, "a request is answered by its time-out at the latest").value;
   }
 

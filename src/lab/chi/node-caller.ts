@@ -63,10 +63,10 @@ export class NodeCaller {
 
   /** Resolves when this node has handed over to the named one, or when it will not. */
   async handOver(to: string, timeoutMs: number): Promise<void> {
-    const request: Asking["request"] = (id, patienceMs) => ({
+    const request: Asking["request"] = (id, remainingMs) => ({
       kind: "hand-over",
       id,
-      timeoutMs: patienceMs,
+      timeoutMs: remainingMs,
       to,
     });
     try {
@@ -85,10 +85,10 @@ export class NodeCaller {
     switch (question.kind) {
       case "get": {
         const consistency = { level: "linearizable" } as const;
-        const request: Asking["request"] = (id, patienceMs) => ({
+        const request: Asking["request"] = (id, remainingMs) => ({
           kind: "get",
           id,
-          timeoutMs: patienceMs,
+          timeoutMs: remainingMs,
           key,
           consistency,
         });
@@ -111,7 +111,7 @@ export class NodeCaller {
     const mutation = this.#writer.begin(operation, timeoutMs + REPEATABLE_BEYOND_MS, {});
     return {
       changes: true,
-      request: (id, patienceMs) => this.#writer.request(mutation, id, patienceMs),
+      request: (id, remainingMs) => this.#writer.request(mutation, id, remainingMs),
       timeoutMs,
     };
   }

@@ -114,12 +114,12 @@ export class Model {
       () => `${slot} after ${this.watermark - 1}`,
     );
     const ended = batch === undefined ? undefined : this.#applyBatch(slot, batch);
-    const { revision, timeMs, reign, records, ends, leases, principals } = this.#store;
+    const { revision, timeMs, stampBallot, records, ends, leases, principals } = this.#store;
     const { lastLeaseId, compacted, leaderLeaseMs } = this.#store;
     this.#metas.push({
       revision,
       timeMs,
-      reign: reign as Ballot,
+      stampBallot: stampBallot as Ballot,
       keyCount: records.size,
       expiryCount: ends.size,
       leaseCount: leases.size,
@@ -215,9 +215,9 @@ export class Model {
   }
 
   #applyBatch(slot: Slot, batch: Batch): Ended | undefined {
-    const isStale = batch.reign < this.#store.reign;
+    const isStale = batch.stampBallot < this.#store.stampBallot;
     if (!isStale && batch.stampMs > this.#store.timeMs) this.#store.timeMs = batch.stampMs;
-    this.#store.reign = Math.max(this.#store.reign, batch.reign);
+    this.#store.stampBallot = Math.max(this.#store.stampBallot, batch.stampBallot);
     // Comes first, so that no command of the slot sees a key whose time is over.
     const rest = withoutEnded(this.#store, roomOf(batch));
     const keys = [...rest.touchedKeys];

@@ -45,7 +45,7 @@ export class PlainStore {
   /** Cluster time, ms. */
   timeMs: number;
   /** The highest ballot that any batch so far was stamped at. */
-  reign: number;
+  stampBallot: number;
   /** The greatest lease id that the store itself has chosen. */
   lastLeaseId: number;
   /** The greatest revision whose changes are forgotten. */
@@ -61,7 +61,7 @@ export class PlainStore {
     this.#revision = revision;
     this.#revisionBefore = revision;
     this.timeMs = from?.timeMs ?? 0;
-    this.reign = from?.reign ?? 0;
+    this.stampBallot = from?.stampBallot ?? 0;
     this.lastLeaseId = from?.lastLeaseId ?? 0;
     this.compacted = from?.compacted ?? 0;
     this.leaderLeaseMs = from?.leaderLeaseMs ?? 0;

@@ -3,7 +3,7 @@ import { bytesOf, intervalOf } from "../../client/key-bytes.ts";
 import type { Operation } from "../../kv/command.ts";
 import type { StoreAnswer } from "../oracles/call-log.ts";
 import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf } from "./drawn-change.ts";
-import { asRefusal, insist, PATIENCE_MS } from "./insistence.ts";
+import { asRefusal, insist, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
 
 /** Requests of every kind, on the keys that all programs share. */
@@ -85,13 +85,13 @@ export class HotWork {
     const { hot } = this.#program.deps;
     const key = this.#draw.key();
     await this.#told(worker, { kind: "get", key: bytesOf(key) }, async () => {
-      const { record, revision } = await this.#program.client.get(key, { timeoutMs: PATIENCE_MS });
+      const { record, revision } = await this.#program.client.get(key, { timeoutMs: TIMEOUT_MS });
       if (record !== undefined) hot.learn(key, record);
       return { revision, answer: { kind: "record", record } };
     });
   }
 
-  async #range(worker: string, timeoutMs = PATIENCE_MS): Promise<void> {
+  async #range(worker: string, timeoutMs = TIMEOUT_MS): Promise<void> {
     const { prefix } = this.#program.deps.hot;
     await this.#told(worker, { kind: "range", ...intervalOf({ prefix }) }, async () => {
       const { items, revision } = await this.#program.client.range({ prefix, timeoutMs });
@@ -101,17 +101,17 @@ export class HotWork {
 
   /** A sequential read. Its answer is checked where it arrives. */
   async #sequential(): Promise<void> {
-    const options = { consistency: "sequential", timeoutMs: PATIENCE_MS } as const;
+    const options = { consistency: "sequential", timeoutMs: TIMEOUT_MS } as const;
     const { revision } = await this.#program.call(this.#program.client.get(this.#draw.key(), options));
     this.#program.deps.snapshots.onAnswer(this.#program.name, revision);
   }
 
   async #leases(): Promise<void> {
-    await this.#program.call(this.#program.client.leases({ timeoutMs: PATIENCE_MS }));
+    await this.#program.call(this.#program.client.leases({ timeoutMs: TIMEOUT_MS }));
   }
 
   async #principals(): Promise<void> {
-    await this.#program.call(this.#program.client.principals({ timeoutMs: PATIENCE_MS }));
+    await this.#program.call(this.#program.client.principals({ timeoutMs: TIMEOUT_MS }));
   }
 
   async #told(

@@ -4,11 +4,11 @@ import type { ChangeOptions } from "../../client/options.ts";
 import { parseRequestId } from "../../client/request-id.ts";
 import type { Program } from "./program.ts";
 
-export const PATIENCE_MS = 4000;
+export const TIMEOUT_MS = 4000;
 /** Shorter than an election: such a request often ends with an unknown outcome. */
-const SHORT_PATIENCE_MS = 200;
+const SHORT_TIMEOUT_MS = 200;
 /** About as long as an answer takes. */
-const IMPATIENCE_MS_MAX = 20;
+const HASTY_TIMEOUT_MS_MAX = 20;
 const REPEATS_MAX = 4;
 const CHANCE = { short: 0.2, repeat: 0.6, elsewhere: 0.4 } as const;
 
@@ -29,8 +29,8 @@ export async function insist<Answer>(
   const { random, workload } = program.deps;
   const isImpatient = random.isLucky(workload.impatientChance);
   const repeats = isImpatient || random.isLucky(CHANCE.repeat) ? REPEATS_MAX : 0;
-  const patienceMs = random.isLucky(CHANCE.short) ? SHORT_PATIENCE_MS : PATIENCE_MS;
-  const timeoutMs = isImpatient ? random.between(1, IMPATIENCE_MS_MAX) : patienceMs;
+  const usualMs = random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS;
+  const timeoutMs = isImpatient ? random.between(1, HASTY_TIMEOUT_MS_MAX) : usualMs;
   let refusal: KvdError;
   try {
     return { kind: "answered", answer: await ask(program.client, { timeoutMs }) };
@@ -40,7 +40,7 @@ export async function insist<Answer>(
   for (let repeat = 0; repeat < repeats && refusal.failure.outcome === "unknown"; repeat++) {
     const requestId = parseRequestId(refusal.requestId ?? "");
     if (requestId === undefined) break;
-    const options = { timeoutMs: PATIENCE_MS, requestId };
+    const options = { timeoutMs: TIMEOUT_MS, requestId };
     try {
       const isHere = !random.isLucky(CHANCE.elsewhere);
       const answer = isHere ? ask(program.client, options) : program.briefly((other) => ask(other, options));

@@ -7,17 +7,17 @@ import type { KeyRecord } from "../../kv/key-record.ts";
 /** A linearizable read that is sent to one node only. Followers answer it in another way than the leader. */
 export function readAtNode(
   address: Address,
-  read: { readonly key: Uint8Array; readonly patienceMs: number },
+  read: { readonly key: Uint8Array; readonly timeoutMs: number },
   deps: LinksDeps,
 ): Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }> {
   const dispatcher = new Dispatcher([address], deps);
-  const { key, patienceMs } = read;
+  const { key, timeoutMs } = read;
   return new Promise((resolve, reject) => {
     dispatcher.start({
       target: { kind: "node", address },
       changes: false,
-      timeoutMs: patienceMs,
-      giveUpMs: deps.clock.nowMs() + patienceMs,
+      timeoutMs,
+      giveUpMs: deps.clock.nowMs() + timeoutMs,
       request: (id, timeoutMs) => ({
         kind: "get",
         id,

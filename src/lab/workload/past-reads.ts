@@ -1,5 +1,5 @@
 import type { ReadOptions } from "../../client/options.ts";
-import { asRefusal, PATIENCE_MS } from "./insistence.ts";
+import { asRefusal, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
 
 /** From a bound that nearly every read has to ask the leader for to one that seldom needs it. */
@@ -28,7 +28,7 @@ export class PastReads {
     switch (random.below(6)) {
       case 0:
       case 1:
-        return this.#told("stale", client.get(key, { ...this.#stale(), timeoutMs: PATIENCE_MS }));
+        return this.#told("stale", client.get(key, { ...this.#stale(), timeoutMs: TIMEOUT_MS }));
       case 2:
         return this.#told("past", client.get(key, { ...this.#level(), revision: this.#revision() }));
       case 3:
@@ -66,7 +66,7 @@ export class PastReads {
   #level(): ReadOptions {
     const { random } = this.#program.deps;
     const level = random.pick(["linearizable", "sequential", "stale"] as const);
-    return { ...(level === "stale" ? this.#stale() : { consistency: level }), timeoutMs: PATIENCE_MS };
+    return { ...(level === "stale" ? this.#stale() : { consistency: level }), timeoutMs: TIMEOUT_MS };
   }
 
   /** A revision that some client was told of; seldom one that has not come yet. */

@@ -1,12 +1,12 @@
 import type { KeyRecord } from "../../kv/key-record.ts";
 import type { SeenRecord } from "../oracles/history.ts";
-import { PATIENCE_MS } from "./insistence.ts";
+import { TIMEOUT_MS } from "./insistence.ts";
 import { readAtNode } from "./node-read.ts";
 import { PastReads } from "./past-reads.ts";
 import type { Program } from "./program.ts";
 import { decodeTagged } from "./stored-value.ts";
 
-const NODE_PATIENCE_MS = 1000;
+const NODE_TIMEOUT_MS = 1000;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -30,11 +30,11 @@ export class Reads {
     const { random, members, hot } = this.#program.deps;
     switch (random.below(6)) {
       case 0:
-        return this.linearizable(worker, key, PATIENCE_MS);
+        return this.linearizable(worker, key, TIMEOUT_MS);
       case 1: {
         const address = random.pick(members);
         return this.#linearizable(worker, key, (bytes) =>
-          readAtNode(address, { key: bytes, patienceMs: NODE_PATIENCE_MS }, this.#program.seams()),
+          readAtNode(address, { key: bytes, timeoutMs: NODE_TIMEOUT_MS }, this.#program.seams()),
         );
       }
       case 2:
@@ -69,7 +69,7 @@ export class Reads {
     const { name: client, deps } = this.#program;
     const { snapshots } = deps;
     const floor = snapshots.floorOf(client);
-    const options = { consistency: "sequential", timeoutMs: PATIENCE_MS } as const;
+    const options = { consistency: "sequential", timeoutMs: TIMEOUT_MS } as const;
     const { record, revision } = await this.#program.call(this.#program.client.get(key, options));
     snapshots.onRead({ client, key, record: record && seenRecord(record), revision }, floor);
   }
@@ -82,7 +82,7 @@ export class Reads {
     const prefix = keys.prefixOf(key);
     const floor = consistency === "sequential" ? snapshots.floorOf(client) : history.revisionMax;
     const open = consistency === "linearizable" ? history.invokeRange(worker, prefix) : undefined;
-    const page = this.#program.client.range({ prefix, consistency, timeoutMs: PATIENCE_MS });
+    const page = this.#program.client.range({ prefix, consistency, timeoutMs: TIMEOUT_MS });
     const { items, revision, more } = await this.#program.call(page);
     const found = new Map(items.map((item) => [decoder.decode(item.key), item.record]));
     const last = items.at(-1);

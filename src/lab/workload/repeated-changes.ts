@@ -7,7 +7,7 @@ import type { SeededRandom } from "../world/seeded-random.ts";
 
 /** How many answered changes are remembered. New ones replace the oldest. */
 const REMEMBERED_MAX = 500;
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 /**
  * Sends changes that were answered long ago once more, byte for byte, as if the network had kept a copy. None
@@ -50,8 +50,8 @@ export class RepeatedChanges implements ClientListener {
       dispatcher.start({
         target: { kind: "node", address },
         changes: true,
-        timeoutMs: PATIENCE_MS,
-        giveUpMs: deps.clock.nowMs() + PATIENCE_MS,
+        timeoutMs: TIMEOUT_MS,
+        giveUpMs: deps.clock.nowMs() + TIMEOUT_MS,
         request: (id, timeoutMs) => ({ kind: "mutate", id, timeoutMs, command, forwarded: false }),
         settle: end,
         fail: end,

@@ -7,7 +7,7 @@ import { Watcher } from "./watcher.ts";
 import { Writes } from "./writes.ts";
 
 /** After the faults no request may wait for its answer for longer than this. */
-const FINAL_PATIENCE_MS = 10_000;
+const FINAL_TIMEOUT_MS = 10_000;
 const CONFIRM_ATTEMPTS = 2;
 const CONFIRM_PAUSE_MS = 1000;
 /** How many reads are under way at once when all keys are read. */
@@ -92,7 +92,7 @@ export class Session {
     const key = keys.writable(worker, random);
     for (let left = CONFIRM_ATTEMPTS; left > 0; left--) {
       try {
-        await this.#writes.put(worker, key, FINAL_PATIENCE_MS);
+        await this.#writes.put(worker, key, FINAL_TIMEOUT_MS);
         break;
       } catch (thrown) {
         // A client that took one node's wrong clock for cluster time learns the right time meanwhile.
@@ -105,10 +105,10 @@ export class Session {
 
   /** Reads each key once more. Every read must succeed. */
   async readAll(worker: string, keys: readonly string[]): Promise<void> {
-    await this.#hotWork.readAll(worker, FINAL_PATIENCE_MS);
+    await this.#hotWork.readAll(worker, FINAL_TIMEOUT_MS);
     for (let from = 0; from < keys.length; from += READS_AT_ONCE) {
       const some = keys.slice(from, from + READS_AT_ONCE);
-      await Promise.all(some.map((key) => this.#reads.linearizable(worker, key, FINAL_PATIENCE_MS)));
+      await Promise.all(some.map((key) => this.#reads.linearizable(worker, key, FINAL_TIMEOUT_MS)));
     }
   }
 

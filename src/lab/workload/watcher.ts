@@ -4,7 +4,7 @@ import type { WatchTrack } from "../oracles/watch-log.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { Program } from "./program.ts";
 
-const PATIENCE_MS = 4000;
+const TIMEOUT_MS = 4000;
 /** The pause between two tries when no node answers. */
 const PAUSE_MS = 300;
 const CHANCE = { again: 0.02, slow: 0.02, fromNow: 0.1 } as const;
@@ -37,7 +37,7 @@ export class Watcher {
     const { prefix } = watching;
     const from = random.isLucky(CHANCE.fromNow) ? undefined : watching.track?.next;
     const track = watching.begin({ name: program.name, prefix, from, revisionFloor: calls.revisionMax });
-    const options = { prefix, previous: true, progress: true, timeoutMs: PATIENCE_MS };
+    const options = { prefix, previous: true, progress: true, timeoutMs: TIMEOUT_MS };
     try {
       const watch = program.client.watch(from === undefined ? options : { ...options, from });
       await this.#follow(watch, track);

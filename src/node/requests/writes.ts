@@ -206,8 +206,8 @@ export class Writes {
       commands.push(command);
       encoded.push(bytes);
     }
-    const { stampMs, wallMs, reign } = stamp;
-    return { batch: { stampMs, wallMs, reign, commands }, origins, bytes: encodeBatch(stamp, encoded) };
+    const { stampMs, wallMs, stampBallot } = stamp;
+    return { batch: { stampMs, wallMs, stampBallot, commands }, origins, bytes: encodeBatch(stamp, encoded) };
   }
 }
 

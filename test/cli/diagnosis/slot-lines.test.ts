@@ -16,7 +16,7 @@ function batch(...operations: readonly Operation[]): Value {
       operation,
     ),
   );
-  return { kind: "batch", bytes: encodeBatch({ stampMs: 1, wallMs: 1, reign: BALLOT_ZERO }, commands) };
+  return { kind: "batch", bytes: encodeBatch({ stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO }, commands) };
 }
 
 t.test("a slot is shown with its ballot, its size and what it does", async (t) => {

@@ -134,7 +134,7 @@ t.test(
     const again = other.apply(bench.slot as never, {
       stampMs: 1000,
       wallMs: 0,
-      reign: BALLOT_ZERO,
+      stampBallot: BALLOT_ZERO,
       commands: [],
     });
     const applied = bench.apply(1000);

@@ -32,7 +32,7 @@ export function command(shape: RequestShape): Command {
 
 /** The model's next slot. */
 export function apply(model: Model, stampMs: number, ...shapes: readonly RequestShape[]): Batch {
-  const batch = { stampMs, wallMs: 0, reign: BALLOT_ZERO, commands: shapes.map(command) };
+  const batch = { stampMs, wallMs: 0, stampBallot: BALLOT_ZERO, commands: shapes.map(command) };
   model.apply(slot(model.watermark), batch);
   return batch;
 }

@@ -12,7 +12,7 @@ function batch(...keys: readonly string[]): string {
     const identity = { client: new Uint8Array(16), sequence: 1, acknowledged: 0, deadlineMs: 9 };
     return encodeCommand(identity, operation);
   });
-  const bytes = encodeBatch({ stampMs: 1, wallMs: 2, reign: BALLOT_ZERO }, commands);
+  const bytes = encodeBatch({ stampMs: 1, wallMs: 2, stampBallot: BALLOT_ZERO }, commands);
   return valueText({
     kind: "batch",
     bytes: { length: bytes.length, base64: Buffer.from(bytes).toString("base64") },

@@ -17,7 +17,7 @@ function batch(...operations: readonly Operation[]): Value {
       operation,
     ),
   );
-  return { kind: "batch", bytes: encodeBatch({ stampMs: 1, wallMs: 1, reign: BALLOT_ZERO }, commands) };
+  return { kind: "batch", bytes: encodeBatch({ stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO }, commands) };
 }
 
 /** A log with these values from slot 10 on. */

@@ -10,7 +10,7 @@ const COMMAND: Command = {
   operation: { kind: "delete", key: new Uint8Array(1), previous: false },
   payload: new Uint8Array(1),
 };
-const BATCH: Batch = { stampMs: 0, wallMs: 0, reign: BALLOT_ZERO, commands: [] };
+const BATCH: Batch = { stampMs: 0, wallMs: 0, stampBallot: BALLOT_ZERO, commands: [] };
 
 function enqueue(proposals: Proposals, id: number, bytes: number, command = COMMAND): void {
   proposals.enqueue({ origin: { link: 1 as LinkId, id }, bytes: new Uint8Array(bytes), command });

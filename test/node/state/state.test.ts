@@ -11,7 +11,7 @@ import { command, put, TestState } from "../../kv/test-state.ts";
 
 /** Slots applied in one turn. */
 const TURN_SLOTS = 64;
-const BATCH: Batch = { stampMs: 1, wallMs: 1, reign: BALLOT_ZERO, commands: [] };
+const BATCH: Batch = { stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO, commands: [] };
 
 function value(size = 1): Value {
   return { kind: "batch", bytes: new Uint8Array(size) };
