@@ -257,7 +257,9 @@ export class ProtocolOracle {
       "I1 one value per slot",
       () => `${track.name} learns another in slot ${at}`,
     );
-    this.#demandLearnable(track, step, at);
+    // Every voter has accepted the founding entry, so an Accept above it proves it chosen without a watermark.
+    const isFounding = at === 1 && value.kind === "membership" && track.held.size > 1;
+    if (!isFounding) this.#demandLearnable(track, step, at);
     track.learned = slot(at + 1);
     track.held.delete(at);
     if (at !== this.#learnedMax) return;
