@@ -1,8 +1,5 @@
 import type { Address } from "../base/seams.ts";
 
-/** An unproven address is sent at most this multiple of the bytes received from it. Source: RFC 9000, 8.1. */
-const AMPLIFICATION_MAX = 3;
-
 interface Budget {
   bytes: number;
   /** An acknowledgement of this packet number or a later one proves the address. */
@@ -10,7 +7,7 @@ interface Budget {
 }
 
 /**
- * Limits the traffic to a link's new address until the peer proves that it receives there. Otherwise a
+ * Sends a link's new address no more bytes than came from it, until the peer proves that it receives there. Otherwise a
  * captured packet, resent with a forged source, could direct the link's traffic at a third party.
  */
 export class UnprovenAddresses {
@@ -31,7 +28,7 @@ export class UnprovenAddresses {
     const budget = this.#budgets.get(address);
     if (budget === undefined) return;
     if (acknowledged >= budget.provenFrom) this.#budgets.delete(address);
-    else budget.bytes += AMPLIFICATION_MAX * bytes;
+    else budget.bytes += bytes;
   }
 
   /** Whether the budget allows a datagram of this size, which is then charged to it. */

@@ -10,9 +10,11 @@ function roamingWorld(open = encrypted(PRINCIPAL)) {
   const world = new LossyWorld(1, open);
   const { a, b } = world.pair();
   const sent: { to: Address; bytes: number }[] = [];
+  const received = { bytes: 0 };
   const move = (isReached = true): void => {
     world.filter = (from, to, datagram) => {
       if (from.port === b.address.port) sent.push({ to, bytes: datagram.length });
+      if (from.port === a.address.port) received.bytes += datagram.length;
       if (from.port === a.address.port) b.endpoint.receive(datagram.slice(), ELSEWHERE, world.nowMs);
       else if (to.port === ELSEWHERE.port && isReached) {
         a.endpoint.receive(datagram.slice(), b.address, world.nowMs);
@@ -21,7 +23,7 @@ function roamingWorld(open = encrypted(PRINCIPAL)) {
     };
   };
   world.run(100);
-  return { world, a, b, sent, move };
+  return { world, a, b, sent, received, move };
 }
 
 t.test("a client's link follows it to another address, and loses nothing", async (t) => {
@@ -34,15 +36,15 @@ t.test("a client's link follows it to another address, and loses nothing", async
   t.same([a.downs, b.downs], [[], []]);
 });
 
-t.test("an address that has not answered is sent at most three times what came from it", async (t) => {
-  const { world, a, b, sent, move } = roamingWorld();
+t.test("an address that has not answered is sent no more than came from it", async (t) => {
+  const { world, a, b, sent, received, move } = roamingWorld();
   move(false);
   b.endpoint.sendMessage(b.link, numbered(0, 1_000_000));
   a.endpoint.sendMessage(a.link, numbered(0, 100));
   world.run(300);
   const bytes = sent.reduce((sum, { to, bytes }) => sum + (to.port === ELSEWHERE.port ? bytes : 0), 0);
   t.equal(b.payloads.length, 1);
-  t.ok(bytes > 0 && bytes < 3000, `${bytes} bytes`);
+  t.ok(bytes > 0 && bytes <= received.bytes, `${bytes} bytes`);
   t.ok((b.endpoint.drops().get("address_unproven") ?? 0) > 0);
 });
 
