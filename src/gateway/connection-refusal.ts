@@ -37,7 +37,9 @@ export function refuseConnection(error: ParserError, socket: Duplex, timers: Pic
   }
   const [status, detail] = REFUSALS[error.code ?? ""] ?? [400, notHttp(error)];
   const head = { type: "about:blank", title: STATUS_CODES[status], status, detail };
-  const body = JSON.stringify({ ...head, code: "bad_request", outcome: "not_applied", retryable: false });
+  // A request on a connection that a pool opened in advance may cross that connection's time-out.
+  const retryable = status === 408;
+  const body = JSON.stringify({ ...head, code: "bad_request", outcome: "not_applied", retryable });
   const lines = [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
     `Content-Type: ${PROBLEM_TYPE}`,

@@ -42,7 +42,7 @@ t.test("what is no HTTP is answered with the reason, and its connection freed", 
 t.test("a head that is too large, and one that never ends, have statuses of their own", async (t) => {
   for (const [code, status, text] of [
     ["HPE_HEADER_OVERFLOW", 431, /as the body/],
-    ["ERR_HTTP_REQUEST_TIMEOUT", 408, /in time/],
+    ["ERR_HTTP_REQUEST_TIMEOUT", 408, /in time.*"retryable":true/],
     ["OTHER", 400, /not a valid HTTP request/],
   ] as const) {
     const { socket, timers, told } = connection();

@@ -71,11 +71,15 @@ class Http {
     const url = this.#urls[this.#turn++ % this.#urls.length] ?? "";
     const isText = typeof body === "string";
     const type = isText || body === undefined ? {} : { "content-type": "application/json" };
-    const response = await fetch(`${url}${path}?${new URLSearchParams({ ...query, timeout: "30s" })}`, {
-      method,
-      headers: { ...type, ...headers },
-      ...(body === undefined ? {} : { body: isText ? body : JSON.stringify(body) }),
-    });
+    const send = () =>
+      fetch(`${url}${path}?${new URLSearchParams({ ...query, timeout: "30s" })}`, {
+        method,
+        headers: { ...type, ...headers },
+        ...(body === undefined ? {} : { body: isText ? body : JSON.stringify(body) }),
+      });
+    const first = await send();
+    // After an aborted request of an earlier test, `fetch` keeps an unused connection, which the node times out.
+    const response = first.status === 408 ? await send() : first;
     return { status: response.status, headers: response.headers, lines: jsonLines(await response.text()) };
   }
 
