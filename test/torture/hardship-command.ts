@@ -44,14 +44,15 @@ async function datagrams(cluster: DevCluster, count: number, seed: number): Prom
   console.log(`${count} hostile datagrams (${sentBytes} bytes), ${answers} answers (${answeredBytes} bytes)`);
   console.log(`${result.garbledMessages} garbled messages from a client of good standing`);
   console.log(`${writes} writes meanwhile, executed: ${version ?? 0}`);
-  const [first, last] = result.memoryBytes.map((bytes) => Math.round(bytes / 2 ** 20));
+  const { memoryBytes } = result;
+  const mebibytes = memoryBytes.map((bytes) => Math.round(bytes / 2 ** 20));
   console.log(`writes a second, to those while a mere socket was fired at: ${result.service.toFixed(2)}`);
-  console.log(`memory of the leader: ${first} MiB after the first tenth, ${last} MiB at the end`);
+  console.log(`memory of the leader after each tenth: ${mebibytes.join(", ")} MiB`);
   for (const [name, rise] of risen) console.log(`${name} ${rise}`);
   const problems = [...faults];
   if (answeredBytes > sentBytes) problems.push("more was answered than sent");
   if (version !== writes) problems.push("a write was lost or executed twice");
-  if (result.memoryBytes[1] - result.memoryBytes[0] > GROWTH_BYTES_MAX) problems.push("memory grew");
+  if ((memoryBytes.at(-1) ?? 0) - (memoryBytes[0] ?? 0) > GROWTH_BYTES_MAX) problems.push("memory grew");
   for (const problem of problems) console.log(`FAULT ${problem}`);
   return problems.length === 0 ? 0 : 1;
 }

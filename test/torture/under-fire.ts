@@ -30,8 +30,8 @@ export interface UnderFireResult extends BarrageResult {
    * them: the machine has the same work to make and carry them. The median of the rounds.
    */
   readonly service: number;
-  /** Resident memory of the leader after the first round and after the last. */
-  readonly memoryBytes: readonly [number, number];
+  /** The leader's resident memory after each round, without mapped files, which grow with the writes. */
+  readonly memoryBytes: readonly number[];
   /** The version of the written key at the end. It is the number of writes, if all is well. */
   readonly version: number | undefined;
   /** Counters of the node's status that rose, by how much. */
@@ -110,7 +110,7 @@ export async function fireAtLeader(
       garbledMessages,
       writes,
       service: quantile(services, 0.5),
-      memoryBytes: [memory[0] ?? 0, memory.at(-1) ?? 0],
+      memoryBytes: memory,
       version: record?.version,
       risen: new Map(risen.filter(([, count]) => count > 0)),
       faults: faultsOf(cluster),
@@ -147,7 +147,7 @@ async function openVictim(cluster: DevCluster, address: Address): Promise<Victim
 
 function residentBytes(pid: number): number {
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  return 1024 * Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)?.[1]);
+  return 1024 * Number(/^RssAnon:\s+(\d+) kB$/m.exec(status)?.[1]);
 }
 
 function faultsOf(cluster: DevCluster): readonly string[] {
