@@ -10,14 +10,14 @@ import { holdIdleConnections } from "./idle-connections.ts";
 import { fireAtLeader } from "./under-fire.ts";
 
 const USAGE = `npm run hardship -- catch-up [--writes 100000]
-npm run hardship -- datagrams [--count 100000] [--seed S] [--encrypted]
+npm run hardship -- datagrams [--count 100000] [--burst 200] [--seed S] [--encrypted]
 npm run hardship -- connections [--count 10000]
 
 catch-up: kills a follower, writes so often, starts it again; prints how long it took to catch up and
           what the others did meanwhile.
 datagrams: fires random, truncated, replayed, mutated and forged datagrams at the leader's port under load, and
           as many at a socket that drops them; prints what was answered, and what service and memory did.
-          1,000,000 take ten minutes.
+          It pauses for 2 ms after each burst. 1,000,000 take three minutes, and longer in smaller bursts.
 connections: holds idle HTTP connections to a node, as many as the descriptors allow; prints how many it
           reached and what they cost.
 
@@ -34,12 +34,12 @@ async function catchUp(cluster: DevCluster, writes: number): Promise<number> {
   return 0;
 }
 
-const FIRE = { rounds: 10, burst: 200 };
+const ROUNDS = 10;
 /** What the leader's memory may grow by from the first round to the last: its heap breathes. */
 const GROWTH_BYTES_MAX = 64 * 2 ** 20;
 
-async function datagrams(cluster: DevCluster, count: number, seed: number): Promise<number> {
-  const result = await fireAtLeader(cluster, count, new SeededRandom(seed), FIRE);
+async function datagrams(cluster: DevCluster, count: number, seed: number, burst: number): Promise<number> {
+  const result = await fireAtLeader(cluster, count, new SeededRandom(seed), { rounds: ROUNDS, burst });
   const { answers, answeredBytes, sentBytes, writes, version, risen, faults } = result;
   console.log(`${count} hostile datagrams (${sentBytes} bytes), ${answers} answers (${answeredBytes} bytes)`);
   console.log(`${result.garbledMessages} garbled messages from a client of good standing`);
@@ -75,20 +75,22 @@ const { values, positionals } = parseArgs({
     writes: { type: "string", default: "100000" },
     count: { type: "string" },
     seed: { type: "string", default: "1" },
+    burst: { type: "string", default: "200" },
     encrypted: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
   },
 });
 const KINDS: Readonly<Record<string, (cluster: DevCluster) => Promise<number>>> = {
   "catch-up": (cluster) => catchUp(cluster, writes),
-  datagrams: (cluster) => datagrams(cluster, count, seed),
+  datagrams: (cluster) => datagrams(cluster, count, seed, burst),
   connections: (cluster) => connections(cluster, count),
 };
 const [kind = ""] = positionals;
 const wanted = values.count ?? (kind === "connections" ? "10000" : "100000");
 const [writes, count, seed] = [values.writes, wanted, values.seed].map(Number) as [number, number, number];
+const burst = Number(values.burst);
 const run = KINDS[kind];
-const areWhole = [writes, count, seed].every((value) => Number.isSafeInteger(value) && value > 0);
+const areWhole = [writes, count, seed, burst].every((value) => Number.isSafeInteger(value) && value > 0);
 if (values.help) console.log(USAGE);
 else if (run === undefined || !areWhole) {
   console.error(USAGE);
