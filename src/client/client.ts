@@ -72,8 +72,8 @@ import type {
   PutAllReply,
   PutReply,
   RangePage,
+  ReplyOf,
   RevokeReply,
-  TouchReply,
   TxnReply,
 } from "./replies.ts";
 import { nodeAt, type Target } from "./target.ts";
@@ -221,7 +221,7 @@ export class Client {
   }
 
   /** Sets a key's time to live without rewriting it. Refused for a key that belongs to a lease. */
-  async touch(key: Bytes, ttlMs: number, options: FencedOptions = {}): Promise<TouchReply> {
+  async touch(key: Bytes, ttlMs: number, options: FencedOptions = {}): Promise<ReplyOf<"touch">> {
     return this.#change(() => fenced({ kind: "touch", key: bytesOf(key), ttlMs }, options), options);
   }
 

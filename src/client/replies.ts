@@ -25,7 +25,8 @@ export interface Answered {
   readonly repeated?: true;
 }
 
-type ReplyOf<Kind extends Result["kind"]> = Answered & Omit<Extract<Result, { kind: Kind }>, "kind">;
+/** The reply to an operation, as its declaration describes it. */
+export type ReplyOf<Kind extends Result["kind"]> = Answered & Omit<Extract<Result, { kind: Kind }>, "kind">;
 
 export type PutReply = ReplyOf<"put">;
 export type DeleteReply = ReplyOf<"delete">;

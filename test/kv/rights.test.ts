@@ -1,10 +1,14 @@
+import fc from "fast-check";
 import t from "tap";
-import { prefixEnd } from "../../src/base/bytes.ts";
-import type { Operation } from "../../src/kv/command.ts";
+import { declarationOf, type Operation } from "../../src/kv/command.ts";
 import { keyAccess } from "../../src/kv/key-access.ts";
 import { ROLES } from "../../src/kv/principal.ts";
 import { adminRefusal, keyRefusal, narrowed, operationRefusal, type Rights } from "../../src/kv/rights.ts";
-import { del, delRange, modify, put, putAll, text, txn } from "./test-state.ts";
+import { CHANGE_KINDS, ChangeDraw } from "../../src/lab/workload/drawn-change.ts";
+import { HotKeys } from "../../src/lab/workload/hot-keys.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { operation } from "../wire/operation-arbitraries.ts";
+import { put, putAll, text } from "./test-state.ts";
 
 const rights = (role: Rights["role"], prefix = ""): Rights => ({ id: "ada", role, prefix: text(prefix) });
 const SCOPED = rights("read-write", "app/");
@@ -62,58 +66,60 @@ t.test("read-only reads, read-write writes, and an admin of all keys looks after
 });
 
 const leaseId = 7;
-const leased = (key: string): Operation => ({ kind: "touch", key: text(key), ttlMs: 1000 });
 
-/** Every kind of operation on the keys of `prefix`. */
-function operationsOn(
-  prefix: string,
-): Record<
-  Exclude<Operation["kind"], "compact" | "configure" | `${"lease" | "principal"}-${string}`>,
-  Operation[]
-> {
-  const key = `${prefix}k`;
-  const end = Buffer.from(prefixEnd(text(prefix)) ?? []).toString();
-  return {
-    put: [put(key, "1")],
-    delete: [del(key)],
-    touch: [leased(key)],
-    modify: [modify(key, { kind: "incr", argument: text("1") })],
-    "delete-range": [delRange(prefix, end, { kind: "up-to", keys: 1 })],
-    "put-all": [putAll({ [key]: "1", [`${prefix}l`]: "2" })],
-    txn: [
-      txn({ compares: [{ target: "exists", key: text(key), exists: true }] }),
-      txn({ steps: [{ kind: "put", key: text(key), value: text(""), previous: false }] }),
-      txn({ otherwise: [{ kind: "delete", key: text(key), previous: false }] }),
-      txn({ steps: [{ kind: "get", key: text(key) }] }),
-      txn({ otherwise: [{ kind: "delete-range", start: text(prefix), end: text(end) }] }),
-    ],
-  };
+/** The lab's random operations on keys under `app/`. A new operation is tested here as soon as the lab draws it. */
+function drawnOperations(): readonly Operation[] {
+  const hot = new HotKeys("app/");
+  hot.granted(leaseId);
+  const draw = new ChangeDraw(new SeededRandom(1), hot, () => "value");
+  return CHANGE_KINDS.flatMap((kind) => Array.from({ length: 100 }, () => draw.draw(kind).operation));
 }
 
-t.test("every operation is held to role and prefix, wherever in it a key stands", async (t) => {
-  for (const made of Object.values(operationsOn("app/")).flat()) {
-    const what = JSON.stringify(made);
-    t.equal(operationRefusal(SCOPED, made), undefined, what);
-    const writes = !/"exists"|"get"/.test(what);
-    t.equal(operationRefusal(rights("read-only", "app/"), made) !== undefined, writes, what);
-  }
-  for (const made of Object.values(operationsOn("other/")).flat())
-    for (const role of ROLES)
-      t.type(operationRefusal(rights(role, "app/"), made), "string", JSON.stringify(made));
-  for (const made of Object.values(operationsOn("app/")).flat()) {
-    const under = (key: string): Operation => ({ ...made, fence: { key: text(key), token: 1 } }) as Operation;
-    t.equal(operationRefusal(SCOPED, under("app/lock")), undefined);
-    t.match(
-      operationRefusal(SCOPED, under("other/lock")),
-      /only keys/,
-      "whether it stands would tell something",
+const OUTSIDE: Readonly<Record<string, Uint8Array>> = {
+  key: text("other/k"),
+  start: text("a"),
+  end: text("b"),
+};
+
+/** A copy for each key and each bound of a range, at any depth, with that one moved out of the prefix. */
+function withOneOutside<Part>(part: Part): Part[] {
+  if (typeof part !== "object" || part === null || part instanceof Uint8Array) return [];
+  return Object.entries(part).flatMap(([name, value]) =>
+    (name in OUTSIDE ? [OUTSIDE[name]] : withOneOutside(value)).map((moved) =>
+      Object.assign(Array.isArray(part) ? [] : {}, part, { [name]: moved }),
+    ),
+  );
+}
+
+t.test("role and prefix restrict every key of every operation", async (t) => {
+  const onKeys = drawnOperations().filter((made) => withOneOutside(made).length > 0);
+  const wrong = new Set<string>();
+  for (const made of onKeys) {
+    const expect = (holds: boolean, rule: string) => holds || wrong.add(`${made.kind}: ${rule}`);
+    const fencedBy = (key: string) => ({ ...made, fence: { key: text(key), token: 1 } }) as Operation;
+    const onlyReads =
+      made.kind === "txn" && [...made.steps, ...made.otherwise].every(({ kind }) => kind === "get");
+    expect(operationRefusal(SCOPED, made) === undefined, "is allowed inside the prefix");
+    expect(operationRefusal(SCOPED, fencedBy("app/lock")) === undefined, "is allowed under a fence");
+    expect(
+      (operationRefusal(rights("read-only", "app/"), made) === undefined) === onlyReads,
+      "needs its role",
     );
+    for (const moved of [...withOneOutside(made), fencedBy("other/lock")]) {
+      expect(/only keys/.test(operationRefusal(SCOPED, moved) ?? ""), "names the prefix");
+      for (const role of ROLES)
+        expect(operationRefusal(rights(role, "app/"), moved) !== undefined, `is refused outside to ${role}`);
+    }
   }
-  const mixed = putAll({ "app/a": "1", "other/b": "2" });
-  t.match(operationRefusal(SCOPED, mixed), /only keys/, "one key outside is enough");
+  t.same([...wrong], []);
+  const tested = new Set(onKeys.map(({ kind }) => kind));
+  const untested = fc
+    .sample(operation, { numRuns: 500, seed: 1 })
+    .filter((made) => !tested.has(made.kind) && Array.isArray(declarationOf(made).access(made)));
+  t.same([...new Set(untested.map(({ kind }) => kind))], [], "the lab draws every operation on keys");
 });
 
-t.test("what all watches stand on is for an admin of all keys to forget", async (t) => {
+t.test("only an admin of all keys may compact the history", async (t) => {
   const compact: Operation = { kind: "compact", revision: 1 };
   t.equal(operationRefusal(rights("admin"), compact), undefined);
   for (const other of [rights("read-write"), rights("admin", "app/")])
@@ -149,7 +155,7 @@ t.test("leases take the right to write, and are one's own when the keys are limi
     t.equal(narrowed(SCOPED, unchanged), unchanged);
 });
 
-t.test("the table of principals is for admins of the whole cluster alone", async (t) => {
+t.test("only an admin of all keys may change principals", async (t) => {
   const verifier = new Uint8Array(32);
   const operations: Operation[] = [
     { kind: "principal-create", id: "x", role: "read-only", prefix: text("app/"), verifier },
