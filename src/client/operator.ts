@@ -123,6 +123,18 @@ export class Operator {
     return answer;
   }
 
+  /** One page of what a node's recorder holds; undefined when newer records have replaced it. */
+  async recording(
+    address: Address,
+    page: number,
+    options: RequestOptions = {},
+  ): Promise<Uint8Array | undefined> {
+    const target = nodeAt(address);
+    refuseUnfit("option", options, REQUEST_NAMES);
+    const request = (id: number, timeoutMs: number): Request => ({ kind: "recording", id, timeoutMs, page });
+    return expectBody(await this.#caller.ask(target, request, options), "chunk").content;
+  }
+
   /** Fetches a snapshot from a node, which makes a new one unless its latest is recent enough. */
   async snapshot(address: Address, options: SnapshotOptions): Promise<PulledSnapshot> {
     nodeAt(address);

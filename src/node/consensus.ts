@@ -8,6 +8,7 @@ import type { Membership } from "../paxos/membership.ts";
 import { Replica } from "../paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../wire/membership-codec.ts";
 import type { NodeDeps } from "./node-deps.ts";
+import type { ReplicaArguments } from "./trace/node-recorder.ts";
 import type { StepObserver } from "./trace/step.ts";
 
 /**
@@ -27,12 +28,13 @@ export class Consensus implements LogReader {
     this.group = group;
     this.#clock = clock;
     this.#onStep = deps.onStep;
-    this.#replica = new Replica(
+    const made: ReplicaArguments = [
       { self: storage.identity.node, tail, isRestarted: storage.identity.startCount > 1 },
       { random, crypto, log: storage.logReader(group), codec: MEMBERSHIP_CODEC },
       storage.recoverLog(group),
       nowMs,
-    );
+    ];
+    this.#replica = deps.recorder?.openReplica(group, ...made) ?? new Replica(...made);
     this.#view = this.#replica.view(nowMs);
   }
 

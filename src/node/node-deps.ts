@@ -15,6 +15,7 @@ import type { PrincipalsFile } from "./access/known-principals.ts";
 import type { Insider } from "./access/node-keyring.ts";
 import type { NodeKeys } from "./access/node-keys.ts";
 import type { Log } from "./log.ts";
+import type { NodeRecorder } from "./trace/node-recorder.ts";
 import type { StepObserver } from "./trace/step.ts";
 
 /** Ends the process for good: no restart brings back what its disk has forgotten, or the place that it had. */
@@ -51,6 +52,8 @@ export interface NodeDeps {
   readonly principalsFile?: PrincipalsFile | undefined;
   /** The principal by which other parts of this process use the node, when its links are encrypted. */
   readonly insider?: Insider | undefined;
+  /** Keeps the last minutes for `kvadm trace capture`; absent when it is turned off. */
+  readonly recorder?: NodeRecorder | undefined;
   /** Sees every step of the protocol after it was taken. */
   readonly onStep?: StepObserver | undefined;
 }

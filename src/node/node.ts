@@ -139,6 +139,7 @@ export class KvdNode {
       entries: storage.logReader(GROUP_ZERO),
       status,
       keyring,
+      recorder: deps.recorder,
     });
     this.#health = health;
     this.#principalsCopy = copy;

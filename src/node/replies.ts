@@ -7,6 +7,7 @@ import type { Refusals } from "./access/refusals.ts";
 import type { Counters } from "./health/counters.ts";
 import type { Measures } from "./health/measures.ts";
 import type { Founding } from "./members/founding.ts";
+import type { AnswerObserver } from "./trace/node-recorder.ts";
 
 /** Where an answer goes: a link, and the asker's own number for the request. */
 export interface Origin {
@@ -14,6 +15,8 @@ export interface Origin {
   readonly id: number;
   /** The kind of the request and when it came, monotonic ms, if its latency is measured. */
   readonly timed?: { readonly kind: string; readonly sinceMs: number };
+  /** Present if the recorder has sampled the request. */
+  readonly onAnswer?: AnswerObserver | undefined;
 }
 
 /** What every reply says of the group, besides its body. `Group` keeps it up to date. */
@@ -87,7 +90,8 @@ export class Replies {
     return transport.sendMessage(link, payload, undefined, body.kind === "chunk" ? "background" : "prompt");
   }
 
-  #measure({ timed }: Origin, body: ReplyBody): void {
+  #measure({ timed, onAnswer }: Origin, body: ReplyBody): void {
+    onAnswer?.(body);
     if (timed === undefined) return;
     const { measures, counters } = this.#deps;
     measures.answered(timed.kind, timed.sinceMs);

@@ -113,6 +113,8 @@ export type Request =
   | ChangeKeysRequest
   /** Which hash has the state at the watermark `at`; 0: at the one up to which all is applied. */
   | { readonly kind: "state-hash"; readonly id: number; readonly timeoutMs: number; readonly at: Slot }
+  /** Asks for one page of what the node's recorder holds; answered with a chunk. */
+  | { readonly kind: "recording"; readonly id: number; readonly timeoutMs: number; readonly page: number }
   | SnapshotRequest
   /** Asks for one chunk of the node's latest snapshot, which has this hash. */
   | {

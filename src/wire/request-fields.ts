@@ -158,6 +158,16 @@ export function readShortenLog(reader: protobuf.Reader): Request {
   };
 }
 
+export function readRecording(reader: protobuf.Reader): Request {
+  const body = kvd.RecordingRequest.decode(reader);
+  return {
+    kind: "recording",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    page: countField(body.page, "page"),
+  };
+}
+
 export function readAge(reader: protobuf.Reader): Request {
   const body = kvd.AgeRequest.decode(reader);
   return {

@@ -21,6 +21,7 @@ import {
   readMutate,
   readPrincipals,
   readRangeRequest,
+  readRecording,
   readShortenLog,
   readSnapshotRequest,
   readStateHash,
@@ -117,6 +118,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     readChangeKeys,
     adminRefusal,
   ),
+  recording: plain(TYPE.recordingRequest, kvd.RecordingRequest, readRecording, adminRefusal),
   snapshot: plain(TYPE.snapshotRequest, kvd.SnapshotRequest, readSnapshotRequest, adminRefusal),
   chunk: plain(TYPE.chunkRequest, kvd.ChunkRequest, readChunkRequest, adminRefusal),
 };

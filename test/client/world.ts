@@ -383,6 +383,7 @@ export class FakeNode {
         return { kind: "state-hash", watermark: 1 as Slot, at: 1 as Slot, state: undefined };
       case "snapshot":
         return { kind: "snapshot", offered: this.world.snapshots.shift() };
+      case "recording":
       case "chunk":
         return { kind: "chunk", content: this.world.chunks[request.index] };
       case "mutate": {

@@ -227,6 +227,7 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
     least: slot,
     maxAgeMs: amount,
   }),
+  shape({ kind: fc.constant("recording" as const), id: count, timeoutMs: amount, page: count }),
   shape({
     kind: fc.constant("chunk" as const),
     id: count,

@@ -12,6 +12,7 @@ import type { Status } from "../health/status.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 import type { Roster } from "../members/roster.ts";
 import type { Origin } from "../replies.ts";
+import type { NodeRecorder } from "../trace/node-recorder.ts";
 import { HandOvers } from "./hand-overs.ts";
 import { logPage } from "./log-page.ts";
 import { MemberChanges } from "./member-changes.ts";
@@ -48,6 +49,7 @@ export interface OperatorRequestsDeps {
   readonly status: Pick<Status, "measured">;
   /** Absent, the node's links are plain. */
   readonly keyring: NodeKeyring | undefined;
+  readonly recorder?: NodeRecorder | undefined;
 }
 
 /** Answers the requests of operators. */
@@ -93,6 +95,8 @@ export class OperatorRequests {
         return this.#changeKeys(origin, request.change);
       case "state-hash":
         return this.#tellHash(origin, request.at);
+      case "recording":
+        return this.#serveRecording(origin, request.page);
       case "snapshot":
       case "chunk":
         return this.#serveSnapshot(origin, request);
@@ -141,6 +145,12 @@ export class OperatorRequests {
     const { clock, group } = this.#deps;
     const moment = { nowMs: clock.nowMs(), timeMs: group.time.timeMs };
     group.replies.answer(origin, group.snapshots.savers.answer(origin.link, request, moment));
+  }
+
+  #serveRecording(origin: Origin, page: number): void {
+    const { recorder, group } = this.#deps;
+    if (recorder === undefined) return this.#refuse(origin, "its recorder is turned off");
+    group.replies.answer(origin, { kind: "chunk", content: recorder.page(page) });
   }
 
   #refuse(origin: Origin, message: string): void {

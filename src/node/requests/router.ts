@@ -132,6 +132,8 @@ export class Router {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id };
-    return { link, id, timed: { kind, sinceMs: this.#deps.clock.nowMs() } };
+    const { clock, recorder, group } = this.#deps;
+    const onAnswer = recorder?.onRequest(group.consensus.group, link, request);
+    return { link, id, timed: { kind, sinceMs: clock.nowMs() }, onAnswer };
   }
 }
