@@ -39,7 +39,7 @@ export const MESSAGE_TYPE = {
   chunkRequest: 50,
   shortenLogRequest: 51,
   ageRequest: 52,
-  recordingRequest: 53,
+  recordingRequest: 55,
   membersRequest: 56,
   changeMembersRequest: 57,
   logRequest: 58,

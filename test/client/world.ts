@@ -384,6 +384,7 @@ export class FakeNode {
       case "snapshot":
         return { kind: "snapshot", offered: this.world.snapshots.shift() };
       case "recording":
+        return { kind: "chunk", content: undefined };
       case "chunk":
         return { kind: "chunk", content: this.world.chunks[request.index] };
       case "mutate": {
