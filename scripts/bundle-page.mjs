@@ -1,19 +1,23 @@
-// Bundles the debugger's page into build/programs/view. kvlab copies both files into each HTML file that it writes.
-import { copyFileSync, readFileSync } from "node:fs";
+// Bundles each src/NAME/page into build/programs/NAME, as one script and one style sheet.
+import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "rolldown";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
-const SOURCE = "src/view/page";
-const TARGET = "build/programs/view";
+const PAGES = {
+  view: { packages: ["preact"], styles: ["page"] },
+};
 
-await build({
-  input: `${SOURCE}/main.tsx`,
-  tsconfig: `${SOURCE}/tsconfig.json`,
-  output: {
-    file: `${TARGET}/page.js`,
-    minify: true,
-    postBanner: `/* This page contains Preact.\n\n${readFileSync("node_modules/preact/LICENSE", "utf8")}*/`,
-  },
-});
-copyFileSync(`${SOURCE}/page.css`, `${TARGET}/page.css`);
+const read = (path) => readFileSync(path, "utf8");
+const notice = (name) => `/* This page contains ${name}.\n\n${read(`node_modules/${name}/LICENSE`)}*/`;
+
+for (const [name, { packages, styles }] of Object.entries(PAGES)) {
+  const [source, target] = [`src/${name}/page`, `build/programs/${name}`];
+  await build({
+    input: `${source}/main.tsx`,
+    tsconfig: "src/view/page/tsconfig.json",
+    output: { file: `${target}/page.js`, minify: true, postBanner: packages.map(notice).join("\n") },
+  });
+  const sheets = ["src/view/page/theme.css", ...styles.map((style) => `${source}/${style}.css`)];
+  writeFileSync(`${target}/page.css`, sheets.map(read).join("\n"));
+}
