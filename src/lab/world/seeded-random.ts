@@ -3,6 +3,8 @@ import type { Random } from "../../base/seams.ts";
 /** A generator whose every draw follows from its seed. Source: Steele and others, SplitMix32. */
 export class SeededRandom implements Random {
   #state: number;
+  /** Shared with all forks. The salt is 0 until `diverge`. */
+  #family = { salt: 0 };
 
   constructor(seed: number) {
     this.#state = seed >>> 0;
@@ -15,7 +17,7 @@ export class SeededRandom implements Random {
   /** In [0, 1). */
   fraction(): number {
     this.#state = (this.#state + 0x9e3779b9) >>> 0;
-    let mixed = this.#state;
+    let mixed = this.#state ^ this.#family.salt;
     mixed = Math.imul(mixed ^ (mixed >>> 16), 0x21f0aaad);
     mixed = Math.imul(mixed ^ (mixed >>> 15), 0x735a2d97);
     return ((mixed ^ (mixed >>> 15)) >>> 0) / 2 ** 32;
@@ -40,6 +42,13 @@ export class SeededRandom implements Random {
 
   /** A new generator for one part of the world, so that its draws do not change those of the other parts. */
   fork(): SeededRandom {
-    return new SeededRandom(this.below(2 ** 32));
+    const fork = new SeededRandom(this.below(2 ** 32));
+    fork.#family = this.#family;
+    return fork;
+  }
+
+  /** Changes all further draws of this generator and of every generator related to it by `fork`. */
+  diverge(variant: number): void {
+    this.#family.salt = new SeededRandom(variant).between(1, 2 ** 30 - 1);
   }
 }

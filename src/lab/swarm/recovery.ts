@@ -1,0 +1,126 @@
+import { GROUP_ZERO, type Slot } from "../../base/ids.ts";
+import { demand } from "../oracles/violation.ts";
+import { LEASE_TTL_MS, TTL_MS } from "../workload/drawn-change.ts";
+
+import { stateText } from "./state-text.ts";
+import type { SwarmWorld } from "./world.ts";
+
+/** Once the faults are over, a leader must serve and every request be answered within this time. */
+const SERVICE_MS_MAX = 12_000;
+/** How long the clients go on as before, once the faults are over. */
+const CALM_MS = 1000;
+/** How long the clients may go on in the calm until enough requests are answered. */
+const CATCH_UP_MS_MAX = 120_000;
+/**
+ * Once no requests come any more, everything with a time to live ends within LIFETIME_MS_MAX by the slowest
+ * clock, plus ENDING_MS_MAX for the slot that ends the last of it.
+ */
+const LIFETIME_MS_MAX = Math.max(...TTL_MS, ...LEASE_TTL_MS);
+const ENDING_MS_MAX = 1000;
+/** After that all members must hold the same state, also on disk, within this time. */
+const CONVERGENCE_MS_MAX = 30_000;
+
+/** The largest share by which a leader slows cluster time down so that it meets its wall clock. */
+const SLEW_MAX = 0.01;
+
+/** Ends all faults, and throws a Violation unless the cluster recovers in time. */
+export async function recover(world: SwarmWorld, answersMin: number): Promise<void> {
+  world.heal();
+  await awaitAnswers(world, answersMin);
+  await awaitService(world);
+  await awaitExpiries(world);
+  await awaitConvergence(world);
+}
+
+/** Lets the clients go on in the healed cluster until the run has as many answers as it needs. */
+async function awaitAnswers(world: SwarmWorld, answersMin: number): Promise<void> {
+  await world.runFor(CALM_MS);
+  world.clients.hurry();
+  await world.runFor(CATCH_UP_MS_MAX, () => world.clients.answered >= answersMin);
+}
+
+/** Waits until every old request is answered, and then checks that new ones are served. */
+async function awaitService(world: SwarmWorld): Promise<void> {
+  const clients = world.clients;
+  clients.stop();
+  await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
+  demand(
+    clients.outstanding === 0,
+    "I42 everybody is answered",
+    () => `${clients.outstanding} requests got no answer`,
+  );
+  clients.confirmService();
+  await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
+  demand(
+    clients.outstanding === 0,
+    "I42 a healed cluster serves",
+    () => `${clients.outstanding} new requests got no answer`,
+  );
+  const leaders = (): number => world.members.filter((member) => member.isServing).length;
+  await world.runFor(SERVICE_MS_MAX, () => leaders() === 1);
+  demand(leaders() === 1, "I42 one leader serves", () => `${leaders()} members do`);
+  clients.readAll();
+  await world.runFor(10 * SERVICE_MS_MAX, () => clients.outstanding === 0);
+  demand(clients.outstanding === 0, "I42 every key can be read", () => "some reads got no answer");
+}
+
+/** Checks that everything with a time to live ends in time, even in an idle cluster (I25). */
+async function awaitExpiries(world: SwarmWorld): Promise<void> {
+  const rateMin = Math.min(...world.plan.clockRates) * (1 - SLEW_MAX);
+  await world.runFor(LIFETIME_MS_MAX / rateMin + ENDING_MS_MAX, () => world.cluster.hasEnded);
+  await world.runFor(SERVICE_MS_MAX, () => world.clients.areToldAll);
+  demand(world.clients.areToldAll, "I42 watchers are told of everything", () => "a watcher lacks events");
+  demand(
+    world.cluster.hasEnded,
+    "I25 what has a time ends",
+    () => "something stays for longer than its time to live",
+  );
+}
+
+/**
+ * Waits until all members have everything that is chosen by now on disk, and checks that their states are
+ * equal.
+ */
+async function awaitConvergence(world: SwarmWorld): Promise<void> {
+  // The leader still adds slots that let old changes be forgotten. The states need not reach that moving
+  // end at once.
+  const target = Math.max(...world.remaining.map((member) => member.status()?.chosen ?? 1));
+  await world.runFor(CONVERGENCE_MS_MAX, () => isConverged(world, target));
+  demand(isConverged(world, target), "I42 all members reach one state", () =>
+    world.members
+      .map((member) => {
+        const status = member.status();
+        return `${member.name} ${status?.role} ${status?.stateDurable}/${status?.applied}/${status?.chosen}, ${status?.damaged} damaged`;
+      })
+      .join("; "),
+  );
+  const texts = new Map<Slot, string>();
+  for (const { name, disk } of world.remaining) {
+    const state = disk.state(GROUP_ZERO);
+    const text = stateText(state);
+    const known = texts.get(state.watermark) ?? text;
+    demand(
+      known === text,
+      "I3 equal states on disk",
+      () => `${name} has another state at watermark ${state.watermark}`,
+    );
+    texts.set(state.watermark, known);
+  }
+}
+
+/** Whether all members agree, and their states on disk hold every slot below `target`. */
+function isConverged(world: SwarmWorld, target: number): boolean {
+  // A member whose disk was replaced has to notice that first.
+  if (world.remaining.some(({ storage }) => storage.isReplaced)) return false;
+  const all = world.remaining.map((member) => member.status());
+  const first = all[0];
+  return all.every(
+    (status) =>
+      status !== undefined &&
+      first !== undefined &&
+      status.damaged === 0 &&
+      status.applied === status.chosen &&
+      status.chosen === first.chosen &&
+      status.stateDurable >= target,
+  );
+}

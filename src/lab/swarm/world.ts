@@ -1,0 +1,272 @@
+import { present } from "../../base/assert.ts";
+import type { Crypto } from "../../base/seams.ts";
+import type { Step } from "../../node/trace/step.ts";
+import type { Membership } from "../../paxos/membership.ts";
+import { Endpoint } from "../../transport/endpoint.ts";
+import type { TransportFactory } from "../../transport/service.ts";
+import { CallLog } from "../oracles/call-log.ts";
+import { ClusterOracle } from "../oracles/cluster-oracle.ts";
+import { Deliveries } from "../oracles/deliveries.ts";
+import { History } from "../oracles/history.ts";
+import { SlotOracle } from "../oracles/slot-oracle.ts";
+import { SnapshotOracle } from "../oracles/snapshot-oracle.ts";
+import { Trace, type TraceObserver } from "../trace.ts";
+import { Clients } from "../workload/clients.ts";
+import { encryptedTransports } from "../world/encrypted-transport.ts";
+import { genesisOf, Member, withJoiners } from "../world/member.ts";
+import { Nemesis } from "../world/nemesis.ts";
+import { PlainTransport } from "../world/plain-transport.ts";
+import { Scheduler } from "../world/scheduler.ts";
+import { SeededRandom } from "../world/seeded-random.ts";
+import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
+import { drawPlan, type Fault, keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
+
+/** How often the status of every member is checked. */
+const INSPECT_EVERY_MS = 250;
+/** How often a wait checks its condition. */
+const POLL_MS = 10;
+
+/** The leader's leases that an operator sets, and the longest time until the next change. */
+const LEADER_LEASES_MS = [0, 150, 250, 250, 250, 300] as const;
+const LEASE_STAYS_MS_MAX = 8000;
+
+/** How members and clients open their transports in a world of this kind. */
+function transportsOf(
+  kind: SwarmPlan["transport"],
+  crypto: Crypto,
+): Readonly<Record<"member" | "client", TransportFactory>> {
+  if (kind === "encrypted") return encryptedTransports(crypto);
+  const open: TransportFactory = (options, deps) =>
+    kind === "plain" ? new PlainTransport(options, deps) : new Endpoint(options, deps);
+  return { member: open, client: open };
+}
+
+export interface SwarmWorldOptions {
+  readonly faultsForMs: number;
+  readonly seed: number;
+  readonly crypto: Crypto;
+  /** Resolves once no promise has anything left to do: after one turn of the real event loop. */
+  readonly settle: () => Promise<void>;
+  /** Kinds of fault to leave out of the seed's plan. */
+  readonly without?: readonly Fault[];
+  readonly observer?: WorldObserver;
+}
+
+export interface WorldObserver extends TraceObserver {
+  readonly onStep: (atMs: number, node: string, step: Step) => void;
+}
+
+/** The cluster, clients, faults and oracles of one seed, wired together in virtual time. */
+export class SwarmWorld {
+  readonly #options: SwarmWorldOptions;
+  readonly random: SeededRandom;
+  readonly plan: SwarmPlan;
+  readonly scheduler = new Scheduler();
+  readonly trace: Trace;
+  readonly #network: SimulatedNetwork;
+  readonly slots: SlotOracle;
+  readonly cluster: ClusterOracle;
+  readonly deliveries: Deliveries;
+  readonly snapshots = new SnapshotOracle();
+  readonly history: History;
+  readonly calls = new CallLog();
+  readonly members: readonly Member[];
+  readonly clients: Clients;
+  readonly #nemesis: Nemesis;
+  #healedMs = 0;
+  #failure: unknown;
+
+  constructor(options: SwarmWorldOptions) {
+    this.#options = options;
+    this.random = new SeededRandom(options.seed);
+    const plan = drawPlan(this.random.fork(), options.faultsForMs, options.without);
+    this.plan = plan;
+    this.trace = new Trace(options.crypto, () => this.scheduler.nowMs, options.observer);
+    const deps = { scheduler: this.scheduler, random: this.random.fork(), trace: this.trace };
+    this.#network = new SimulatedNetwork(deps, plan.weather);
+    this.history = new History(() => this.scheduler.nowMs);
+    this.slots = new SlotOracle(options.crypto, () => this.members.map(({ storage }) => storage.lastOwn));
+    const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);
+    const everybody = withJoiners(genesis, plan.joiners, plan.isOneHost);
+    this.deliveries = new Deliveries({
+      crypto: options.crypto,
+      nowMs: () => this.scheduler.nowMs,
+      members: everybody.members.map(({ address }) => address),
+    });
+    this.members = this.#makeMembers(everybody, genesis);
+    this.cluster = this.#makeClusterOracle(genesis);
+    this.clients = this.#makeClients();
+    this.#nemesis = new Nemesis({
+      ...deps,
+      random: this.random.fork(),
+      network: this.#network,
+      plan,
+      members: this.members,
+      clients: this.clients.programs,
+      handOver: (to) => this.clients.handOver(to),
+      stand: (member) => this.clients.stand(member),
+    });
+  }
+
+  /** The members that have joined and have not ended for good. */
+  get remaining(): readonly Member[] {
+    return this.members.filter(({ id, isLost, isDismissed }) => {
+      return !isLost && !isDismissed && this.cluster.hasJoined(id);
+    });
+  }
+
+  /** The virtual time at which the faults ended; 0 until then. */
+  get healedMs(): number {
+    return this.#healedMs;
+  }
+
+  /** The first error that a member or a client reported. */
+  get failure(): unknown {
+    return this.#failure;
+  }
+
+  begin(): void {
+    for (const member of this.members) {
+      this.scheduler.after(this.random.below(300), () => member.start());
+    }
+    if (this.plan.faults.includes("drift")) this.trace.count("fault:drift");
+    this.clients.start();
+    this.#inspect();
+    this.#nemesis.start();
+    if (this.plan.hasLeases) this.#setLease();
+  }
+
+  /** Runs until `ms` have passed or `isDone` holds. Throws the first failure. */
+  async runFor(ms: number, isDone = (): boolean => false): Promise<void> {
+    const untilMs = this.scheduler.nowMs + ms;
+    for (let atMs = this.scheduler.nowMs; atMs < untilMs && !isDone(); ) {
+      atMs = Math.min(untilMs, atMs + POLL_MS);
+      await this.scheduler.run(atMs, this.#options.settle, () => this.#failure !== undefined);
+      if (this.#failure !== undefined) throw this.#failure;
+    }
+  }
+
+  heal(): void {
+    this.#healedMs = this.scheduler.nowMs;
+    this.trace.add("lab", "heal");
+    this.#network.weather = CALM;
+    this.#nemesis.heal();
+  }
+
+  #makeMembers(everybody: Membership, genesis: Membership): readonly Member[] {
+    const { crypto } = this.#options;
+    const clusterId = this.random.bytes(32);
+    const transports = transportsOf(this.plan.transport, crypto);
+    return everybody.members.map(({ address }, index) => {
+      const member = new Member(index, everybody, clusterId, {
+        genesis,
+        scheduler: this.scheduler,
+        network: this.#network,
+        trace: this.trace,
+        crypto,
+        oracle: this.slots,
+        random: this.random.fork(),
+        openTransport: this.deliveries.tap(transports.member, address),
+        clockRate: this.plan.clockRates[index] ?? 1,
+        keeping: keepingOf(this.plan),
+        onDown: (down) => this.#nemesis.onDown(down),
+        onCrash: () => {
+          this.cluster.onDeath(index);
+          this.deliveries.onDeath(address);
+        },
+        onStep: (name, step) => {
+          this.#options.observer?.onStep(this.scheduler.nowMs, name, step);
+          this.cluster.onStep(index, step);
+          if (step.effects.notices.some(({ kind }) => kind === "membership-settled")) this.#dismiss();
+        },
+        fail: (error) => this.#fail(error),
+      });
+      member.storage.pace = this.plan.pace;
+      return member;
+    });
+  }
+
+  /**
+   * Lets removed members end. Half of their machines are taken away soon, because the cluster must not need
+   * them any more.
+   */
+  #dismiss(): void {
+    for (const member of this.members) {
+      if (member.isDismissed || !this.cluster.isRemoved(member.id)) continue;
+      this.trace.add(member.name, "dismissed");
+      this.trace.count("change:removed");
+      member.dismiss();
+      if (this.random.isLucky(0.5)) this.scheduler.after(this.random.below(300), () => member.scrap());
+    }
+  }
+
+  #makeClusterOracle(genesis: Membership): ClusterOracle {
+    return new ClusterOracle({
+      genesis,
+      names: this.members.map(({ name }) => name),
+      diskOf: (index) => present(this.members[index], `there is a member ${index}`).storage.lastOwn,
+      clockRates: this.plan.clockRates,
+      trueMs: () => this.scheduler.nowMs,
+      nowMs: () => this.scheduler.nowMs + this.#leaptMs(),
+      clocks: () => new Map(this.members.map(({ name, host }) => [name, host.nowMs()])),
+      onEnded: (ended) => {
+        this.trace.count("operation:ended");
+        this.calls.onEnded(ended);
+      },
+    });
+  }
+
+  /**
+   * The most by which any clock may be ahead, in virtual ms. On the slowest clock a leap is worth most
+   * virtual time.
+   */
+  #leaptMs(): number {
+    const leaptMs = this.members.reduce((sum, { host }) => sum + host.leaptMs, 0);
+    return leaptMs / Math.min(...this.plan.clockRates, 1);
+  }
+
+  #makeClients(): Clients {
+    const { isOneHost, workload, transport } = this.plan;
+    return new Clients({
+      scheduler: this.scheduler,
+      network: this.#network,
+      random: this.random.fork(),
+      trace: this.trace,
+      crypto: this.#options.crypto,
+      openTransport: transportsOf(transport, this.#options.crypto).client,
+      listener: this.cluster.clients,
+      history: this.history,
+      snapshots: this.snapshots,
+      calls: this.calls,
+      watching: (prefix) => this.cluster.watching(prefix),
+      workload,
+      members: this.members.map(({ address }) => address),
+      present: () => this.remaining.map(({ address }) => address),
+      isOneHost,
+      fail: (error) => this.#fail(error),
+    });
+  }
+
+  /** While there are faults, an operator turns the leader's lease on and off, and changes its length. */
+  #setLease(): void {
+    this.scheduler.after(this.random.between(1000, LEASE_STAYS_MS_MAX), () => {
+      if (this.#healedMs > 0) return;
+      this.clients.setLease(this.random.pick(LEADER_LEASES_MS));
+      this.#setLease();
+    });
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= error;
+  }
+
+  #inspect(): void {
+    for (const member of this.members) {
+      const status = member.status();
+      if (status === undefined) continue;
+      this.slots.onStatus(status);
+      this.cluster.onStatus(status);
+    }
+    this.scheduler.after(INSPECT_EVERY_MS, () => this.#inspect());
+  }
+}
