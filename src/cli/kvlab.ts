@@ -1,4 +1,5 @@
 import { setFlagsFromString } from "node:v8";
+import { labBlameCommand } from "./lab/verbs/blame.ts";
 import { labChiCommand } from "./lab/verbs/chi.ts";
 import { labExploreCommand } from "./lab/verbs/explore.ts";
 import { labReplayCommand } from "./lab/verbs/replay.ts";
@@ -18,6 +19,7 @@ export const KVLAB: Program = {
   commands: [
     labRunCommand,
     labReplayCommand,
+    labBlameCommand,
     labTraceCommand,
     labViewCommand,
     labExploreCommand,

@@ -10,6 +10,8 @@ export interface Execution {
   /** At least one, in the order of time. A cause always comes before its effect. */
   readonly moments: readonly Moment[];
   readonly states: readonly NodeState[];
+  /** The moment at which the page opens, if not at the first violation. */
+  readonly opensAt?: number;
 }
 
 export interface Lane {

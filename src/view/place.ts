@@ -16,14 +16,14 @@ export function fragmentOf({ cursor, why, filter }: Place): string {
   return `#${new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== ""))}`;
 }
 
-/** Reads a fragment. Without a valid moment the cursor is at the first violation, or else at the beginning. */
+/** Reads a fragment. Without a valid moment the cursor is at `opensAt`, the first violation, or the beginning. */
 export function placeOf(fragment: string, timeline: Timeline): Place {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
   const text = (name: string): string => fields.get(name) ?? "";
   const moment = (name: string): number | undefined =>
     /^\d+$/.test(text(name)) && Number(text(name)) <= timeline.last ? Number(text(name)) : undefined;
   return {
-    cursor: moment("at") ?? timeline.marked("violation")[0] ?? 0,
+    cursor: moment("at") ?? timeline.execution.opensAt ?? timeline.marked("violation")[0] ?? 0,
     why: moment("why"),
     filter: {
       node: text("node"),

@@ -1,3 +1,4 @@
+import { availableParallelism } from "node:os";
 import type { Options } from "yargs";
 import { nearestName } from "../../base/nearest.ts";
 import { FAULTS, type Fault } from "../../lab/world/swarm-plan.ts";
@@ -6,6 +7,24 @@ import { usageError } from "../program/program-error.ts";
 
 /** Seeds are 32 bits wide. */
 export const SEED_MAX = 2 ** 32 - 1;
+
+export const SEED_POSITIONAL = { seed: { type: "string", describe: "as kvlab run has named it" } } as const;
+
+export function seedOf({ args }: Run): number {
+  const text = args.text("seed");
+  if (/^\d{1,10}$/.test(text) && Number(text) <= SEED_MAX) return Number(text);
+  throw usageError(`'${text}' is no seed: a number from 0 to ${SEED_MAX}`);
+}
+
+const JOBS_MAX = 256;
+
+export const JOBS_OPTION: Readonly<Record<string, Options>> = {
+  jobs: { alias: "j", type: "string", describe: "runs at the same time [the number of cores]" },
+};
+
+export function jobsOf({ args }: Run): number {
+  return args.integer("jobs", 1, JOBS_MAX) ?? availableParallelism();
+}
 
 /** The word that stands for all kinds of fault. */
 export const ALL_FAULTS = "all";

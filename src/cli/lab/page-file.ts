@@ -41,13 +41,22 @@ export class PageFile {
     return new PageFile(run, path);
   }
 
-  /** Replaces the file, and says so on stderr. */
+  /** Writes the page of the recording. */
   async write(title: string, unit: Execution["unit"] = "ms"): Promise<Execution> {
+    return await this.writeExecution(this.recorded(title, unit));
+  }
+
+  /** The recording as an execution. Throws a usage error if it is empty. */
+  recorded(title: string, unit: Execution["unit"]): Execution {
     if (this.recording.isEmpty)
       throw usageError(
         `'${this.#path}' was not written: nothing was recorded in that time; check --from and --to`,
       );
-    const execution = this.recording.execution({ title, unit, notes: this.#notes() });
+    return this.recording.execution({ title, unit, notes: this.#notes() });
+  }
+
+  /** Replaces the file, and says so on stderr. */
+  async writeExecution(execution: Execution): Promise<Execution> {
     const html = Buffer.from(pageHtml(execution));
     const file = await WholeFile.create(this.#path, true);
     try {

@@ -4,11 +4,9 @@ import type { Fault } from "../../lab/world/swarm-plan.ts";
 import { failureOf, type LabFailure } from "./failure.ts";
 import { SEED_MAX, type SeedRange } from "./options.ts";
 import { outcomesInOrder } from "./ordered-seeds.ts";
-import type { SeedOutcome, SeedTask } from "./seed.ts";
+import { SEED_MS_MAX, type SeedOutcome, type SeedTask, UNFINISHED } from "./seed.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
-/** A seed takes seconds. After this much real time it counts as hanging. */
-const SEED_MS_MAX = 10 * 60_000;
 /** How many seeds may be under way or wait for a slower one with a lower number, for each thread. */
 const AHEAD_PER_JOB = 16;
 /** Shrinking takes many runs, and later failures usually have the same cause as the first ones. */
@@ -110,7 +108,7 @@ export class LabRun {
       return await this.#pool.run(task, isUrgent);
     } catch (error) {
       const report = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      const failure = { violated: "a seed comes to its end", report };
+      const failure = { violated: UNFINISHED, report };
       return { ...task, faults: [], events: 0, virtualMs: 0, operations: 0, counts: new Map(), failure };
     }
   }

@@ -1,12 +1,23 @@
 import { settledPromises } from "../../io/settled-promises.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
-import { type SimulationObserver, simulate } from "../../lab/simulation.ts";
+import { type Branch, type SimulationObserver, simulate } from "../../lab/simulation.ts";
 import { type Fault, FULL_RUN } from "../../lab/world/swarm-plan.ts";
+
+/** A seed takes seconds. After this much real time it counts as hanging. */
+export const SEED_MS_MAX = 10 * 60_000;
+/** The rule that a run breaks if its thread hangs or dies. */
+export const UNFINISHED = "a seed comes to its end";
 
 /** The message that asks a worker to run one seed. */
 export interface SeedTask {
   readonly seed: number;
   readonly without: readonly Fault[];
+  readonly branch?: Branch;
+}
+
+/** The name of a run in the debugger. */
+export function titleOf({ seed, without }: SeedTask): string {
+  return `seed ${seed}${without.length === 0 ? "" : ` without ${without.join(", ")}`}`;
 }
 
 /** The worker's answer. */

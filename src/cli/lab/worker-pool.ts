@@ -22,6 +22,7 @@ export class WorkerPool<Task, Answer> {
   readonly #queue: Job<Task, Answer>[] = [];
   readonly #idle: Worker[] = [];
   readonly #workers = new Set<Worker>();
+  #isClosed = false;
 
   constructor(options: WorkerPoolOptions) {
     this.#options = options;
@@ -39,6 +40,7 @@ export class WorkerPool<Task, Answer> {
 
   /** Ends all threads at once; tasks under way are never answered. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     this.#queue.length = 0;
     await Promise.all([...this.#workers].map((worker) => worker.terminate()));
   }
@@ -67,6 +69,7 @@ export class WorkerPool<Task, Answer> {
     let hung: Timer | undefined;
     const fail = (error: Error): void => {
       end();
+      if (this.#isClosed) return;
       this.#workers.delete(worker);
       void worker.terminate();
       job.reject(error);
@@ -75,6 +78,7 @@ export class WorkerPool<Task, Answer> {
     const onExit = (): void => fail(new Error("the thread has ended"));
     const onMessage = (answer: Answer): void => {
       end();
+      if (this.#isClosed) return;
       this.#idle.push(worker);
       job.resolve(answer);
       this.#next();

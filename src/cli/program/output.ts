@@ -41,6 +41,11 @@ function force(text: Result["text"]): Text {
   return typeof text === "function" ? text() : text;
 }
 
+/** Prints text that only the table format has, because the JSON of a result holds the same facts. */
+export function printForPeople(run: Run, text: Text): void {
+  if (formatOf(run, "table") === "table") print(run, text);
+}
+
 /** Prints nothing under `--quiet`. */
 export function print(run: Run, text: Text): void {
   if (text === "" || run.args.flag("quiet")) return;

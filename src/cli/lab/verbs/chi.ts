@@ -9,10 +9,10 @@ import { type Step, stepJson, stepText } from "../../../lab/chi/step.ts";
 import { stepEvent, violationEvent } from "../../../lab/chi/step-events.ts";
 import { readText, textIn } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson } from "../../program/output.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
+import type { Json, Result } from "../../program/result.ts";
 import { ChiCluster } from "../chi-cluster.ts";
 import { CloseOnExit } from "../close-on-exit.ts";
 import { readTraces } from "../joint-trace.ts";
@@ -42,7 +42,7 @@ export const labChiCommand: Command = {
   run: chi,
 };
 
-async function chi(run: Run): Promise<ExitCode> {
+async function chi(run: Run): Promise<Result> {
   const scripts: Script[] = [];
   // Parse all files before running any, so that a typo shows at once.
   for (const file of run.args.texts("files")) scripts.push(parse(file, await textOf(run, file)));
@@ -55,7 +55,7 @@ async function chi(run: Run): Promise<ExitCode> {
     let failed = 0;
     for (const script of scripts) {
       const { file, members } = script;
-      report(run, { json: { file, members }, text: `# ${file}: ${members.join(" ")}` });
+      printResult(run, resultOf({ file, members }, `# ${file}: ${members.join(" ")}`));
       await ending.use(openWorld(script), async (world) => {
         if (await isBroken(run, script, world)) failed++;
         if (page === undefined) return;
@@ -63,8 +63,8 @@ async function chi(run: Run): Promise<ExitCode> {
         await page.write(file);
       });
     }
-    report(run, { json: { files: scripts.length, failed }, text: summary(scripts.length, failed) });
-    return failed === 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+    const status = failed === 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+    return { ...resultOf({ files: scripts.length, failed }, summary(scripts.length, failed)), status };
   } finally {
     ending.release();
   }
@@ -105,7 +105,7 @@ async function isBroken(run: Run, script: Script, world: World): Promise<boolean
     if (!(error instanceof LineError)) throw error;
     const { line, message } = error;
     world.record(violationEvent(line, message));
-    report(run, { json: { file, line, failure: message }, text: `${file}:${line}: ${message}` });
+    printResult(run, resultOf({ file, line, failure: message }, `${file}:${line}: ${message}`));
     return true;
   }
 }
@@ -116,7 +116,7 @@ function reportStep(run: Run, file: string, step: Step): void {
     const { expected, seen } = step.broken;
     lines.push(`${file}:${step.line.number}: expected ${expected}; seen ${seen}`);
   }
-  report(run, { json: { file, ...stepJson(step) }, text: lines.join("\n") });
+  printResult(run, resultOf({ file, ...stepJson(step) }, lines.join("\n")));
 }
 
 function summary(files: number, failed: number): string {
@@ -124,14 +124,8 @@ function summary(files: number, failed: number): string {
   return `${files} ${files === 1 ? "scenario" : "scenarios"}: ${verdict}`;
 }
 
-interface Reported {
-  readonly json: Readonly<Record<string, unknown>>;
-  readonly text: string;
-}
-
-function report(run: Run, { json, text }: Reported): void {
-  if (formatOf(run, "table") === "json") printJson(run, "chi", json);
-  else print(run, `${text}\n`);
+function resultOf(json: Json, line: string): Result {
+  return { kind: "chi", json, text: `${line}\n` };
 }
 
 function parse(file: string, text: string): Script {

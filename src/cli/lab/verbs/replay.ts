@@ -1,18 +1,19 @@
-import { closeSync, openSync, writeSync } from "node:fs";
 import { Transcript, type TranscriptOptions } from "../../../lab/report/transcript.ts";
 import { WindowLines } from "../../../lab/report/window.ts";
-import { encodeTraceLine, type TraceLine } from "../../../node/trace/trace-line.ts";
+import type { TraceLine } from "../../../node/trace/trace-line.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson } from "../../program/output.ts";
+import { formatOf, printResult } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
+import type { Text } from "../../program/result.ts";
 import { onSignals } from "../../program/signals.ts";
 import { failureOf, failureText } from "../failure.ts";
 import { labRecorder } from "../lab-recorder.ts";
-import { SEED_MAX, WITHOUT_OPTION, withoutOf } from "../options.ts";
+import { SEED_POSITIONAL, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
-import { runSeed, type SeedOutcome } from "../seed.ts";
+import { runSeed, type SeedOutcome, titleOf } from "../seed.ts";
+import { openTrace } from "../trace-sink.ts";
 import { stretchOf, TRANSCRIPT_OPTIONS, WHOLE_RUN, widthOf } from "../transcript-options.ts";
 
 /** The default length of the transcript. Most causes of a failure lie within it. */
@@ -22,7 +23,7 @@ const LAST_STRETCH_MS = 1000;
 export const labReplayCommand: Command = {
   usage: "replay <seed>",
   describe: "run one seed again and show what happened, a column for each node",
-  positionals: { seed: { type: "string", describe: "as kvlab run has named it" } },
+  positionals: SEED_POSITIONAL,
   options: {
     ...TRANSCRIPT_OPTIONS,
     ...WITHOUT_OPTION,
@@ -43,9 +44,8 @@ async function replay(run: Run): Promise<ExitCode> {
   const without = withoutOf(run);
   const stretch = stretchOf(run);
   const widthFor = widthOf(run);
-  const format = formatOf(run, "table");
   const page = await PageFile.wanted(run);
-  if (format === "json" && stretch !== undefined && page === undefined)
+  if (formatOf(run, "table") === "json" && stretch !== undefined && page === undefined)
     throw usageError(
       "-o json tells what came of the seed, without the steps: --trace FILE writes those as JSON lines",
     );
@@ -72,33 +72,25 @@ async function replay(run: Run): Promise<ExitCode> {
     stopListening();
     file.close();
   });
-  if (format === "json") {
-    printJson(run, "lab_replay", jsonOf(outcome));
-  } else {
-    show(run, { members, width: widthFor(Object.keys(members).length) }, window.lines);
-    if (window.lines.length === 0 && stretch !== undefined && page === undefined)
-      print(run, emptyText(outcome));
-    const failure = failureOf(outcome, false);
-    print(
-      run,
+  const failure = failureOf(outcome, false);
+  printResult(run, {
+    kind: "lab_replay",
+    json: jsonOf(outcome),
+    text: () => [
+      transcriptText({ members, width: widthFor(Object.keys(members).length) }, window.lines),
+      window.lines.length === 0 && stretch !== undefined && page === undefined ? emptyText(outcome) : "",
       failure === undefined
         ? cleanText(outcome, (stretch ?? page) !== undefined)
         : `\n${failureText(failure)}`,
-    );
-  }
-  await page?.write(`seed ${seed}${without.length === 0 ? "" : ` without ${without.join(", ")}`}`);
+    ],
+  });
+  await page?.write(titleOf(outcome));
   return outcome.failure === undefined ? EXIT_CODES.done : EXIT_CODES.negative;
 }
 
-function seedOf({ args }: Run): number {
-  const text = args.text("seed");
-  if (/^\d{1,10}$/.test(text) && Number(text) <= SEED_MAX) return Number(text);
-  throw usageError(`'${text}' is no seed: a number from 0 to ${SEED_MAX}`);
-}
-
-function show(run: Run, options: TranscriptOptions, lines: readonly TraceLine[]): void {
+function transcriptText(options: TranscriptOptions, lines: readonly TraceLine[]): Text {
   const transcript = new Transcript(options);
-  for (const line of lines) for (const row of transcript.add(line)) print(run, `${row}\n`);
+  return lines.flatMap((line) => transcript.add(line)).map((row) => `${row}\n`);
 }
 
 function emptyText({ virtualMs }: SeedOutcome): string {
@@ -122,33 +114,5 @@ function jsonOf(outcome: SeedOutcome): Readonly<Record<string, unknown>> {
     counts: Object.fromEntries(counts),
     violated: failure?.violated ?? null,
     report: failure?.report ?? null,
-  };
-}
-
-interface TraceSink {
-  add(line: TraceLine): void;
-  close(): void;
-}
-
-const CHUNK_CHARACTERS = 1 << 20;
-
-/** Writes every line to the file. Without a path it discards them. */
-function openTrace(path: string | undefined): TraceSink {
-  if (path === undefined) return { add: () => undefined, close: () => undefined };
-  const file = openSync(path, "w");
-  let chunk = "";
-  const flush = (): void => {
-    writeSync(file, chunk);
-    chunk = "";
-  };
-  return {
-    add: (line) => {
-      chunk += encodeTraceLine(line);
-      if (chunk.length >= CHUNK_CHARACTERS) flush();
-    },
-    close: () => {
-      flush();
-      closeSync(file);
-    },
   };
 }

@@ -1,18 +1,16 @@
-import { availableParallelism } from "node:os";
 import { type CoverageGroup, coverageOf } from "../../../lab/report/coverage.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { formatOf, print, printJson } from "../../program/output.ts";
+import { namedFormat, printForPeople, printResult } from "../../program/output.ts";
 import { untilInterrupted } from "../../program/signals.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
-import { parseSeedRange, WITHOUT_OPTION, withoutOf } from "../options.ts";
+import { JOBS_OPTION, jobsOf, parseSeedRange, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { LabRun, type LabRunPlan } from "../run.ts";
 import { coverageText, progressText, summaryText } from "../summary.ts";
 
 const SEEDS = "1..100";
-const JOBS_MAX = 256;
 const MINUTES_MAX = 100_000;
 /** The width of the coverage tables when the output is not a terminal. */
 const COLUMNS = 110;
@@ -24,7 +22,7 @@ export const labRunCommand: Command = {
   options: {
     seeds: { alias: "s", type: "string", describe: `FIRST..LAST, or one alone [${SEEDS}]` },
     minutes: { type: "string", describe: "go on with new seeds from FIRST until so much time is over" },
-    jobs: { alias: "j", type: "string", describe: "seeds run at the same time [the number of cores]" },
+    ...JOBS_OPTION,
     ...WITHOUT_OPTION,
     shrink: {
       type: "boolean",
@@ -42,7 +40,8 @@ export const labRunCommand: Command = {
 
 async function run(run: Run): Promise<ExitCode> {
   const plan = planOf(run);
-  const format = formatOf(run, "table");
+  // Refuse a bad KVD_OUTPUT before the work begins.
+  namedFormat(run);
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const labRun = new LabRun(plan, {
     worker: new URL("../worker.js", import.meta.url),
@@ -52,15 +51,17 @@ async function run(run: Run): Promise<ExitCode> {
     },
     onFailure: (failure) => {
       progress.clear();
-      if (format === "table") print(run, failureText(failure));
+      printForPeople(run, failureText(failure));
     },
   });
   const isInterrupted = await untilInterrupted((interrupt) => labRun.execute(interrupt));
   progress.clear();
   const coverage = coverageOf(labRun.tally.counts);
-  if (format === "json")
-    printJson(run, "lab_run", { ...jsonOf(labRun, coverage), interrupted: isInterrupted });
-  else print(run, textOf(run, labRun, coverage));
+  printResult(run, {
+    kind: "lab_run",
+    json: { ...jsonOf(labRun, coverage), interrupted: isInterrupted },
+    text: textOf(run, labRun, coverage),
+  });
   if (isInterrupted) run.terminal.err(`kvlab: interrupted; ${labRun.tally.seeds} seeds were done\n`);
   if (labRun.tally.failures > 0) return EXIT_CODES.negative;
   return isInterrupted ? EXIT_CODES.interrupted : EXIT_CODES.done;
@@ -71,7 +72,7 @@ function planOf(run: Run): LabRunPlan {
   return {
     seeds: parseSeedRange(args.optionalText("seeds") ?? SEEDS),
     minutes: args.integer("minutes", 1, MINUTES_MAX),
-    jobs: args.integer("jobs", 1, JOBS_MAX) ?? availableParallelism(),
+    jobs: jobsOf(run),
     without: withoutOf(run),
     shrinks: args.flag("shrink"),
   };

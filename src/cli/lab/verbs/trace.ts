@@ -1,9 +1,10 @@
 import { Transcript } from "../../../lab/report/transcript.ts";
-import { encodeTraceLine } from "../../../node/trace/trace-line.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
-import { formatOf, print } from "../../program/output.ts";
+import { printResult } from "../../program/output.ts";
+import type { Text } from "../../program/result.ts";
 import { readTraces, TRACE_FILES } from "../joint-trace.ts";
+import type { PlacedLine } from "../trace-reader.ts";
 import { TRANSCRIPT_OPTIONS, widthOf } from "../transcript-options.ts";
 
 /** `kvlab trace FILE...`: what real nodes have recorded, as a transcript. */
@@ -22,15 +23,17 @@ export const labTraceCommand: Command = {
 
 function trace(run: Run): Promise<ExitCode> {
   const widthFor = widthOf(run);
-  const isJson = formatOf(run, "table") === "json";
   let transcript: Transcript | undefined;
-  return readTraces(run, run.args.texts("files"), (line) => {
-    if (isJson) return print(run, encodeTraceLine(line));
+  const textOf = (line: PlacedLine): Text => {
+    const rows: string[] = [];
     if (line.type === "trace" && transcript === undefined) {
       const { members, wallMs } = line;
       transcript = new Transcript({ members, width: widthFor(Object.keys(members).length) });
-      if (wallMs !== undefined) print(run, `0 ms is ${new Date(wallMs).toISOString()}\n`);
+      if (wallMs !== undefined) rows.push(`0 ms is ${new Date(wallMs).toISOString()}`);
     }
-    for (const row of transcript?.add(line) ?? []) print(run, `${row}\n`);
-  });
+    return [...rows, ...(transcript?.add(line) ?? [])].map((row) => `${row}\n`);
+  };
+  return readTraces(run, run.args.texts("files"), (line) =>
+    printResult(run, { kind: undefined, json: () => ({ ...line }), text: () => textOf(line) }),
+  );
 }

@@ -1,8 +1,7 @@
 import { basename } from "node:path";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
-import { formatOf, printJson } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
 import { readTraces, TRACE_FILES } from "../joint-trace.ts";
 import { PageFile } from "../page-file.ts";
 import { STRETCH_OPTIONS } from "../transcript-options.ts";
@@ -22,7 +21,7 @@ export const labViewCommand: Command = {
   run: view,
 };
 
-async function view(run: Run): Promise<ExitCode> {
+async function view(run: Run): Promise<Result> {
   const files = run.args.texts("files");
   const path = run.args.optionalText("html") ?? DEFAULT_PAGE;
   const scenario = files.find((file) => file.endsWith(".chi"));
@@ -31,13 +30,8 @@ async function view(run: Run): Promise<ExitCode> {
       `'${scenario}' is a scenario, which has to run first: kvlab chi ${scenario} --html ${path}`,
     );
   const page = await PageFile.at(run, path);
-  const exitCode = await readTraces(run, files, page.recording.add);
+  const status = await readTraces(run, files, page.recording.add);
   const { moments } = await page.write(files.map((file) => basename(file)).join(" "));
-  if (formatOf(run, "table") === "json")
-    printJson(run, "lab_view", {
-      file: path,
-      moments: moments.length,
-      omitted_lines: page.recording.omitted,
-    });
-  return exitCode;
+  const json = { file: path, moments: moments.length, omitted_lines: page.recording.omitted };
+  return { kind: "lab_view", json, text: "", status };
 }

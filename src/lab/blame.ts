@@ -1,0 +1,69 @@
+import type { Branch } from "./simulation.ts";
+
+/** The first step back from the failure, and the factor by which each further step is longer. */
+const FIRST_STEP_MS = 4;
+const STEP_FACTOR = 4;
+
+export interface BlameOptions {
+  /** The rule that the seed breaks, and when. */
+  readonly violated: string;
+  readonly failedMs: number;
+  /** The number of branches from each time. */
+  readonly trials: number;
+  /** How long after `failedMs` a failure still counts. */
+  readonly withinMs: number;
+  /** Runs a branch of the seed. Resolves with the rule that it breaks, if any. */
+  readonly run: (branch: Branch) => Promise<string | undefined>;
+  readonly onSample: (sample: Sample) => void;
+}
+
+/** The outcomes of the branches from one time. */
+export interface Sample {
+  readonly atMs: number;
+  readonly trials: number;
+  /** The branches that broke the same rule as the seed, and those that broke another one first. */
+  readonly same: number;
+  readonly other: number;
+}
+
+/**
+ * Finds the millisecond in which a failure became inevitable: some branch from its beginning avoids the failure,
+ * and no branch from a later sampled time does. Resolves with undefined if no branch avoids the failure at all.
+ */
+export async function blame(options: BlameOptions): Promise<number | undefined> {
+  let inevitableMs = Math.floor(options.failedMs) + 1;
+  let avoidableMs: number | undefined;
+  for (const atMs of timesBefore(inevitableMs)) {
+    const { same, trials } = await sampleAt(atMs, options);
+    if (same < trials) avoidableMs ??= atMs;
+    if (avoidableMs === undefined) inevitableMs = atMs;
+    // Samples before the first escape show what made the failure likely.
+    if (same === 0) break;
+  }
+  return avoidableMs === undefined ? undefined : await bisect(avoidableMs, inevitableMs, options);
+}
+
+function* timesBefore(endMs: number): Generator<number> {
+  for (let stepMs = FIRST_STEP_MS; stepMs < endMs; stepMs *= STEP_FACTOR) yield endMs - stepMs;
+  yield 0;
+}
+
+async function bisect(avoidableMs: number, inevitableMs: number, options: BlameOptions): Promise<number> {
+  if (inevitableMs - avoidableMs === 1) return avoidableMs;
+  const middleMs = Math.floor((avoidableMs + inevitableMs) / 2);
+  const { same, trials } = await sampleAt(middleMs, options);
+  return same < trials ? bisect(middleMs, inevitableMs, options) : bisect(avoidableMs, middleMs, options);
+}
+
+async function sampleAt(atMs: number, options: BlameOptions): Promise<Sample> {
+  const { violated, failedMs, withinMs, trials, run, onSample } = options;
+  // All times use the same variants, so that two samples differ only by the draws between their times.
+  const rules = await Promise.all(
+    Array.from({ length: trials }, (_, variant) => run({ atMs, variant, untilMs: failedMs + withinMs })),
+  );
+  const broken = rules.filter((rule) => rule !== undefined);
+  const same = broken.filter((rule) => rule === violated).length;
+  const sample = { atMs, trials, same, other: broken.length - same };
+  onSample(sample);
+  return sample;
+}
