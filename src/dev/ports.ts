@@ -5,10 +5,12 @@ const HOST = "127.0.0.1";
 
 /**
  * Linux gives clients ports from 32768 on, so any client could take such a port while its node is down. Each process
- * picks from a block below that instead, which also keeps it away from clusters that others are about to start.
+ * picks from a block below that instead.
  */
+const FIRST_PORT = 11_000;
+const BLOCKS = 170;
 const BLOCK_PORTS = 128;
-const FIRST_PORT = 11_000 + (process.pid % 170) * BLOCK_PORTS;
+let block: Promise<number | undefined> | undefined;
 let picked = 0;
 
 /** Ports of 127.0.0.1 that are free at this moment, all different. */
@@ -26,17 +28,31 @@ interface HeldPort {
   readonly release: () => Promise<void>;
 }
 
-/** Leaves the choice to the system when the whole block is in use. */
+/**
+ * Claims a block by holding its first port until this process ends, and returns that port. Without the claim, another
+ * process could start a node on the port of one that is down, and answer that node's clients.
+ */
+async function claimBlock(): Promise<number | undefined> {
+  for (let tries = 0; tries < BLOCKS; tries++) {
+    const first = FIRST_PORT + ((process.pid + tries) % BLOCKS) * BLOCK_PORTS;
+    if (await heldUdpPort(first).catch(() => undefined)) return first;
+  }
+  return undefined;
+}
+
+/** Leaves the choice to the system when no block is free, or the whole block is in use. */
 async function nextPort(hold: (port: number) => Promise<HeldPort>): Promise<HeldPort> {
-  for (let tries = 0; tries < BLOCK_PORTS; tries++) {
-    const held = await hold(FIRST_PORT + (picked++ % BLOCK_PORTS)).catch(() => undefined);
+  block ??= claimBlock();
+  const first = await block;
+  for (let tries = 0; first !== undefined && tries < BLOCK_PORTS; tries++) {
+    const held = await hold(first + (picked++ % BLOCK_PORTS)).catch(() => undefined);
     if (held !== undefined) return held;
   }
   return hold(0);
 }
 
 function heldUdpPort(port: number): Promise<HeldPort> {
-  const socket = createSocket("udp4");
+  const socket = createSocket("udp4").unref();
   const release = (): Promise<void> => new Promise((resolve) => socket.close(() => resolve()));
   return new Promise((resolve, reject) => {
     socket.once("error", (error) => socket.close(() => reject(error)));
