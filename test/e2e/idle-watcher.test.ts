@@ -2,16 +2,18 @@ import { readdirSync, readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { request } from "node:http";
 import t from "tap";
+import { present } from "../../src/base/assert.ts";
 import type { Client } from "../../src/client/client.ts";
+import type { DevCluster } from "../../src/dev/cluster.ts";
+import { statusOf } from "../endurance/replicas.ts";
+import { until } from "../until.ts";
 import { withCluster } from "./with-cluster.ts";
 
 const CHANGES = 20_000;
-/** The memory of a node is steady after this many puts. */
-const CHANGES_BEFORE = 60_000;
 const CHANGES_OF_A_PUT = 100;
 const VALUE = "v".repeat(2_000);
 /** The share that a node may hold of the 40 MB that are written while the watcher does not read. */
-const MIB_KEPT_MAX = 24;
+const MIB_KEPT_MAX = 8;
 const MIB = 1024 * 1024;
 const DESCRIPTORS_MORE_MAX = 2;
 
@@ -19,25 +21,22 @@ t.test(
   "a watcher that does not read costs its node nothing, and is told each change once when it does",
   { timeout: 300_000 },
   async (t) => {
+    const { env } = process;
+    process.env = {
+      ...env,
+      NODE_OPTIONS: `--expose-gc --import ${new URL("live-memory.js", import.meta.url)}`,
+    };
+    t.teardown(() => {
+      process.env = env;
+    });
     await withCluster(async (cluster, client) => {
-      const [node] = cluster.list();
-      // Warm up, so that the memory for the load itself is allocated before the measurement.
-      await change(client, "before/", CHANGES_BEFORE);
-      const measure = async (prefix: string) => {
-        const stream = await opened(`${node?.url}/v1/watch?prefix=${prefix}`);
-        const before = usageOf(node?.pid ?? 0);
-        const first = await change(client, prefix, CHANGES);
-        const after = usageOf(node?.pid ?? 0);
-        const grown = after.bytes - before.bytes;
-        t.comment(
-          `${Math.round(grown / MIB)} MiB more, ${after.descriptors - before.descriptors} descriptors`,
-        );
-        return { stream, first, before, after, grown };
-      };
-      // Memory also grows in steps without any watcher. If a watcher is the cause, a second one costs as much again.
-      const once = await measure("w/");
-      const { stream, first, before, after, grown } =
-        once.grown < MIB_KEPT_MAX * MIB ? once : await measure("x/");
+      // Fill the node's caches before the measurement.
+      await change(client, "before/", CHANGES);
+      const stream = await opened(`${cluster.urls()[0]}/v1/watch?prefix=w/`);
+      const before = await usageOf(cluster, client);
+      const first = await change(client, "w/", CHANGES);
+      const after = await usageOf(cluster, client);
+      const grown = after.bytes - before.bytes;
       t.ok(grown < MIB_KEPT_MAX * MIB, `${grown} bytes more`);
       t.ok(after.descriptors - before.descriptors <= DESCRIPTORS_MORE_MAX);
 
@@ -48,7 +47,6 @@ t.test(
         "each once, in order",
       );
       t.equal(ids.length, CHANGES);
-      once.stream.destroy();
     }, 1);
   },
 );
@@ -98,9 +96,16 @@ async function idsOf(stream: IncomingMessage, count: number): Promise<readonly s
   return ids;
 }
 
-/** Memory of its own, without mapped files, and open descriptors. */
-function usageOf(pid: number): { readonly bytes: number; readonly descriptors: number } {
-  const status = readFileSync(`/proc/${pid}/status`, "utf8");
-  const kib = Number(/^RssAnon:\s+(\d+)/m.exec(status)?.[1]);
-  return { bytes: kib * 1024, descriptors: readdirSync(`/proc/${pid}/fd`).length };
+/** The node's reachable memory and open descriptors, once it has written all changes to disk. */
+async function usageOf(cluster: DevCluster, client: Client) {
+  const { id, pid, log } = present(cluster.list()[0], "the cluster has a node");
+  await until("the state is on disk", async () => {
+    const status = await statusOf(client, cluster, id);
+    return status !== undefined && status.stateDurable === status.applied;
+  });
+  const reports = () => readFileSync(log, "utf8").match(/(?<=live bytes: )\d+/g) ?? [];
+  const known = reports().length;
+  process.kill(present(pid, "the node runs"), "SIGUSR2");
+  await until("the node reports its memory", async () => reports().length > known);
+  return { bytes: Number(reports().at(-1)), descriptors: readdirSync(`/proc/${pid}/fd`).length };
 }
