@@ -1,4 +1,5 @@
 import { createDecipheriv } from "node:crypto";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import * as rights from "../../src/kv/rights.ts";
 import { PeerDisks } from "../../src/node/members/peer-disks.ts";
 import { Roster } from "../../src/node/members/roster.ts";
@@ -6,6 +7,7 @@ import { Inbox } from "../../src/transport/inbox.ts";
 import { Link } from "../../src/transport/link.ts";
 import { Outbox } from "../../src/transport/outbox.ts";
 import { SlidingWindow } from "../../src/transport/sliding-window.ts";
+import { UnprovenAddresses } from "../../src/transport/unproven-addresses.ts";
 import * as requestRights from "../../src/wire/request-rights.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
@@ -55,6 +57,31 @@ export const LINK_MUTANTS: readonly Mutant[] = [
         createDecipheriv("aes-256-gcm", Buffer.alloc(32), Buffer.alloc(12)),
       );
       override(decipher, "final", () => () => Buffer.alloc(0));
+    },
+  },
+  {
+    name: "nonce-reused",
+    breaks: "all packets under one key have the same nonce",
+    invariants: [37],
+    detectors: [testFile("transport/cipher-protection")],
+    apply() {
+      const nonce = new Uint8Array(12);
+      override(SystemCrypto.prototype, "aead", (make) => (key) => {
+        const aead = make(key);
+        return {
+          seal: (_, ...rest) => aead.seal(nonce, ...rest),
+          open: (_, ...rest) => aead.open(nonce, ...rest),
+        };
+      });
+    },
+  },
+  {
+    name: "unproven-address-flooded",
+    breaks: "an address that has not answered gets more bytes than it sent",
+    invariants: [41],
+    detectors: [testFile("transport/roaming")],
+    apply() {
+      override(UnprovenAddresses.prototype, "allows", () => () => true);
     },
   },
   {

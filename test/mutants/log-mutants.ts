@@ -155,4 +155,15 @@ export const LOG_MUTANTS: readonly Mutant[] = [
       override(SystemCrypto.prototype, "crc32", () => () => 0);
     },
   },
+  {
+    name: "failed-process-lives-on",
+    breaks: "a daemon keeps running after a fatal error of its storage",
+    invariants: [33],
+    detectors: [testFile("cli/verbs/kvd/start-log")],
+    apply() {
+      // The rule is broken in the daemons that the test starts, which run from a bundle.
+      const preload = encodeURIComponent("process.kill = process.abort = () => {}");
+      process.env["NODE_OPTIONS"] = `--import data:text/javascript,${preload}`;
+    },
+  },
 ];

@@ -21,15 +21,15 @@ t.test("a mutant takes effect in the process of its detector", async (t) => {
   t.equal((await hunt("promise-not-written", explorer("crash"))).finding?.kind, "rule");
 });
 
-t.test("every invariant that an oracle watches has a mutant", async (t) => {
+t.test("every invariant has a mutant", async (t) => {
   const covered = new Set(MUTANTS.flatMap(({ invariants }) => invariants));
   const table = readFileSync(join(REPOSITORY, "docs/PROTOCOL.md"), "utf8");
-  const watched = [...table.matchAll(/^\| (I\d[I\d, ]*)\|(?!.*\| none)/gm)].flatMap(
+  const listed = [...table.matchAll(/^\| (I\d[I\d, ]*)\|/gm)].flatMap(
     ([, names = ""]) => names.match(/\d+/g) ?? [],
   );
-  t.ok(watched.length >= 40);
+  t.ok(listed.length >= 40);
   t.same(
-    watched.filter((number) => !covered.has(Number(number))),
+    listed.filter((number) => !covered.has(Number(number))),
     [],
   );
 });

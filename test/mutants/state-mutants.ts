@@ -1,6 +1,7 @@
 import { RESULT_GRACE_MS } from "../../src/base/limits.ts";
 import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
 import { Draft } from "../../src/kv/draft.ts";
+import { Effort } from "../../src/kv/effort.ts";
 import { ExactlyOnce } from "../../src/kv/exactly-once.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
 import { Generation } from "../../src/kv/generation.ts";
@@ -8,7 +9,7 @@ import { Machine } from "../../src/kv/machine.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
 import { Compaction } from "../../src/node/requests/compaction.ts";
 import * as memoryRows from "../../src/storage/memory-rows.ts";
-import { type Mutant, SWARM } from "./mutant.ts";
+import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
 /** Rules of the state machine and of what it stores. */
@@ -122,6 +123,15 @@ export const STATE_MUTANTS: readonly Mutant[] = [
         "due",
         (due) => (nowMs, store, compacted) => due(nowMs, store, compacted) && store.revision,
       );
+    },
+  },
+  {
+    name: "turn-unbounded",
+    breaks: "a read of the past does all of its work in one turn",
+    invariants: [43],
+    detectors: [testFile("kv/past-range")],
+    apply() {
+      overrideGetter(Effort.prototype, "isSpent", () => false);
     },
   },
 ];

@@ -120,3 +120,21 @@ t.test(
     }
   },
 );
+
+t.test("no two packets share a key stream, in either direction or across key updates (I37)", async (t) => {
+  const [left, right] = [new End("left"), new End("right")];
+  const ciphertexts = new Set<string>();
+  for (let count = 0; count < 3 * LIFETIME.packets; count++) {
+    for (const [from, to] of [
+      [left, right],
+      [right, left],
+    ] as const) {
+      const packet = from.packet();
+      // This part of the plaintext is the same in all packets.
+      ciphertexts.add(packet.subarray(14, 40).join());
+      to.takes(packet);
+      from.protection.tick(0);
+    }
+  }
+  t.equal(ciphertexts.size, 6 * LIFETIME.packets);
+});
