@@ -129,7 +129,7 @@ export function plain(value: unknown): unknown {
   if (typeof value === "object" && value !== null) {
     return Object.fromEntries(
       Object.entries(value)
-        .sort()
+        .sort(([left], [right]) => (left < right ? -1 : 1))
         .map(([name, field]) => [name, plain(field)]),
     );
   }

@@ -13,15 +13,27 @@ const WRITERS = 16;
 /** Puts keys until it is stopped. */
 class Load {
   #isStopping = false;
+  #isSlow = false;
   readonly #running: Promise<unknown>;
 
   constructor(client: Client) {
     const loop = async (index: number): Promise<void> => {
       const value = new Uint8Array(500).fill(index);
-      for (let count = 0; !this.#isStopping; count++)
+      for (let count = 0; !this.#isStopping; count++) {
         await client.put(`key/${index}/${count % 200}`, value, { timeoutMs: 60_000 });
+        while (this.#isSlow && index > 0) await sleep(200);
+        if (this.#isSlow) await sleep(50);
+      }
     };
     this.#running = Promise.all(Array.from({ length: WRITERS }, (_, index) => loop(index)));
+  }
+
+  /** Writes slowly until `done` resolves. A sender keeps its log for a minute, and more load does not shorten that. */
+  async slowUntil(done: Promise<unknown>): Promise<void> {
+    this.#isSlow = true;
+    await done.finally(() => {
+      this.#isSlow = false;
+    });
   }
 
   async stop(): Promise<void> {
@@ -68,7 +80,7 @@ t.test(
         const after = await statusOf(client, cluster, behind);
         t.ok((after?.firstKept ?? 0) > before, `its log begins at ${after?.firstKept}, it had ${before}`);
 
-        await leaveBehind(client, cluster, behind);
+        await load.slowUntil(leaveBehind(client, cluster, behind));
         for (const pauseMs of [300, 700]) {
           cluster.start(behind);
           await sleep(pauseMs);

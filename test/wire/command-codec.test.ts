@@ -1,4 +1,5 @@
 import { deepStrictEqual } from "node:assert/strict";
+import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import t from "tap";
 import { BALLOT_ZERO } from "../../src/base/ids.ts";
@@ -58,7 +59,8 @@ t.test("a batch keeps its stamps and each command's bytes", async () => {
 t.test("sizes of keys and values are left to the one who can explain them", async (t) => {
   const operation: Operation = { ...PUT, key: new Uint8Array(2000), value: new Uint8Array(1_048_577) };
   const command = decodeCommand(encodeCommand(WHO, operation));
-  t.match(command, { operation: { key: operation.key, value: operation.value } });
+  // tap would format each byte of the value.
+  t.ok(typeof command !== "string" && isDeepStrictEqual(command.operation, operation));
 });
 
 t.test("a command that no client writes is refused with a reason", async (t) => {

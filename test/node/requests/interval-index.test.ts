@@ -1,8 +1,9 @@
+import { deepStrictEqual } from "node:assert";
 import t from "tap";
 import { IntervalIndex, type TextInterval } from "../../../src/node/requests/interval-index.ts";
 import { seeded } from "../../wire/hostile-bytes.ts";
 
-t.test("it finds what a scan of all intervals finds, whatever came and went", async (t) => {
+t.test("it finds what a scan of all intervals finds, whatever came and went", async () => {
   const below = seeded(5);
   const letter = (): string => "abcdefgh"[below(8)] as string;
   const index = new IntervalIndex<number>();
@@ -25,6 +26,6 @@ t.test("it finds what a scan of all intervals finds, whatever came and went", as
     const holding = [...all].filter(([, { start, end }]) => start <= key && (end === undefined || key < end));
     const wanted = holding.map(([item]) => item);
     const ascending = (left: number, right: number): number => left - right;
-    t.strictSame(found.sort(ascending), wanted.sort(ascending));
+    deepStrictEqual(found.sort(ascending), wanted.sort(ascending));
   }
 });

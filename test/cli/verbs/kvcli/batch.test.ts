@@ -6,16 +6,15 @@ import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { runProgram } from "../../../../src/cli/program/program.ts";
 import { openClient } from "../../../../src/client/open.ts";
-import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-batch-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
+const cluster = await sharedCluster(1);
 const client = await openClient({ endpoints: cluster.addresses() });
-t.teardown(async () => {
+t.teardown(() => {
   client.close();
-  await cluster.down();
   rmSync(dir, { recursive: true, force: true });
 });
 

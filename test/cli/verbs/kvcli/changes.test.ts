@@ -10,13 +10,12 @@ import { RANGE_OPTIONS } from "../../../../src/cli/verbs/kvcli/del-range.ts";
 import { numberOf } from "../../../../src/cli/verbs/kvcli/modify-run.ts";
 import { mputCommand } from "../../../../src/cli/verbs/kvcli/mput.ts";
 import { txnCommand } from "../../../../src/cli/verbs/kvcli/txn.ts";
-import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-changes-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
+const cluster = await sharedCluster(1);
+t.teardown(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 

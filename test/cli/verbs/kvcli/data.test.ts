@@ -10,13 +10,12 @@ import { leaderCommand } from "../../../../src/cli/verbs/kvadm/leader.ts";
 import { delCommand } from "../../../../src/cli/verbs/kvcli/del.ts";
 import { lsCommand } from "../../../../src/cli/verbs/kvcli/ls.ts";
 import { putCommand } from "../../../../src/cli/verbs/kvcli/put.ts";
-import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { runAt } from "../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-verbs-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
+const cluster = await sharedCluster(1);
+t.teardown(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 

@@ -7,15 +7,14 @@ import { runProgram } from "../../../../src/cli/program/program.ts";
 import { electCommand } from "../../../../src/cli/verbs/kvcli/elect.ts";
 import { lockCommand } from "../../../../src/cli/verbs/kvcli/lock.ts";
 import { openClient } from "../../../../src/client/open.ts";
-import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-lock-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
+const cluster = await sharedCluster(1);
 const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 20_000 });
-t.teardown(async () => {
+t.teardown(() => {
   client.close();
-  await cluster.down();
   rmSync(dir, { recursive: true, force: true });
 });
 

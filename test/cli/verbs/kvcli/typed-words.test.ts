@@ -4,13 +4,12 @@ import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { runAt } from "../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-words-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
+const cluster = await sharedCluster(1);
+t.teardown(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 

@@ -18,13 +18,12 @@ import { SharedClients } from "../../../../src/cli/session/shared-clients.ts";
 import { getCommand } from "../../../../src/cli/verbs/kvcli/get.ts";
 import { historyCommand } from "../../../../src/cli/verbs/kvcli/history.ts";
 import { watchCommand } from "../../../../src/cli/verbs/kvcli/watch.ts";
-import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-watch-test-"));
-const cluster = await DevCluster.up({ dir: join(dir, "nodes"), nodes: 1 });
-t.teardown(async () => {
-  await cluster.down();
+const cluster = await sharedCluster(1);
+t.teardown(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
@@ -104,7 +103,7 @@ t.test("a file is kept as a value is, from the beginning, and a delete leaves it
   t.equal(readFileSync(link, "utf8"), "last");
   t.equal(statSync(file).mode & 0o777, 0o640);
   t.equal(readlinkSync(link), "app.cfg");
-  t.same(readdirSync(dir).sort(), ["app.cfg", "link.cfg", "nodes"], "and nothing is left beside it");
+  t.same(readdirSync(dir).sort(), ["app.cfg", "link.cfg"], "and nothing is left beside it");
 });
 
 t.test("what is there is told first, and each change once", async (t) => {
