@@ -18,7 +18,7 @@ export class Ticker {
   #dueMs = 0;
   #quietTicks = 0;
 
-  /** `onTick` is told how long after its time the tick came. */
+  /** `onTick` gets the delay of the tick. */
   constructor(deps: TickerDeps, onTick: (lateMs: number) => void) {
     this.#deps = deps;
     this.#onTick = onTick;

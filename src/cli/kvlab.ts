@@ -38,11 +38,11 @@ export const KVLAB: Program = {
   exitTable: LAB_EXIT_TABLE,
 };
 
-/** What bin/kvlab runs. */
+/** The entry point of bin/kvlab. */
 export async function main(): Promise<void> {
   obeySignalsAsFirstProcess();
-  // Of threads that start from here on: a world throws away most of what it makes, and a young generation of this
-  // size from the beginning makes it a few per cent faster.
+  // These apply to threads started later. Most objects of a simulation die young, so a large young generation saves a
+  // few per cent.
   setFlagsFromString("--max-semi-space-size=32");
   setFlagsFromString("--min-semi-space-size=32");
   process.exitCode = await runProgram(KVLAB, process.argv.slice(2), processTerminal(KVLAB.name));

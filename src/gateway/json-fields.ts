@@ -20,7 +20,7 @@ export function jsonBody(body: Uint8Array): Json {
   throw badRequest(`the body is not JSON: ${json}${hint}`);
 }
 
-/** Reads a body as text, in whichever encoding an editor saved it. Throws a 400 when it is no text. */
+/** Reads a body as text, in whichever encoding an editor saved it. Throws a 400 for binary data. */
 export function bodyText(body: Uint8Array): string {
   try {
     return savedText(body);
@@ -72,7 +72,7 @@ export class JsonFields implements Fields {
     return text === undefined ? undefined : textOctets(text, `${this.#where}${name}`);
   }
 
-  /** As `bytes`, but a number, an object or an array is also taken, and stands for its own text. */
+  /** Like `bytes`, but also accepts a number, an object or an array, as its JSON text. */
   document(name: string): Uint8Array | undefined {
     const value = this.json(name);
     return value === undefined || isString(value) ? this.bytes(name) : printJson(value);
@@ -127,9 +127,7 @@ export function isString(json: Json): json is Extract<Json, { kind: "scalar" }> 
   return json.kind === "scalar" && json.text.startsWith('"');
 }
 
-/**
- * Media types whose body may be JSON. That of a form is among them, since `curl -d` calls everything a form.
- */
+/** Media types whose body may be JSON. Forms are included, because `curl -d` labels every body as one. */
 const JSON_TYPES = /^(?:application\/(?:[\w.-]+\+)?json|application\/x-www-form-urlencoded)?$/;
 export const FORM_TYPE = "application/x-www-form-urlencoded";
 

@@ -64,7 +64,7 @@ export function percentDecoded(text: string, plus: "+" | " "): Uint8Array | unde
   return bytes.subarray(0, length);
 }
 
-/** The bytes for a message: as a JSON string, or in hexadecimal when they are no text. Long ones are cut. */
+/** Formats bytes for a message: as a JSON string, or in hexadecimal if they are not UTF-8. Long ones are cut. */
 export function showOctets(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
   const shown = text === undefined ? Buffer.from(bytes).toString("hex") : JSON.stringify(text);

@@ -21,13 +21,13 @@ export interface RouteDocument {
   readonly tag: string;
   readonly summary: string;
   readonly body?: Content;
-  /** By status; the refusals that every route has are added. */
+  /** The responses by status. The errors common to all routes are added to them. */
   readonly replies: Readonly<Record<number, Content>>;
   /** Request headers that the route uses. */
   readonly headers?: Readonly<Record<string, string>>;
   /** The name of `*` in the path; `key` by default. */
   readonly rest?: string;
-  /** By `*` or the name behind a colon: what that part of the path stands for. */
+  /** Describes each variable part of the path: `*`, or the name after a colon. */
   readonly path?: Readonly<Record<string, string>>;
 }
 

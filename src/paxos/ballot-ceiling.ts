@@ -23,7 +23,7 @@ export class BallotCeiling {
   }
 
   /**
-   * Call only with a ballot that is no jump, or that a quorum must have promised (from an Accept or a
+   * Call only with a ballot within the ceiling, or one that a quorum must have promised (from an Accept or a
    * heartbeat).
    */
   raise(heard: Ballot): void {

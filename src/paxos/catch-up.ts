@@ -49,10 +49,7 @@ export class CatchUp {
     this.#deps = deps;
   }
 
-  /**
-   * Whether only a snapshot can help with `slot`: this node has asked for it in vain, and some member says
-   * that it has truncated it.
-   */
+  /** Whether only a snapshot can supply `slot`: a fetch has failed, and a member reports it as truncated. */
   needsSnapshotFor(slot: Slot): boolean {
     return this.#unavailable.includes(slot);
   }

@@ -115,7 +115,7 @@ export class Configuration {
     this.#entriesLearned++;
     this.onSettled(this.epoch);
     this.#govern({ since: watermark, membership });
-    // This node cannot tell whom the skipped entries removed. All but the last of them were settled before
+    // This node cannot tell which members the skipped entries removed. All but the last entry were settled before
     // that one was proposed.
     this.#departing = [];
     this.onSettled(membership.epoch - 1);
@@ -176,7 +176,7 @@ export class Configuration {
     if (this.isSettled) this.#departing = [];
   }
 
-  /** This node's role, as far as it knows; "none" when it is no member. */
+  /** This node's role, as far as it knows; "none" if it is not a member. */
   get role(): MemberRole | "none" {
     return memberOf(this.membership, this.#deps.self)?.role ?? "none";
   }

@@ -25,7 +25,7 @@ export class Followers {
     this.#progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
   }
 
-  /** Call after a pause of this process: what was heard before it no longer counts. */
+  /** Call after a pause of this process, so that earlier messages no longer count. */
   forgetHeard(): void {
     this.#heardMs.clear();
   }

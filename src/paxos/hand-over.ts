@@ -64,9 +64,7 @@ export class HandOver {
   }
 }
 
-/**
- * A request to stand. An operator's has BALLOT_ZERO, and is valid whoever leads and whatever was promised.
- */
+/** A request to stand for election. An operator's has BALLOT_ZERO, and is valid under any leader and promise. */
 interface Call {
   readonly ballot: Ballot;
   readonly chosen: Slot;

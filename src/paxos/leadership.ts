@@ -248,7 +248,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     return "continue";
   }
 
-  /** Sends one heartbeat round to everybody and returns its number. */
+  /** Sends one heartbeat round to all members and returns its number. */
   startRound(): number {
     const { truncation, log, learner, others, outbox, configuration, grants } = this.#deps;
     const round = this.#heartbeats.nextRound();

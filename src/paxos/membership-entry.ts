@@ -13,6 +13,6 @@ export interface MembershipEntry {
  */
 export interface MembershipCodec {
   readonly encode: (entry: MembershipEntry) => Uint8Array;
-  /** A string says why the bytes are no entry. */
+  /** Returns the reason as a string if the bytes do not decode. */
   readonly decode: (bytes: Uint8Array) => MembershipEntry | string;
 }

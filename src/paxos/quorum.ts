@@ -63,7 +63,8 @@ export class QuorumSystem {
   }
 
   /**
-   * Whether the voters outside this set are no quorum. When the whole set has refused, nothing can succeed.
+   * Whether the voters outside this set are too few for a quorum. If the whole set refuses, the ballot cannot
+   * succeed.
    */
   isBlocking(set: VoterSet): boolean {
     return this.voters.length - count(set) < this.threshold;

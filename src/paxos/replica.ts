@@ -328,8 +328,8 @@ export class Replica {
   }
 
   /**
-   * While this process was paused it could not hear anything. That silence is no reason for an election, and
-   * no licence to go on serving.
+   * A paused process receives nothing. The silence must not start an election, but a leader must not keep serving
+   * either.
    */
   #onPause(): void {
     if (this.#proposer.kind !== "leading") this.#election.restart(this.#nowMs);
@@ -366,13 +366,13 @@ export class Replica {
     if (this.#acceptor.onPrepare(from, message) === "rejected") return;
     if (message.handOver !== BALLOT_ZERO) this.#slowDisk.onHandOver(this.#nowMs);
     this.#proposer.yieldTo(message.ballot, this.#nowMs);
-    // A late copy of the Prepare that made the present leader is no news.
+    // Ignore a late copy of the Prepare that elected the current leader.
     if (message.ballot > this.#election.leaderBallot) this.#election.onPromised(this.#nowMs);
   }
 
   /**
-   * A granted lease binds (I27): it forbids a promise to another node. A further page for a ballot that was
-   * promised already, or a refusal, is no promise.
+   * A granted lease forbids a promise to another node (I27). Refusals, and further pages for a ballot already
+   * promised, are allowed.
    */
   #mayAnswer(from: NodeId, { ballot, handOver }: PrepareMessage): boolean {
     return ballot <= this.#acceptor.promised || this.#mayPromise(from, handOver);

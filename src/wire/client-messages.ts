@@ -224,7 +224,7 @@ export interface PrincipalItem {
 export type ReplyBody =
   /** `repeated`: the stored answer to a request that was executed before. */
   | { readonly kind: "result"; readonly result: Result; readonly repeated?: true }
-  /** `timeLeftMs`: of a key that does not stay, until it ends. */
+  /** `timeLeftMs` is the remaining lifetime of an expiring key. */
   | { readonly kind: "record"; readonly record: KeyRecord | undefined; readonly timeLeftMs?: number }
   | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
   /** Ascending by id. */
@@ -358,7 +358,7 @@ export interface NodeMeasures {
   readonly figures: ReadonlyMap<string, number>;
   /** Settings that all members should have alike, by the names of the configuration. */
   readonly settings: ReadonlyMap<string, string>;
-  /** How long things took: counts in the buckets of `base/time-buckets.ts`, by request kind, and of the log's commits. */
+  /** Latency histograms for each request kind and for the log's commits, in the buckets of `base/time-buckets.ts`. */
   readonly timings: ReadonlyMap<string, readonly number[]>;
 }
 

@@ -94,7 +94,7 @@ export function portField(value: number, name: string): number {
   return value;
 }
 
-/** The word that a number stands for: `words[0]` is 1, so that a missing field is no word. */
+/** Decodes a number as one of `words`. Numbers start at 1, so a missing field is invalid. */
 export function wordField<Word extends string>(words: readonly Word[], value: number, name: string): Word {
   return words[value - 1] ?? malformed(`${name} ${value} is not known`);
 }

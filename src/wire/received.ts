@@ -27,7 +27,7 @@ interface StateBody {
   readonly stateHash: number;
 }
 
-/** At 0: nothing is told. */
+/** Watermark 0 means that no state is reported. */
 export function stateBody(state: StatePoint | undefined): StateBody {
   return { stateAt: state?.at ?? 0, stateHash: state?.hash ?? 0 };
 }

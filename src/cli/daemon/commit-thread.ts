@@ -7,7 +7,7 @@ import type { EnvironmentOptions } from "../../storage/lmdb-environment.ts";
 const WORKER = new URL("./commit-worker.js", import.meta.url);
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 16 };
 
-/** What the thread starts with. */
+/** The arguments of the thread. */
 export interface CommitWorkerData {
   readonly options: EnvironmentOptions;
   /** One shared number: 1 from when the thread is given work until it has left LMDB again. */

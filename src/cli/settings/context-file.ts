@@ -5,7 +5,7 @@ import { parseYaml } from "../files/yaml-file.ts";
 /** A named set of endpoints and a key file. */
 export interface Context {
   readonly name: string;
-  /** As `--endpoints` takes it. */
+  /** In the syntax of `--endpoints`. */
   readonly endpoints: string;
   /** An absolute path; undefined for a plain cluster. */
   readonly keyFile: string | undefined;

@@ -5,10 +5,7 @@ const PAUSE_MS = 100;
 /** Enough for five seconds of pauses, besides the time that the hand-overs take. */
 const LOOKS_MAX = 50;
 
-/**
- * Makes `node` the leader: the member that leads is asked to hand over to it. Rejects when that fails, since
- * nobody leads, or the leader cannot reach the node.
- */
+/** Asks the leader to hand over to `node`. Rejects if there is no leader, or it cannot reach the node. */
 export async function failOver(world: ChiWorld, node: string): Promise<void> {
   let leader: string | undefined;
   for (let looks = 0; looks < LOOKS_MAX; looks++) {

@@ -22,7 +22,7 @@ interface Asking {
   readonly timeoutMs: number;
 }
 
-/** A client of one node and no other. That node passes on what it cannot answer itself. */
+/** A client that contacts only one node. The node forwards requests that it cannot answer. */
 export class NodeCaller {
   readonly #address: Address;
   readonly #deps: LinksDeps;

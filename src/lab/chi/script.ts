@@ -14,7 +14,7 @@ export type Expectation =
   | { readonly kind: "ok" }
   /** The key holds one of these; there is at least one. */
   | { readonly kind: "content"; readonly contents: readonly Content[] }
-  /** The request failed with one of these codes; with any when there is none. */
+  /** The request failed with one of these codes. An empty list matches any code. */
   | { readonly kind: "error"; readonly codes: readonly ErrorCode[] }
   | { readonly kind: "leader"; readonly node: string; readonly isLeader: boolean };
 

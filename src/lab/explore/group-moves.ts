@@ -3,10 +3,7 @@ import type { MemberTable, Move } from "./member-table.ts";
 import type { Sent } from "./message-table.ts";
 import type { Scenario } from "./scenario.ts";
 
-/**
- * A group's state: for each member, the number of its state. The search overwrites its array, so nobody may
- * keep it.
- */
+/** A group's state: the number of each member's state. The search overwrites the array, so copy it to keep it. */
 export type Group = Int32Array;
 
 /** Called for each thing that can happen next. Returning true ends the enumeration. */

@@ -140,8 +140,8 @@ export class MemberRun {
   }
 
   /**
-   * The whole state as text, so that equal texts mean equal states: the replica, its disk, the writes under
-   * way, what it has said, and what is counted.
+   * The whole state as text, so that equal texts mean equal states: replica, disk, pending writes, sent messages and
+   * counters.
    */
   describe(): string {
     const { summary, entries, damaged } = this.#disk;
@@ -224,10 +224,7 @@ export class MemberRun {
     this.#give({ kind: "received", from, message });
   }
 
-  /**
-   * Lets the election time-out pass, in strides too short to look like a pause. Then everybody grants the
-   * pre-vote.
-   */
+  /** Lets the election time-out pass, in steps too short to look like a pause. Then all members grant the pre-vote. */
   #stand(): void {
     this.#note(() => "its election time-out passes");
     let preVote: PreVoteMessage | undefined;

@@ -129,7 +129,7 @@ export class MemberTable {
     return getOrSet(outcomes, JSON.stringify(event), () => this.#run(id, event));
   }
 
-  /** A run of the member that is in this state. `note` is told what happens from here on. */
+  /** A run of the member in this state. `note` gets a line for each later event. */
   replay(id: number, note?: (line: string) => void): MemberRun {
     const events: MemberEvent[] = [];
     for (let { before } = this.state(id); before !== undefined; { before } = this.state(before.state)) {

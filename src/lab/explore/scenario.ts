@@ -82,9 +82,8 @@ export interface Scenario {
   /** Messages that never arrive. */
   readonly lost?: readonly Message["kind"][];
   /**
-   * `once`: of the promises that an acceptor gives one ballot from one slot on, only the first arrives. By
-   * default all do, and a Prepare that arrives again, after the acceptor has accepted more, is answered with
-   * more.
+   * `once`: only an acceptor's first promise for a ballot and start slot arrives. By default all do, so a repeated
+   * Prepare also gets the values accepted in between.
    */
   readonly promises?: "once";
   /**

@@ -17,7 +17,7 @@ export class Symmetry {
   readonly #table: MemberTable;
   readonly #messages: MessageTable;
   readonly #renamings: readonly Renaming[];
-  /** By renaming, then by original state. */
+  /** The renamed states, indexed by renaming and then by original state. */
   readonly #renamed: number[][];
   readonly #candidate: Int32Array;
 
@@ -104,9 +104,8 @@ export class Symmetry {
 }
 
 /**
- * Voters that never stand, and that nothing tells from one another. A follower fetches from the others in
- * turn, in the order of their names: so where time passes for members that are no candidates, or where
- * members change, nobody is interchangeable.
+ * Voters that never stand and are interchangeable. A follower fetches from the others in the order of their names, so
+ * the list is empty if time passes for non-candidates, or if members change.
  */
 function passiveVoters(scenario: Scenario): readonly NodeId[] {
   const { stands, proposals, beats, changes, reads, handOver, start } = scenario;

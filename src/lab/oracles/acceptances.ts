@@ -17,7 +17,7 @@ interface Proposal {
 }
 
 interface SlotFacts {
-  /** By ballot, in the order of their first Accept. */
+  /** The proposal of each ballot, in the order of their first Accept. */
   readonly proposals: Map<Ballot, Proposal>;
   /** The first proposal that a quorum had on disk. */
   chosen: Proposal | undefined;

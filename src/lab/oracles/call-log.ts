@@ -57,7 +57,7 @@ export interface StoreCall {
 export class CallLog {
   readonly #calls: StoreCall[] = [];
   #ending: StoreCall[] = [];
-  /** By client, the greatest revision in its answers. */
+  /** The greatest revision that each client has seen. */
   readonly #toldTo = new Map<string, number>();
   readonly #taken = new Set<number>();
   #order = 0;
@@ -73,7 +73,7 @@ export class CallLog {
     return this.#revisionMax;
   }
 
-  /** Called when any client is told of a revision of the store. */
+  /** Call when any client receives a revision of the store. */
   onRevision(revision: number): void {
     this.#revisionMax = Math.max(this.#revisionMax, revision);
     const told = this.#ending.filter((call) => (call.revision ?? 0) <= revision);

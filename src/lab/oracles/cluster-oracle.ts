@@ -67,7 +67,7 @@ export class ClusterOracle {
     return this.#answers;
   }
 
-  /** Checks what is told to the watches of one machine, which are on keys that begin with `prefix`. */
+  /** Checks the events of one machine's watches, which cover the keys under `prefix`. */
   watching(prefix: string): Watching {
     return new Watching(this.#model, prefix);
   }

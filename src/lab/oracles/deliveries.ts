@@ -26,7 +26,7 @@ interface Awaited {
 /** A link of a living process to another member. */
 interface Line {
   readonly remote: string;
-  /** Undefined when the other side is no member. */
+  /** Undefined if the peer is not a member. */
   readonly ways: { readonly there: Way; readonly back: Way } | undefined;
   awaited: Awaited[];
 }

@@ -22,7 +22,7 @@ export class Grants {
     this.#isRestarted = isRestarted;
   }
 
-  /** `promised`: what this process had promised before the step. */
+  /** `promised` is the process's promise before the step. */
   onStep({ input, effects, nowMs }: Step, promised: Ballot): void {
     this.#startMs ??= nowMs;
     if (input.kind !== "received") return;

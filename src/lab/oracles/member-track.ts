@@ -14,13 +14,10 @@ interface PendingWrites {
   readonly writes: readonly Write[];
 }
 
-/** By read: what was learned when it arrived. An index below that would be stale. */
+/** The learned watermark at the arrival of each read. A lower index would be stale. */
 type ReadFloors = Map<string, Slot>;
 
-/**
- * The oracle's knowledge of one member: of its disk through the whole run, of its memory for one life of its
- * process.
- */
+/** The oracle's record of one member. It tracks the disk for the whole run, and the memory until the process ends. */
 export class MemberTrack {
   readonly id: NodeId;
   readonly name: string;

@@ -81,10 +81,10 @@ export class Model {
   readonly #principals = new Map<string, Standing<Principal>[]>();
   readonly #executions = new Map<string, Execution>();
   readonly #rows = new Map<Slot, Execution[]>();
-  /** By client, in the order of execution. */
+  /** Each client's executions, in order. */
   readonly #ofClients = new Map<string, Execution[]>();
   readonly #log: LoggedChange[] = [];
-  /** By revision: how many changes of keys there were up to it. */
+  /** The number of key changes up to each revision. */
   readonly #changeCounts: number[] = [0];
   /** Item `i` is the state at watermark `i + 1`. */
   readonly #metas: MachineMeta[] = [FRESH_META];
@@ -94,7 +94,7 @@ export class Model {
     return this.#metas.length;
   }
 
-  /** By slot, ascending, and within a slot in the order of execution. */
+  /** The executions of each slot, in order. */
   get executions(): ReadonlyMap<Slot, readonly Execution[]> {
     return this.#rows;
   }
@@ -194,7 +194,7 @@ export class Model {
     return standingAt(this.#principals, watermark);
   }
 
-  /** By key, what ends it by itself, after all slots below `watermark`. */
+  /** The TTL or lease of each key, after all slots below `watermark`. */
   endsAt(watermark: number): ReadonlyMap<string, Expiry> {
     return standingAt(this.#ends, watermark);
   }

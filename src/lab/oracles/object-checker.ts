@@ -61,7 +61,7 @@ class Search<State, Operation> {
   readonly #spec: ObjectSpec<State, Operation>;
   readonly #calls: readonly Call<Operation>[];
   readonly #moments: readonly Moment[];
-  /** By moment: calls that have begun and not returned by then, ordered by when they return. */
+  /** The calls outstanding at each moment, ordered by when they return. */
   readonly #pending: readonly (readonly number[])[];
   readonly #seen = new Set<string>();
 

@@ -18,7 +18,7 @@ const ROUNDING_MS = 4;
  */
 export class Pace {
   readonly #rateMax: number;
-  /** By batch: the true time at which it was first proposed. */
+  /** The true time at which each batch was first proposed. */
   readonly #proposedMs = new Map<string, number>();
   /** The least by which cluster time has been ahead of the fastest clock. */
   #leadMinMs = Number.POSITIVE_INFINITY;

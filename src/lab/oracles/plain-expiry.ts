@@ -5,9 +5,8 @@ type Due =
   | { readonly kind: "key"; readonly atMs: number; readonly text: string };
 
 /**
- * The store without the keys and leases whose time is over. What ended earlier goes first; at the same time
- * leases go before keys, in the order of their ids. At most `room` keys and leases go, the others stay until
- * the next slot.
+ * The store without its expired keys and leases. The earliest expiry goes first; on a tie, leases go before keys, in
+ * the order of their ids. At most `room` go, and the rest wait for the next slot.
  */
 export function withoutEnded(store: PlainStore, room: number): PlainStore {
   const due = dueIn(store);

@@ -7,7 +7,7 @@ export type PlainOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly code: ErrorCode; readonly conflict: Conflict | undefined };
 
-/** Thrown by an operation that must be refused. It is no Error, because its stack is never used. */
+/** Thrown by an operation that must be refused. It does not extend Error, because its stack is never used. */
 export class Refused {
   readonly outcome: Extract<PlainOutcome, { kind: "failure" }>;
 

@@ -75,7 +75,7 @@ export class PlainStore {
     return this.#records.map;
   }
 
-  /** By key, what ends it by itself. */
+  /** The TTL or lease of each key. */
   get ends(): ReadonlyMap<string, Expiry> {
     return this.#ends.map;
   }
@@ -118,7 +118,7 @@ export class PlainStore {
     this.#records.own().set(text, record);
   }
 
-  /** Returns the record that was there. Removing nothing is no change. */
+  /** Returns the removed record. Removing an absent key changes nothing. */
   remove(text: string): KeyRecord | undefined {
     const previous = this.records.get(text);
     if (previous === undefined) return undefined;

@@ -40,7 +40,7 @@ export class ProtocolOracle {
   readonly #acceptances: Acceptances;
   readonly #tracks: readonly MemberTrack[];
   readonly #governing: GoverningHistory;
-  /** By ballot: the highest slot in which it proposed a membership entry (I10). */
+  /** The highest slot in which each ballot proposed a membership entry (I10). */
   readonly #barriers = new Map<Ballot, Slot>();
   /** One past the highest slot that any member has learned. */
   #learnedMax = slot(1);

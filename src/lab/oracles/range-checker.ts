@@ -5,7 +5,7 @@ import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./o
 /** Any operation on a group of keys that is taken for one object. */
 export type GroupOperation = Operation | RangeRead;
 
-/** By key: present keys, and absent ones that once had a revision. */
+/** The state of each key that exists or once had a revision. */
 type GroupState = ReadonlyMap<string, KeyState>;
 
 /** Enough for any history without a fault. A search that needs more is given up. */

@@ -26,10 +26,10 @@ export class SlotOracle {
   readonly #digest: ChainDigest;
   readonly #disks: () => readonly MemoryDisk[];
   readonly #values: Value[] = [];
-  /** By watermark. */
+  /** The chain digest at each watermark. */
   readonly #digests = new Map<number, number>();
   #governing: GoverningHistory | undefined;
-  /** By applied watermark: the hash of the state there, and the member that showed it first. */
+  /** The state hash at each applied watermark, and the member that reported it first. */
   readonly #stateHashes = new Map<number, { readonly name: string; readonly stateHash: number }>();
 
   /** `disks` returns the disk of every node, including those that are down. */

@@ -16,7 +16,7 @@ export interface Sight {
 export class SnapshotOracle {
   readonly #seen = new Map<string, number>();
   readonly #sights: Sight[] = [];
-  /** By revision. */
+  /** The records at each revision. */
   readonly #records = new Map<number, string>();
 
   /**

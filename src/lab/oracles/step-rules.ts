@@ -11,10 +11,7 @@ import { demand } from "./violation.ts";
  */
 const LEADERSHIP_STAYS_MS = 60_000;
 
-/**
- * Checks what one step may do, given how the same process looked before it: I4, I6, I36, I40, and what may
- * leave when.
- */
+/** Checks one step against the process's state before it: I4, I6, I36, I40, and when its messages may leave. */
 export function checkStep(track: MemberTrack, step: Step): void {
   const { effects, view, input } = step;
   const { name, promised } = track;
@@ -149,7 +146,7 @@ function checkMessage(track: MemberTrack, { view }: Step, message: Message): voi
   }
 }
 
-/** Checks that a leader leaves out no slot: what stands above such a slot could never be learned. */
+/** Checks that a leader skips no slot, because the slots above a gap could never be learned. */
 function checkOrder(track: MemberTrack, { ballot, slot, chosen }: AcceptMessage): void {
   const end = ballot === track.proposed.ballot ? Math.max(track.proposed.end, chosen) : chosen;
   demand(

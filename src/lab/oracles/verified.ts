@@ -7,7 +7,7 @@ import type { Execution } from "./model.ts";
 export class Verified {
   readonly #right = new WeakMap<object, object>();
   readonly #payloadHashes = new WeakMap<Execution, number>();
-  /** By watermark. */
+  /** Indexed by watermark. */
   readonly #kept = new Map<number, string>();
 
   /** Whether this very content of a row was found to say the same as `right`, which is the model's. */

@@ -25,7 +25,7 @@ export function commandFields(commands: readonly Command[]): { requests: string[
   };
 }
 
-/** The commands of a batch; undefined when the bytes are no batch. */
+/** The commands of a batch; undefined if the bytes do not decode. */
 export function commandsIn(bytes: Uint8Array): readonly Command[] | undefined {
   const batch = decodeBatch(bytes);
   return typeof batch === "string" ? undefined : batch.commands;

@@ -20,7 +20,7 @@ export function texts(record: JsonObject, field: string): readonly string[] {
   return list.filter((item) => typeof item !== "object").map(String);
 }
 
-/** The items of a list that are objects; none when the field is no list. */
+/** The objects in a list; empty if the field is not a list. */
 export function items(record: JsonObject, field: string): readonly JsonObject[] {
   const value = record[field];
   return Array.isArray(value) ? value.filter(isObject) : [];

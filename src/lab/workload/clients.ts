@@ -36,7 +36,7 @@ export interface ClientsDeps {
   readonly watching: (prefix: string) => Watching;
   readonly workload: Workload;
   readonly members: readonly Address[];
-  /** The members that are in the cluster now. A client that knows only one of the others waits in vain. */
+  /** The current members. A client that knows only a removed one gets no answer. */
   readonly present: () => readonly Address[];
   /** Whether all machines are one, where datagrams may be large. */
   readonly isOneHost: boolean;

@@ -15,7 +15,7 @@ export interface Told {
   readonly version: number;
 }
 
-/** The keys that all programs change by every kind of operation, and what any program was told of them. */
+/** The keys on which all programs run every kind of operation, with the newest record that any of them has seen. */
 export class HotKeys {
   readonly prefix: string;
   readonly keys: readonly string[];

@@ -82,7 +82,7 @@ export class Program {
     return value;
   }
 
-  /** Waits for something that is no answer, and may take long to come. */
+  /** Waits for an event other than a reply, which may take long. */
   async wait<T>(promise: Promise<T>): Promise<T> {
     this.#calls += 1;
     try {

@@ -12,7 +12,7 @@ const CONFIRM_ATTEMPTS = 2;
 const CONFIRM_PAUSE_MS = 1000;
 /** How many reads are under way at once when all keys are read. */
 const READS_AT_ONCE = 16;
-/** By what factor a hurried worker's pauses are shorter. */
+/** A hurried worker's pauses are shorter by this factor. */
 const HURRY = 5;
 const OWN_KEY_CHANCE = 0.4;
 const ECHO_CHANCE = 0.03;

@@ -66,7 +66,7 @@ export const POINTS = Object.fromEntries(
   ]),
 ) as Readonly<Record<CommitPart, Readonly<Record<CommitPhase, CrashPoint>>>>;
 
-/** By crash point: the names of the counters for "passed here" and "killed here". */
+/** The names of the counters "passed here" and "killed here" for each crash point. */
 export const PASSED = countsOf("passed");
 export const KILLED = countsOf("killed");
 

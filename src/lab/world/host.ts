@@ -123,7 +123,7 @@ export class Host implements Clock, Timers {
     this.#execute(main);
   }
 
-  /** As SIGKILL does; harmless when the process is down. */
+  /** Acts like SIGKILL. Does nothing if the process is down. */
   kill(): void {
     this.#state = "down";
     this.#life++;
@@ -132,7 +132,7 @@ export class Host implements Clock, Timers {
     this.#held = [];
   }
 
-  /** As SIGSTOP does: clocks go on, the process does not. */
+  /** Acts like SIGSTOP: the process stops, and its clocks keep running. */
   pause(): void {
     if (this.#state === "running") this.#state = "paused";
   }

@@ -103,8 +103,8 @@ export class MemberDisk {
   }
 
   /**
-   * Called when the process is gone: of the commits under way an arbitrary choice stays. Returns whether the
-   * process had opened the disk.
+   * Call when the process has died. A random subset of the pending commits survives. Returns whether the process had
+   * opened the disk.
    */
   crash(): boolean {
     const { random } = this.#deps;

@@ -70,7 +70,7 @@ export class Member {
    */
   readonly #sendPoints = new WeakMap<Address, CrashPoint>();
   #node: KvdNode | undefined;
-  /** By crash point: how often it is passed until the process is killed there, that last time included. */
+  /** The remaining passes of each armed crash point. The last pass kills the process. */
   readonly #armed = new Map<CrashPoint, number>();
   #isApplying = false;
   /** Why the member has ended for good; undefined while it may come back. */
@@ -353,8 +353,8 @@ export class Member {
   }
 
   /**
-   * Ends the member for good. That is right when its disk was exchanged on purpose or it was removed; any
-   * other member has forgotten something.
+   * Stops the member permanently. This is expected if it was removed or its disk was replaced on purpose; otherwise
+   * it has lost data.
    */
   #retire(reason: string): never {
     if (!this.storage.isReplaced && !this.isDismissed)
@@ -363,8 +363,8 @@ export class Member {
   }
 
   /**
-   * Ends the member for good. That is right when its state was damaged on purpose, its log does not reach
-   * back far enough to rebuild it, and no other member is there.
+   * Stops the member permanently. This is expected only if its state was damaged on purpose, its log is too short to
+   * rebuild it, and it is the only member.
    */
   #onUnusable(reason: string): never {
     if (!this.storage.isStateDamaged) throw new Violation("a disk can be opened", `${this.name}: ${reason}`);

@@ -3,7 +3,7 @@ import { decodePeer } from "../../wire/peer-codec.ts";
 
 const PREFIX = { peer: "message:", snapshot: "message:", request: "request:", reply: "reply:" } as const;
 
-/** By type byte: the name of the counter for received payloads; undefined for an unknown type. */
+/** The name of the counter for each type byte of received payloads; undefined for an unknown type. */
 const NAMES: readonly (string | undefined)[] = namesByType();
 
 /** Returns `message:accept`, `request:mutate`, `reply:record` and the like; undefined for an unknown type. */

@@ -3,7 +3,7 @@ import type { Address } from "../../base/seams.ts";
 import type { DownReason, LinkId, LinkStats, Withdrawable } from "../../transport/service.ts";
 import { ACKS_PER_PACKET_MAX, encodePlain, PLAIN_KIND, type PlainPacket } from "./plain-packet.ts";
 
-/** As much as a real link holds, so that its users meet the same limit. */
+/** The limit of a real link, so that callers meet the same back-pressure. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
 const MESSAGE_OVERHEAD_BYTES = 128;
 const DATAGRAMS_QUEUED_MAX = 64;

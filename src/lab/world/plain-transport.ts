@@ -42,7 +42,7 @@ export class PlainTransport implements TransportService {
   readonly #drops = new Drops();
   readonly #byId = new Map<LinkId, PlainLink>();
   readonly #byConnection = new Map<number, PlainLink>();
-  /** By the connection id that this side chose. */
+  /** Pending handshakes, indexed by this side's connection id. */
   readonly #attempts = new Map<number, Attempt<{ readonly hello: Uint8Array }>>();
   readonly #halfOpen = new Map<number, HalfOpen>();
   /** Replies by the peer that they were for, to be sent again when its hello is repeated. */

@@ -150,7 +150,7 @@ export interface SwarmPlan {
   readonly clockRates: readonly number[];
   /** Slots of its log that a member keeps for others. */
   readonly tailSlots: number;
-  /** A member makes a snapshot every so many slots. */
+  /** The number of slots between a member's snapshots. */
   readonly snapshotSlots: number;
   /** Whether an operator turns the leader's lease on, off and on again. */
   readonly hasLeases: boolean;

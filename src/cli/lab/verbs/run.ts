@@ -15,7 +15,7 @@ const MINUTES_MAX = 100_000;
 /** The width of the coverage tables when the output is not a terminal. */
 const COLUMNS = 110;
 
-/** `kvlab run`: many seeds, and what came of them. */
+/** `kvlab run`: runs many seeds and reports their results. */
 export const labRunCommand: Command = {
   usage: "run",
   describe: "run many seeds, each a cluster with clients and misfortunes of its own, and judge them",

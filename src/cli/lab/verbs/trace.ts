@@ -7,7 +7,7 @@ import { readTraces, TRACE_FILES } from "../joint-trace.ts";
 import type { PlacedLine } from "../trace-reader.ts";
 import { TRANSCRIPT_OPTIONS, widthOf } from "../transcript-options.ts";
 
-/** `kvlab trace FILE...`: what real nodes have recorded, as a transcript. */
+/** `kvlab trace FILE...`: prints traces of real nodes as a transcript. */
 export const labTraceCommand: Command = {
   usage: "trace <files..>",
   describe: "show recorded traces, those of a whole cluster side by side by their wall clocks",

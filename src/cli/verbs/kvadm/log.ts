@@ -29,7 +29,7 @@ const listLog: Command = {
   run: list,
 };
 
-/** `kvadm log`: what a node agreed to, slot by slot. */
+/** `kvadm log`: lists a node's log, slot by slot. */
 export const logCommand: Command = {
   usage: "log",
   describe: "inspect a running node's log",

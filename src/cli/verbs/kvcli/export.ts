@@ -16,7 +16,7 @@ import {
 } from "./data-options.ts";
 import { pagesUpTo } from "./pages-up-to.ts";
 
-/** `kvcli export [PREFIX]`: what `kvcli import` reads. */
+/** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */
 export const exportCommand: Command = {
   usage: "export [prefix]",
   describe: "write keys, values and lifetimes as JSON lines, byte exact",
