@@ -1,6 +1,7 @@
 "use strict";
 // Keeps V8's bytecode for each bundled file in build/code-cache, which spares every later start the compilation.
 // The cache lies inside the installation and only its owner writes it, so it is as trustworthy as the code.
+const { isAscii } = require("node:buffer");
 const fs = require("node:fs");
 const { basename, dirname, join } = require("node:path");
 const v8 = require("node:v8");
@@ -14,7 +15,9 @@ const CHECKSUM_BYTES = 4;
 /** Compiles a CommonJS file to its module function. A missing, stale or damaged cache only costs time. */
 exports.compile = (filename) => {
   const bytes = fs.readFileSync(filename);
-  const source = `(function (exports, require, module, __filename, __dirname) {${bytes}\n})`;
+  // Decoding UTF-8 takes several times as long as checking for ASCII.
+  const text = bytes.toString(isAscii(bytes) ? "latin1" : "utf8");
+  const source = `(function (exports, require, module, __filename, __dirname) {${text}\n})`;
   // The tag covers V8's version, its flags and the processor's features.
   const entry = join(FOLDER, `${basename(filename)}.${v8.cachedDataVersionTag()}`);
   // V8 checks only the length of the source, and crashes on damaged bytecode.

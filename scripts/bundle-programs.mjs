@@ -43,6 +43,12 @@ const lazyStringWidth = {
   },
 };
 
+/** protobufjs needs this package only for 64-bit integers, which kvd.proto does not use. It compiles WebAssembly. */
+const withoutLong = {
+  name: "without-long",
+  load: { filter: { id: /node_modules\/long\// }, handler: () => "module.exports = null;" },
+};
+
 /** Replaces the file in one step, because programs may be starting from it. */
 function place(path, content) {
   writeFileSync(`${path}.new`, content);
@@ -57,11 +63,13 @@ const bundle = await rolldown({
   resolve: { symlinks: false },
   // yargs uses `import.meta.resolve` only for configuration files, which these programs do not give it.
   checks: { emptyImportMeta: false },
-  plugins: [originalDirname, lazyStringWidth],
+  plugins: [originalDirname, lazyStringWidth, withoutLong],
 });
 const { output } = await bundle.generate({
   format: "cjs",
   strict: true,
+  // One character beyond Latin-1 would double the size of the source in memory.
+  charset: "ascii",
   dynamicImportInCjs: false,
   comments: { legal: true, annotation: false, jsdoc: false },
   chunkFileNames: "[name]-[hash].js",

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import type { Argv, Options } from "yargs";
-import yargs from "yargs";
 import { choiceOf } from "../../base/choice.ts";
 import { KvdError } from "../../base/errors.ts";
 import { nearestName } from "../../base/nearest.ts";
@@ -16,6 +15,7 @@ import { EXIT_CODES, exitCodeOf } from "./exit-codes.ts";
 import { placesBehindFlags, withPlainFlags } from "./flag-words.ts";
 import { adviceFor, meantBy } from "./foreign-verbs.ts";
 import { printResult } from "./output.ts";
+import { type Call, plainCall } from "./plain-call.ts";
 import { ProgramError, READ_AGAIN, usageError } from "./program-error.ts";
 import { ShieldedWords } from "./shielded-words.ts";
 
@@ -88,10 +88,15 @@ async function parseAndRun(
 ): Promise<ExitCode> {
   const shielded = new ShieldedWords(argv, literal);
   const words = withPlainFlags(program, withPlainVerbs(program.commands, shielded.words));
+  const runCall = ({ run, values }: Call): Promise<ExitCode> =>
+    runVerb(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
+  const plain = plainCall(program.commands, program.options, words);
+  if (plain !== undefined) return runCall(plain);
+  const { default: yargs } = await import("yargs");
   // Describing a command to the parser takes time, so it learns only of the one that is called.
   const named = commandOf(program.commands, words[0] ?? "");
   const called = named === undefined ? program : { ...program, commands: [named] };
-  const parser = describe(called).wrap(Math.min(HELP_COLUMNS_MAX, around.terminal.outputColumns()));
+  const parser = describe(yargs(), called).wrap(Math.min(HELP_COLUMNS_MAX, around.terminal.outputColumns()));
   let arguable: ReadonlySet<number> = new Set();
   parser.fail((message, error) => {
     if (error instanceof ProgramError) throw error;
@@ -105,10 +110,7 @@ async function parseAndRun(
       output = text;
     });
   } catch (error) {
-    if (error instanceof Parsed) {
-      const args = new Arguments(error.values, (word) => shielded.reveal(word));
-      return runVerb(error.run, { ...around, args, argv });
-    }
+    if (error instanceof Parsed) return runCall(error);
     if (arguable.size === 0) throw error;
     return parseAndRun(program, argv, { ...around, literal: arguable });
   }
@@ -135,7 +137,7 @@ type Verb = NonNullable<Command["run"]>;
  * Thrown to leave yargs once the command line is valid. After a handler that returns, yargs always lays out the
  * command's help, which takes twenty times as long as parsing.
  */
-class Parsed {
+class Parsed implements Call {
   readonly run: Verb;
   readonly values: Record<string, unknown>;
 
@@ -158,8 +160,8 @@ function handlerOf(run: Verb | undefined): (values: Record<string, unknown>) => 
   };
 }
 
-function describe(program: Program): Argv {
-  const parser = yargs()
+function describe(parser: Argv, program: Program): Argv {
+  parser
     .scriptName(program.name)
     .usage(`$0: ${program.describe}`)
     .parserConfiguration({

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { isatty } from "node:tty";
 import type { ExitCode } from "../program/exit-codes.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { keysOf } from "./keys.ts";
@@ -92,7 +93,7 @@ export function processTerminal(program: string): Terminal {
   process.stderr.on("error", () => undefined);
   return {
     environment: process.env,
-    isInputTty: process.stdin.isTTY === true,
+    isInputTty: isatty(0),
     isOutputTty: process.stdout.isTTY === true,
     isErrorTty: process.stderr.isTTY === true,
     outputColumns: () => Math.max(1, process.stdout.columns || Number(process.env["COLUMNS"]) || COLUMNS),
@@ -114,7 +115,7 @@ export function processTerminal(program: string): Terminal {
     input: inputPieces,
     whenInputEnds,
     isShell: false,
-    isInteractive: process.stdin.isTTY === true && process.stderr.isTTY === true,
+    isInteractive: isatty(0) && process.stderr.isTTY === true,
     ask: (question) => {
       const lines = createInterface({ input: process.stdin, output: process.stderr });
       return new Promise((resolve) => {
