@@ -42,12 +42,12 @@ interface Admitted {
 export class Authenticator {
   readonly #deps: AuthenticatorDeps;
   readonly #underWay = new Set<Admitted>();
-  readonly #sweeping: Timer;
+  /** Runs only while requests are under way. */
+  #sweeping: Timer | undefined;
   #confirming: Promise<unknown> | undefined;
 
   constructor(deps: AuthenticatorDeps) {
     this.#deps = deps;
-    this.#sweeping = deps.timers.every(SWEEP_MS, () => this.#sweep());
   }
 
   /** Rejects with a 503 when this node cannot tell who may be admitted. */
@@ -68,7 +68,7 @@ export class Authenticator {
   };
 
   close(): void {
-    this.#sweeping.cancel();
+    this.#sweeping?.cancel();
     this.#underWay.clear();
   }
 
@@ -81,6 +81,7 @@ export class Authenticator {
         if (until.aborted) return;
         const admitted = { id, verifier, end };
         this.#underWay.add(admitted);
+        this.#sweeping ??= this.#deps.timers.every(SWEEP_MS, () => this.#sweep());
         until.addEventListener("abort", () => this.#underWay.delete(admitted), { once: true });
       },
     };
@@ -109,7 +110,11 @@ export class Authenticator {
   }
 
   #sweep(): void {
-    if (this.#underWay.size === 0) return;
+    if (this.#underWay.size === 0) {
+      this.#sweeping?.cancel();
+      this.#sweeping = undefined;
+      return;
+    }
     const table = this.#deps.table();
     for (const admitted of this.#underWay) {
       const stored = table.get(admitted.id);

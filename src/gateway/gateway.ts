@@ -1,5 +1,6 @@
 import { setMaxListeners } from "node:events";
 import { Server as TlsServer } from "node:https";
+import type { Histogram } from "node:perf_hooks";
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { fastify } from "fastify";
 import { toHex } from "../base/bytes.ts";
@@ -33,8 +34,8 @@ const STOP_MS = 5_000;
 export interface GatewayOptions extends HealthOptions, ServerOptions {
   /** The host that it listens on when no token is needed: requests must name it, or loopback. */
   readonly openHost: string | undefined;
-  /** Whether `/metrics` also describes the process. Only one gateway in a process may do so. */
-  readonly watchesProcess: boolean;
+  /** With these, `/metrics` also describes the process. Only one gateway in a process may have them. */
+  readonly loopDelays?: Histogram;
 }
 
 export interface GatewayDeps {
@@ -60,7 +61,7 @@ export class Gateway {
     // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
     setMaxListeners(0, this.#stopping.signal);
     const metrics = new ProcessMetrics();
-    if (options.watchesProcess) metrics.watchProcess();
+    if (options.loopDelays !== undefined) metrics.watchProcess(options.loopDelays);
     const processMetrics = () => metrics.text();
     const routes = [...allRoutes({ ...options, processMetrics }), documentRoute(options)];
     this.#app = fastify({

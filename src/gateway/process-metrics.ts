@@ -1,9 +1,19 @@
-import { Counter, collectDefaultMetrics, Histogram, Registry } from "prom-client";
+import type { Histogram as Delays } from "node:perf_hooks";
+import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 
 /** The bounds of the histogram, in seconds. */
 const SECONDS = [0.000_25, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
-/** How exactly delays of the event loop are measured. */
-const LOOP_PRECISION_MS = 20;
+/** prom-client's own monitor of the event loop cannot be switched off, only slowed down. */
+const NEVER_MS = 2 ** 31 - 1;
+const DELAY_FIGURES: Readonly<Record<string, (delays: Delays) => number>> = {
+  min: (delays) => delays.min,
+  max: (delays) => delays.max,
+  mean: (delays) => delays.mean,
+  stddev: (delays) => delays.stddev,
+  p50: (delays) => delays.percentile(50),
+  p90: (delays) => delays.percentile(90),
+  p99: (delays) => delays.percentile(99),
+};
 
 export interface AnsweredRequest {
   readonly method: string;
@@ -18,6 +28,7 @@ export class ProcessMetrics {
   readonly #registry = new Registry();
   readonly #answered: Counter<"method" | "path" | "status">;
   readonly #seconds: Histogram<"method" | "path">;
+  #delays: Delays | undefined;
 
   constructor() {
     const registers = [this.#registry];
@@ -36,9 +47,21 @@ export class ProcessMetrics {
     });
   }
 
-  /** Begins to watch the event loop and the garbage collector. To be called once in a process. */
-  watchProcess(): void {
-    collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: LOOP_PRECISION_MS });
+  /** Adds the figures of the process. `delays`: of the event loop, in ns. To be called once in a process. */
+  watchProcess(delays: Delays): void {
+    const register = this.#registry;
+    collectDefaultMetrics({ register, eventLoopMonitoringPrecision: NEVER_MS });
+    this.#delays = delays;
+    for (const [figure, read] of Object.entries(DELAY_FIGURES)) {
+      const name = `nodejs_eventloop_lag_${figure}_seconds`;
+      register.removeSingleMetric(name);
+      const gauge: Gauge = new Gauge({
+        name,
+        help: `delay of the event loop since the last scrape: ${figure}`,
+        registers: [register],
+        collect: () => gauge.set(delays.count === 0 ? 0 : read(delays) / 1e9),
+      });
+    }
   }
 
   answered({ method, path, status, elapsedMs }: AnsweredRequest): void {
@@ -46,7 +69,9 @@ export class ProcessMetrics {
     this.#seconds.observe({ method, path }, elapsedMs / 1000);
   }
 
-  text(): Promise<string> {
-    return this.#registry.metrics();
+  async text(): Promise<string> {
+    const text = await this.#registry.metrics();
+    this.#delays?.reset();
+    return text;
   }
 }

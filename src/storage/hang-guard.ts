@@ -7,25 +7,23 @@ const CHECK_MS = 1000;
  * Ends the process when commits are under way and none has ended for STORAGE_HANG_MS: such a disk has failed.
  */
 export class HangGuard {
-  readonly #timer: Timer;
+  readonly #timers: Timers;
+  readonly #onHang: () => never;
+  /** One timer serves all commits. It ends when it finds none under way. */
+  #timer: Timer | undefined;
   #outstanding = 0;
   #checks = 0;
 
   /** `what` names the environment in the message. */
   constructor(timers: Timers, fatal: Fatal, what: string) {
-    // One slow timer serves all commits, because a timer for each would cost every commit a microsecond.
-    this.#timer = timers.every(CHECK_MS, () => {
-      if (this.#outstanding === 0) return;
-      this.#checks++;
-      if (this.#checks * CHECK_MS >= STORAGE_HANG_MS) {
-        fatal(`${what}: a commit has not ended after ${STORAGE_HANG_MS} ms: the disk hangs`);
-      }
-    });
+    this.#timers = timers;
+    this.#onHang = () => fatal(`${what}: a commit has not ended after ${STORAGE_HANG_MS} ms: the disk hangs`);
   }
 
   begin(): void {
     if (this.#outstanding === 0) this.#checks = 0;
     this.#outstanding++;
+    this.#timer ??= this.#timers.every(CHECK_MS, () => this.#check());
   }
 
   end(): void {
@@ -34,6 +32,13 @@ export class HangGuard {
   }
 
   stop(): void {
-    this.#timer.cancel();
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #check(): void {
+    if (this.#outstanding === 0) return this.stop();
+    this.#checks++;
+    if (this.#checks * CHECK_MS >= STORAGE_HANG_MS) this.#onHang();
   }
 }

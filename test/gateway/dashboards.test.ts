@@ -1,5 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { createHistogram } from "node:perf_hooks";
 import t from "tap";
 import { parse } from "yaml";
 import { ProcessMetrics } from "../../src/gateway/process-metrics.ts";
@@ -32,7 +33,7 @@ const namesIn = (expression: string): readonly string[] =>
 t.test("alerts and panels ask for what is really told", async (t) => {
   const { ask } = simulatedGateway(t);
   const metrics = new ProcessMetrics();
-  metrics.watchProcess();
+  metrics.watchProcess(createHistogram());
   await ask("GET /livez");
   const told = `${(await ask("GET /metrics")).text}${await metrics.text()}`;
   const names = new Set(

@@ -1,3 +1,4 @@
+import { createHistogram } from "node:perf_hooks";
 import t from "tap";
 import { metricsRoute } from "../../src/gateway/metrics-route.ts";
 import { nodeMetrics } from "../../src/gateway/node-metrics.ts";
@@ -88,7 +89,7 @@ t.test("events are counted from zero on", async (t) => {
 
 t.test("the process tells of its memory, descriptors and event loop", async (t) => {
   const metrics = new ProcessMetrics();
-  metrics.watchProcess();
+  metrics.watchProcess(createHistogram());
   const text = await metrics.text();
   for (const name of ["process_resident_memory_bytes", "process_open_fds", "nodejs_eventloop_lag_seconds"])
     t.match(text, new RegExp(`^${name} `, "m"));

@@ -47,7 +47,6 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = admitAnyb
       connectionsMax: 100,
       tls: undefined,
       openHost: address.host,
-      watchesProcess: false,
     },
     {
       client,

@@ -9,7 +9,8 @@ t.test("a commit older than ten seconds ends the process, a younger one does not
   const timers: Timers = {
     after: () => ({ cancel: () => undefined }),
     every: (_periodMs, action) => {
-      tick = action;
+      cancelled = false;
+      tick = () => (cancelled ? undefined : action());
       return { cancel: () => (cancelled = true) };
     },
     soon: () => undefined,
@@ -24,6 +25,7 @@ t.test("a commit older than ten seconds ends the process, a younger one does not
     seconds(9);
     guard.end();
     seconds(9);
+    t.ok(cancelled, "no timer runs without a commit");
   }
   guard.begin();
   seconds(9);

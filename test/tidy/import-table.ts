@@ -91,6 +91,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "prom-client",
       "node:http",
       "node:https",
+      "node:perf_hooks",
       "node:stream",
     ],
   },

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import type { Histogram } from "node:perf_hooks";
 import type { Address, Timer, Timers } from "../../base/seams.ts";
 import { openClient } from "../../client/open.ts";
 import { type Authenticate, admitAnybody } from "../../gateway/access.ts";
@@ -27,6 +28,7 @@ export interface HttpServiceOptions {
   readonly node: string;
   readonly address: Address;
   readonly log: Log;
+  readonly loopDelays: Histogram;
   /** The principals known to the node in this process. */
   readonly principals: () => PrincipalTable;
   /** The token with which the gateway authenticates to its node. Undefined for a plain node. */
@@ -59,7 +61,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
       connectionsMax: connectionsMax(),
       tls,
       openHost: config.auth === "off" ? config.listen.host : undefined,
-      watchesProcess: true,
+      loopDelays: options.loopDelays,
     },
     {
       client,

@@ -1,18 +1,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
-import { type IntervalHistogram, monitorEventLoopDelay } from "node:perf_hooks";
+import type { LoopDelays } from "../../io/loop-delays.ts";
 import type { UdpNetwork } from "../../io/udp-network.ts";
 import { RECEIVE_BUFFER_BYTES, SEND_BUFFER_BYTES } from "../../io/udp-network.ts";
 
-/** The resolution of event loop delays, and how long the maximum is remembered. */
-const LOOP_PRECISION_MS = 50;
-const LOOP_WINDOW_MS = 10 * 60_000;
-
 /** Machine and process figures for the daemon's status. Linux reports doubled buffer sizes, so they are halved here. */
-export function machineFigures(network: UdpNetwork): () => ReadonlyMap<string, number> {
-  const loop = monitorEventLoopDelay({ resolution: LOOP_PRECISION_MS });
-  loop.enable();
-  const longest = longestOf(loop);
+export function machineFigures(network: UdpNetwork, loop: LoopDelays): () => ReadonlyMap<string, number> {
   return () => {
     const { rss, heapUsed } = process.memoryUsage();
     const { user, system } = process.cpuUsage();
@@ -29,7 +22,7 @@ export function machineFigures(network: UdpNetwork): () => ReadonlyMap<string, n
       ["process_cpu_ms", (user + system) / 1_000],
       ["process_rss_bytes", rss],
       ["process_heap_bytes", heapUsed],
-      ["loop_delay_ms", Math.max(0, longest() - LOOP_PRECISION_MS)],
+      ["loop_delay_ms", loop.longestMs],
       ["host_load", loadavg()[0] ?? 0],
       ["host_processors", availableParallelism()],
       ["host_memory_bytes", totalmem()],
@@ -52,14 +45,4 @@ export function dropsAt(table: string, port: number): number {
   const columns = table.split("\n").map((line) => line.trim().split(/\s+/));
   const own = columns.filter(([, address]) => address?.endsWith(local) === true);
   return own.reduce((sum, row) => sum + Number(row.at(-1)), 0);
-}
-
-/** The longest delay of the last ten to twenty minutes, ms. */
-function longestOf(loop: IntervalHistogram): () => number {
-  let previousMs = 0;
-  setInterval(() => {
-    previousMs = loop.max / 1e6;
-    loop.reset();
-  }, LOOP_WINDOW_MS).unref();
-  return () => Math.max(previousMs, loop.count === 0 ? 0 : loop.max / 1e6);
 }

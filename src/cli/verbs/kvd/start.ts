@@ -4,6 +4,7 @@ import type { Address, Fatal, Random } from "../../../base/seams.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { isLoopback } from "../../../client/links.ts";
 import { diskSpace } from "../../../io/disk-space.ts";
+import { LoopDelays } from "../../../io/loop-delays.ts";
 import { formatToken, newToken, verifierOf } from "../../../io/principal-token.ts";
 import { openSdNotify } from "../../../io/sd-notify.ts";
 import { SystemClock } from "../../../io/system-clock.ts";
@@ -90,6 +91,7 @@ async function start(run: Run): Promise<ExitCode> {
   const { config } = await configOf(run);
   const clock = new SystemClock();
   const timers = new SystemTimers();
+  const loop = new LoopDelays(timers, clock);
   const lastWords = openLastWords(run, config, { clock, timers });
   const { log } = lastWords;
   const fatal = failStop(lastWords);
@@ -115,7 +117,8 @@ async function start(run: Run): Promise<ExitCode> {
   // Only requests call this, and none arrives before the node is created in this turn.
   const principals = () => node.principals();
   const insider = newInsider(random);
-  const http = await openHttp(httpConfig, { storage, network, log, principals, key: keys && insider.key });
+  const key = keys && insider.key;
+  const http = await openHttp(httpConfig, { storage, network, log, principals, key, loop });
   if (config.trace !== undefined)
     trace = new NodeTrace(config.trace, storage.identity, { clock, crypto, log });
   const onSecret = config.keyLog === undefined ? undefined : keyLogger(config.keyLog);
@@ -127,13 +130,13 @@ async function start(run: Run): Promise<ExitCode> {
       lookup: systemLookup(network.families),
       openTransport: (options, deps) => new Endpoint(options, { ...deps, onSecret }),
       clock,
-      timers,
+      timers: loop,
       random,
       crypto,
       log: trace?.log ?? log,
       ...PATHS,
       disk: () => diskSpace(config.data_dir),
-      machine: machineFigures(network),
+      machine: machineFigures(network, loop),
       keys,
       insider,
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
@@ -236,19 +239,21 @@ function reachable({ host, port }: Address): Address {
 interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "key"> {
   readonly storage: Storage;
   readonly network: UdpNetwork;
+  readonly loop: LoopDelays;
 }
 
 /** Opens the HTTP port unless it is off. Any failure occurs before the node has sent a message. */
 async function openHttp(
   config: HttpConfig | undefined,
-  { storage, network, log, principals, key }: HttpParts,
+  { storage, network, loop, ...options }: HttpParts,
 ): Promise<HttpService | undefined> {
   if (config === undefined) return undefined;
   try {
     const node = ownMember(storage.identity).name;
     // Loaded late: it is a third of kvd's code, and neither `init` nor a node without HTTP needs it.
     const { openHttpService } = await import("../../daemon/http-service.ts");
-    return await openHttpService(config, { node, address: reachable(network.local), log, principals, key });
+    const address = reachable(network.local);
+    return await openHttpService(config, { ...options, node, address, loopDelays: loop.histogram });
   } catch (error) {
     network.close();
     await storage.close();
