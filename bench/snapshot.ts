@@ -12,7 +12,7 @@ import type { Storage } from "../src/storage/storage.ts";
 import { CRYPTO, fixedRandom } from "./micro/seams.ts";
 
 /**
- * What a snapshot of many keys costs: `node build/bench/snapshot.js [KEYS [VALUE_BYTES]]`, by default 1,000,000 keys of
+ * Measures a snapshot of many keys: `node build/bench/snapshot.js [KEYS [VALUE_BYTES]]`, by default 1,000,000 keys of
  * 256 bytes. It fills a state, flushes slices of random keys for a while, does the same while a snapshot is written,
  * and installs the snapshot in a second directory.
  */
@@ -36,7 +36,7 @@ const fatal: Fatal = (reason, cause) => {
 /** Turns of work that was put off, ms each. */
 let turns: number[] = [];
 
-/** Tells how long each turn of storage took; what the machine did besides counts, too. */
+/** Measures each turn of storage in wall time, so other load on the machine counts too. */
 class TimedTimers extends SystemTimers implements Timers {
   override soon(action: () => void): void {
     super.soon(() => {
@@ -63,7 +63,7 @@ class Writer {
   readonly #random = fixedRandom(5);
   #keys = 0;
   #watermark = 1;
-  /** Of the flushes since `forget`, ms. */
+  /** The latencies of the flushes since `forget`, in ms. */
   latencies: number[] = [];
 
   constructor(storage: Storage) {

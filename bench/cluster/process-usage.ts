@@ -6,7 +6,7 @@ const CPU_TICK_US = 10_000;
 /** The usage of all threads of a process since it started. */
 export interface ProcessUsage {
   readonly cpuUs: number;
-  /** Bytes of pages that it dirtied in files: what storage will have to write, the journal not counted. */
+  /** Bytes of file pages that it dirtied and storage will have to write, excluding the journal. */
   readonly bytesWritten: number;
 }
 

@@ -18,7 +18,7 @@ const EMPTY: AppliedState = {
   eventRows: () => [],
 };
 
-/** A machine over its overlay; flushed slots are forgotten, so that what is measured is applying alone. */
+/** A machine over its overlay. Flushed slots are dropped, so only applying is measured. */
 class Applier {
   readonly #overlay = new Overlay(EMPTY, slot(1));
   readonly #machine = new Machine(
@@ -60,7 +60,7 @@ class Applier {
 
   #put(value: Uint8Array): Command {
     const sequence = ++this.#sequence;
-    // The client has its answer to all but the last 64: what the table keeps stays bounded.
+    // The client acknowledges all but the last 64 requests, which bounds the table.
     const acknowledged = Math.max(0, sequence - 64);
     return {
       identity: { client: CLIENT, sequence, acknowledged, deadlineMs: this.#next + 1 },

@@ -97,7 +97,7 @@ function deliverCase(loopback: Loopback, name: string, payloadBytes: number, cou
   return { kind: "sync", name, operations: count, run: () => loopback.deliver(payload, count) };
 }
 
-/** What encryption leaves of the speed of the same messages over a plain link. */
+/** The speed of an encrypted link relative to a plain one. */
 function encryptedCase(isSameHost: boolean, name: string, payloadBytes: number, count: number): MicroCase {
   const payload = new Uint8Array(payloadBytes).fill(7);
   const plain = new Loopback(isSameHost);

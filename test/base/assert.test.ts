@@ -9,7 +9,7 @@ t.test("a broken invariant stops the program and names itself", async (t) => {
   t.doesNotThrow(() => assert(true, "never seen"));
 });
 
-t.test("a member of a union that nobody handles is a broken invariant, and shows itself", async (t) => {
+t.test("an unhandled member of a union fails an assertion that prints it", async (t) => {
   t.throws(() => unreachable({ kind: "surprise" } as never), {
     name: "AssertionError",
     message: 'unreachable: {"kind":"surprise"}',

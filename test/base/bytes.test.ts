@@ -73,7 +73,7 @@ t.test("hexadecimal text comes back as the bytes it was made of", async () => {
   fc.assert(fc.property(anyBytes, (value) => equalBytes(fromHex(toHex(value)) ?? bytes(99), value)));
 });
 
-t.test("text that is not hexadecimal is told apart from every bytes", async (t) => {
+t.test("text that is not hexadecimal does not decode", async (t) => {
   for (const text of ["0", "0g", "0x00", " 00", "00 ", "zz", "1.", "-1"])
     t.equal(fromHex(text), undefined, text);
   t.strictSame(fromHex("AbFf"), bytes(0xab, 0xff));

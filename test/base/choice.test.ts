@@ -2,7 +2,7 @@ import t from "tap";
 import { choiceOf } from "../../src/base/choice.ts";
 import { yesOrNo } from "../../src/base/yes-no.ts";
 
-t.test("a word is known in any case, and one that has another meaning is none", async (t) => {
+t.test("choices match in any case, and other words do not", async (t) => {
   t.equal(choiceOf(" JSON\r", ["table", "json"]), "json");
   t.equal(choiceOf("jso", ["table", "json"]), undefined);
   for (const word of ["yes", "Y", "TRUE", "on", "1", " true\r"]) t.equal(yesOrNo(word), true, word);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { type ErrorCode, failure, isRetryable, KvdError } from "../../src/base/errors.ts";
 
-/** Every code: a new one fails to compile here until somebody has decided. */
+/** A new code fails to compile until it is listed here. */
 const RETRYABLE: Readonly<Record<ErrorCode, boolean>> = {
   bad_request: false,
   too_large: false,
@@ -56,6 +56,6 @@ t.test("an error shows its failure's message, and the id to repeat a mutating re
   t.equal(new KvdError(refused).requestId, undefined, "a read has none");
 });
 
-t.test("a code that nobody knows is a broken invariant", async (t) => {
+t.test("an unknown code fails an assertion", async (t) => {
   t.throws(() => isRetryable("surprise" as ErrorCode), { name: "AssertionError" });
 });

@@ -42,13 +42,13 @@ t.test("ballots are ordered by round, then by node, and no two nodes share one",
   );
 });
 
-t.test("every ballot that a node can use is above the zero ballot, which belongs to nobody", async (t) => {
+t.test("every usable ballot is above the zero ballot, which has no node", async (t) => {
   t.ok(ballot(1, nodeId(1)) > BALLOT_ZERO);
   t.equal(nodeOf(BALLOT_ZERO), NOBODY);
   t.ok(isBallot(BALLOT_ZERO));
 });
 
-t.test("a ballot of round zero, of nobody, or beyond the safe integers is refused at the door", async (t) => {
+t.test("a ballot with round zero, without a node, or beyond the safe integers is refused", async (t) => {
   const outside = [1, NODE_ID_MAX, 1024, 2048, -1025, 1025.5, ROUND_LIMIT * 1024 + 1, Number.NaN, Infinity];
   for (const value of outside) t.notOk(isBallot(value), String(value));
   t.throws(() => ballot(0, nodeId(1)), { name: "AssertionError" });

@@ -7,7 +7,7 @@ t.test("every limit is a positive safe integer", async (t) => {
   }
 });
 
-t.test("what may be asked for fits what carries it", async (t) => {
+t.test("the largest request fits the limits of the layers below", async (t) => {
   t.ok(limits.KEY_BYTES_MAX + limits.VALUE_BYTES_MAX <= limits.TXN_BYTES_MAX, "one put fits a txn");
   t.ok(limits.TXN_BYTES_MAX < limits.MESSAGE_BYTES_MAX, "a txn and its envelope fit a message");
   t.ok(limits.TXN_BYTES_MAX <= limits.IN_FLIGHT_BYTES_MAX, "the largest batch fits the window");

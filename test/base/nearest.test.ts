@@ -9,7 +9,7 @@ t.test("a slip of the finger finds the name that was meant", async (t) => {
   t.equal(nearestName("lmit", names), "limit");
 });
 
-t.test("what is like nothing gets no suggestion", async (t) => {
+t.test("a word with no close match gets no suggestion", async (t) => {
   t.equal(nearestName("frobnicate", ["get", "put"]), undefined);
   t.equal(nearestName("x", []), undefined);
 });

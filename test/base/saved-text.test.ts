@@ -19,7 +19,7 @@ t.test("a text reads the same however it was saved", async (t) => {
   t.equal(savedText(new Uint8Array()), "");
 });
 
-t.test("what would need a guess is refused with its line and cause", async (t) => {
+t.test("ambiguous text is refused with its line and cause", async (t) => {
   const latin = Buffer.from("a: 1\r\nname: Jos\xe9\r\n", "latin1");
   t.throws(() => savedText(latin), {
     line: 2,
@@ -47,7 +47,7 @@ t.test("pieces of any size give the same bytes as the whole", async (t) => {
   }
 });
 
-t.test("what nobody sees at the ends goes, what stands between stays", async (t) => {
+t.test("invisible characters are dropped only at the ends", async (t) => {
   t.equal(withoutInvisibleEnds("\u200b\ufeff /srv/my kvd\u00a0\u200b\x1a"), "/srv/my kvd");
 });
 

@@ -66,7 +66,7 @@ t.test("it ticks with a regular event, and by itself once that stays away", asyn
   t.same(runTo(250), [235, 245], "an event right after a tick is no further tick");
 });
 
-t.test("a rest is no delay, but a pause of the process is", async (t) => {
+t.test("a pause of the process counts as a delay, but idling does not", async (t) => {
   const { runTo, late } = started(50);
   runTo(200);
   runTo(700, 500);

@@ -16,7 +16,7 @@ t.test("a bucket ends at most a fifth above what it holds, and never below it", 
   }
 });
 
-t.test("what is shorter or longer than all buckets is in the first or the last", async (t) => {
+t.test("durations out of range go into the first or last bucket", async (t) => {
   t.equal(bucketOf(0), 0);
   t.equal(bucketOf(Number.NaN), 0);
   t.equal(bucketOf(1e12), TIME_BUCKETS - 1);
@@ -34,7 +34,7 @@ t.test("a quantile is the end of the bucket that its rank lies in", async (t) =>
   t.equal(countOf(counts), 100);
 });
 
-t.test("counts are told since an earlier look, or whole after a restart", async (t) => {
+t.test("counts are relative to an earlier sample, or absolute after a restart", async (t) => {
   t.same(countsSince([3, 4, 5], [1, 4]), [2, 0, 5]);
   t.same(countsSince([1], [2]), [1]);
   t.same(countsTogether([[1, 2], [3], []]), [4, 2]);

@@ -47,7 +47,7 @@ t.test("a running cluster gets one load", async (t) => {
   });
 });
 
-t.test("a command line that cannot be meant is refused with its reason", async (t) => {
+t.test("an invalid command line is refused with its reason", async (t) => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ["--ops put,scan", /"scan" is none of put, get, sget/],
     ["--outstanding 0", /--outstanding: 0 is no whole number/],

@@ -6,7 +6,7 @@ import type { Program } from "../../src/cli/program/program.ts";
 import { runProgram } from "../../src/cli/program/program.ts";
 import { FakeTerminal } from "./fake-terminal.ts";
 
-/** Nobody listens there. */
+/** An endpoint without a node. */
 const NOBODY = ["-E", "127.0.0.1:9", "--timeout", "200ms"];
 
 type Row = readonly [argv: readonly string[], status: number, says: RegExp];

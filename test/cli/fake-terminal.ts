@@ -15,14 +15,14 @@ export class FakeTerminal implements Terminal {
   stdout = "";
   stderr = "";
 
-  /** What stdin holds, and what is typed when somebody is asked; undefined: nobody is there. */
+  /** The content of stdin, and the answer to a question; undefined if there is no user. */
   stdin: string | Uint8Array = "";
   typed: string | undefined;
-  /** What is shown of it at once. */
+  /** The size of the screen. */
   size = { columns: 80, rows: 24 };
   #onKey: ((key: string) => void) | undefined;
 
-  /** `isLive`: somebody sits there, and sees what is shown. */
+  /** `isLive`: the terminal is interactive. */
   constructor(
     environment: Readonly<Record<string, string | undefined>> = {},
     { isErrorTty = false, isLive = false }: FakeTerminalOptions = {},
@@ -33,12 +33,12 @@ export class FakeTerminal implements Terminal {
     this.isOutputTty = isLive;
   }
 
-  /** Whether keys are told one by one. */
+  /** Whether keys are delivered one by one. */
   get isRaw(): boolean {
     return this.#onKey !== undefined;
   }
 
-  /** Somebody presses a key. */
+  /** Simulates a key press. */
   press(key: string): void {
     this.#onKey?.(key);
   }
@@ -67,7 +67,7 @@ export class FakeTerminal implements Terminal {
   }
 
   whenOutputLost(): void {
-    // What is remembered here is never lost.
+    // Output in memory cannot fail.
   }
 
   async readInput(): Promise<Uint8Array> {
@@ -79,11 +79,11 @@ export class FakeTerminal implements Terminal {
   }
 
   async whenInputEnds(): Promise<void> {
-    // Nobody types any more.
+    // The input has ended.
   }
 
   async flushed(): Promise<void> {
-    // What is remembered here is taken at once.
+    // Output in memory never has to wait.
   }
 
   get isInteractive(): boolean {

@@ -19,7 +19,7 @@ export interface LeftSlot {
   readonly round?: number;
 }
 
-/** What a stopped node's directory holds. */
+/** The content of a stopped node's directory. */
 export interface Left {
   readonly node: number;
   /** From slot 1 on; undefined: never accepted here. */
@@ -30,7 +30,7 @@ export interface Left {
   readonly flushed?: number;
   /** The log is truncated below it. */
   readonly firstKept?: number;
-  /** What the state was made of, if that is not what the log holds: a state that went astray. */
+  /** The slots that built a diverged state, if they differ from the log. */
   readonly applied?: readonly LeftSlot[];
   readonly hasSnapshot?: boolean;
   readonly voters?: number;

@@ -3,7 +3,7 @@ import { runProgram } from "../../src/cli/program/program.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 import { FakeTerminal } from "./fake-terminal.ts";
 
-/** Runs a program in this process, against a cluster; its exit status, and what it said. `timeout`: KVD_TIMEOUT. */
+/** Runs a program in this process against a cluster, and returns its status and output. `timeout` is KVD_TIMEOUT. */
 export async function runAt(
   cluster: Pick<DevCluster, "endpoints">,
   program: Program,

@@ -4,13 +4,14 @@ import type { ScreenSize } from "../../src/cli/terminal/screen.ts";
 const PIECE = /\x1b\[(?<order>[0-9;?]*[A-Za-z])|\r|\n|[\s\S]/gu;
 
 /**
- * What is to be seen on an xterm of this size after `written`, a string for each row, without blanks at its end. Throws for an
- * order that this does not know, and when the screen would scroll.
+ * The rows of an xterm of this size after `written`, without trailing blanks. Throws on an unknown control sequence,
+ * and if the screen would scroll.
  */
 export function shownScreen(written: string, { columns, rows }: ScreenSize): readonly string[] {
   const empty = (): string[][] => Array.from({ length: rows }, () => new Array<string>(columns).fill(" "));
   let cells = empty();
-  // `column` is `columns` behind a character in the last one: the next goes into the next row, and what is erased begins with it.
+  // After a character in the last column, `column` equals `columns`: the next character wraps, and an erase includes
+  // that last one.
   let [row, column] = [0, 0];
   const erase = (of: number, from: number): void => {
     cells[of]?.fill(" ", Math.min(from, columns - 1));

@@ -31,7 +31,7 @@ t.test("a read changes nothing, whatever became of it", async (t) => {
   t.equal(timeUp(call(false, true), "").outcome, "not_applied");
 });
 
-t.test("when time is up, the last refusal is told if nothing is in doubt", async (t) => {
+t.test("a time-out reports the last refusal if the outcome is certain", async (t) => {
   const refused = call(true, false);
   refused.lastFailure = failure("no_leader", "not_applied", "nobody leads");
   t.match(timeUp(refused, ""), { code: "no_leader", outcome: "not_applied", retryable: true });

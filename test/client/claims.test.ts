@@ -9,7 +9,7 @@ import { LockBench } from "./lock-bench.ts";
 
 const [FIRST, SECOND] = [100, 101];
 
-/** What became of a claim: `held`, `not held`, or the code of its error. */
+/** The result of a claim: `held`, `not held`, or an error code. */
 type Outcome = "held" | "not held" | string;
 
 function claims(bench: LockBench) {
@@ -28,7 +28,7 @@ function claims(bench: LockBench) {
   return { claim, claimed };
 }
 
-t.test("a lock is held for a lease that nobody here keeps alive, and goes to the next one", async (t) => {
+t.test("a lock is held under the caller's lease, and passes to the next waiter", async (t) => {
   const bench = new LockBench();
   const { claim, claimed } = claims(bench);
   t.equal(await claim(FIRST), "held");
@@ -43,7 +43,7 @@ t.test("a lock is held for a lease that nobody here keeps alive, and goes to the
   t.equal(latter?.leaseId, SECOND);
 });
 
-t.test("whoever waited in vain has left no place behind", async (t) => {
+t.test("a waiter that times out leaves the queue", async (t) => {
   const bench = new LockBench();
   const { claim } = claims(bench);
   await claim(FIRST);
@@ -65,7 +65,7 @@ t.test("whoever waited in vain has left no place behind", async (t) => {
   t.equal(bench.stored.size, 1);
 });
 
-t.test("who asks again with the same lease has the place that it had", async (t) => {
+t.test("a repeated claim with the same lease keeps its place", async (t) => {
   const bench = new LockBench();
   const { claim, claimed } = claims(bench);
   t.equal(await claim(FIRST), "held");
@@ -92,7 +92,7 @@ t.test("a place that was taken over is not given up by the one who had it before
   t.equal(claimed.at(-1)?.leaseId, SECOND);
 });
 
-t.test("one whose lease ends while it waits is told at once", async (t) => {
+t.test("a waiter fails at once when its lease ends", async (t) => {
   const bench = new LockBench();
   const { claim } = claims(bench);
   await claim(FIRST);
@@ -103,7 +103,7 @@ t.test("one whose lease ends while it waits is told at once", async (t) => {
   t.equal(await waiting, "lease_not_found");
 });
 
-t.test("nobody is told that a lock is held when the cluster cannot be asked", async (t) => {
+t.test("a lock is not reported as held while the cluster is unreachable", async (t) => {
   const bench = new LockBench();
   const { claim } = claims(bench);
   await claim(FIRST);

@@ -152,7 +152,7 @@ t.test("a request id of an earlier, unknown try makes the next one harmless", as
 });
 
 t.test(
-  "what is acknowledged stops below a request whose outcome is unknown, until nobody can ask",
+  "acknowledgement stops below a request of unknown outcome until it can no longer be retried",
   async (t) => {
     const { world, nodes } = threeNodes();
     const client = world.client();
@@ -172,7 +172,7 @@ t.test(
   },
 );
 
-t.test("a deadline is the caller's patience and ten seconds ahead in cluster time", async (t) => {
+t.test("the deadline is the time-out plus ten seconds, in cluster time", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client({ timeoutMs: 2_000 });
   await world.resolve(client.put("a", "1"));
@@ -267,7 +267,7 @@ t.test(
   },
 );
 
-t.test("nobody at home: not applied, and the message says whom was asked", async (t) => {
+t.test("without any answer the outcome is not applied, and the message names the endpoints", async (t) => {
   const world = new World();
   const client = world.client({ endpoints: [{ host: "127.0.0.1", port: 1 }] });
   const { failure } = await world.resolve(failureOf(client.put("a", "1", { timeoutMs: 400 })));
@@ -387,7 +387,7 @@ t.test("a condition that does not hold says what stands there, also after a lost
   client.close();
 });
 
-t.test("what cannot be meant is refused without being sent", async (t) => {
+t.test("an invalid request is refused without being sent", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();
   for (const promise of [

@@ -26,7 +26,7 @@ t.test("a contender's key names its lease, and lies where contenders are looked 
   t.equal(Buffer.from(contenderKey(NAME, 255)).toString(), "job/00000000000000ff");
 });
 
-t.test("a key that looks like one but belongs to another lease, or to none, is none", async (t) => {
+t.test("a key with another lease, or with none, is not a contender", async (t) => {
   const key = contenderKey(NAME, 255);
   t.equal(contenderOf(NAME, item(key, 254, 5)), undefined);
   t.equal(contenderOf(NAME, item(key, 0, 5)), undefined);
@@ -34,7 +34,7 @@ t.test("a key that looks like one but belongs to another lease, or to none, is n
   t.equal(contenderOf(NAME, item(lockName("job/00000000000000FF"), 255, 5)), undefined);
 });
 
-t.test("who made the key first goes first, whatever the numbers of the leases", async (t) => {
+t.test("the oldest key goes first, whatever the lease ids", async (t) => {
   const items = [item(contenderKey(NAME, 3), 3, 9), item(contenderKey(NAME, 7), 7, 8)];
   const found = items.flatMap((one) => contenderOf(NAME, one) ?? []);
   t.strictSame(

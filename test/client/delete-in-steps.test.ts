@@ -6,7 +6,7 @@ import type { OperationOf } from "../../src/kv/command.ts";
 
 const REQUEST_ID = { client: new Uint8Array(16), sequence: 1, deadlineMs: 1 };
 
-/** A store with so many keys, of which a step takes 300 ms. */
+/** A store with `keys` keys, in which each step takes 300 ms. */
 function store(keys: number, failsAt = Number.POSITIVE_INFINITY) {
   const asked: { operation: OperationOf<"delete-range">; options: ChangeOptions }[] = [];
   let nowMs = 0;
@@ -37,7 +37,7 @@ const errorOf = (promise: Promise<unknown>): Promise<unknown> =>
 
 const extents = ({ asked }: ReturnType<typeof store>) => asked.map(({ operation }) => operation.extent);
 
-t.test("a large range goes in steps of 10,000, within one patience", async (t) => {
+t.test("a large range is deleted in steps of 10,000, within one time-out", async (t) => {
   const large = store(25_000);
   t.same(await large.run({ prefix: "a" }), { count: 25_000, revision: 3, more: false, servedBy: "n1" });
   t.same(

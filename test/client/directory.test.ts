@@ -7,7 +7,7 @@ const B = { host: "127.0.0.1", port: 2 };
 const LEADER = { kind: "leader" } as const;
 const link = 1 as LinkId;
 
-t.test("what needs the leader goes straight to it", async (t) => {
+t.test("requests for the leader go straight to it", async (t) => {
   const directory = new Directory([A, B]);
   const [a, b] = [directory.add(A), directory.add(B)];
   a.phase = { kind: "up", link };
@@ -47,7 +47,7 @@ t.test("replicas take turns, and the one that just failed is the last resort", a
   t.match(directory.choose({ kind: "replica" }, a, 0), { kind: "send", node: a });
 });
 
-t.test("a node that went silent is left alone for a while", async (t) => {
+t.test("a silent node is avoided for a while", async (t) => {
   const directory = new Directory([A]);
   directory.add(A).phase = { kind: "closed", notBeforeMs: 500 };
   t.match(directory.choose({ kind: "replica" }, undefined, 499), { kind: "wait" });
@@ -55,7 +55,7 @@ t.test("a node that went silent is left alone for a while", async (t) => {
   t.match(directory.choose({ kind: "node", address: A }, undefined, 499), { kind: "wait" });
 });
 
-t.test("a client that keeps to its endpoints asks nobody else, whoever leads", async (t) => {
+t.test("a client restricted to its endpoints contacts no other node, even the leader", async (t) => {
   const directory = new Directory([A], true);
   const [a, b] = [directory.add(A), directory.add(B)];
   directory.leader = b;

@@ -12,7 +12,7 @@ t.test("an endpoint survives being printed and typed", async (t) => {
   t.same(parseEndpoint("localhost"), { host: "localhost", port: 7400 });
 });
 
-t.test("what is no endpoint is refused", async (t) => {
+t.test("an invalid endpoint is refused", async (t) => {
   for (const text of ["", ":", "a:0", "a:65536", "a:b", "::1", "a b:1", "[x]:1"]) {
     t.equal(parseEndpoint(text), undefined, text);
   }

@@ -3,7 +3,7 @@ import { type Failure, KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
 import { threeNodes, type World } from "./world.ts";
 
-/** A client, the fence of a lock that it made by hand, and what becomes of its requests. */
+/** A client, the fence of a hand-made lock, and the outcomes of its requests. */
 async function fencedWorld(): Promise<{
   readonly client: Client;
   readonly fence: { readonly key: string; readonly token: number };
@@ -93,7 +93,7 @@ t.test("conditions hold beside a fence, and say what they say without one", asyn
   client.close();
 });
 
-t.test("what is no fence is refused", async (t) => {
+t.test("an invalid fence is refused", async (t) => {
   const { client, fence, refusal } = await fencedWorld();
   const bad = { code: "bad_request" };
   t.match(await refusal(client.put("a", "1", { fence: { key: "lock/1", token: 0 } })), bad);

@@ -17,7 +17,7 @@ t.test("each attempt asks with the token of its own moment", async (t) => {
   t.strictSame(bounded(TOKEN), { level: "stale", maxStalenessMs: 0 });
 });
 
-t.test("what cannot be meant is refused before it is sent", async (t) => {
+t.test("invalid options are refused before anything is sent", async (t) => {
   const bad: readonly [ReadOptions, RegExp][] = [
     [{ maxStalenessMs: 5 }, /maxStalenessMs goes with consistency stale, not with linearizable/],
     [{ consistency: "stale", maxStalenessMs: -1 }, /maxStalenessMs is -1/],

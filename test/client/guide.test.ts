@@ -27,7 +27,7 @@ function examples(): readonly { readonly heading: string; readonly code: string 
 
 type Example = (client: Client, openClient: () => Client, ...names: unknown[]) => Promise<void>;
 
-/** The example as a function; what it imports is handed to it. */
+/** The example as a function that takes its imports as arguments. */
 function compiled(code: string): Example {
   const body = code.replace(/^import .*$/gm, "");
   const inner = `return (async () => {${body}})();`;

@@ -55,7 +55,7 @@ t.test(
   },
 );
 
-t.test("a lease of a month is kept alive by requests of ordinary patience", async (t) => {
+t.test("keep-alives of a month-long lease have an ordinary time-out", async (t) => {
   const { held, asked, runTo } = world(30 * 24 * 3_600_000);
   await runTo(10 * 24 * 3_600_000);
   t.equal(asked[0]?.timeoutMs, 60_000, "the cluster refuses a deadline that is far ahead");

@@ -70,7 +70,7 @@ t.test("a limited client does what its principal may, and sends nothing else", a
   whole.close();
 });
 
-t.test("whoever may touch some keys alone has leases of its own, and finds no others", async (t) => {
+t.test("a client limited to a prefix sees only its own leases", async (t) => {
   const { world } = threeNodes();
   const whole = world.client();
   const web = whole.limitedTo(WEB);

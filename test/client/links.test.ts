@@ -55,7 +55,7 @@ t.test("a node that is only to answer some day is probed rarely, and missed all 
   client.close();
 });
 
-t.test("a pause of this very process is nobody's silence", async (t) => {
+t.test("a pause of this process does not count as a node's silence", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();
   await world.resolve(client.put("a", "1"));

@@ -13,7 +13,7 @@ interface Stored {
   readonly modRevision?: number;
 }
 
-/** A store of keys of leases that does what it is told, and time that moves when told. */
+/** A fake store of leased keys, with a manual clock. */
 export class LockBench {
   readonly stored = new Map<string, Stored>();
   /** How often each watcher was woken: the keys that were watched. */
@@ -89,7 +89,7 @@ export class LockBench {
     };
   }
 
-  /** A lease ends: by its time, or because somebody says so. */
+  /** Ends a lease, as an expiry or a revocation would. */
   end(leaseId: number): void {
     this.revision += 1;
     for (const [id, { leaseId: owner }] of this.stored) {

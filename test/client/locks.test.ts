@@ -14,7 +14,7 @@ async function failureOf(promise: Promise<unknown>): Promise<string> {
   return error instanceof KvdError ? error.failure.code : String(error);
 }
 
-/** Ten who want the same lock, and who got it, in order. */
+/** Ten contenders for one lock, and the order in which they got it. */
 async function crowd(bench: LockBench): Promise<{ readonly order: number[]; readonly got: Lock[] }> {
   const order: number[] = [];
   const got: Lock[] = [];
@@ -48,7 +48,7 @@ t.test("the lock goes round in the order in which it was asked for, and the toke
   t.equal(bench.stored.size, 0);
 });
 
-t.test("a release wakes the next one alone", async (t) => {
+t.test("a release wakes only the next waiter", async (t) => {
   const bench = new LockBench();
   const { got } = await crowd(bench);
   const [own, ...others] = bench.watched;
@@ -84,7 +84,7 @@ t.test("when one who waits gives up, the one behind waits for the one before", a
   t.equal(third?.isHeld, true);
 });
 
-t.test("who cannot wait is told at once, and stands in nobody's way", async (t) => {
+t.test("a caller that cannot wait fails at once, and blocks no other", async (t) => {
   const bench = new LockBench();
   const first = await bench.locks().tryLock("job");
   t.equal(first?.isHeld, true);
@@ -97,7 +97,7 @@ t.test("who cannot wait is told at once, and stands in nobody's way", async (t) 
   t.equal(bench.stored.size, 1);
 });
 
-t.test("a place that was given up is not kept alive, though nobody can be told", async (t) => {
+t.test("an abandoned place is not kept alive, even while the cluster is unreachable", async (t) => {
   const bench = new LockBench();
   const first = await bench.locks().lock("job", { ttlMs: 600_000 });
   const late = failureOf(bench.locks().lock("job", { timeoutMs: 500 }));
@@ -144,24 +144,21 @@ t.test("a lock whose key is taken away is lost at once", async (t) => {
   await lock.release();
 });
 
-t.test(
-  "a lock that nobody confirms in its time is lost, and its end is no news after a release",
-  async (t) => {
-    const bench = new LockBench();
-    const lost = await bench.locks().lock("job", { ttlMs: 1_000 });
-    const other = await bench.locks().lock("other", { ttlMs: 1_000 });
-    await other.release();
-    bench.refusal = HERE;
-    await bench.run(979);
-    t.equal(lost.isHeld, true);
-    await bench.run(1);
-    t.equal(lost.isHeld, false);
-    t.equal(lost.lost.aborted, true);
-    t.equal(other.lost.aborted, false);
-  },
-);
+t.test("an unconfirmed lock is lost in time, but no loss is reported after a release", async (t) => {
+  const bench = new LockBench();
+  const lost = await bench.locks().lock("job", { ttlMs: 1_000 });
+  const other = await bench.locks().lock("other", { ttlMs: 1_000 });
+  await other.release();
+  bench.refusal = HERE;
+  await bench.run(979);
+  t.equal(lost.isHeld, true);
+  await bench.run(1);
+  t.equal(lost.isHeld, false);
+  t.equal(lost.lost.aborted, true);
+  t.equal(other.lost.aborted, false);
+});
 
-t.test("one who waits keeps its place while nobody leads, and asks on", async (t) => {
+t.test("a waiter keeps its place and retries while there is no leader", async (t) => {
   const bench = new LockBench();
   const first = await bench.locks().lock("job", { ttlMs: 60_000 });
   let second: Lock | undefined;
@@ -201,7 +198,7 @@ t.test("a place that was lost with its lease is taken again at the end of the qu
   t.equal(second?.leaseId, 3);
 });
 
-t.test("what cannot be entered is refused, and a name is needed", async (t) => {
+t.test("an invalid lock request is refused, and a name is required", async (t) => {
   const bench = new LockBench();
   t.equal(await failureOf(bench.locks().lock("")), "bad_request");
   bench.refusal = HERE;

@@ -11,7 +11,7 @@ type Unchecked = {
 
 type Calls = readonly (readonly [() => Promise<unknown>, RegExp])[];
 
-/** What would be read as something else than was meant, or end in an error that is no KvdError. */
+/** Calls that would otherwise be misread, or throw something other than a KvdError. */
 function unfit(client: Unchecked): Calls {
   const either = /prefix excludes start and end; name one range/;
   const one = /names one of exists, value, version, revision, createRevision; this names/;
@@ -154,8 +154,8 @@ function first(client: Unchecked, name: "scan" | "pages", options: unknown): Pro
   return (client as unknown as Pick<Client, "scan" | "pages">)[name](options as never).next();
 }
 
-t.test("what the compiler would not let pass is refused before anything is sent", async (t) => {
-  // Nobody moves this world on: whatever was sent would never be answered.
+t.test("ill-typed arguments are refused before anything is sent", async (t) => {
+  // This world never runs, so a request that was sent would hang.
   const { world } = threeNodes();
   const client = world.client();
   const unchecked = client as unknown as Unchecked;

@@ -24,7 +24,7 @@ t.test("compares are = unless they say otherwise", async (t) => {
   for (const version of [-1, 0.5]) t.throws(() => txnOperation({ if: [{ key, version }] }), /whole number/);
 });
 
-t.test("both lists keep their order, and what is left out is empty", async (t) => {
+t.test("both lists keep their order, and an omitted one is empty", async (t) => {
   const made = txnOperation({
     do: [{ put: "k", value: "v", previous: true }, { delete: "k" }, { get: "k" }],
     else: [

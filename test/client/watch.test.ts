@@ -102,7 +102,7 @@ t.test("events come in order, the last of each revision marked, page after page"
   t.match(await next, { value: { revision: 6, endsRevision: true } });
 });
 
-t.test("progress is told to those that want it", async (t) => {
+t.test("progress is reported only on request", async (t) => {
   const { watch, asked } = begin({ progress: true });
   asked[0]?.answer(4);
   const events = watch[Symbol.asyncIterator]();
@@ -130,7 +130,7 @@ t.test("once begun it asks again whatever it is refused with that may pass", asy
   t.match(await next, { value: { revision: 4 } });
 });
 
-t.test("what cannot pass is thrown, and so is a failure to begin", async (t) => {
+t.test("permanent errors and a failure to start are thrown", async (t) => {
   const lost = begin({ from: 3 });
   lost.asked[0]?.answer(4, ["a", 3]);
   const events = lost.watch[Symbol.asyncIterator]();
@@ -175,7 +175,7 @@ t.test("closing ends the iteration, whether it waits, has yet to begin, or is in
   t.equal(left.ended(), 1, "leaving the iteration closes it");
 });
 
-t.test("one that was made to fail throws, so that nobody takes it for the end", async (t) => {
+t.test("a failed watch throws instead of ending normally", async (t) => {
   const { watch, asked } = begin();
   asked[0]?.answer(4);
   const next = watch[Symbol.asyncIterator]().next();

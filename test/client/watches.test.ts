@@ -3,7 +3,7 @@ import type { WatchEvent } from "../../src/client/replies.ts";
 import { Watches } from "../../src/client/watches.ts";
 import { threeNodes } from "./world.ts";
 
-/** What a watch tells, gathered as it comes; a page after the other is read as long as `isReading`. */
+/** Collects the events of a watch while `isReading`. */
 function gather(events: AsyncIterable<WatchEvent>) {
   const told: string[] = [];
   const gathered = { told, end: "open" as string };
@@ -66,7 +66,7 @@ t.test("a whole cluster that is away for a while is waited for", async (t) => {
   client.close();
 });
 
-t.test("nobody who cannot be reached is waited for at the beginning", async (t) => {
+t.test("a watch does not wait for unreachable nodes when it starts", async (t) => {
   const { world, nodes } = threeNodes();
   for (const node of nodes) node.isFrozen = true;
   const client = world.client();
@@ -142,7 +142,7 @@ t.test("an aborted watch ends quietly, an aborted signal begins none", async (t)
   client.close();
 });
 
-t.test("options that cannot be meant are refused at once", async (t) => {
+t.test("invalid options are refused at once", async (t) => {
   const { world } = threeNodes();
   const client = world.client();
   t.throws(() => client.watch({ from: 0 }), { failure: { code: "bad_request" } } as never);
@@ -153,7 +153,7 @@ t.test("options that cannot be meant are refused at once", async (t) => {
   client.close();
 });
 
-t.test("a watch that is given up waits at no node, and leaves the link and the others alone", async (t) => {
+t.test("a closed watch waits at no node, and affects neither the link nor other watches", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();
   const waiting = () => nodes.reduce((count, node) => count + node.watchCount, 0);

@@ -165,7 +165,7 @@ export class World implements Clock, Timers, Random {
     return promise;
   }
 
-  /** Everybody stands still for `ms`: what is due meanwhile happens late. */
+  /** Pauses all processes for `ms`, so that timers fire late. */
   stall(ms: number): void {
     this.#nowMs += ms;
   }
@@ -202,7 +202,7 @@ export class World implements Clock, Timers, Random {
   }
 }
 
-/** What a node does with a request instead of answering it as it should. */
+/** Replaces a node's normal handling of a request. */
 export type Intercept = (request: Request) => ReplyBody | "drop" | "execute-and-drop" | undefined;
 
 /** A node of a cluster that needs no protocol: all of them work on the world's one store. */
@@ -237,7 +237,7 @@ export class FakeNode {
     });
   }
 
-  /** Comes back as a new process: what the old one knew of its links is gone. */
+  /** Restarts as a new process, without the old links. */
   restart(): void {
     this.isFrozen = false;
     this.#watches = this.#openWatches();

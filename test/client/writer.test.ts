@@ -76,7 +76,7 @@ t.test(
 );
 
 // Nodes refuse a deadline with a fraction as malformed.
-t.test("a deadline is a whole number, whatever is left of the caller's patience", async (t) => {
+t.test("a deadline is an integer, whatever remains of the time-out", async (t) => {
   const { writer } = writerAt(1_000);
   const request = writer.request(writer.begin(PUT, 499.25, {}), 1, 100);
   if (request.kind !== "mutate") throw new Error("not a change");

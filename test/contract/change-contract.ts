@@ -21,7 +21,7 @@ import type { MakeStorage } from "./storage-under-test.ts";
 /** The most that a slice takes away which adds nothing. */
 const TRIMMED_MAX = 1024;
 
-/** What the state of every storage promises about the changes of keys. */
+/** The contract of every storage for the changes of keys. */
 export function changeContract(t: Test, make: MakeStorage): void {
   t.test("changes are there from any revision on, in order, after a restart, too", async (t) => {
     const subject = await make(t);
@@ -81,7 +81,7 @@ export function changeContract(t: Test, make: MakeStorage): void {
     await subject.dispose();
   });
 
-  t.test("what is forgotten goes little by little, with its tombstones and no younger ones", async (t) => {
+  t.test("compacted changes are removed gradually, with their tombstones but no newer ones", async (t) => {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 20);

@@ -27,7 +27,7 @@ import {
 } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
 
-/** What every storage promises of snapshots. */
+/** The contract of every storage for snapshots. */
 export function snapshotContract(t: Test, make: MakeStorage): void {
   t.test("a snapshot taken while the state changes is the state at its watermark", async (t) => {
     const source = await make(t);
@@ -91,47 +91,44 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await source.dispose();
   });
 
-  t.test(
-    "what was received counts after a restart, and nothing is installed that was not named",
-    async (t) => {
-      const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
-      t.ok(manifest.chunks > 3);
-      const target = await make(t);
-      const first = await target.open();
-      const snapshots = first.snapshots(GROUP_ZERO);
-      const parsed = snapshots.manifestOf(manifest.encoded);
-      t.same(plain(parsed), plain(manifest));
-      const receiver = snapshots.receive(manifest);
-      await add(storage, receiver, 0);
-      await add(storage, receiver, 2);
-      t.equal(receiver.nextMissing(0), 1);
-      t.equal(receiver.nextMissing(2), 3);
-      await first.close();
+  t.test("received chunks survive a restart, and only a named state is installed", async (t) => {
+    const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
+    t.ok(manifest.chunks > 3);
+    const target = await make(t);
+    const first = await target.open();
+    const snapshots = first.snapshots(GROUP_ZERO);
+    const parsed = snapshots.manifestOf(manifest.encoded);
+    t.same(plain(parsed), plain(manifest));
+    const receiver = snapshots.receive(manifest);
+    await add(storage, receiver, 0);
+    await add(storage, receiver, 2);
+    t.equal(receiver.nextMissing(0), 1);
+    t.equal(receiver.nextMissing(2), 3);
+    await first.close();
 
-      const second = await target.open();
-      const { receiving } = second.snapshots(GROUP_ZERO);
-      if (receiving === undefined) throw new Error("nothing is being received");
-      t.same(plain(receiving.manifest), plain(manifest));
-      t.equal(receiving.nextMissing(0), 1);
-      t.equal(second.snapshots(GROUP_ZERO).receive(manifest), receiving, "the same one goes on");
-      await addAll(storage, receiving);
-      const built = await new Promise((resolve) => receiving.build(resolve));
-      t.match(built, { kind: "built" });
-      await second.close();
+    const second = await target.open();
+    const { receiving } = second.snapshots(GROUP_ZERO);
+    if (receiving === undefined) throw new Error("nothing is being received");
+    t.same(plain(receiving.manifest), plain(manifest));
+    t.equal(receiving.nextMissing(0), 1);
+    t.equal(second.snapshots(GROUP_ZERO).receive(manifest), receiving, "the same one goes on");
+    await addAll(storage, receiving);
+    const built = await new Promise((resolve) => receiving.build(resolve));
+    t.match(built, { kind: "built" });
+    await second.close();
 
-      const third = await target.open();
-      t.equal(third.state(GROUP_ZERO).recovered.watermark, 1, "nothing was installed");
-      await installFrom(storage, third, manifest);
-      t.equal(third.state(GROUP_ZERO).recovered.watermark, 50);
-      t.equal(third.snapshots(GROUP_ZERO).receiving, undefined);
-      await third.close();
-      await target.dispose();
-      await storage.close();
-      await source.dispose();
-    },
-  );
+    const third = await target.open();
+    t.equal(third.state(GROUP_ZERO).recovered.watermark, 1, "nothing was installed");
+    await installFrom(storage, third, manifest);
+    t.equal(third.state(GROUP_ZERO).recovered.watermark, 50);
+    t.equal(third.snapshots(GROUP_ZERO).receiving, undefined);
+    await third.close();
+    await target.dispose();
+    await storage.close();
+    await source.dispose();
+  });
 
-  t.test("what is not the chunk is not taken, and another manifest begins anew", async (t) => {
+  t.test("a wrong chunk is refused, and another manifest restarts the transfer", async (t) => {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     const target = await make(t);
     const copy = await target.open();

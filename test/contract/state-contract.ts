@@ -22,9 +22,9 @@ import {
 } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
 
-/** What the state of every storage promises. */
+/** The contract of every storage for the state. */
 export function stateContract(t: Test, make: MakeStorage): void {
-  t.test("leases, and what ends keys, are there again after a restart, in order", async (t) => {
+  t.test("leases and expiries survive a restart, in order", async (t) => {
     const subject = await make(t);
     const storage = await subject.open();
     await learn(storage, 10);

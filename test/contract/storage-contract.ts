@@ -24,7 +24,7 @@ import {
 } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
 
-/** What every storage promises; `make` gives a fresh, initialised one. */
+/** The contract of every storage. `make` returns a new, initialised one. */
 export function storageContract(t: Test, make: MakeStorage): void {
   identityContract(t, make);
   logContract(t, make);
@@ -99,7 +99,7 @@ function identityContract(t: Test, make: MakeStorage): void {
 }
 
 function logContract(t: Test, make: MakeStorage): void {
-  t.test("what was written is recovered, entry by entry", async (t) => {
+  t.test("every written entry is recovered", async (t) => {
     const subject = await make(t);
     const first = await subject.open();
     const entries: LogEntry[] = [
@@ -199,7 +199,7 @@ function logContract(t: Test, make: MakeStorage): void {
     await subject.dispose();
   });
 
-  t.test("what breaks an invariant is refused at the call", async (t) => {
+  t.test("a write that breaks an invariant is refused at the call", async (t) => {
     // A refusal leaves a storage that must not be used any further, hence a fresh one for each.
     const broken = [promise(4), entryWrite(2, pattern(4), { round: 6 }), learned(3), truncate(2)];
     for (const one of broken) {

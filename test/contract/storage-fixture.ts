@@ -29,7 +29,7 @@ export const IDENTITY: FoundingIdentity = {
   },
 };
 
-/** What a test's storage says instead of ending the process. */
+/** Thrown in tests instead of ending the process. */
 export class FatalError extends Error {}
 
 export const fatal: Fatal = (reason, cause) => {

@@ -5,11 +5,11 @@ import type { Storage } from "../../src/storage/storage.ts";
 /** One kind of storage under test: a directory that can be opened again and again. */
 export interface StorageUnderTest {
   open(): Promise<Storage>;
-  /** Damages the slot's record while nobody has it open. */
+  /** Damages the slot's record while the storage is closed. */
   damage(group: GroupId, slot: Slot): Promise<void>;
-  /** Damages the state's row of a key while nobody has it open. */
+  /** Damages a key's row while the storage is closed. */
   damageKey(group: GroupId, key: Uint8Array): Promise<void>;
-  /** Damages a chunk of the snapshot while nobody has it open. */
+  /** Damages a chunk of the snapshot while the storage is closed. */
   damageChunk(group: GroupId, index: number): Promise<void>;
   /** Releases everything; also when a test failed half-way. */
   dispose(): Promise<void>;

@@ -5,7 +5,7 @@ import { type Host, indexOf, LossyWorld, numbered } from "../transport/lossy-wor
 
 const SEEDS = [1, 2, 3, 4, 5];
 
-/** What every transport promises to those who send and receive over it. */
+/** The contract of every transport. */
 export function transportContract(t: Test, open: TransportFactory): void {
   t.test("a handshake brings both sides up, each with the other's words", async (t) => {
     const world = new LossyWorld(1, open);
@@ -236,7 +236,7 @@ export function transportContract(t: Test, open: TransportFactory): void {
     t.equal(b.downs[0]?.reason, "silent");
   });
 
-  t.test("a process that stood still judges nobody before it has looked into its socket", async (t) => {
+  t.test("after a pause, a process reads its socket before it gives up on a peer", async (t) => {
     const world = new LossyWorld(1, open);
     const { a } = world.pair({ idleTimeoutMs: 3000 });
     world.nowMs += 60_000;

@@ -7,15 +7,12 @@ import { makeDirectories } from "../../src/dev/make-directories.ts";
 const dir = mkdtempSync(join(tmpdir(), "kvd-make-directories-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
-t.test(
-  "missing directories are made for their owner alone, one that is there is left as it is",
-  async (t) => {
-    const path = join(dir, "a", "b", "c");
-    makeDirectories(path);
-    makeDirectories(path);
-    for (const made of [join(dir, "a"), path]) t.equal(statSync(made).mode & 0o777, 0o700);
-  },
-);
+t.test("missing directories are created private, and existing ones are unchanged", async (t) => {
+  const path = join(dir, "a", "b", "c");
+  makeDirectories(path);
+  makeDirectories(path);
+  for (const made of [join(dir, "a"), path]) t.equal(statSync(made).mode & 0o777, 0o700);
+});
 
 t.test("a directory that cannot be made is an error on one line", async (t) => {
   const file = join(dir, "file");

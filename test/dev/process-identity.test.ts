@@ -3,7 +3,7 @@ import { once } from "node:events";
 import t from "tap";
 import { identify, signalProcess, stateOf } from "../../src/dev/process-identity.ts";
 
-t.test("a process is told apart from a later one with its pid, which is never signalled", async (t) => {
+t.test("a later process with the same pid is recognised, and never signalled", async (t) => {
   const child = spawn("sleep", ["60"]);
   t.teardown(() => child.kill("SIGKILL"));
   await once(child, "spawn");

@@ -76,7 +76,7 @@ t.test("a client that is admitted reaches each node, and is answered, by the rel
   t.same(await answerTo(other, "two"), { text: "two again", from: door });
 });
 
-t.test("of what passes, as large a share is lost as was asked for", async (t) => {
+t.test("the relay drops the requested share of datagrams", async (t) => {
   const relay = await UdpRelay.open(["a", "b"]);
   t.teardown(() => relay.close());
   const [a, b] = (await Promise.all([1, 2].map(() => openUdpNetwork({ host: "127.0.0.1", port: 0 })))) as [

@@ -304,7 +304,7 @@ export class Bench {
     return Promise.all(this.#members.map(({ name }) => this.status(name)));
   }
 
-  /** Finds what differs between the running nodes while nobody writes, or differs from what was written. */
+  /** Compares the idle running nodes with each other and with the writes. Returns a difference, if any. */
   async #difference(): Promise<string | undefined> {
     const running = this.#members.filter(({ daemon }) => daemon?.isRunning === true);
     let all: NodeStatus[] = [];

@@ -37,7 +37,7 @@ export class Load {
       this.#counters.set(`count/${index}`, { acknowledged: 0, tried: 0 });
   }
 
-  /** A key that was written once, and what it holds. */
+  /** A key that was written once, and its value. */
   pick(random: SeededRandom): readonly [key: string, value: string] {
     return random.pick([...this.#base]);
   }

@@ -15,7 +15,7 @@ import { deps, FatalError, plain } from "../contract/storage-fixture.ts";
  */
 interface Content {
   readonly log: string;
-  /** By slot. */
+  /** Indexed by slot. */
   readonly entries: readonly string[];
   /** Undefined when another state, or none, has taken its place. */
   readonly state: string | undefined;

@@ -42,7 +42,7 @@ function onlyDirectory(): string {
   return join(TEMPORARY, name ?? "");
 }
 
-t.test("an interrupted real scenario leaves nothing behind, however often it is told", async (t) => {
+t.test("an interrupted real scenario leaves nothing behind, even after repeated signals", async (t) => {
   const { child, exit } = startReal("start -n node-1\nwait -t 60\n", "pipe");
   await untilSaid(child, "start node-1");
   t.match(readFileSync(join(onlyDirectory(), "node-1.log"), "utf8"), /started/, "the node ran");

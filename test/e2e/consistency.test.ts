@@ -17,7 +17,7 @@ async function read(client: Client, options: ReadOptions): Promise<string | GetR
   return asked.catch((error: KvdError) => error.failure.code);
 }
 
-/** The node that goes on alone when all others are paused: the leader itself, or a follower. */
+/** The node that keeps running while all others are paused. */
 async function loneNode(cluster: DevCluster, which: "leader" | "follower"): Promise<string> {
   const leader = await servingLeader(cluster);
   const lone = cluster.list().find(({ id }) => (id === leader) === (which === "leader"));

@@ -65,7 +65,7 @@ t.test(
 );
 
 t.test(
-  "who shows no key, or not the present one, is told what is wrong and what to do",
+  "a client with a missing or outdated key gets the cause and advice",
   { timeout: 300_000 },
   async (t) => {
     t.match(await kvcli("get a"), { status: 5, stderr: /takes encrypted links only: .*--key-file/ });

@@ -26,7 +26,7 @@ async function makeAnew(cluster: DevCluster, name: string): Promise<void> {
 }
 
 t.test(
-  "two of three that were wiped serve nothing while the third is down, and what that one kept is served again",
+  "two wiped members serve nothing while the third is down, and its data is served again",
   { timeout: 600_000 },
   async (t) => {
     await withDirectory(async (directory) => {

@@ -58,7 +58,7 @@ t.test(
 );
 
 t.test(
-  "what a command leaves running is ended, or left when that is wanted",
+  "processes that a command leaves behind are ended, or kept on request",
   { timeout: 300_000 },
   async (t) => {
     await withSharedCluster(async (cluster) => {

@@ -111,7 +111,7 @@ const HOSTILE: Readonly<Record<string, readonly [sent: string, status: number, s
   "a TLS client": ["\x16\x03\x01\x00\x05\x01\x00\x00\x01\x00", 400, /not a valid HTTP request/],
 };
 
-/** Clients that are slow or silent, and what they may cost a node at most. */
+/** The number of slow or silent clients, and the bounds on their cost. */
 const SLOW_CLIENTS = 300;
 const IDLE_CLIENTS = 500;
 const RISE_KIB_MAX = 96 * 1024;
@@ -134,7 +134,7 @@ function open(url: string, sent: string): Promise<Socket> {
 }
 
 t.test(
-  "what cannot be meant gets its status and a line that helps, and the node serves on",
+  "a malformed request gets its status and a helpful message, and the node keeps serving",
   { timeout: 300_000 },
   async (t) => {
     await withCluster(async (cluster, client) => {

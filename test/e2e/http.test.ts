@@ -5,7 +5,7 @@ import { withCluster } from "./with-cluster.ts";
 
 const HAS_CURL = spawnSync("curl", ["--version"]).status === 0;
 
-/** What `curl -s ARGS` prints, and the status as its last line. */
+/** Runs `curl -s ARGS`, and returns its output and the HTTP status. */
 function curl(...args: readonly string[]): Promise<{ readonly status: number; readonly body: string }> {
   return new Promise((resolve, reject) => {
     const all = ["-s", "--max-time", "60", "-w", "\n%{http_code}", ...args];

@@ -18,7 +18,7 @@ const MIB = 1024 * 1024;
 const DESCRIPTORS_MORE_MAX = 2;
 
 t.test(
-  "a watcher that does not read costs its node nothing, and is told each change once when it does",
+  "a stalled watcher costs its node bounded memory, and later gets each change once",
   { timeout: 300_000 },
   async (t) => {
     const { env } = process;

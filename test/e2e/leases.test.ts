@@ -13,8 +13,8 @@ const LATE_MS_MAX = 30_000;
 const PATIENCE_MS = 30_000;
 
 /**
- * What happens to the leader while a lease lasts. `return`: it was paused before the lease was granted, comes back
- * with its own idea of the time, and its successor, which granted the lease, is killed.
+ * Faults of the leader during a lease. `return`: it was paused before the grant and resumes with its own idea of the
+ * time, while its successor, which granted the lease, is killed.
  */
 const FAULTS = ["none", "pause", "kill", "return"] as const;
 

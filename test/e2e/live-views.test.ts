@@ -40,7 +40,7 @@ t.test("live views on a terminal", { skip, timeout: 300_000 }, async (t) => {
       });
 
       await t.test(
-        "top shows what clients do, sorts, explains itself, and looks as often as it is told",
+        "top shows the load, sorts, explains its columns, and samples as often as requested",
         async (t) => {
           let isOver = false;
           const load = (async () => {

@@ -22,7 +22,7 @@ async function whenLock(
 }
 
 t.test(
-  "what holds a lock, or waits for one, lets go when it is told to end",
+  "a signal makes a holder release the lock, and a waiter leave the queue",
   { timeout: 300_000 },
   async (t) => {
     await withSharedCluster(async (cluster, client) => {

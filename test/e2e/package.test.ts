@@ -38,7 +38,7 @@ function emptyMaps(folder: string): readonly string[] {
   });
 }
 
-t.test("what npm packs works in an empty folder, without a registry", { timeout: 600_000 }, async (t) => {
+t.test("the npm package works in an empty folder, without a registry", { timeout: 600_000 }, async (t) => {
   await withDirectory(async (folder) => {
     const inherited = Object.entries(process.env).filter(
       ([name]) => !/^(?:npm_|KVD_|TAP|NODE_OPTIONS)/i.test(name),

@@ -25,7 +25,7 @@ export function runProgram(
   return endOf(child).finally(() => clearTimeout(timer));
 }
 
-/** How a program that was just started ends, and what it has said by then. */
+/** Waits for a program that was just started, and returns its status and output. */
 export function endOf(child: ChildProcessByStdio<null, Readable, Readable>): Promise<Ended> {
   let stdout = "";
   let stderr = "";

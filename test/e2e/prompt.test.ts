@@ -69,7 +69,7 @@ t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) =
       t.match(await enter(""), /green/);
     });
 
-    await t.test("what may follow is shown in grey, and wiped away", async (t) => {
+    await t.test("hints are shown in grey, and erased", async (t) => {
       terminal.type("put ");
       await terminal.until(/<key> <value>$/);
       t.match(terminal.raw, "\x1b[90m<key> <value>\x1b[39m");
@@ -143,7 +143,7 @@ t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) =
       },
     );
 
-    await t.test("what was typed is remembered, for its owner alone, and found by Ctrl-R", async (t) => {
+    await t.test("the history is saved in a private file, and Ctrl-R searches it", async (t) => {
       t.equal(statSync(historyFile).mode & 0o777, 0o600);
       t.match(readFileSync(historyFile, "utf8"), /^put app\/colour "dark\\tgreen"\nget app\/colour\n/);
       terminal.type("t app/c\x12");
@@ -178,7 +178,7 @@ t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) =
       );
     });
 
-    await t.test("what is pasted into the middle of a line stays there, tabs included", async (t) => {
+    await t.test("text pasted into the middle of a line stays there, tabs included", async (t) => {
       await enter("put pasted ' 12'\x1b[D\x1b[Da\tb\x1b[D\x1b[Dx");
       t.match(await enter("get pasted"), /" 1ax\\tb2"/);
     });

@@ -2,8 +2,8 @@ import type { ChildProcess } from "node:child_process";
 import { spawn, spawnSync } from "node:child_process";
 
 /**
- * Runs its arguments in a new pseudo-terminal of 30 rows and 100 columns, between its own stdin and stdout. What a test
- * runner has put into the environment stays behind: it loads into every process what ends it at a SIGINT.
+ * Runs its arguments in a new pseudo-terminal of 30 rows and 100 columns, between its own stdin and stdout. The test
+ * runner's variables are removed, because they preload code that exits on SIGINT.
  */
 const BRIDGE = `
 import fcntl, os, pty, select, struct, sys, termios

@@ -19,7 +19,7 @@ async function kvadm(...argv: string[]) {
   return { status, stdout: terminal.stdout, stderr: terminal.stderr };
 }
 
-/** Counts up in a key for each writer; what was acknowledged and what was only asked for, by writer. */
+/** Counts up one key for each writer, and records its acknowledged and its attempted values. */
 class Load {
   readonly acknowledged = new Map<number, number>();
   readonly asked = new Map<number, number>();

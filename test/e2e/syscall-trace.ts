@@ -23,10 +23,7 @@ export const STRACE_ARGUMENTS: readonly string[] = [
 /** An LMDB meta write is the end of a page's head; data pages are written whole. */
 const META_BYTES_MAX = 200;
 
-/**
- * The calls in order: what was received and reached the disk at the moment when the call returned, what was
- * sent at the moment when it was made.
- */
+/** The calls in order. Receives and disk writes count when the call returns, sends when it starts. */
 export function parseTrace(text: string): readonly TracedCall[] {
   const begun = new Map<string, string>();
   const calls: TracedCall[] = [];

@@ -1,7 +1,7 @@
 import t from "tap";
 import { Ledger } from "./ledger.ts";
 
-t.test("what was acknowledged is expected, and nothing else", async (t) => {
+t.test("exactly the acknowledged changes are expected", async (t) => {
   const ledger = new Ledger();
   t.equal(ledger.contradiction("a", undefined), undefined);
   ledger.put("a", "1");
@@ -13,7 +13,7 @@ t.test("what was acknowledged is expected, and nothing else", async (t) => {
   t.equal(ledger.changes, 3);
 });
 
-t.test("a lost put, one executed twice, and a key that came back are told", async (t) => {
+t.test("a lost put, a put executed twice, and a revived key are reported", async (t) => {
   const ledger = new Ledger();
   ledger.put("a", "1");
   ledger.put("a", "2");
@@ -24,7 +24,7 @@ t.test("a lost put, one executed twice, and a key that came back are told", asyn
   t.match(ledger.contradiction("a", { tag: "2", version: 2 }), /was deleted/);
 });
 
-t.test("of a key whose last change has an unknown outcome nothing is expected", async (t) => {
+t.test("a key is not checked if its last change has an unknown outcome", async (t) => {
   const ledger = new Ledger();
   ledger.put("a", "1");
   ledger.doubt("a");

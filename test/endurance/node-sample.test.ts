@@ -7,7 +7,7 @@ t.test("figures are found by their whole name", async (t) => {
   t.ok(Number.isNaN(metricIn(text, "kvd_key")));
 });
 
-t.test("memory is told in bytes", async (t) => {
+t.test("memory is reported in bytes", async (t) => {
   const status = "Name:\tnode\nVmRSS:\t  1024 kB\nRssAnon:\t      10 kB\n";
   t.equal(statusBytes(status, "VmRSS"), 2 ** 20);
   t.equal(statusBytes(status, "RssAnon"), 10_240);

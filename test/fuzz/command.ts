@@ -10,7 +10,7 @@ same inputs.
 
 Exit codes: 0 clean, 1 something was thrown or kept, 2 usage.`;
 
-/** What may be used more at the end than when it had begun: buffers of fixed size fill up first. */
+/** The allowed growth of memory, as fixed-size buffers fill up. */
 const GROWTH_BYTES_MAX = 64 * 1024 * 1024;
 
 function heldBytes(): number {

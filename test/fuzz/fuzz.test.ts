@@ -11,7 +11,7 @@ t.test("nothing that reads bytes from outside throws over damaged ones, and each
   }
 });
 
-t.test("what is thrown is reported with what repeats it", async (t) => {
+t.test("an exception is reported with the means to reproduce it", async (t) => {
   const run = (): boolean => {
     throw new Error("planted");
   };

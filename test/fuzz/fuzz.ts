@@ -3,7 +3,7 @@ import { mutated, seeded } from "../wire/hostile-bytes.ts";
 import type { Target } from "./targets.ts";
 
 export interface FuzzResult {
-  /** By the target's name: inputs that it took, and all that it was given. */
+  /** The numbers of accepted and of all inputs for each target. */
   readonly taken: ReadonlyMap<string, readonly [taken: number, given: number]>;
   /** The first input over which something was thrown, with what is needed to repeat it. */
   readonly failure: string | undefined;

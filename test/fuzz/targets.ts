@@ -60,7 +60,7 @@ function endpointTarget(security: "plain" | "encrypted"): Target {
       count++;
       // Half of them with a right checksum, so that what is behind it is tried, too.
       if (count % 2 === 0 && input.length >= 28) checksum.seal(input, input.length - 16);
-      // What a plain link's peer may say is frames' business: here it would end the link.
+      // The frame target covers a plain link's peer. Here its input would end the link.
       const isPeer = security === "encrypted" && count % 4 < 2;
       b.endpoint.receive(input, isPeer ? a.address : { host: "10.9.9.9", port: 9 }, world.nowMs);
       if (count % 100 === 0) world.run(1);
@@ -86,7 +86,7 @@ function lyingPeerTarget(): Target {
     a.endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
     const { length } = b.ups;
     if (!world.runUntil(() => b.ups.length > length, 5000)) throw new Error("no new link comes up");
-    // What the honest peer has sent meanwhile has lower numbers.
+    // The honest peer's packets have lower numbers.
     number = LYING_FROM;
     ({ link } = b);
     for (const host of [a, b]) host.forget();
@@ -112,7 +112,7 @@ function lyingPeerTarget(): Target {
   };
 }
 
-/** What stands in a packet once it is opened. */
+/** Fuzzes the payload of an opened packet. */
 function payloadTarget(): Target {
   const { samples } = recordedLink("plain");
   const checksum = new ChecksumProtection(new SystemCrypto());

@@ -42,7 +42,7 @@ function bench() {
   return { stored, world, authenticator, enter, ask, sweep: () => sweep() };
 }
 
-t.test("whoever has a principal's token is let in, with its rights", async (t) => {
+t.test("a valid token gets its principal's rights", async (t) => {
   const { enter, ask } = bench();
   const token = enter("ada");
   for (const scheme of ["Bearer", "bearer", "BEARER "])
@@ -52,7 +52,7 @@ t.test("whoever has a principal's token is let in, with its rights", async (t) =
     });
 });
 
-t.test("whoever has none, or one that is not good, is refused, and learns nothing by it", async (t) => {
+t.test("a missing or invalid token is refused without revealing anything", async (t) => {
   const { enter, ask, stored } = bench();
   const token = enter("ada");
   const [, secret = ""] = token.split(".");
@@ -100,59 +100,53 @@ t.test("the secret before a rotation is good for the grace, and not a millisecon
   t.match(await ask(`Bearer ${second}`), { kind: "admitted" });
 });
 
-t.test(
-  "a table that may be a second old is confirmed first, and a node that cannot lets nobody in",
-  async (t) => {
-    const { enter, ask, world } = bench();
-    const token = `Bearer ${enter("ada")}`;
-    await ask(token);
-    t.equal(world.confirmed, 0, "a fresh one is taken as it is");
-    world.ageMs = 500;
-    t.match(await ask(token), { kind: "admitted" });
-    t.equal(world.confirmed, 1, "one that grows old is renewed beside the request");
-    for (const old of [1001, undefined]) {
-      world.ageMs = old;
-      t.match(await Promise.all([ask(token), ask(token)]), [{ kind: "admitted" }, { kind: "admitted" }]);
-    }
-    t.equal(world.confirmed, 3, "one question serves all who wait");
-    world.reachable = false;
-    for (const old of [1001, undefined]) {
-      world.ageMs = old;
-      await t.rejects(ask(token), { status: 503, code: "no_leader" });
-    }
-    world.ageMs = 900;
-    t.match(await ask(token), { kind: "admitted" }, "what was confirmed within the second still counts");
-  },
-);
+t.test("a table that may be a second old is confirmed first, or the request is refused", async (t) => {
+  const { enter, ask, world } = bench();
+  const token = `Bearer ${enter("ada")}`;
+  await ask(token);
+  t.equal(world.confirmed, 0, "a fresh one is taken as it is");
+  world.ageMs = 500;
+  t.match(await ask(token), { kind: "admitted" });
+  t.equal(world.confirmed, 1, "one that grows old is renewed beside the request");
+  for (const old of [1001, undefined]) {
+    world.ageMs = old;
+    t.match(await Promise.all([ask(token), ask(token)]), [{ kind: "admitted" }, { kind: "admitted" }]);
+  }
+  t.equal(world.confirmed, 3, "one question serves all who wait");
+  world.reachable = false;
+  for (const old of [1001, undefined]) {
+    world.ageMs = old;
+    await t.rejects(ask(token), { status: 503, code: "no_leader" });
+  }
+  world.ageMs = 900;
+  t.match(await ask(token), { kind: "admitted" }, "what was confirmed within the second still counts");
+});
 
-t.test(
-  "what is under way for a principal ends when it is revoked or rotated, and nothing else",
-  async (t) => {
-    const { enter, ask, sweep, stored, world } = bench();
-    const ended: string[] = [];
-    const gone = new AbortController();
-    const watch = async (token: string, name: string, until = new AbortController().signal) => {
-      const admission = await ask(`Bearer ${token}`);
-      if (admission.kind === "admitted") admission.principal.whenRevoked(() => ended.push(name), until);
-    };
-    const old = enter("ada");
-    await watch(old, "ada, old secret");
-    await watch(enter("ada"), "ada");
-    await watch(enter("zoe"), "zoe");
-    await watch(enter("bob"), "bob, gone", gone.signal);
-    gone.abort();
-    sweep();
-    t.same(ended, []);
-    world.timeMs += 500;
-    sweep();
-    t.same(ended, ["ada, old secret"]);
-    stored.delete("ada");
-    stored.delete("bob");
-    sweep();
-    sweep();
-    t.same(ended, ["ada, old secret", "ada"], "each once; who is gone is left alone");
-  },
-);
+t.test("revoking or rotating a principal ends only its own requests", async (t) => {
+  const { enter, ask, sweep, stored, world } = bench();
+  const ended: string[] = [];
+  const gone = new AbortController();
+  const watch = async (token: string, name: string, until = new AbortController().signal) => {
+    const admission = await ask(`Bearer ${token}`);
+    if (admission.kind === "admitted") admission.principal.whenRevoked(() => ended.push(name), until);
+  };
+  const old = enter("ada");
+  await watch(old, "ada, old secret");
+  await watch(enter("ada"), "ada");
+  await watch(enter("zoe"), "zoe");
+  await watch(enter("bob"), "bob, gone", gone.signal);
+  gone.abort();
+  sweep();
+  t.same(ended, []);
+  world.timeMs += 500;
+  sweep();
+  t.same(ended, ["ada, old secret"]);
+  stored.delete("ada");
+  stored.delete("bob");
+  sweep();
+  sweep();
+  t.same(ended, ["ada, old secret", "ada"], "each once; who is gone is left alone");
+});
 
 t.test("an open stream keeps the table that it is let in by from growing old", async (t) => {
   const { enter, ask, sweep, world } = bench();

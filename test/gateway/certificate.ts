@@ -1,4 +1,4 @@
-/** For 127.0.0.1, good from 2020 to 2120, and vouched for by itself; worth nothing to anybody. */
+/** A self-signed certificate for 127.0.0.1, valid from 2020 to 2120, only for tests. */
 export const TEST_CERT = `-----BEGIN CERTIFICATE-----
 MIIBOjCB4aADAgECAgEBMAoGCCqGSM49BAMCMBMxETAPBgNVBAMMCGt2ZCB0ZXN0
 MCAXDTIwMDEwMTAwMDAwMFoYDzIxMjAwMTAxMDAwMDAwWjATMREwDwYDVQQDDAhr

@@ -24,7 +24,7 @@ function connection() {
   return { socket, timers, told: () => told, letTimePass: () => act() };
 }
 
-t.test("what is no HTTP is answered with the reason, and its connection freed", async (t) => {
+t.test("invalid HTTP gets the reason, and its connection is closed", async (t) => {
   const { socket, timers, told, letTimePass } = connection();
   const error = Object.assign(new Error("Parse Error"), { code: "HPE_INVALID", reason: "Bad length" });
   refuseConnection(error, socket, timers);

@@ -14,7 +14,7 @@ t.test("a fence is read as it is written, whatever the bytes of its key", async 
   t.equal(fenceOf(ROUTE, undefined), undefined);
 });
 
-t.test("what is no fence is refused, and so is one where nobody would heed it", async (t) => {
+t.test("a fence is refused if it is invalid or would be ignored", async (t) => {
   for (const text of ["", "a", "a:", ":1", "a:0", "a:-1", "a:1.5", "a:01", "%zz:1", `a:${"9".repeat(16)}`])
     t.throws(() => fenceOf(ROUTE, text), { status: 400, message: /Kvd-Fence/ }, text);
   const { ask, world } = simulatedGateway(t);

@@ -3,7 +3,7 @@ import type { Admission } from "../../src/gateway/access.ts";
 import { allowedMethods, allRoutes } from "../../src/gateway/routes.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
-t.test("what is not there is a 404, and what cannot be done there a 405 that says what can", async (t) => {
+t.test("an unknown path is a 404, and a wrong method a 405 that lists the right ones", async (t) => {
   const { ask } = simulatedGateway(t);
   t.match(await ask("GET /nothing"), { status: 404, json: { code: "not_found" } });
   for (const line of ["DELETE /kv/get?key=a", "POST /kv/get?key=a", "OPTIONS /kv/get", "TRACE /kv/get"])
@@ -12,7 +12,7 @@ t.test("what is not there is a 404, and what cannot be done there a 405 that say
       headers: { allow: "GET" },
       json: { code: "method_not_allowed" },
     });
-  // Whatever the body is, nobody reads it.
+  // The body is never read.
   t.match(await ask("PUT /kv/set", { body: "{", headers: { "content-type": "a/b" } }), { status: 405 });
   t.equal((await ask("GET /kv/get?key=a")).headers["access-control-allow-origin"], undefined);
 });
@@ -47,17 +47,20 @@ t.test("a change whose answer never came is a 504 with the id to repeat it by", 
   t.equal(world.revision, 1);
 });
 
-t.test("who is not let in is refused before anything is read, but may ask how the node is", async (t) => {
-  const refused: Admission = { kind: "refused", status: 401, message: "say who you are" };
-  const { ask, world } = simulatedGateway(t, async () => refused);
-  t.match(await ask("POST /kv/set?key=a&value=1"), {
-    status: 401,
-    headers: { "www-authenticate": "Bearer" },
-    json: { code: "unauthenticated" },
-  });
-  t.equal(world.revision, 0);
-  t.match(await ask("GET /livez"), { status: 200 });
-});
+t.test(
+  "an unauthenticated request is refused before its body is read, except for health checks",
+  async (t) => {
+    const refused: Admission = { kind: "refused", status: 401, message: "say who you are" };
+    const { ask, world } = simulatedGateway(t, async () => refused);
+    t.match(await ask("POST /kv/set?key=a&value=1"), {
+      status: 401,
+      headers: { "www-authenticate": "Bearer" },
+      json: { code: "unauthenticated" },
+    });
+    t.equal(world.revision, 0);
+    t.match(await ask("GET /livez"), { status: 200 });
+  },
+);
 
 t.test("a principal is asked about every key that a request touches", async (t) => {
   const rights = { id: "p", role: "read-write", prefix: Buffer.from("a") } as const;

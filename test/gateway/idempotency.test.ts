@@ -69,7 +69,7 @@ t.test("two principals with the same key are two requests", async (t) => {
   t.equal(idempotencyIdentity(undefined, "ada", crypto), undefined);
 });
 
-t.test("a key that is none is refused", async (t) => {
+t.test("an invalid key is refused", async (t) => {
   const { ask, world } = simulatedGateway(t);
   for (const text of ["", "x".repeat(256), "\u00e9"])
     t.match(await ask("POST /kv/rmw?key=n&op=incr", { headers: key(text) }), { status: 400 });

@@ -20,7 +20,7 @@ t.test("an item is JSON or bytes, and its ETag is its revision", async (t) => {
   t.match(await ask("HEAD /v1/kv/none"), { status: 404 });
 });
 
-t.test("a reader that has the record already is told so, and one that wants another, too", async (t) => {
+t.test("conditional reads report an unchanged record and a failed precondition", async (t) => {
   const { ask } = simulatedGateway(t);
   await ask("PUT /v1/kv/a", { body: "1" });
   const get = async (headers: Record<string, string>) => (await ask("GET /v1/kv/a", { headers })).status;

@@ -9,7 +9,7 @@ async function lease(ask: Ask): Promise<number> {
   return Number(json["id"]);
 }
 
-/** Acts once the nodes were asked for so many pages of watches. */
+/** Acts once the nodes have received `pages` watch requests. */
 async function whenWatched({ nodes }: Simulated, pages: number, act: () => void): Promise<void> {
   const asked = () => nodes.flatMap(({ received }) => received).filter(({ kind }) => kind === "watch").length;
   while (asked() < pages) await new Promise(setImmediate);
@@ -44,7 +44,7 @@ t.test("a lock is taken for a lease, refused to another one, shown and released"
   t.equal((await ask(`GET /v1/leases/${mine}`)).status, 200, "a release leaves the lease alone");
 });
 
-t.test("who waits gets the lock once the holder's lease has ended", async (t) => {
+t.test("a waiter gets the lock once the holder's lease has ended", async (t) => {
   const simulated = simulatedGateway(t);
   const { ask, world } = simulated;
   const [mine, other] = [await lease(ask), await lease(ask)];
@@ -58,7 +58,7 @@ t.test("who waits gets the lock once the holder's lease has ended", async (t) =>
   t.ok(Number(next.json["fencing_token"]) > Number(first.json["fencing_token"]));
 });
 
-t.test("who gave up does not take the place of who asked again with the same lease", async (t) => {
+t.test("an abandoned request does not remove the place of a retry with the same lease", async (t) => {
   const simulated = simulatedGateway(t);
   const { ask, world } = simulated;
   const [mine, other] = [await lease(ask), await lease(ask)];
@@ -122,7 +122,7 @@ t.test("a write under the fence is done only while the lock is held", async (t) 
   t.equal((await ask("GET /v1/kv/state?raw")).text, "last");
 });
 
-t.test("a put refreshes the lease, and says who holds; the leader alone proclaims", async (t) => {
+t.test("a put renews the lease and names the holder; only the leader can proclaim", async (t) => {
   const { ask, world } = simulatedGateway(t);
   const OFFICE = "/v1/elections/office";
   const [mine, other] = [await lease(ask), await lease(ask)];
@@ -153,7 +153,7 @@ t.test("a put refreshes the lease, and says who holds; the leader alone proclaim
   t.match((await ask(`GET ${OFFICE}`)).json, { value: "stands by", waiters: 0 });
 });
 
-t.test("the holder is told as events, now and when it changes", async (t) => {
+t.test("the holder is streamed as events, now and on every change", async (t) => {
   const simulated = simulatedGateway(t);
   const { ask, gateway, world } = simulated;
   const mine = await lease(ask);
@@ -174,7 +174,7 @@ t.test("the holder is told as events, now and when it changes", async (t) => {
   ]);
 });
 
-t.test("what cannot be meant is refused, and nothing is granted for it", async (t) => {
+t.test("an invalid request is refused, and no lease is granted for it", async (t) => {
   const { ask } = simulatedGateway(t);
   for (const bad of [
     "",

@@ -7,7 +7,7 @@ import type { Notice } from "../../src/paxos/effects.ts";
 import type { NodeStatus } from "../../src/wire/client-messages.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
-t.test("the figures of the node and of its HTTP interface are told, without a token", async (t) => {
+t.test("node and HTTP metrics are served without a token", async (t) => {
   const refuseAll = async () => ({ kind: "refused", status: 401, message: "no" }) as const;
   const { ask } = simulatedGateway(t, refuseAll);
   t.equal(metricsRoute({ version: "", node: "", address: { host: "127.0.0.1", port: 1 } }).access, "none");

@@ -10,7 +10,7 @@ import {
 
 const bytes = (...values: readonly number[]): Uint8Array => Uint8Array.from(values);
 
-t.test("text is told apart from other bytes, and comes back byte for byte", async (t) => {
+t.test("text is distinguished from binary data, and round-trips exactly", async (t) => {
   t.same(octetsField("key", new TextEncoder().encode("é\ufeff")), { key: "é\ufeff" });
   t.same(octetsField("key", bytes(0xef, 0xbb, 0xbf)), { key: "\ufeff" }, "a mark of order is kept");
   t.same(octetsField("key", bytes(0xff)), { key_b64: "/w==" });
@@ -31,7 +31,7 @@ t.test("percent-encoding gives bytes, and a bad one nothing", async (t) => {
   for (const text of ["%", "%1", "%zz", "%%"]) t.equal(percentDecoded(text, "+"), undefined, text);
 });
 
-t.test("what a message shows is short and printable", async (t) => {
+t.test("bytes in a message are short and printable", async (t) => {
   t.equal(showOctets(new TextEncoder().encode('a"\n')), '"a\\"\\n"');
   t.equal(showOctets(bytes(0xff, 1)), "ff01");
   t.ok(showOctets(new Uint8Array(1000)).length < 110);

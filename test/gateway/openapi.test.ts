@@ -64,7 +64,7 @@ t.test(
     const { paths } = openApiDocument(OPTIONS) as unknown as Document;
     const operations = Object.values(paths).flatMap((methods) => Object.values(methods));
     const documented = new Set(operations.flatMap(({ responses }) => Object.keys(responses)));
-    // A method that a path does not have is no operation.
+    // A 405 belongs to no operation.
     t.same(new Set(told), new Set([...documented, "405"].filter((status) => !status.startsWith("2"))));
   },
 );

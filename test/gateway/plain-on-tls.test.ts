@@ -33,14 +33,14 @@ async function told(port: number, bytes: string): Promise<string> {
   return all;
 }
 
-t.test("plain HTTP sent to a port with TLS is told so", async (t) => {
+t.test("plain HTTP on a TLS port gets an explanation", async (t) => {
   const port = await listening(t);
   const answer = await told(port, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
   t.match(answer, /^HTTP\/1\.1 400 Bad Request\r\n.*Connection: close.*this port uses TLS.*https:/s);
   t.notMatch(await told(port, "nonsense\r\n\r\n"), /HTTP/, "what is neither gets no answer of HTTP");
 });
 
-t.test("whoever speaks TLS is answered, on a new connection after a plain one, too", async (t) => {
+t.test("TLS is answered, also on a new connection after a plain one", async (t) => {
   const port = await listening(t);
   for (let round = 0; round < 2; round++) {
     await told(port, "GET / HTTP/1.0\r\n\r\n");

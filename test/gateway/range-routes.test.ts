@@ -82,7 +82,7 @@ t.test("a range whose past is forgotten says from where on there is any", async 
   t.match(await ask("GET /v1/kv?prefix=k/&revision=2"), { status: 200, json: { count: 5 } });
 });
 
-t.test("as lines a range comes whole, in pages that nobody sees", async (t) => {
+t.test("a streamed range is complete, and hides its pages", async (t) => {
   const { ask, nodes } = simulatedGateway(t);
   const keys = await filled(ask, 2_500);
   const headers = { accept: "application/x-ndjson" };

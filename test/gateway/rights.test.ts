@@ -22,8 +22,8 @@ function lockRequests(path: string): Readonly<Record<string, readonly Line[]>> {
 }
 
 /**
- * At least one request for each method of each route that takes a principal. A route that is added fails the
- * test below until somebody has thought of what it touches.
+ * At least one request for each method of each route that needs a principal. A new route fails the test below until
+ * it has one.
  */
 const REQUESTS: Readonly<Record<string, readonly Line[]>> = {
   "GET /kv/keys": [(prefix) => [`GET /kv/keys?prefix=${prefix}`]],
@@ -98,7 +98,7 @@ const REQUESTS: Readonly<Record<string, readonly Line[]>> = {
   ],
 };
 
-/** Routes of leases, which are no keys: they have a test of their own. */
+/** Lease routes access no keys, and have their own test. */
 const LEASE_ROUTES = [
   "GET /v1/leases",
   "POST /v1/leases",
@@ -196,7 +196,7 @@ t.test("every route is held to role and prefix, for every role", async (t) => {
   client.close();
 });
 
-t.test("leases take the right to write, and whoever has a prefix finds its own alone", async (t) => {
+t.test("leases need write access, and a principal with a prefix sees only its own", async (t) => {
   const { askAs, tokenOf } = guarded(t);
   const [whole, reader] = [tokenOf("whole", "read-write", ""), tokenOf("reader", "read-only", "")];
   const [mine, other] = [tokenOf("mine", "read-write", "app/"), tokenOf("other", "read-write", "app/")];
@@ -277,7 +277,7 @@ t.test("counting what a deletion would delete takes the right to read those keys
   t.equal((await dry("other/")).status, 403);
 });
 
-t.test("whoever is limited to some keys cannot list all of them by leaving the prefix out", async (t) => {
+t.test("a principal with a prefix cannot list all keys by omitting it", async (t) => {
   const { askAs, tokenOf } = guarded(t);
   const token = tokenOf("reader", "read-only", "app/");
   for (const line of ["/kv/keys", "/v1/kv"])

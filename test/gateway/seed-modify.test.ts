@@ -67,7 +67,7 @@ t.test("query and body exclude each other", async (t) => {
   t.match(told, { status: 400, json: { detail: /give it in one/ } });
 });
 
-t.test("an op that nobody knows is no modification", async (t) => {
+t.test("an unknown op is refused", async (t) => {
   t.throws(
     () => modificationOf(new Parameters("op=x", [{ name: "op", kind: "text", describe: "" }])),
     /one of/,

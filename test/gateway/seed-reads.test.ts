@@ -32,7 +32,7 @@ t.test("a key is read by its name, with all that is known of it", async (t) => {
   });
 });
 
-t.test("bytes that are no text come and go as base64, and nobody guesses", async (t) => {
+t.test("binary data travels as explicit base64", async (t) => {
   const { ask } = simulatedGateway(t);
   await ask("POST /kv/set?key_b64=%2FwA%3D", { body: Uint8Array.of(0xfe, 0) });
   const { json } = await ask("GET /kv/get?key_b64=_wA");

@@ -11,7 +11,7 @@ t.test("a value comes by the query or as the body, byte for byte", async (t) => 
     status: 200,
     json: { ok: true, key: "a", revision: 1, version: 1 },
   });
-  // What curl says of every body that it is told to send.
+  // curl's default type for every body.
   const form = { "content-type": "application/x-www-form-urlencoded" };
   await ask("POST /kv/set?key=a", { body: "x=1&y=2", headers: form });
   t.match((await ask("GET /kv/get?key=a")).json, { value: "x=1&y=2", version: 2 });
@@ -41,7 +41,7 @@ t.test("a value that was forgotten empties nothing", async (t) => {
   t.match((await ask("GET /kv/get?key=a")).json, { value: "", version: 3 });
 });
 
-t.test("a value has 1 MiB at most, and what is too large says how large", async (t) => {
+t.test("a value has at most 1 MiB, and the error names the actual size", async (t) => {
   const { ask } = simulatedGateway(t);
   t.match(await ask("POST /kv/set?key=a", { body: new Uint8Array(MIB) }), { status: 200 });
   t.match(await ask("POST /kv/set?key=a", { body: new Uint8Array(MIB + 1) }), {
@@ -89,7 +89,7 @@ t.test("a file that people have saved is read as it is meant, or refused with th
   const { revision } = world;
   for (const [body, detail] of [
     ["key,value\r\na,1\r\n", /several lines, so it is not a form/],
-    // As `curl -d @FILE` sends it: without line ends.
+    // `curl -d @FILE` strips the line ends.
     ["key,valuea,1", /'key,valuea,1' in the form has no value/],
     ["A=1\nB=2\n", /several lines, so it is not a form/],
     ["'{a:1,b:2}'", /not JSON.*a shell may have taken its quotes/],
@@ -100,7 +100,7 @@ t.test("a file that people have saved is read as it is meant, or refused with th
   t.equal(world.revision, revision);
 });
 
-t.test("a form or a JSON object can say what is set, and what is deleted", async (t) => {
+t.test("set and delete accept a form or a JSON object", async (t) => {
   const { ask } = simulatedGateway(t);
   const json = { "content-type": "application/json" };
   const value = async () => (await ask("GET /kv/get?key=k")).json["value"];

@@ -16,7 +16,7 @@ export interface Told {
   readonly headers: Readonly<Record<string, unknown>>;
   readonly text: string;
   readonly bytes: Buffer;
-  /** Of a body that is JSON. */
+  /** The parsed body, if it is JSON. */
   readonly json: Readonly<Record<string, unknown>>;
 }
 
@@ -28,7 +28,7 @@ export interface Simulated {
   readonly world: World;
   readonly nodes: readonly FakeNode[];
   readonly gateway: Gateway;
-  /** What the gateway called faults of its own; a test that ends with any has failed. */
+  /** The gateway's internal errors. Any of them fails the test. */
   readonly faults: readonly unknown[];
 }
 

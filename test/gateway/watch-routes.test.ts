@@ -11,7 +11,7 @@ async function filled(ask: Ask): Promise<void> {
   await ask("POST /kv/delete?key=b");
 }
 
-/** What a stream told until the gateway stopped. */
+/** The output of a stream until the gateway stops. */
 async function streamed(
   { gateway, world }: Simulated,
   line: string,
@@ -84,7 +84,7 @@ t.test("lines are changes and progress", async (t) => {
   ]);
 });
 
-t.test("a watch that cannot be meant is refused", async (t) => {
+t.test("an invalid watch is refused", async (t) => {
   const { ask } = simulatedGateway(t);
   for (const line of ["key=a&prefix=b", "from=0", "key=a&wait=2m", "key=", "prefix=a&start=b"])
     t.match(await ask(`GET /v1/watch?${line}`), { status: 400 }, line);
@@ -92,7 +92,7 @@ t.test("a watch that cannot be meant is refused", async (t) => {
   t.match(await ask("GET /v1/watch?key=a", { headers: { ...SSE, "last-event-id": "x" } }), { status: 400 });
 });
 
-t.test("a key's history is told newest first, in pages, and old records are read", async (t) => {
+t.test("a key's history comes newest first, in pages, and old records can be read", async (t) => {
   const { ask } = simulatedGateway(t);
   for (const value of ["1", "2", "3"]) await ask(`PUT /v1/kv/a/b`, { body: value });
   await ask("DELETE /v1/kv/a/b");

@@ -21,7 +21,7 @@ export class BareHost {
     return new InnerProgram(this.#network.at(this.name, words));
   }
 
-  /** What a program printed until it ended; its failure is an error that has what it said. */
+  /** Runs a program and returns its output. A failure rejects with that output. */
   async run(program: Program, ...args: readonly string[]): Promise<string> {
     const { status, stdout, stderr } = await this.start(program, ...args).ended;
     if (status === 0) return stdout;

@@ -7,14 +7,17 @@ import { present } from "../../src/base/assert.ts";
 import { onlyChildOf } from "./only-child.ts";
 
 const BRIDGE = "kvd0";
-/** Who is not root becomes it in a user namespace, where all of this is allowed, but no system boots and no frame is captured. */
+/**
+ * Other users become root in a user namespace. There they can build the network, but cannot boot a system or capture
+ * frames.
+ */
 export const IS_ROOT = process.getuid?.() === 0;
 const NAMESPACES = [
   ...(IS_ROOT ? [] : ["--user", "--map-root-user"]),
   ...["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"],
 ];
 
-/** The first process of the namespaces. It ends with whoever holds its standard input, and they with it. */
+/** The first process of the namespaces. It ends them when its standard input closes. */
 const HOLDER = `set -e
 mount -t tmpfs tmpfs /run
 mkdir -p /run/netns /run/lock
@@ -80,7 +83,7 @@ export class HostNetwork {
     writeFileSync(join(this.#directory, "names"), this.names());
   }
 
-  /** As /etc/hosts has them. */
+  /** The host names in the format of /etc/hosts. */
   names(): string {
     const lines = [...this.#addresses].map(([name, address]) => `${address} ${name}\n`);
     return ["127.0.0.1 localhost\n", ...lines].join("");

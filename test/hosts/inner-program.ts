@@ -28,7 +28,7 @@ export class InnerProgram {
     });
   }
 
-  /** As from outside of its namespaces; does nothing once it has ended. */
+  /** Signals the program from outside its namespaces, unless it has ended. */
   signal(signal: NodeJS.Signals): void {
     const inner = onlyChildOf(this.#outer.pid);
     if (inner !== undefined) process.kill(inner, signal);

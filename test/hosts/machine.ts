@@ -50,7 +50,7 @@ export class Machine {
     this.learnNames();
   }
 
-  /** Takes over who is where; what runs asks the file anew at each look-up. */
+  /** Updates the hosts file, which running programs read at each look-up. */
   learnNames(): void {
     writeFileSync(join(this.#options.directory, "hosts"), this.#network.names());
   }
@@ -72,14 +72,14 @@ export class Machine {
     });
   }
 
-  /** What a command printed until it ended; its failure is an error that has what it said. */
+  /** Runs a command and returns its output. A failure rejects with that output. */
   async run(...words: readonly string[]): Promise<string> {
     const { status, stdout, stderr } = await this.#spawn(words);
     if (status === 0) return stdout;
     throw new Error(`${this.name}: ${words.join(" ")}: status ${status}: ${stderr}${stdout}`);
   }
 
-  /** Shuts it down in order, as for a reboot; what it wrote stays. */
+  /** Shuts the machine down cleanly, and keeps its files. */
   async powerOff(): Promise<void> {
     const ended = once(present(this.#nspawn, `${this.name} is on`), "exit");
     await this.run("systemctl", "--no-block", "poweroff");

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** Programs that enter or make namespaces fork: what they were told to run is their only child. Undefined once it is gone. */
+/** Programs that enter or create namespaces run their command as their only child. Undefined once it is gone. */
 export function onlyChildOf(pid: number | undefined): number | undefined {
   if (pid === undefined) return undefined;
   try {

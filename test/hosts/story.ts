@@ -12,7 +12,7 @@ const VALUE = "worth-a-million-doubloons";
 const IN_CLEAR = "no-secret-at-all";
 const FOUNDERS = ["n1", "n2", "n3"];
 const ADMIN_KEY = "/root/prod/admin.key";
-/** One change a second until it is told to stop; prints how many were acknowledged, and ends at the first that was not. */
+/** Makes one change a second until it is stopped or a change fails. Prints the number of acknowledged ones. */
 const STEADY = `set -o pipefail
 until [ -e /tmp/enough ]; do echo "incr steady"; sleep 1; done | kvcli --timeout 60s | wc -l`;
 
@@ -26,13 +26,13 @@ export interface StoryOptions {
   readonly deb: string;
 }
 
-/** What operators of three machines do in some years, each step as docs/OPERATIONS.md has it. */
+/** Years of operating three machines, step by step as in docs/OPERATIONS.md. */
 export class Story {
   readonly #network: HostNetwork;
   readonly #options: StoryOptions;
   readonly #machines = new Map<string, Machine>();
   readonly #desk: Machine;
-  /** What must not cross the bridge in the clear. */
+  /** Bytes that must not cross the bridge unencrypted. */
   readonly #hidden = new Set<Buffer>([Buffer.from(KEY), Buffer.from(VALUE)]);
 
   constructor(network: HostNetwork, options: StoryOptions) {

@@ -20,7 +20,7 @@ t.test("a key is read however the file was saved", async (t) => {
   }
 });
 
-t.test("what is no key is refused, and the file is named", async (t) => {
+t.test("an invalid key is refused with the file's name", async (t) => {
   for (const saved of ["", "admin", `${text}\n${text}`, text.slice(1, -1), "x".repeat(2_000_000)]) {
     writeFileSync(path, saved, { mode: 0o600 });
     t.throws(() => readKeyFile(path), PrivateFileError);

@@ -8,7 +8,7 @@ const dir = mkdtempSync(join(tmpdir(), "kvd-notify-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 const heard = join(dir, "heard");
 
-/** Puts a program of the name in front of the real one: it writes down what it was given, and by whom. */
+/** Shadows the real program with one that records its arguments and its caller. */
 function fakeProgram(more: string): void {
   const path = join(dir, "systemd-notify");
   writeFileSync(path, `#!/bin/sh\nprintf '%s|%s|%s\\n' "$NOTIFY_SOCKET" "$#" "$1" >> '${heard}'\n${more}\n`);
@@ -26,7 +26,7 @@ async function linesHeard(count: number): Promise<readonly string[]> {
   }
 }
 
-t.test("nobody is told anything where nobody wants to hear it", async (t) => {
+t.test("nothing is sent without a service manager", async (t) => {
   t.equal(openSdNotify({}, 1), undefined);
   t.equal(openSdNotify({ NOTIFY_SOCKET: "" }, 1), undefined);
 });
@@ -49,13 +49,13 @@ t.test("a helper that is killed is replaced by the next assignment", async (t) =
   const manager = openSdNotify(ENVIRONMENT, 1);
   manager?.notify("STATUS=last");
   await linesHeard(1);
-  // What is written to a helper that is ending is lost: it is told again, as a watchdog is.
+  // A message to an exiting process is lost, so repeat it like a watchdog ping.
   const again = setInterval(() => manager?.notify("WATCHDOG=1"), 10);
   t.equal((await linesHeard(2))[1], "/run/a b|1|WATCHDOG=1");
   clearInterval(again);
 });
 
-t.test("a watchdog is told only by the process that it watches", async (t) => {
+t.test("only the watched process pings the watchdog", async (t) => {
   const watched = (more: Record<string, string>): number | undefined =>
     openSdNotify({ NOTIFY_SOCKET: "/run/n", ...more }, 42)?.watchdogMs;
   t.equal(watched({ WATCHDOG_USEC: "30000000", WATCHDOG_PID: "42" }), 30_000);

@@ -40,7 +40,7 @@ for (const host of ["127.0.0.1", "::1"]) {
   });
 }
 
-/** As node:dgram when the kernel has no room: it keeps what it is given, uncopied, and sends it later. */
+/** Acts like node:dgram with a full kernel buffer: it keeps each datagram uncopied, and sends it later. */
 class FullSocket extends EventEmitter {
   readonly kept: Uint8Array[] = [];
 

@@ -59,7 +59,7 @@ t.test("a successor's clock counts, though its predecessor's was ahead", async (
   t.equal(estimate.at(200, 0), 2000, "an outlived leader's heartbeat is too late");
 });
 
-t.test("a new leader goes on from what it heard, if that was of whoever stamped last", async (t) => {
+t.test("a new leader continues from the time that it heard from the last leader that stamped", async (t) => {
   const estimate = new ClusterTimeEstimate(1000, 0);
   t.equal(estimate.successionMs(50), 1050, "a restart knows the stamps alone");
   estimate.onApplied(1500, 100);

@@ -13,7 +13,7 @@ t.test("signed 64-bit integers in decimal text are read, and written as they wer
   }
 });
 
-t.test("anything else is no number: there is one way to write each", async (t) => {
+t.test("each number has one spelling, and all others are refused", async (t) => {
   const others = ["", "-", "+1", "-0", "00", "01", " 1", "1 ", "1\n", "1.0", "1e3", "0x1", "x", "١", "1n"];
   for (const written of [...others, "9223372036854775808", "-9223372036854775809", "1".repeat(2000)])
     t.equal(parseDecimal(text(written)), undefined, JSON.stringify(written));

@@ -92,7 +92,7 @@ t.test("a key that is made again continues the chain of its changes, unless that
   );
 });
 
-t.test("what is undone leaves no trace, and what came before stays", async (t) => {
+t.test("undo removes later changes completely, and keeps earlier ones", async (t) => {
   const { draft } = draftOver({ a: "1", b: "2" });
   draft.begin();
   draft.put(text("c"), text("3"));

@@ -6,34 +6,31 @@ import { changesOf, Recorded } from "./recorded.ts";
 import { someSlot } from "./some-slots.ts";
 import { delRange, putAll, text } from "./test-state.ts";
 
-t.test(
-  "changes are told from any revision, and of any key back to its first, whatever was flushed",
-  async () => {
-    fc.assert(
-      fc.property(fc.array(someSlot, { maxLength: 25 }), fc.nat(), (slots, chance) => {
-        const recorded = new Recorded();
-        for (const { operations, seals, flushes } of slots) {
-          recorded.apply(operations);
-          if (seals) recorded.seal();
-          if (flushes) recorded.flush();
-          const { events, all } = recorded;
-          const at = 1 + (chance % (events.revision + 1));
-          deepStrictEqual(
-            [...events.events(at)],
-            all.filter(({ revision }) => revision >= at),
+t.test("changes can be read from any revision and for any key, whatever was flushed", async () => {
+  fc.assert(
+    fc.property(fc.array(someSlot, { maxLength: 25 }), fc.nat(), (slots, chance) => {
+      const recorded = new Recorded();
+      for (const { operations, seals, flushes } of slots) {
+        recorded.apply(operations);
+        if (seals) recorded.seal();
+        if (flushes) recorded.flush();
+        const { events, all } = recorded;
+        const at = 1 + (chance % (events.revision + 1));
+        deepStrictEqual(
+          [...events.events(at)],
+          all.filter(({ revision }) => revision >= at),
+        );
+        for (const key of ["a", "b", "c", "d"]) {
+          const own = all.filter(
+            (event) => Buffer.from(event.key).toString() === key && event.revision <= at,
           );
-          for (const key of ["a", "b", "c", "d"]) {
-            const own = all.filter(
-              (event) => Buffer.from(event.key).toString() === key && event.revision <= at,
-            );
-            deepStrictEqual(changesOf(events, key, at), own.reverse());
-          }
+          deepStrictEqual(changesOf(events, key, at), own.reverse());
         }
-      }),
-      { numRuns: 300 },
-    );
-  },
-);
+      }
+    }),
+    { numRuns: 300 },
+  );
+});
 
 t.test("a revision of many changes is gone through twice, and not once for each of them", async (t) => {
   const recorded = new Recorded();

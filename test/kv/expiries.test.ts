@@ -4,7 +4,7 @@ import { TestState, text } from "./test-state.ts";
 
 const empty = () => new Expiries(new TestState().recovered());
 
-t.test("what ends first comes first, and what was changed since counts no more", async (t) => {
+t.test("the earliest expiry comes first, and a replaced one is ignored", async (t) => {
   const expiries = empty();
   expiries.set("a", { kind: "ttl", expiresMs: 500 });
   expiries.set("b", { kind: "ttl", expiresMs: 300 });

@@ -52,7 +52,7 @@ t.test("cluster time never goes back, and an empty batch moves it", async (t) =>
 });
 
 // It ended keys early that had begun under the successor: by 128 ms in the lab's seed 1564.
-t.test("a stamp of an outlived leader, brought back behind its successor's, moves no time", async (t) => {
+t.test("a stale leader's stamp, recovered after its successor's, does not move time", async (t) => {
   const bench = new Bench();
   const apply = (stampMs: number, round: number) => {
     const stamped = { ...batch(stampMs), stampBallot: ballot(round, nodeId(1)) };
@@ -108,7 +108,7 @@ t.test("an answer above the limit is kept as too large to repeat", async (t) => 
   t.match(again, { failure: { code: "result_too_large", outcome: "unknown", message: /revision 2/ } });
 });
 
-t.test("what is kept does not pin the datagram it came in", async (t) => {
+t.test("stored data does not pin the datagram it came in", async (t) => {
   const datagram = new Uint8Array(60_000);
   const key = datagram.subarray(10, 13).fill(97);
   const value = datagram.subarray(20, 276).fill(98);

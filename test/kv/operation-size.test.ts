@@ -31,7 +31,7 @@ t.test("the keys that may change are counted for every operation", async (t) => 
   }
 });
 
-t.test("what takes away passes when room is short, what adds does not", async (t) => {
+t.test("when space is short, only operations that add data are refused", async (t) => {
   const remove = { kind: "delete", key: text("a"), previous: false } as const;
   for (const made of [
     put("a", "1"),

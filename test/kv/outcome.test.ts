@@ -11,7 +11,7 @@ t.test("an answer up to the limit is repeated as it was", async (t) => {
   t.same(repeatedOutcome(storedOutcome(outcome)), { ...outcome, repeated: true });
 });
 
-t.test("an answer above the limit is remembered by its revision alone", async (t) => {
+t.test("only the revision of an oversized answer is stored", async (t) => {
   const stored = storedOutcome(answered(new Uint8Array(4096 - 63)));
   t.same(stored, { kind: "too-large", revision: 9 });
   t.match(repeatedOutcome(stored), {

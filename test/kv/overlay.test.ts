@@ -98,7 +98,7 @@ t.test("slices are flushed one by one, oldest first", async (t) => {
   t.throws(() => overlay.flushed(at(3)), /I18/);
 });
 
-t.test("what was flushed last is read without the disk, until something newer hides it", async (t) => {
+t.test("the last flushed rows are read from memory until newer ones hide them", async (t) => {
   const overlay = new Overlay(new TestState(), at(1));
   overlay.add(effects(1, ...changeRows("a", record(1)), ...changeRows("b", undefined)));
   overlay.seal();

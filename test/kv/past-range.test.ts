@@ -21,7 +21,7 @@ function overTurns<Found>(search: { run(effort: Effort): Found | undefined }, be
   throw new Error("it never ends");
 }
 
-/** What the model knows of a key at a revision: when it changed next, if what it was then is forgotten. */
+/** The revision of the key's next change, if its record at this revision is compacted. */
 function forgottenSince(recorded: Recorded, key: string, revision: number): number | undefined {
   const own = recorded.all.filter((event) => keyText(event.key) === key);
   const then = own.findLast((event) => event.revision <= revision);
@@ -74,7 +74,7 @@ t.test(
           equal(forgotten.includes(answer.since), true);
           return;
         }
-        // What changed after its turn had come was known then.
+        // A key that changed after the read passed it was still known then.
         if (laterSlots.length === 0)
           equal(
             forgotten.every((since) => since === undefined),

@@ -35,7 +35,7 @@ t.test("bytes bound a page, but a first item is always given", async (t) => {
   t.equal(keys({ bytesMax: 2500, keysOnly: true }), "abcd", "values left out do not count");
 });
 
-t.test("keys alone come with their revisions and without values", async (t) => {
+t.test("a keys-only read returns revisions but no values", async (t) => {
   const { items } = readRange(state, { ...all, keysOnly: true });
   t.match(items[1]?.record, { modRevision: 2, value: new Uint8Array(0) });
   t.equal(items[1]?.record.value.length, 0);

@@ -12,7 +12,7 @@ const someOperation: fc.Arbitrary<Operation> = fc.oneof(
   someKey.map((start) => delRange(start, undefined, { kind: "up-to", keys: 3 })),
 );
 
-/** What happens in a slot, and to what is not flushed yet afterwards. */
+/** The changes of one slot, and the flush that follows. */
 export const someSlot = fc.record({
   operations: fc.array(someOperation, { maxLength: 4 }),
   seals: fc.boolean(),

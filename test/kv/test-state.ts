@@ -72,7 +72,7 @@ export class TestState implements AppliedState {
     return this.events.filter(({ revision }) => revision >= from);
   }
 
-  /** What a machine that starts here is given. */
+  /** The recovered state for a machine that starts here. */
   recovered(): RecoveredMachine {
     return {
       meta: this.meta,

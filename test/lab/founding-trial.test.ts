@@ -9,7 +9,7 @@ const crypto = new SystemCrypto();
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 const trial = (seed: number) => new FoundingTrial({ seed, crypto, settle }).run();
 
-t.test(`a cluster is founded once, whoever is wiped and made again (seeds ${FROM}..${TO})`, async (t) => {
+t.test(`a cluster is founded once, whichever members are wiped (seeds ${FROM}..${TO})`, async (t) => {
   const counts = { founded: 0, wiped: 0, unfounded: 0 };
   const failures: unknown[] = [];
   for (let seed = FROM; seed <= TO; seed++) {

@@ -28,7 +28,7 @@ t.test("only the faults that the failure needs are left", async (t) => {
   }
 });
 
-t.test("what the run was told to leave out stays out", async (t) => {
+t.test("faults excluded from the run stay excluded", async (t) => {
   const { again } = seed(["kill"]);
   const { without } = await shrink(await again(["damage"]), again);
   t.strictSame([...without].sort(), ["damage", "partition", "pause"]);

@@ -7,7 +7,7 @@ import { Host } from "../../src/lab/world/host.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
 import { SmallWorld } from "./world/small-world.ts";
 
-/** What the swarm's programs watch are prefixes. */
+/** The swarm's own programs watch only prefixes. */
 const WATCHED = "b";
 const KEYS = ["a", WATCHED];
 const KILLS = 6;
@@ -59,7 +59,7 @@ function summary({ kind, key, revision, previousRevision }: KeyChange): string {
   return `${kind} ${Buffer.from(key)} ${revision} ${previousRevision}`;
 }
 
-t.test("a watch of one key is told what its history says, though members are killed", async (t) => {
+t.test("a watch of one key matches its history while members are killed", async (t) => {
   const world = new SmallWorld(3);
   world.start();
   await world.elect();

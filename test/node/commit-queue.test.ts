@@ -53,7 +53,7 @@ function harness() {
   return { queue, commits, events, advance };
 }
 
-t.test("what arrives during a commit goes into the next one, together", async (t) => {
+t.test("writes that arrive during a commit share the next one", async (t) => {
   const { queue, commits, events } = harness();
   queue.add(GROUP_ZERO, { ...NONE, writes: [PROMISED], writeSequence: 1, urgent: true });
   queue.start();
@@ -98,7 +98,7 @@ t.test("a message without a write of its own still waits for the writes before i
 
 // A node that was stopped with such a write left closed its storage under it, which ended as a broken
 // invariant.
-t.test("writes that nobody waits for ride on the next commit, or go after a while", async (t) => {
+t.test("lazy writes join the next commit, or are committed after a while", async (t) => {
   const { queue, commits, advance } = harness();
   queue.add(GROUP_ZERO, { ...NONE, writes: [LEARNED], writeSequence: 1 });
   queue.start();

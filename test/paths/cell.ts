@@ -27,7 +27,7 @@ export interface Path {
   readonly cut?: "to follower" | "from follower";
 }
 
-/** Puts alone, and beside a snapshot; over TCP beside as many bytes on another connection. */
+/** Puts with and without a concurrent snapshot. Over TCP, a second connection carries as many bytes. */
 export interface Figures {
   readonly puts: Rate;
   readonly mibPerSecond: number;

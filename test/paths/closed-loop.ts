@@ -19,7 +19,7 @@ interface Done {
   readonly endMs: number;
 }
 
-/** So many requests are always under way, until it is told to stop. */
+/** Keeps a fixed number of requests outstanding until it is stopped. */
 export class ClosedLoop {
   readonly #request: (count: number) => Promise<void>;
   readonly #done: Done[] = [];
@@ -31,7 +31,7 @@ export class ClosedLoop {
     this.#lanes = Array.from({ length: OUTSTANDING }, (_, lane) => this.#run(lane));
   }
 
-  /** Of the requests that ended in this time. */
+  /** The rate of the requests that ended in this span. */
   rate({ sinceMs, untilMs }: Span): Rate {
     const counted = this.#done.filter(({ endMs }) => endMs >= sinceMs && endMs <= untilMs);
     const latenciesMs = counted.map(({ sentMs, endMs }) => endMs - sentMs);

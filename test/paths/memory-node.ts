@@ -17,7 +17,7 @@ import { Arrivals } from "./arrivals.ts";
 const ROOM = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
 const CLUSTER_ID = new Uint8Array(32).fill(7);
 
-/** A node whose disk is this process's memory: what is measured is the way to the others. */
+/** A node with its storage in memory, so that only the network is measured. */
 export class MemoryNode {
   readonly #address: Address;
   readonly #disk: MemoryDisk;

@@ -1,14 +1,14 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 
-/** What a put of 256 bytes takes in an Accept, and what answers it. */
+/** The sizes of the Accept for a put of 256 bytes, and of its answer. */
 const REQUEST_BYTES = 300;
 const REPLY_BYTES = 60;
 const PORT = 7000;
 const PIECE_BYTES = 65_536;
 const MIB = 2 ** 20;
 
-/** Answers requests of one size over TCP; of a connection that begins with another byte it counts what comes. */
+/** Answers fixed-size requests over TCP. If a connection begins with another byte, it only counts the bytes. */
 export class TcpServer {
   #bytes = 0;
   #sinceMs = 0;
@@ -88,7 +88,7 @@ export class TcpCaller {
   }
 }
 
-/** Sends so many bytes, as far as they leave in time. */
+/** Sends `bytes` bytes, or as many as the time allows. */
 export async function sendBulk(host: string, bytes: number, msMax: number): Promise<void> {
   const socket = connect({ host, port: PORT });
   await once(socket, "connect");

@@ -16,7 +16,7 @@ let loop: ClosedLoop | undefined;
 let caller: TcpCaller | undefined;
 const tcp = new TcpServer();
 
-/** What this process does at its host when the measurement asks for it. */
+/** The methods that the measurement can call in this process. */
 const METHODS = {
   makeNode: async ({ index, addresses }: { index: number; addresses: readonly Address[] }): Promise<void> => {
     node = new MemoryNode(index, addresses);
@@ -28,7 +28,7 @@ const METHODS = {
     isLeader: node?.isLeader ?? false,
     applied: node?.applied ?? 0,
   }),
-  /** Of the chunks of a snapshot since the node was started. */
+  /** The transfer of snapshot chunks since the node started. */
   transfer: async (_: null): Promise<Span & { readonly mibPerSecond: number }> => {
     const { sinceMs = 0, untilMs = 0, mibPerSecond = 0 } = node?.arrivals ?? {};
     return { sinceMs, untilMs, mibPerSecond };

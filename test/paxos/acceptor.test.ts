@@ -77,7 +77,7 @@ t.test("two values for one ballot and slot stop the node", async (t) => {
 });
 
 // Taken for two values in one slot, it let a leader that came back from a pause stop healthy followers.
-t.test("an outlived leader's value for a chosen slot is not accepted, and stops nobody", async (t) => {
+t.test("a stale leader's value for a chosen slot is not accepted, and does not stop the node", async (t) => {
   const bench = new Bench();
   bench.receive(2, accept(b(3, 2), 1, "x"));
   // The leader of 4.3 has chosen "z" with the others, and was fetched from before its Prepare came here.

@@ -24,7 +24,7 @@ function page(from: number, count: number, learned: number): ChosenMessage {
   return { kind: "chosen", from: s(from), values, learned: s(learned), firstKept: s(1) };
 }
 
-t.test("a gap is fetched after one tick of patience", async (t) => {
+t.test("a gap is fetched after one tick", async (t) => {
   const bench = new Bench();
   tell(bench, 2, 5);
   t.equal(messagesOf(bench.run(10)[0] as never, "fetch").length, 0);
@@ -96,7 +96,7 @@ function fetchInVain(bench: Bench, from: number, firstKept: number): void {
   }
 }
 
-t.test("what nobody's log has any more needs a snapshot, and only then", async (t) => {
+t.test("a snapshot is needed only for a slot that no log has", async (t) => {
   const bench = new Bench();
   const needed = () => bench.replica.view(bench.nowMs).needed;
   tell(bench, 2, 500);
@@ -118,7 +118,7 @@ t.test("a member that has it and is gone is not waited for for ever", async (t) 
   t.equal(bench.replica.view(bench.nowMs).needed, s(2));
 });
 
-t.test("a damaged slot that nobody has is given up where the own state holds it", async (t) => {
+t.test("a damaged slot that no member has is given up if the local state covers it", async (t) => {
   const recovered = { learned: s(500), end: s(500), damaged: [s(100)], digest: 9 };
   const bench = new Bench({ recovered });
   tell(bench, 2, 500);

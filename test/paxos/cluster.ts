@@ -26,15 +26,15 @@ export interface ClusterOptions {
   /** How long a message takes, or undefined when it is lost; asked once per copy. */
   readonly delayMs: (from: NodeId, to: NodeId, message: Message) => number | undefined;
   readonly isDuplicated?: () => boolean;
-  /** Every pre-vote is granted, whoever says what: safety must not hang on who stands when. */
+  /** Grants every pre-vote: safety must not depend on which node stands when. */
   readonly isEveryoneWelcome?: () => boolean;
   readonly diskMs: (node: NodeId) => number;
   readonly onStep?: (node: Node, input: Input, effects: Effects) => void;
-  /** What each node believes the membership to be, when that is to be wrong. */
+  /** Gives each node a wrong membership. */
   readonly membershipOf?: (node: NodeId) => Membership;
-  /** What a node's monotonic clock shows at a true time; the true time by default. */
+  /** A node's monotonic clock at a true time; the true time by default. */
   readonly clockOf?: (node: NodeId, trueMs: number) => number;
-  /** What the log says of leases, when it does: every node has applied it. */
+  /** The length of the leader lease, as every node has applied it. */
   readonly leaseMs?: number;
   /** How many more nodes there are than founders, to join later. */
   readonly joiners?: number;
@@ -52,7 +52,7 @@ export class Node {
   readonly #cluster: Cluster;
   replica: Replica | undefined;
   isRetired = false;
-  /** Rises with each start: what an earlier life had under way is void. */
+  /** Rises with each start, which cancels the pending work of the earlier process. */
   life = 0;
   pausedUntilMs = 0;
   applied = 0;
@@ -128,7 +128,7 @@ export class Node {
     return effects;
   }
 
-  /** What any other member has on disk is put in the place of what is here, some time later. */
+  /** Installs another member's durable state, after a delay. */
   fetchSnapshot(): void {
     const { nodes, options } = this.#cluster;
     const needed = this.replica?.view(this.#cluster.nowMs).needed;
@@ -261,7 +261,7 @@ export class Cluster {
   readonly oracle: Oracle;
   readonly notices: { node: NodeId; notice: Notice }[] = [];
   nowMs = 1000;
-  /** The highest chosen watermark that anybody has reported. */
+  /** The highest chosen watermark that any node has reported. */
   acknowledged = 1;
   readsAnswered = 0;
   installs = 0;
@@ -299,7 +299,7 @@ export class Cluster {
       ),
       `epoch ${notice.epoch} is called settled before a majority has it on disk`,
     );
-    // Whoever is no member any more is told, and ends.
+    // Removed members are notified, and stop.
     const { members } = this.oracle.membershipAt(applied);
     for (const node of this.nodes) {
       const isFormer = node.id < this.oracle.membershipAt(applied).nextNodeId;
@@ -325,7 +325,7 @@ export class Cluster {
     }
   }
 
-  /** What is said of the own log is on the own disk when it leaves. */
+  /** Checks that a message's claims about the log are on disk when it leaves. */
   #checkStatement(node: Node, message: Message): void {
     const { image } = node;
     if (message.kind === "prepare" || message.kind === "promise") {
@@ -384,7 +384,7 @@ export class Cluster {
   }
 }
 
-/** As off the wire: equal values, other objects. */
+/** A deep copy, as decoding would make. */
 function cloned(message: Message): Message {
   switch (message.kind) {
     case "accept":

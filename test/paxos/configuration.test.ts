@@ -48,12 +48,12 @@ t.test("an entry for another epoch, or with two changes in it, changes nothing b
   }
 });
 
-t.test("a chosen entry that nobody can read stops the node", async (t) => {
+t.test("an unreadable chosen entry stops the node", async (t) => {
   const { configuration } = world();
   t.throws(() => configuration.onLearned(s(7), { kind: "membership", bytes: new Uint8Array(3) }), /I3/);
 });
 
-t.test("who was removed is talked to until the change is settled", async (t) => {
+t.test("a removed member gets messages until the change is settled", async (t) => {
   const { configuration } = world();
   configuration.onLearned(s(7), entryFor(without(membershipOf(3), n(3)), 1));
   t.same(configuration.others, [2]);
@@ -76,7 +76,7 @@ t.test("a disk knows of a membership once its batch is on it", async (t) => {
   t.equal(configuration.durableEpoch(2), 2);
 });
 
-t.test("after a start nobody knows whether the last change was settled; genesis always was", async (t) => {
+t.test("after a start, only the genesis is known to be settled", async (t) => {
   t.equal(world().configuration.isSettled, true);
   t.equal(world({ since: s(2), membership: GENESIS.membership }).configuration.isSettled, true, "restored");
   const { configuration } = world({ since: s(8), membership: GROWN });

@@ -51,7 +51,7 @@ t.test("failed ballots back off, a leader heard ends that", async (t) => {
   t.equal(one.isDue(ELECTION_TIMEOUT_MS_MAX), true);
 });
 
-t.test("who is a quorum alone waits for nobody", async (t) => {
+t.test("the only voter does not wait", async (t) => {
   const bench = new Bench({ count: 1 });
   const effects = bench.run(20);
   t.ok(effects.some(({ notices }) => notices.some(({ kind }) => kind === "became-candidate")));

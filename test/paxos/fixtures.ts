@@ -57,12 +57,12 @@ export function membershipOf(count: number, roleOf: (id: number) => MemberRole =
   return { epoch: 1, members, nextNodeId: members.length + 1 };
 }
 
-/** The same as a cluster file has it: nobody knows yet which disks belong to it. */
+/** The membership as in a cluster file, without incarnations. */
 export function unfounded(genesis: Membership): Membership {
   return { ...genesis, members: genesis.members.map((member) => ({ ...member, incarnation: EMPTY_BYTES })) };
 }
 
-/** What is known of a node before it has an id. */
+/** A joining node, before it has an id. */
 export function joining(id: number): Omit<Member, "id" | "role"> {
   const address = { host: "127.0.0.1", port: 7399 + id };
   return { name: `n${id}`, address, incarnation: new Uint8Array(16) };
@@ -101,7 +101,7 @@ export function entryOf(at: number, atBallot: Ballot, value: Value, chosen = fal
   return { slot: slot(at), ballot: atBallot, value, chosen };
 }
 
-/** A voter's answer to the first pre-vote of n1: nobody leads. */
+/** A voter grants the first pre-vote of n1. */
 export const GRANTED = {
   kind: "pre-vote-reply",
   ballot: b(1, 1),

@@ -10,7 +10,7 @@ const at = (learned: number, epoch = 1): Progress => {
   return { learned: s(learned), stateDurable: s(learned), writeAgeMs: 0, epoch };
 };
 
-t.test("what a member said last may arrive first: its marks only rise", async (t) => {
+t.test("a member's marks only rise, even if its messages are reordered", async (t) => {
   const followers = new Followers(n(1));
   followers.note(n(2), at(9, 2), 0);
   followers.note(n(2), at(4, 1), 1);
@@ -19,7 +19,7 @@ t.test("what a member said last may arrive first: its marks only rise", async (t
   t.equal(followers.reported(THREE, 2, 1), THREE.bitOf(n(2)));
 });
 
-t.test("only voters are counted, whoever else answers (I13)", async (t) => {
+t.test("only voters are counted (I13)", async (t) => {
   const followers = new Followers(n(1));
   followers.note(n(4), at(9, 2), 0);
   t.equal(THREE.isQuorum(followers.answered(THREE, 1)), false);
@@ -30,7 +30,7 @@ t.test("only voters are counted, whoever else answers (I13)", async (t) => {
   t.equal(THREE.isQuorum(followers.reported(THREE, 2, 1)), false, "the own disk does not have it yet");
 });
 
-t.test("an answer is none any more after one time-out, or after a pause", async (t) => {
+t.test("an answer expires after one time-out, or after a pause", async (t) => {
   const followers = new Followers(n(1));
   followers.note(n(2), at(1), 0);
   t.equal(THREE.isQuorum(followers.answered(THREE, ELECTION_TIMEOUT_MS_MIN)), false);
@@ -50,7 +50,7 @@ t.test("the best successor is the most advanced voter heard of lately", async (t
   t.equal(followers.best(THREE.voters, 4 * HEARTBEAT_MS), n(2));
 });
 
-t.test("what some member has not on disk, or has not spoken of, is needed", async (t) => {
+t.test("a slot is needed until every member reports it on disk", async (t) => {
   const followers = new Followers(n(1));
   followers.note(n(2), at(7), 0);
   t.equal(followers.stateDurableEverywhere([n(2)], s(9)), 7);

@@ -88,7 +88,7 @@ t.test("a group that has served goes on without any one of its founders, wheneve
   t.same(failures, []);
 });
 
-t.test("who holds something above the founding entry knows that it was chosen", async (t) => {
+t.test("a value above the founding entry proves that the entry was chosen", async (t) => {
   const founding = entryOf(1, b(1, 2), entryFor(NAMED));
   const above = entryOf(2, b(2, 3), batch("x"));
   const recovered = {

@@ -6,7 +6,7 @@ import { Bench, b, messagesOf, n, s } from "./fixtures.ts";
 
 const anyway = (): boolean => true;
 
-t.test("the target is told only when it is ready, and then again until it acts", async (t) => {
+t.test("the hand-over is sent once the target is ready, and repeated until it acts", async (t) => {
   const handOver = new HandOver();
   handOver.begin(n(2), 0);
   t.equal(handOver.advance(false, 10), "nothing");
@@ -93,7 +93,7 @@ t.test("asked by an operator a node stands at once, and leads with the promises 
   t.equal(bench.replica.view(bench.nowMs).role, "leader");
 });
 
-t.test("who stands already goes on as it is", async (t) => {
+t.test("a node that is already a candidate continues unchanged", async (t) => {
   const leader = new Bench();
   leader.lead();
   t.same(leader.step({ kind: "stand" }).writes, []);

@@ -21,7 +21,7 @@ t.test("a round is confirmed by a quorum that answered it or a later one", async
   t.equal(beats.isConfirmed(3), false, "a round that was never sent is no answer");
 });
 
-t.test("a leader alone is a quorum of one", async (t) => {
+t.test("a single leader is a quorum of one", async (t) => {
   const beats = heartbeats(1);
   t.equal(beats.isConfirmed(beats.nextRound()), true);
   t.equal(beats.isAbandoned(10 * ELECTION_TIMEOUT_MS_MIN), false);

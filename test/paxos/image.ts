@@ -4,7 +4,7 @@ import type { Write } from "../../src/paxos/effects.ts";
 import type { LogEntry, RecoveredLog } from "../../src/paxos/log-reader.ts";
 import type { GoverningMembership, Membership } from "../../src/paxos/membership.ts";
 
-/** What is on a node's disk: it survives crashes. */
+/** The content of a node's disk, which survives crashes. */
 export class Image {
   promised: Ballot = BALLOT_ZERO;
   acceptedMax: Ballot = BALLOT_ZERO;

@@ -23,25 +23,22 @@ t.test("heartbeats go out every 50 ms", async (t) => {
   t.equal(beats(bench.run(200)), 4);
 });
 
-t.test(
-  "nothing is needed by nobody until every member, learners too, has said so at this ballot",
-  async (t) => {
-    const { bench, ballot } = leading();
-    bench.step({ kind: "state-durable", watermark: s(900) });
-    const everywhere = () => {
-      const sent = bench.run(60).flatMap((effects) => messagesOf(effects, "heartbeat"));
-      return sent.at(-1)?.durableEverywhere;
-    };
-    const ack = (from: number, stateDurable: number) => {
-      const progress = { learned: s(1), stateDurable: s(stateDurable), writeAgeMs: 0, epoch: 1 };
-      bench.receive(from, { kind: "heartbeat-ack", ballot, round: 1, digest: 0, granted: false, progress });
-    };
-    ack(2, 700);
-    t.equal(everywhere(), s(1));
-    ack(3, 800);
-    t.equal(everywhere(), s(700));
-  },
-);
+t.test("all slots are needed until every member, learners too, has reported at this ballot", async (t) => {
+  const { bench, ballot } = leading();
+  bench.step({ kind: "state-durable", watermark: s(900) });
+  const everywhere = () => {
+    const sent = bench.run(60).flatMap((effects) => messagesOf(effects, "heartbeat"));
+    return sent.at(-1)?.durableEverywhere;
+  };
+  const ack = (from: number, stateDurable: number) => {
+    const progress = { learned: s(1), stateDurable: s(stateDurable), writeAgeMs: 0, epoch: 1 };
+    bench.receive(from, { kind: "heartbeat-ack", ballot, round: 1, digest: 0, granted: false, progress });
+  };
+  ack(2, 700);
+  t.equal(everywhere(), s(1));
+  ack(3, 800);
+  t.equal(everywhere(), s(700));
+});
 
 t.test("a member with another digest is an alarm", async (t) => {
   const { bench, ballot } = leading();

@@ -42,25 +42,22 @@ t.test("nothing above a gap is learned", async (t) => {
   );
 });
 
-t.test(
-  "the watermark is written behind the entries that it covers, and alone waits for company",
-  async (t) => {
-    const bench = new Bench();
-    bench.receive(2, accept(1, 2, 1, "a"));
-    t.same(
-      bench.receive(2, accept(1, 2, 2, "b", 2)).writes.map(({ kind }) => kind),
-      ["entry", "learned"],
-    );
-    const chain = new ChainDigest(crypto);
-    const digest = chain.extend(chain.extend(0, s(1), batch("a")), s(2), batch("b"));
-    const effects = bench.receive(2, heartbeat(1, 2, 3, digest));
-    t.same(
-      effects.writes.map(({ kind }) => kind),
-      ["learned"],
-    );
-    t.equal(effects.urgent, false);
-  },
-);
+t.test("the watermark is written after its entries, and by itself waits for another write", async (t) => {
+  const bench = new Bench();
+  bench.receive(2, accept(1, 2, 1, "a"));
+  t.same(
+    bench.receive(2, accept(1, 2, 2, "b", 2)).writes.map(({ kind }) => kind),
+    ["entry", "learned"],
+  );
+  const chain = new ChainDigest(crypto);
+  const digest = chain.extend(chain.extend(0, s(1), batch("a")), s(2), batch("b"));
+  const effects = bench.receive(2, heartbeat(1, 2, 3, digest));
+  t.same(
+    effects.writes.map(({ kind }) => kind),
+    ["learned"],
+  );
+  t.equal(effects.urgent, false);
+});
 
 t.test("a fetched value replaces an accepted one that lost, and is marked as chosen", async (t) => {
   const bench = new Bench();

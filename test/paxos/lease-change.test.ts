@@ -59,7 +59,7 @@ t.test("the lease behind an entry takes grants to later rounds, of a quorum of t
   t.equal(isLeased(reign), true);
 });
 
-t.test("who was removed grants nothing that counts, though it is still asked", async (t) => {
+t.test("a removed member is still asked for the lease, but its grant does not count", async (t) => {
   const reign = leasing();
   reign.beat([2, 3], 2);
   reign.change(without(LEARNER, n(3)));
@@ -74,7 +74,7 @@ t.test("who was removed grants nothing that counts, though it is still asked", a
   t.equal(isLeased(reign), true);
 });
 
-t.test("who has granted a lease answers its leader's repeated Prepare, promised or not", async (t) => {
+t.test("a member that granted a lease answers its leader's repeated Prepare, promised or not", async (t) => {
   for (const promised of [BALLOT_ZERO, b(3, 2)]) {
     const bench = new Bench({ self: 4, recovered: { promised } });
     bench.step({ kind: "lease", leaseMs: LEASE_MS });
@@ -103,7 +103,7 @@ t.test("a leader that an entry takes the vote from has no lease when it hands ov
   t.match(reign.view(), { role: "follower", leaseUntilMs: 0 });
 });
 
-t.test("office goes to no learner, however much better its disk is and whoever asks for it", async (t) => {
+t.test("leadership never goes to a learner, for a faster disk or on request", async (t) => {
   const reign = leasing();
   reign.step({ kind: "propose", bytes: batch("x").bytes });
   const notices = [];

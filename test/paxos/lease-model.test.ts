@@ -20,7 +20,7 @@ interface Held {
   readonly untilMs: number;
 }
 
-/** A group with leases, in which offices change all the time and clocks run at rates of their own. */
+/** A group with leases, frequent leader changes and drifting clocks. */
 class Run {
   readonly #random: SeededRandom;
   readonly #rates: readonly number[];
@@ -90,7 +90,7 @@ class Run {
     if (random.below(5) === 0) node.read(++this.#sequence);
   }
 
-  /** Nobody comes into office while a lease of before is relied on: I26. A read index that is too old fails by itself. */
+  /** No leader is elected while an earlier lease is relied on (I26). A stale read index fails by itself. */
   #onStep(node: Node, effects: Effects): void {
     const { nowMs } = this.cluster;
     for (const notice of effects.notices) {
@@ -112,7 +112,7 @@ class Run {
   }
 }
 
-/** n1 leads and stands still; at once n2 is told to stand, again and again. What was broken, if anything was. */
+/** Pauses the leader n1, and repeatedly asks n2 to stand. Returns the violation, if any. */
 function overtake(drift: number, restarts: boolean): string | undefined {
   for (let seed = 1; seed <= 20; seed++) {
     const { cluster } = new Run(seed, drift, [1 - drift, 1 + drift, 1 + drift]);
@@ -140,7 +140,7 @@ function overtake(drift: number, restarts: boolean): string | undefined {
   return "n1 never leads";
 }
 
-t.test("a leader that stands still is followed by nobody while it relies on its lease", async (t) => {
+t.test("a paused leader has no successor while it relies on its lease", async (t) => {
   t.equal(overtake(0.005, false), undefined);
   t.equal(overtake(0.005, true), undefined, "though a restart makes the others forget what they granted");
 });
@@ -151,7 +151,7 @@ t.test("with clocks far outside of their bound a lease fails", async (t) => {
 
 for (const changesMembers of [false, true]) {
   const when = changesMembers ? ", while members come and go" : "";
-  t.test(`nobody is elected while a lease is relied on${when} (seeds ${FROM}..${TO})`, async (t) => {
+  t.test(`no leader is elected while a lease is relied on${when} (seeds ${FROM}..${TO})`, async (t) => {
     const failures: string[] = [];
     let leasedSteps = 0;
     let changes = 0;

@@ -140,7 +140,7 @@ t.test("under a lease a read is answered in the step that brought it, and not on
   t.same(bench.step({ kind: "read", id: 2 }).reads, [], "a round is asked instead");
 });
 
-t.test("who promises another ballot has no lease from that step on", async (t) => {
+t.test("promising another ballot ends the lease in the same step", async (t) => {
   const bench = leased();
   bench.receive(3, { ...prepare(), ballot: b(9, 3) });
   t.equal(bench.replica.view(bench.nowMs).leaseUntilMs, 0);

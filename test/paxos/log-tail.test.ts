@@ -31,7 +31,7 @@ t.test(
   },
 );
 
-t.test("what was learned before the start has no known size", async (t) => {
+t.test("slots learned before the start have no known size", async (t) => {
   const tail = new LogTail({ slots: 1000, bytes: 100 }, s(500));
   t.equal(tail.from(s(500), 0), 0);
   t.equal(tail.from(s(501), 100), 0);

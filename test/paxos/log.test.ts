@@ -21,7 +21,7 @@ t.test("storing heals a damaged slot", async (t) => {
   t.throws(() => log.store(entryOf(1, b(1, 1), batch("z"), true), 1), /I1/);
 });
 
-t.test("what is not on disk stays in memory, what is beyond the tail is read", async (t) => {
+t.test("unwritten entries stay in memory, and those beyond the tail are read from disk", async (t) => {
   const disk = new Map<number, LogEntry>();
   const log = new Log({ read: (at) => disk.get(at) }, FRESH_LOG);
   const value = { kind: "batch", bytes: new Uint8Array(32 * 1024) } as const;

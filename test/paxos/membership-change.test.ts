@@ -79,7 +79,7 @@ t.test("a learner's answers never count (I13)", async (t) => {
   t.equal(reign.view().role, "follower", "a quorum of voters was not heard of");
 });
 
-t.test("what is in flight is chosen first, and nothing new is proposed meanwhile", async (t) => {
+t.test("slots in flight are chosen first, and nothing new is proposed meanwhile", async (t) => {
   const reign = new Reign(membershipOf(3));
   reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
   t.same(acceptsOf(reign.change(TWO)), []);
@@ -263,7 +263,7 @@ t.test("a leader that finds its own removal sees it chosen, hands over and is si
   );
 });
 
-t.test("what a report calls chosen changes the voters in the middle of phase 1", async (t) => {
+t.test("an entry reported as chosen changes the voters in the middle of phase 1", async (t) => {
   const { bench, all } = recovering(membershipOf(5), [
     { kind: "chosen", slot: s(1), value: entryFor(without(membershipOf(5), n(5))) },
   ]);
@@ -310,7 +310,7 @@ t.test("an acceptor answers any Prepare and Accept of its cluster, member or not
   t.same(repeated.writes, [], "a repeated Prepare writes nothing");
 });
 
-t.test("who has no vote stands for nothing, and is no welcome candidate unless it knows more", async (t) => {
+t.test("a non-voter does not stand, and is refused as a candidate unless it knows more", async (t) => {
   const stranger = new Bench({ self: 4 });
   const silent = stranger.run(5 * ELECTION_TIMEOUT_MS_MAX);
   t.same(
@@ -339,25 +339,22 @@ t.test("the membership of the log's end is in force after a start", async (t) =>
   t.same(preVotes.filter(({ message }) => message.kind === "pre-vote").at(0)?.to, [2]);
 });
 
-t.test(
-  "of a slot that others than today's voters chose only what is known as chosen repairs it",
-  async (t) => {
-    const membership = { since: s(3), membership: membershipOf(3) };
-    const base = { promised: b(1, 2), acceptedMax: b(1, 2), learned: s(3), end: s(3), firstKept: s(1) };
-    const reported = (kind: "accepted" | "chosen", since: number): number => {
-      const bench = new Bench({
-        recovered: { ...base, damaged: [s(1)], membership: { ...membership, since: s(since) } },
-      });
-      const ballot = bench.lead();
-      bench.durable(bench.receive(2, promise(ballot, 3)).writeSequence);
-      bench.run(20);
-      const report = { kind, slot: s(1), ballot: b(1, 2), value: batch("x") } as SlotReport;
-      const page = { ...promise(ballot, 1, [report]), end: s(3), next: s(3) } as Message;
-      for (const voter of [2, 3]) bench.receive(voter, page);
-      return bench.replica.view(bench.nowMs).damaged;
-    };
-    t.equal(reported("accepted", 1), 0);
-    t.equal(reported("accepted", 3), 1);
-    t.equal(reported("chosen", 3), 0);
-  },
-);
+t.test("a slot of an earlier membership is repaired only with a value known to be chosen", async (t) => {
+  const membership = { since: s(3), membership: membershipOf(3) };
+  const base = { promised: b(1, 2), acceptedMax: b(1, 2), learned: s(3), end: s(3), firstKept: s(1) };
+  const reported = (kind: "accepted" | "chosen", since: number): number => {
+    const bench = new Bench({
+      recovered: { ...base, damaged: [s(1)], membership: { ...membership, since: s(since) } },
+    });
+    const ballot = bench.lead();
+    bench.durable(bench.receive(2, promise(ballot, 3)).writeSequence);
+    bench.run(20);
+    const report = { kind, slot: s(1), ballot: b(1, 2), value: batch("x") } as SlotReport;
+    const page = { ...promise(ballot, 1, [report]), end: s(3), next: s(3) } as Message;
+    for (const voter of [2, 3]) bench.receive(voter, page);
+    return bench.replica.view(bench.nowMs).damaged;
+  };
+  t.equal(reported("accepted", 1), 0);
+  t.equal(reported("accepted", 3), 1);
+  t.equal(reported("chosen", 3), 0);
+});

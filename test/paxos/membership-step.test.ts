@@ -30,7 +30,7 @@ t.test("one learner more, one vote more, one member less: each is a step", async
   t.equal(isStepFrom(THREE, without(THREE, n(1))), true);
 });
 
-t.test("who joins is a learner that is to vote, and becomes a voter as any other", async (t) => {
+t.test("a joining node is a learner, and is promoted like any other", async (t) => {
   const grown = withLearner(THREE, joining(4), "joining");
   t.equal(grown.members.at(-1)?.role, "joining");
   t.equal(isStepFrom(THREE, grown), true);
@@ -38,7 +38,7 @@ t.test("who joins is a learner that is to vote, and becomes a voter as any other
   t.equal(isStepFrom(grown, renamed(grown, 4, { role: "learner" })), false);
 });
 
-t.test("two changes in one entry are no step, a swap of voters least of all", async (t) => {
+t.test("an entry with two changes, such as a swap of voters, is not a step", async (t) => {
   const smaller = without(THREE, n(3));
   const swapped = { ...withVote(withLearner(smaller, joining(4)), n(4)), epoch: 2 };
   t.equal(isStepFrom(THREE, swapped), false);
@@ -94,7 +94,7 @@ t.test("a member may move, or get another key, and nothing else with it", async 
   );
 });
 
-t.test("who votes alone is told from who merely has a vote", async (t) => {
+t.test("the only voter is distinguished from one of several", async (t) => {
   t.equal(isOnlyVoter(withLearner(membershipOf(1), joining(2)), n(1)), true);
   t.equal(isOnlyVoter(withLearner(membershipOf(1), joining(2)), n(2)), false);
   t.equal(isOnlyVoter(THREE, n(1)), false);

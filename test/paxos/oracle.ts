@@ -13,16 +13,16 @@ export class Oracle {
   readonly chosen = new Map<number, Value>();
   readonly #accepted = new Map<number, Map<Ballot, { nodes: Set<NodeId>; value: Value }>>();
   readonly #digests = new Map<number, number>();
-  /** What the chosen slots make of the genesis, ascending. */
+  /** The memberships that follow from the chosen slots, ascending. */
   readonly #memberships: { readonly since: number; readonly membership: Membership }[];
-  /** By ballot: the highest slot in which it proposed a membership entry. */
+  /** The highest slot in which each ballot proposed a membership entry. */
   readonly #barriers = new Map<Ballot, number>();
 
   constructor(membership: Membership) {
     this.#memberships = [{ since: 1, membership }];
   }
 
-  /** Who governs `at`, as far as every slot below it is known. */
+  /** The membership of slot `at`, provided that all slots below it are known. */
   membershipAt(at: number): Membership {
     const found = this.#memberships.findLast(({ since }) => since <= at);
     assert(found !== undefined);
@@ -87,7 +87,7 @@ export class Oracle {
     at.nodes.add(node);
   }
 
-  /** Whether a quorum has on disk what was proposed at this ballot, known to somebody or not. */
+  /** Whether a quorum has this ballot's proposal on disk, even if no node knows that. */
   isChosenAt(at: Slot, ballot: Ballot): boolean {
     const one = this.#accepted.get(at)?.get(ballot);
     return one !== undefined && this.isQuorumAt(at, (voter) => one.nodes.has(voter));

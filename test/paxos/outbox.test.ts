@@ -34,10 +34,13 @@ t.test("the learned watermark is written once, behind the entries", async (t) =>
   t.match(writes[1], { watermark: 3, digest: 2 });
 });
 
-t.test("what waits for the disk makes it hurry, even without a write of its own", async (t) => {
-  const outbox = new Outbox();
-  outbox.sendAfterWrites(n(2), { kind: "read-index", id: 1 });
-  const effects = outbox.take();
-  t.equal(effects.urgent, true);
-  t.equal(effects.writes.length, 0);
-});
+t.test(
+  "a message that waits for the disk makes the commit urgent, even without a write of its own",
+  async (t) => {
+    const outbox = new Outbox();
+    outbox.sendAfterWrites(n(2), { kind: "read-index", id: 1 });
+    const effects = outbox.take();
+    t.equal(effects.urgent, true);
+    t.equal(effects.writes.length, 0);
+  },
+);

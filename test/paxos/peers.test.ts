@@ -3,20 +3,17 @@ import { NOBODY } from "../../src/base/ids.ts";
 import { Peers } from "../../src/paxos/peers.ts";
 import { n, s } from "./fixtures.ts";
 
-t.test(
-  "what is known of anybody only rises, and is forgotten of those who are no members any more",
-  async (t) => {
-    const peers = new Peers();
-    peers.note(n(2), s(9));
-    peers.note(n(2), s(4));
-    peers.note(n(5), s(99));
-    t.equal(peers.learned(n(2)), 9);
-    t.equal(peers.learned(n(5)), 99);
-    peers.retain([n(2), n(3)]);
-    t.equal(peers.learned(n(5)), 0);
-    t.equal(peers.isAnyAbove(s(9)), false);
-  },
-);
+t.test("a peer's marks only rise, and are dropped when it is removed", async (t) => {
+  const peers = new Peers();
+  peers.note(n(2), s(9));
+  peers.note(n(2), s(4));
+  peers.note(n(5), s(99));
+  t.equal(peers.learned(n(2)), 9);
+  t.equal(peers.learned(n(5)), 99);
+  peers.retain([n(2), n(3)]);
+  t.equal(peers.learned(n(5)), 0);
+  t.equal(peers.isAnyAbove(s(9)), false);
+});
 
 t.test(
   "a holder has the slot chosen and not truncated; the preferred one first, the unhelpful one last",

@@ -44,7 +44,7 @@ t.test(
   },
 );
 
-t.test("what was under way survives a new round as the same object", async (t) => {
+t.test("a value in flight survives a new round as the same object", async (t) => {
   const { bench, ballot } = serving();
   const { bytes } = batch("x");
   bench.step({ kind: "propose", bytes });

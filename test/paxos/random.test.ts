@@ -23,7 +23,7 @@ interface Weather {
   readonly cutPerMs: number;
   readonly proposePerMs: number;
   readonly damagePerCrash: number;
-  /** How often somebody wants other members; 0 in most groups. */
+  /** The rate of membership changes; 0 in most groups. */
   readonly changePerMs: number;
   /** Elections all the time: heartbeats get lost, and every pre-vote is granted. */
   readonly isContested: boolean;
@@ -103,7 +103,7 @@ class Run {
     }
   }
 
-  /** Faults stop; a group with a quorum must serve, and everybody must learn everything. */
+  /** Ends the faults. A group with a quorum must then serve, and all members must catch up. */
   heal(): string | undefined {
     const { cluster } = this;
     this.#isHealed = true;

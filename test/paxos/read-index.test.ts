@@ -72,7 +72,7 @@ t.test("a read waits until the leader serves, and is refused when that takes too
   t.same(outbox.take().reads, [{ id: 1, index: undefined }]);
 });
 
-t.test("a deposed leader refuses whoever waits", async (t) => {
+t.test("a deposed leader refuses all waiting reads", async (t) => {
   const outbox = new Outbox();
   const reads = new ReadIndex(n(1), outbox);
   reads.ask(n(1), 1, 0);

@@ -28,7 +28,7 @@ t.test("one question serves what had arrived; later reads share the next", async
   ]);
 });
 
-t.test("nobody to ask, or a refusal, is an answer without an index", async (t) => {
+t.test("a missing leader or a refusal gives an answer without an index", async (t) => {
   const outbox = new Outbox();
   const reads = new RemoteRead(outbox, 0);
   reads.ask(1, NOBODY, 0);
@@ -39,7 +39,7 @@ t.test("nobody to ask, or a refusal, is an answer without an index", async (t) =
   t.same(outbox.take().reads, [{ id: 2, index: undefined }]);
 });
 
-t.test("a retry is a new question, and the old answer finds nobody", async (t) => {
+t.test("a retry is a new question, and the old answer is ignored", async (t) => {
   const outbox = new Outbox();
   const reads = new RemoteRead(outbox, 0);
   reads.ask(1, n(2), 0);

@@ -9,7 +9,7 @@ t.test("a chosen value whose only witness lost it comes back from what a quorum 
     membership: membershipOf(3),
     random: new SeededRandom(3),
     delayMs: (from, _to, { kind }) => {
-      // Nobody hears from the leader that anything is chosen; nobody else leads after it.
+      // No follower hears that anything is chosen, and none takes over.
       if (isSilent && kind === "heartbeat") return undefined;
       return kind === "pre-vote" && onlyCandidate !== 0 && from !== onlyCandidate ? undefined : 1;
     },

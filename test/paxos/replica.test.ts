@@ -17,7 +17,7 @@ function clusterOf(count: number, lost: (from: number, to: number) => boolean = 
 }
 
 for (const count of [1, 2, 3, 4, 5, 6, 7]) {
-  t.test(`a group of ${count} elects, chooses, and everybody learns`, async (t) => {
+  t.test(`a group of ${count} elects and chooses, and all members learn`, async (t) => {
     const cluster = clusterOf(count);
     t.ok(cluster.runUntil(() => cluster.leader !== undefined, 3000));
     for (let proposed = 0; proposed < 100; cluster.step()) {
@@ -31,7 +31,7 @@ for (const count of [1, 2, 3, 4, 5, 6, 7]) {
   });
 }
 
-t.test("an idle tick is nothing, and neither is a ballot of somebody else", async (t) => {
+t.test("an idle tick has no effect, nor has another node's ballot", async (t) => {
   const bench = new Bench();
   t.equal(bench.step({ kind: "tick" }), NO_EFFECTS);
   const ballot = b(5, 3);
@@ -39,7 +39,7 @@ t.test("an idle tick is nothing, and neither is a ballot of somebody else", asyn
   t.equal(bench.receive(2, forged), NO_EFFECTS, "a ballot of somebody else");
 });
 
-t.test("a read where nobody leads is answered at once, without an index", async (t) => {
+t.test("without a leader, a read is answered at once without an index", async (t) => {
   t.same(new Bench().step({ kind: "read", id: 4 }).reads, [{ id: 4, index: undefined }]);
 });
 
@@ -70,7 +70,7 @@ t.test("a follower cut off does not disturb the leader when it comes back", asyn
   t.equal(cluster.leader?.replica?.view(cluster.nowMs).ballot, ballot);
 });
 
-t.test("hand-over to nobody in particular moves the leader without an election time-out", async (t) => {
+t.test("a hand-over without a target moves the leader without an election time-out", async (t) => {
   const cluster = clusterOf(3);
   cluster.runUntil(() => cluster.leader !== undefined, 3000);
   cluster.run(100);
@@ -121,35 +121,32 @@ function strandedBench(): Bench {
   return bench;
 }
 
-t.test(
-  "an installed state moves what is learned, and leaves the promise and entries above alone",
-  async (t) => {
-    const bench = strandedBench();
-    t.match(bench.replica.view(bench.nowMs), { needed: s(2), chosen: s(1) });
-    const effects = bench.step({
-      kind: "install",
-      watermark: s(430),
-      digest: 77,
-      membership: membershipOf(3),
-      state: 5,
-    });
-    t.same(effects.writes, [{ kind: "install", watermark: 430, digest: 77, state: 5 }]);
-    t.equal(effects.urgent, true);
-    t.match(bench.replica.view(bench.nowMs), {
-      chosen: s(430),
-      firstKept: s(430),
-      digest: 77,
-      promised: b(3, 2),
-      end: s(451),
-      needed: undefined,
-    });
-    t.equal(bench.replica.read(s(1)), undefined);
-    t.match(bench.replica.read(s(450)), { ballot: b(3, 2), chosen: false });
-    const prepare = { kind: "prepare", ballot: b(4, 3), from: s(430), handOver: 0 as Ballot } as const;
-    const [promise] = messagesOf(bench.receive(3, prepare), "promise");
-    t.match(promise, { from: 430, end: 451, firstKept: 430, reports: [{ slot: 450, kind: "accepted" }] });
-  },
-);
+t.test("an install moves the learned watermark, and keeps the promise and later entries", async (t) => {
+  const bench = strandedBench();
+  t.match(bench.replica.view(bench.nowMs), { needed: s(2), chosen: s(1) });
+  const effects = bench.step({
+    kind: "install",
+    watermark: s(430),
+    digest: 77,
+    membership: membershipOf(3),
+    state: 5,
+  });
+  t.same(effects.writes, [{ kind: "install", watermark: 430, digest: 77, state: 5 }]);
+  t.equal(effects.urgent, true);
+  t.match(bench.replica.view(bench.nowMs), {
+    chosen: s(430),
+    firstKept: s(430),
+    digest: 77,
+    promised: b(3, 2),
+    end: s(451),
+    needed: undefined,
+  });
+  t.equal(bench.replica.read(s(1)), undefined);
+  t.match(bench.replica.read(s(450)), { ballot: b(3, 2), chosen: false });
+  const prepare = { kind: "prepare", ballot: b(4, 3), from: s(430), handOver: 0 as Ballot } as const;
+  const [promise] = messagesOf(bench.receive(3, prepare), "promise");
+  t.match(promise, { from: 430, end: 451, firstKept: 430, reports: [{ slot: 450, kind: "accepted" }] });
+});
 
 t.test("a page of a promise below an installed state says nothing", async (t) => {
   const bench = strandedBench();

@@ -18,7 +18,7 @@ function lostGroup(random: SeededRandom): Cluster {
     membership: membershipOf(random.below(2) === 0 ? 3 : 5, () => "voter"),
     random,
     delayMs: (from, to, { kind }) => {
-      // Elections all the time, and values of which nobody hears whether they were chosen.
+      // This causes constant elections, and values not known to be chosen.
       if (kind === "heartbeat" && random.below(6) > 0) return undefined;
       if (sides[from] !== sides[to] && random.below(10) > 0) return undefined;
       return random.fraction() < loss ? undefined : random.below(30);

@@ -36,7 +36,7 @@ function log({ firstKept = 1, learned = 1, damaged = [], fetched = [], held }: L
 const textAt = (salvage: Salvage, at: number): string =>
   new TextDecoder().decode(salvage.read(slot(at)).bytes);
 
-t.test("chosen beats any ballot, else the highest ballot counts, whoever accepted at it", async (t) => {
+t.test("a chosen value beats any ballot; otherwise the highest ballot wins", async (t) => {
   const salvage = new Salvage([
     log({ learned: 2, held: { 1: 1, 2: 4, 3: 2 } }),
     log({ held: { 1: { round: 7, text: "late" }, 2: 3, 3: 5 } }),
@@ -59,7 +59,7 @@ t.test("a value that was fetched as chosen is known to be, and so is all below i
   t.match(salvage.reach(slot(2)), { chosen: 4, end: 5 });
 });
 
-t.test("the first slot that nobody holds is the end, and what lies beyond is counted", async (t) => {
+t.test("recovery ends at the first empty slot, and counts the slots beyond it", async (t) => {
   const salvage = new Salvage([log({ learned: 2, held: { 1: 1, 2: 1, 4: 1, 6: 1 } })]);
   t.match(salvage.reach(slot(1)), { chosen: 2, end: 3, stop: "gap", beyond: 2, chosenBeyond: 0 });
   t.throws(() => salvage.read(slot(3)), /slot 3 is held by no log/);

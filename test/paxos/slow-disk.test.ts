@@ -11,14 +11,14 @@ t.test("a disk is worse when a write is older than 75 ms and the other's takes l
   t.equal(slowDisk.isWorse(76, 38, 1000), false);
 });
 
-t.test("whatever the disks do, office stays for a minute after it was handed over", async (t) => {
+t.test("leadership stays for a minute after a hand-over, whatever the disks do", async (t) => {
   const slowDisk = new SlowDisk();
   slowDisk.onHandOver(1000);
   t.equal(slowDisk.isWorse(5000, 0, 60_999), false);
   t.equal(slowDisk.isWorse(5000, 0, 61_000), true);
 });
 
-/** Three nodes with a leader in office, whose disks take 1 ms until `diskMs` says otherwise. */
+/** Three nodes with a leader. Their disks take 1 ms unless `diskMs` says otherwise. */
 function ledCluster(): { cluster: Cluster; leader: Node; diskMs: Map<NodeId, number> } {
   const random = new SeededRandom(3);
   const diskMs = new Map<NodeId, number>();
@@ -35,7 +35,7 @@ function ledCluster(): { cluster: Cluster; leader: Node; diskMs: Map<NodeId, num
   return { cluster, leader, diskMs };
 }
 
-/** Somebody writes all the time, one thing after the other. */
+/** Writes continuously, one value at a time. */
 function work(cluster: Cluster, forMs: number): void {
   for (const endMs = cluster.nowMs + forMs; cluster.nowMs < endMs; ) {
     cluster.leader?.propose(Uint8Array.of(cluster.nowMs % 251));
@@ -45,7 +45,7 @@ function work(cluster: Cluster, forMs: number): void {
 
 const handOvers = ({ notices }: Cluster) => notices.filter(({ notice }) => notice.kind === "slow-disk");
 
-t.test("a leader whose disk turns slow gives its office to a member with a quick one, once", async (t) => {
+t.test("a leader whose disk turns slow hands over once, to a member with a fast disk", async (t) => {
   const { cluster, leader, diskMs } = ledCluster();
   work(cluster, 500);
   t.same(handOvers(cluster), [], "not while all disks are quick");
@@ -58,7 +58,7 @@ t.test("a leader whose disk turns slow gives its office to a member with a quick
   t.ok(cluster.acknowledged > chosen + 20, "and its successor goes on at its own pace");
 });
 
-t.test("where all disks are slow nobody hands over", async (t) => {
+t.test("no leader hands over if all disks are slow", async (t) => {
   const { cluster, leader, diskMs } = ledCluster();
   for (const { id } of cluster.nodes) diskMs.set(id, 130);
   work(cluster, 5000);
@@ -66,7 +66,7 @@ t.test("where all disks are slow nobody hands over", async (t) => {
   t.equal(cluster.leader?.id, leader.id);
 });
 
-t.test("office does not go round when one disk after the other turns slow", async (t) => {
+t.test("leadership does not circulate when one disk after another turns slow", async (t) => {
   const { cluster, leader, diskMs } = ledCluster();
   diskMs.set(leader.id, 130);
   work(cluster, 3000);

@@ -80,7 +80,7 @@ class EvenRandom extends SeededRandom {
   }
 }
 
-/** Heartbeats go on all the time; what they cause shows anyway. */
+/** Heartbeats are omitted, but their effects are shown. */
 function isWorthALine(message: Message): boolean {
   return message.kind !== "heartbeat" && message.kind !== "heartbeat-ack";
 }

@@ -39,7 +39,7 @@ t.test("the log is dropped in steps, below what every state and the watermark al
   t.ok(log.firstKept > 4000 && log.firstKept <= 5000, "never above the learned watermark");
 });
 
-t.test("a truncation alone does not hurry the disk", async (t) => {
+t.test("a truncation by itself is not an urgent write", async (t) => {
   const log = new Log({ read: () => undefined }, { ...FRESH_LOG, learned: s(5000), end: s(5000) });
   const outbox = new Outbox();
   const truncation = new Truncation(log, outbox, EVERYTHING);
@@ -95,8 +95,8 @@ t.test("an operator shortens the tail to the slot, as far as the own state is on
   t.equal(truncated(EVERYTHING, durable(2007)), 2007, "I17");
 });
 
-// `kvadm compact --keep 1` waited in vain at a node that had been restarted shortly before.
-t.test("what an operator asks for goes, though every member has more than that", async (t) => {
+// Otherwise `kvadm compact --keep 1` times out at a node that has just restarted.
+t.test("an operator's truncation is done even if every member is further ahead", async (t) => {
   const prepare = (truncation: Truncation): void => {
     truncation.onStateDurable(s(400));
     truncation.onEverywhere(s(400));

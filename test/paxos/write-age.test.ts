@@ -13,7 +13,7 @@ t.test("the age is that of the oldest write that is not on disk", async (t) => {
   t.equal(age.ageMs(150), 0);
 });
 
-t.test("a write that took long is told of for two seconds, unless a longer one is outstanding", async (t) => {
+t.test("a slow write is reported for two seconds, unless a slower one is outstanding", async (t) => {
   const age = new WriteAge();
   age.onWrites(1, 0);
   age.onDurable(1, 90);

@@ -15,19 +15,22 @@ import { REPOSITORY } from "../tidy/source-files.ts";
 const BIN = join(REPOSITORY, "bin");
 const UDP_PORTS = [7401, 7402, 7403, 7404, 7410, 7411, 7412, 7413];
 const TCP_PORTS = [7480, 7481, 7482, 7483];
-/** What is the host's own in the document, and lies below a directory of the test here. */
+/** The document's system paths, which are moved below the test's directory. */
 const PLACES = /(?<![\w/])\/(?:var\/lib\/kvd|etc\/kvd|tmp\/look)(?=\/|\s|$)/g;
 /** A command without anything that a shell would have to understand. */
 const PLAIN = /^(kvadm|kvcli) [\w@%+=:,./ -]+$/;
 const PORT_TAKEN = EXIT_CODES.local;
 const PATIENCE = "60s";
 const WAIT_MS_MAX = 180_000;
-/** What says where a node listens for HTTP; without it that is the default, which two hosts on one machine cannot share. */
+/**
+ * Options that set the HTTP address. Without one a node uses the default, which two nodes on one machine cannot
+ * share.
+ */
 const HTTP_NAMED = /--(?:config|http-listen) /;
 
 /**
- * The host of whoever follows the document: a directory to work in, which is made the process's own, its shell's variables,
- * the nodes that were started. Paths and ports of the document are others here; apart from that its commands run as they stand.
+ * The host of a reader who follows the document: a working directory, shell variables and started nodes. Commands run
+ * as written, except for their paths and ports.
  */
 export class Host {
   /** Where the reader stands. */
@@ -38,7 +41,7 @@ export class Host {
   readonly #nodes = new Map<string, ChildProcess>();
   readonly #before = process.cwd();
   readonly #openedMs = performance.now();
-  /** What ran, how it ended, when and for how long. */
+  /** Each command with its status, start and duration. */
   readonly #course: string[] = [];
   #isClosed = false;
 
@@ -102,8 +105,8 @@ export class Host {
   }
 
   /**
-   * Starts the node `name` by its `kvd start ...`, in a terminal of its own; it writes a trace, `NAME.jsonl`. As the unit
-   * does, it starts a node again that found its port taken: while it was down, some other program may have got it.
+   * Starts the node `name` by its `kvd start ...`, with the trace `NAME.jsonl`. Like the systemd unit, it retries if
+   * the port is taken.
    */
   start(name: string, documented: string): void {
     const log = openSync(join(this.work, `${name}.log`), "a");
@@ -133,7 +136,7 @@ export class Host {
     return child.exitCode;
   }
 
-  /** What ran, and the last lines of every node's log, for whoever looks for what went wrong. */
+  /** The commands that ran and the end of each node's log, for diagnosing a failure. */
   account(): string {
     const tail = (name: string) =>
       readFileSync(join(this.work, `${name}.log`), "utf8")

@@ -57,7 +57,7 @@ async function follow(
 
 async function followAll(t: Test, host: Host): Promise<boolean> {
   for (const statement of STATEMENTS) {
-    // What comes after a command that failed would fail for that.
+    // Later commands depend on this one.
     if (!(await follow(t, host, statement))) return false;
   }
   return true;
@@ -76,7 +76,7 @@ t.test("the commands of the guides do what the guides say", { timeout: 600_000 }
   });
 });
 
-t.test("what is not run here is run where its row says, and every row is needed", async (t) => {
+t.test("commands that do not run here run where their row says, and every row is needed", async (t) => {
   t.ok(STATEMENTS.length >= 80, "the commands were found");
   const needed = new Set(STATEMENTS.map(({ text }) => rowOf(text)));
   t.same(

@@ -7,7 +7,7 @@ export interface Statement {
   readonly text: string;
 }
 
-/** What the commands of a sentence begin with; a backquoted text that begins otherwise is no command. */
+/** Backquoted text in a sentence is a command only if it begins with one of these. */
 const PROGRAMS = new RegExp(
   `^(?:\\w+=\\S+ )*(?:${[
     ...["kvadm", "kvcli", "kvd", "kvlab", "npm", "node", "curl", "docker", "apt", "dpkg", "systemctl"],
@@ -58,7 +58,7 @@ function inlineStatements(raw: string, line: number): readonly Statement[] {
     .map((text) => ({ line, kind: "inline", text }));
 }
 
-/** What may be left out is given, and what stands for a number is one. */
+/** Includes the optional parts, and replaces placeholders with numbers. */
 function filled(text: string): string {
   return text.replace(/[[\]]/g, "").replace(/\b(?:SLOTS?|N)\b/g, "1");
 }

@@ -4,9 +4,9 @@ import { TEST_CERT, TEST_KEY } from "../gateway/certificate.ts";
 import { until } from "../until.ts";
 import type { Host } from "./host.ts";
 
-/** What becomes of a command of the document. */
+/** How the test treats a command of the document. */
 export type Treatment =
-  /** It runs here, and ends with one of `statuses` (0 alone by default); what it prints has `shows` in it. */
+  /** It runs here, exits with one of `statuses` (default 0), and prints a match of `shows`. */
   | {
       readonly kind: "runs";
       readonly statuses?: readonly number[];
@@ -42,7 +42,7 @@ async function done(host: Host, text: string): Promise<void> {
   assert.equal(status, 0, `${text}: ${stderr}`);
 }
 
-/** What the document does by a loop in the shell, without a process for each look. */
+/** Waits until the nodes are ready, like the document's shell loop. */
 async function ready(host: Host, ...names: readonly string[]): Promise<void> {
   for (const name of names)
     await until(`${name} is ready`, async () => (await host.run(`kvadm is-ready ${name} -q`)).status === 0);
@@ -71,7 +71,7 @@ async function secure(host: Host): Promise<void> {
   await done(host, "kvcli put colour green");
 }
 
-/** What is done to see that a member that was removed ends with the status that the document names. */
+/** Checks that a removed member exits with the documented status. */
 function endsRemoved(name: string) {
   return async (host: Host): Promise<void> => {
     assert.equal(await host.ended(name), 11, `${name} was removed`);
@@ -186,7 +186,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   // Everyday.
   "kvadm is-leader n2 -q": { kind: "runs", statuses: [0, 1] },
-  // What it advises depends on this machine's disk and load.
+  // The findings depend on this machine's disk and load.
   "kvadm doctor": { kind: "runs", statuses: [0, 7] },
   "kvadm inspect /var/lib/kvd/main": {
     kind: "runs",
@@ -201,7 +201,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "systemctl restart kvd": { kind: "acted", by: restartSecond },
   "npm run rolling": { kind: "untried", why: "many minutes: a command of its own" },
 
-  // Who is in the cluster.
+  // Members.
   "kvd start --data-dir /var/lib/kvd/n4 ...": {
     kind: "starts",
     node: "n4",
@@ -221,7 +221,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     },
   },
 
-  // Who may use the cluster.
+  // Users and keys.
   "curl --cacert ...": { kind: "runs", before: secure, shows: /"green"/ },
 
   "kvadm cluster rotate-key": { kind: "seen", by: "test/e2e/rights.test.ts", as: '"cluster", "rotate-key"' },
@@ -255,7 +255,7 @@ export function rowOf(text: string): string | undefined {
     .sort((left, right) => right.length - left.length)[0];
 }
 
-/** What becomes of the command; one without a row runs, and succeeds. Undefined: it needs a row. */
+/** The treatment of a command. A harmless one without a row must succeed; any other gives undefined. */
 export function treatmentOf(text: string): Treatment | undefined {
   const row = rowOf(text);
   if (row !== undefined) return TABLE[row];

@@ -60,7 +60,7 @@ async function filled(t: Test, identity = IDENTITY): Promise<string> {
   return path;
 }
 
-t.test("init makes a private directory, and what it made can be opened", async (t) => {
+t.test("init makes a private directory that can be opened", async (t) => {
   const path = join(scratch(t), "deep", "er");
   await initDataDirectory(path, IDENTITY, crypto);
   t.equal(statSync(path).mode & 0o777, 0o700);
@@ -69,7 +69,7 @@ t.test("init makes a private directory, and what it made can be opened", async (
   await storage.close();
 });
 
-t.test("a node that joins remembers by whom it was let in, apart from the genesis", async (t) => {
+t.test("a joining node stores the members that admitted it, apart from the genesis", async (t) => {
   const path = scratch(t);
   const joined = withLearner(IDENTITY.genesis, joining(9), "joining");
   await initDataDirectory(path, { ...IDENTITY, joined }, crypto);
@@ -138,7 +138,7 @@ t.test("a fenced state is neither read nor made again, start after start", async
   await storage.close();
 });
 
-t.test("a missing, empty or foreign directory is told apart, and nothing is made in it", async (t) => {
+t.test("missing, empty and foreign directories are distinguished, and left untouched", async (t) => {
   const path = scratch(t);
   t.equal(await codeOf(t, open(path)), "missing");
   t.notOk(existsSync(path));
@@ -225,30 +225,27 @@ t.test("a damaged state is rebuilt while the log reaches back to slot 1", async 
   }
 });
 
-t.test(
-  "a damaged state whose log is truncated is for others to give, and refused by who is alone",
-  async (t) => {
-    const path = await filled(t);
-    const storage = await open(path);
-    await write(storage, truncate(21));
-    await storage.close();
-    rmSync(join(path, "state-1", "data.mdb"));
-    const told: string[][] = [];
-    const onStateLost = (...words: string[]): void => void told.push(words);
-    const lost = await openDataDirectory(path, { ...deps, onStateLost });
-    t.equal(lost.state(GROUP_ZERO).isLost, true);
-    t.match(told, [[/state-1\/data\.mdb is missing$/, "fetched"]]);
-    await lost.close();
+t.test("a damaged state with a truncated log must be fetched, so a single node refuses it", async (t) => {
+  const path = await filled(t);
+  const storage = await open(path);
+  await write(storage, truncate(21));
+  await storage.close();
+  rmSync(join(path, "state-1", "data.mdb"));
+  const told: string[][] = [];
+  const onStateLost = (...words: string[]): void => void told.push(words);
+  const lost = await openDataDirectory(path, { ...deps, onStateLost });
+  t.equal(lost.state(GROUP_ZERO).isLost, true);
+  t.match(told, [[/state-1\/data\.mdb is missing$/, "fetched"]]);
+  await lost.close();
 
-    const alone = { ...IDENTITY.genesis, members: IDENTITY.genesis.members.filter(({ id }) => id === 2) };
-    const single = await filled(t, { ...IDENTITY, genesis: alone });
-    const only = await open(single);
-    await write(only, truncate(21));
-    await only.close();
-    rmSync(join(single, "state-1", "data.mdb"));
-    t.equal(await codeOf(t, open(single)), "damaged");
-  },
-);
+  const alone = { ...IDENTITY.genesis, members: IDENTITY.genesis.members.filter(({ id }) => id === 2) };
+  const single = await filled(t, { ...IDENTITY, genesis: alone });
+  const only = await open(single);
+  await write(only, truncate(21));
+  await only.close();
+  rmSync(join(single, "state-1", "data.mdb"));
+  t.equal(await codeOf(t, open(single)), "damaged");
+});
 
 t.test("a state that is not of this log is not taken", async (t) => {
   const path = await filled(t);

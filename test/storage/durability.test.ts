@@ -23,7 +23,7 @@ function commitAndKill(directory: string, commits: number, words = ["1000000"]):
       if (text.split("\n").length > commits + 1) child.kill("SIGKILL");
     });
     child.on("error", reject);
-    // The pipe is read to its end: what was said before the kill counts.
+    // Read the pipe to its end, so that every acknowledgement before the kill counts.
     child.on("close", () => {
       const said = text.split("\n").slice(0, -1).map(Number).filter(Number.isInteger);
       resolve(said.at(-1) ?? 0);
@@ -64,7 +64,7 @@ t.test("after kill -9 a large slice of the state is there whole or not at all", 
 
 const CALLS = "trace=fdatasync,fsync,pwrite64,pwritev,write,writev,openat,msync";
 
-/** The child's system calls that touch one environment's file, and what it says on its standard output, in order. */
+/** The child's system calls on one environment's file and on standard output, in order. */
 function traceCommits(directory: string, mode: readonly string[], environment = "log"): string[] {
   const trace = `${directory}.trace`;
   const args = ["-f", "-y", "-o", trace, "-e", CALLS, process.execPath, CHILD, directory, "5", ...mode];

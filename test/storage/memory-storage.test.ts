@@ -75,7 +75,7 @@ t.test(
   },
 );
 
-t.test("what is not durable yet cannot be read", async (t) => {
+t.test("a write cannot be read before it is durable", async (t) => {
   const { storage, finish } = openHeld();
   const state = storage.state(GROUP_ZERO);
   storage.writeLog([group(promise(1), entryWrite(1, pattern(9)))], () => undefined);
@@ -102,7 +102,7 @@ t.test("damage is reported now and after a crash", async (t) => {
   t.same(reopened.recoverLog(GROUP_ZERO).damaged, [2]);
 });
 
-t.test("what is damaged under an open log is noticed at the next start alone", async (t) => {
+t.test("damage to an open log is noticed only at the next start", async (t) => {
   const { storage, finish } = openHeld();
   storage.writeLog([group(promise(1), entryWrite(1, pattern(9)))], () => undefined);
   finish();

@@ -34,7 +34,7 @@ t.test("a state says how far it is, while its node runs and afterwards", async (
   t.same(await readSnapshotsOffline(path, crypto), []);
 });
 
-t.test("a state that is missing, damaged or condemned is told with its reason", async (t) => {
+t.test("a missing, damaged or condemned state is reported with its reason", async (t) => {
   const path = await initialised(t);
   t.match(await readStateOffline(path, 2, crypto), { kind: "unusable", directory: "state-2" });
   writeFileSync(join(path, "state-1", "condemned"), "a record fails its checks\n");

@@ -51,7 +51,7 @@ const { watermark, digest } = manifest;
 const installed = write(to, { kind: "install", watermark, digest, state: built });
 step();
 await installed;
-// What is left is the removal of the old state, and the received chunks becoming a snapshot.
+// Two steps remain: removing the old state, and turning the received chunks into a snapshot.
 for (let count = 0; count < 3; count++) {
   step();
   await new Promise((resolve) => setImmediate(resolve));

@@ -104,7 +104,7 @@ t.test("a flipped bit anywhere is found", async (t) => {
   t.equal(counts.get("other_format"), 8, "those of the versions");
 });
 
-t.test("a file that is cut, or goes on, or is none, is refused by name", async (t) => {
+t.test("a truncated, overlong or foreign file is refused by name", async (t) => {
   for (const length of [8, 20, 100, 600, 5000, file.length - 40, file.length - 1]) {
     t.equal(codeOf(file.subarray(0, length)), "damaged", `${length} bytes`);
   }

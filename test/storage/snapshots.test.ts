@@ -122,7 +122,7 @@ t.test("flipped bits in a snapshot are found or without effect, and end no proce
   t.ok((outcomes.get("chunk") ?? 0) > 5, JSON.stringify([...outcomes]));
 });
 
-/** What becomes of the snapshot: gone, or with a chunk that is found damaged, or as it was. */
+/** Whether the snapshot is gone, has a damaged chunk, or is intact. */
 async function outcomeOf(path: string, manifest: SnapshotManifest): Promise<string> {
   const storage = await openDataDirectory(path, deps);
   try {
@@ -139,7 +139,7 @@ async function outcomeOf(path: string, manifest: SnapshotManifest): Promise<stri
   }
 }
 
-t.test("a snapshot whose file is cut, empty or missing is no snapshot, and the node starts", async (t) => {
+t.test("a truncated, empty or missing snapshot is ignored, and the node starts", async (t) => {
   const whole = await filled(t);
   for (const harm of ["cut", "empty", "missing"]) {
     const storage = await openDataDirectory(whole, deps);

@@ -26,7 +26,7 @@ interface Verified {
   readonly complaints: readonly string[];
 }
 
-/** What `systemd-analyze verify` says of a unit and its drop-in, with a program that exists in place of kvd. */
+/** Runs `systemd-analyze verify` on a unit and its drop-in, with an existing program in place of kvd. */
 function verify(text: string, dropIn?: string): Verified {
   const folder = mkdtempSync(join(tmpdir(), "kvd-unit-"));
   const path = join(folder, "kvd.service");

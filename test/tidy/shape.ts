@@ -3,7 +3,7 @@ import { visibleText } from "./source-text.ts";
 
 export const LINE_COLUMNS_MAX = 110;
 export const TEXT_COLUMNS_MAX = 180;
-/** An exported function up to this many lines may speak through its name and types alone. */
+/** An exported function of up to this many lines needs no docstring. */
 const PLAIN_FUNCTION_LINES_MAX = 20;
 
 /** One line per line of the file that is too long. */

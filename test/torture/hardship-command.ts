@@ -35,7 +35,7 @@ async function catchUp(cluster: DevCluster, writes: number): Promise<number> {
 }
 
 const ROUNDS = 10;
-/** What the leader's memory may grow by from the first round to the last: its heap breathes. */
+/** The allowed growth of the leader's memory over all rounds, since its heap fluctuates. */
 const GROWTH_BYTES_MAX = 64 * 2 ** 20;
 
 async function datagrams(cluster: DevCluster, count: number, seed: number, burst: number): Promise<number> {

@@ -33,7 +33,7 @@ export class Recorder {
   #recorded: readonly Uint8Array[] = [];
   /** The client's last data packets. */
   #spoken: readonly Uint8Array[] = [];
-  /** By the receiver's connection id: the last forged packet number. */
+  /** The last forged packet number for each connection id. */
   readonly #forgedNumbers = new Map<number, number>();
   readonly #inside: Socket;
   readonly #outside: Socket;

@@ -3,7 +3,7 @@ import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 /** Which nodes fail. `pause`: the leader stands still for a while. In all other kinds nodes are killed. */
 export type VictimKind = "leader" | "follower" | "majority" | "all" | "pause";
 
-/** The events of one round; times are in ms. Who leads is known only when it happens. */
+/** The events of one round, with times in ms. The leader is looked up at each event. */
 export interface RoundPlan {
   readonly kind: VictimKind;
   /** Load before the first kill. */

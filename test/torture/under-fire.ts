@@ -124,7 +124,7 @@ export async function fireAtLeader(
   }
 }
 
-/** Speaks to one node in earnest: what is forged later is made from that. */
+/** A real link to one node, whose datagrams are the basis of forged ones. */
 interface Victim {
   speak(turn: number, timeoutMs: number): Promise<void>;
   close(): void;

@@ -15,7 +15,7 @@ function roundTrip(ranges: AckRanges, delayMs = 0): { block: AckBlock; numbers: 
   return { block, numbers };
 }
 
-t.test("what was received is what is acknowledged, in any order of arrival", async (t) => {
+t.test("exactly the received packets are acknowledged, in any order of arrival", async (t) => {
   const random = new SeededRandom(5);
   for (let round = 0; round < 200; round++) {
     const ranges = new AckRanges();
@@ -45,7 +45,7 @@ t.test("the oldest ranges are forgotten first", async (t) => {
   t.equal(numbers.at(-1), 100 - 2 * (ACK_RANGES_MAX - 1));
 });
 
-t.test("what the peer knows of is not repeated, but for the newest number", async (t) => {
+t.test("ranges that the peer knows are not repeated, except for the newest number", async (t) => {
   const ranges = new AckRanges();
   for (const number of [1, 2, 3, 7, 8, 9]) ranges.add(number);
   ranges.forgetThrough(7);

@@ -82,7 +82,7 @@ t.test(
   },
 );
 
-t.test("who has changed waits for the other end before the next change", async (t) => {
+t.test("a key update waits until the other end has followed the last one", async (t) => {
   const left = new End("left");
   const right = new End("right");
   left.protection.tick(LIFETIME.ms);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { Deliveries } from "../../src/transport/deliveries.ts";
 
-/** One round trip of 10 ms, in which so many packets arrive. */
+/** One round trip of 10 ms, with the given number of arrivals. */
 function round(deliveries: Deliveries, index: number, packets: number): void {
   const nowMs = 10 * (index + 1);
   for (let count = 0; count < packets; count++) {

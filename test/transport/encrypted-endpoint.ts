@@ -5,14 +5,14 @@ import type { TransportFactory } from "../../src/transport/service.ts";
 
 export const PRINCIPAL = { kind: "principal", id: "tester", secret: new Uint8Array(32).fill(3) } as const;
 
-/** Of a member of the one cluster that tests with encrypted links have; all members share a key pair. */
+/** A member's keyring for tests of encrypted links. All members share one key pair. */
 export const KEYRING: Keyring = {
   pairs: [new SystemCrypto().keyPair(new Uint8Array(32).fill(1))],
   clusterKeys: [new Uint8Array(32).fill(2)],
   principalKeys: (id) => (id === PRINCIPAL.id ? [PRINCIPAL.secret] : []),
 };
 
-/** What a member opens a link to another with. */
+/** A member's credentials for opening a link. */
 export const MEMBER: Credentials = { kind: "node", key: KEYRING.pairs[0]?.publicKey ?? new Uint8Array(32) };
 
 /** Endpoints that open links with these credentials, wherever the test gives none, and take encrypted links only. */

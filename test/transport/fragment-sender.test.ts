@@ -94,7 +94,7 @@ t.test("a withdrawn message keeps its place until the peer knows", async (t) => 
   t.equal(bench.next()?.order, 2);
 });
 
-t.test("what is withdrawn before it started is forgotten without a word", async (t) => {
+t.test("a message withdrawn before its first fragment is dropped silently", async (t) => {
   const bench = new Bench();
   for (let position = 0; position < 3; position++) bench.submit(MEDIUM_BYTES_MAX + 1, position);
   bench.withdraw(3);
@@ -106,7 +106,7 @@ t.test("what is withdrawn before it started is forgotten without a word", async 
   t.equal(bench.released.length, 4);
 });
 
-t.test("what is in the background leaves places to others, and gets its own", async (t) => {
+t.test("background messages leave room for others, and get their share", async (t) => {
   const bench = new Bench();
   const chunk = 4 * MEDIUM_BYTES_MAX + 100;
   for (let count = 0; count < 9; count++) bench.submit(chunk, 0, "background");

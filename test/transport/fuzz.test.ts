@@ -98,7 +98,7 @@ t.test("30,000 random, cut, changed and replayed datagrams change nothing", asyn
   t.ok(b.endpoint.drops().size >= 6, [...b.endpoint.drops().keys()].join(" "));
 });
 
-t.test("sound packets with senseless content are dropped, or cost their own link alone", async (t) => {
+t.test("valid packets with invalid content are dropped, or end only their own link", async (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const world = new LossyWorld(seed);
     const { a, b } = world.pair();

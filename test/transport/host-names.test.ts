@@ -2,7 +2,7 @@ import t from "tap";
 import type { Lookup } from "../../src/base/seams.ts";
 import { HostNames } from "../../src/transport/host-names.ts";
 
-/** Answers when it is told to. */
+/** A name server that answers when the test says so. */
 class NameServer {
   readonly asked: { host: string; done: (addresses: readonly string[]) => void }[] = [];
   readonly lookup: Lookup = (host, done) => {

@@ -4,7 +4,7 @@ import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
 
 const ACK_RANGE_COUNT_AT = 12;
 
-t.test("an acknowledgement rides on whatever goes back, and alone when nothing does", async (t) => {
+t.test("an acknowledgement rides on return traffic, or is sent by itself", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
   world.run(200);
@@ -161,7 +161,7 @@ t.test("packets that measure a path are of the safe size, arrive, and deliver no
   t.equal(b.payloads.length, 0);
 });
 
-t.test("a path that loses large packets alone shows by their number", async (t) => {
+t.test("a path that loses only large packets is detected by their count", async (t) => {
   const world = new LossyWorld(1);
   const { a } = world.pair();
   world.run(200);
@@ -235,7 +235,7 @@ t.test("a window that a sender does not fill does not grow", async (t) => {
   t.ok(inFlightMax(world, a, 5) <= 11 * 1200);
 });
 
-t.test("what is prompt overtakes the background, whose share never fills the windows", async (t) => {
+t.test("urgent messages overtake background ones, which never fill the windows", async (t) => {
   const world = new LossyWorld(1);
   world.faults = { loss: 0, duplicate: 0, delayMs: [10, 10] };
   const { a, b } = world.pair();

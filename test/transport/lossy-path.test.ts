@@ -4,7 +4,7 @@ import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
 
 /** A batch of puts. */
 const ACCEPT_BYTES = 16_000;
-/** An Accept without an answer is sent again after so long. */
+/** The interval at which an unanswered Accept is repeated. */
 const REPEAT_MS = 250;
 const CHUNK_BYTES = 256 * 1024;
 const CHUNK = 1_000_000;
@@ -46,27 +46,24 @@ t.test("over a path that loses every fifth packet consensus goes on, beside a sn
   }
 });
 
-t.test(
-  "what is repeated while it is on its way is sent once, and again when it has become another",
-  async (t) => {
-    const world = new LossyWorld(1);
-    const { a, b } = world.pair();
-    const send = (epoch: number, position: number): boolean =>
-      a.endpoint.sendMessage(a.link, numbered(epoch, 50), { epoch, position });
-    t.ok(send(1, 7) && send(1, 7) && send(1, 8));
-    world.run(100);
-    t.equal(b.payloads.length, 2);
-    send(1, 7);
-    world.run(100);
-    t.equal(b.payloads.length, 3, "the first has arrived: who sends it again wants an answer");
-    send(1, 7);
-    send(2, 7);
-    a.endpoint.withdraw(a.link, { epoch: 3, position: 0 });
-    send(2, 7);
-    world.run(100);
-    t.same(b.payloads.slice(3).map(indexOf), [2], "what was withdrawn is not on its way");
-  },
-);
+t.test("a repeat of a message in flight is sent only if it has changed", async (t) => {
+  const world = new LossyWorld(1);
+  const { a, b } = world.pair();
+  const send = (epoch: number, position: number): boolean =>
+    a.endpoint.sendMessage(a.link, numbered(epoch, 50), { epoch, position });
+  t.ok(send(1, 7) && send(1, 7) && send(1, 8));
+  world.run(100);
+  t.equal(b.payloads.length, 2);
+  send(1, 7);
+  world.run(100);
+  t.equal(b.payloads.length, 3, "the first has arrived: who sends it again wants an answer");
+  send(1, 7);
+  send(2, 7);
+  a.endpoint.withdraw(a.link, { epoch: 3, position: 0 });
+  send(2, 7);
+  world.run(100);
+  t.same(b.payloads.slice(3).map(indexOf), [2], "what was withdrawn is not on its way");
+});
 
 /** Chunks from one host to the other, four at a time; how much arrives, in KiB a second. */
 function transfer(world: LossyWorld, { a, b }: { a: Host; b: Host }, seconds: number): number {

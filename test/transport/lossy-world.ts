@@ -142,7 +142,7 @@ export class LossyWorld {
     return host;
   }
 
-  /** Ends a process: what is sent to it afterwards is lost. */
+  /** Ends a process. Later datagrams to it are lost. */
   kill(host: Host): void {
     this.#hosts.splice(this.#hosts.indexOf(host), 1);
   }

@@ -11,7 +11,7 @@ function bytes(hex: string): Uint8Array {
   return found;
 }
 
-/** Of the test vectors that the Haskell library cacophony publishes, as snow's tests/vectors/cacophony.txt has them. */
+/** From the test vectors of the Haskell library cacophony, as in snow's tests/vectors/cacophony.txt. */
 const PROLOGUE = bytes("4a6f686e2047616c74");
 const PSK = bytes("54686973206973206d7920417573747269616e20706572737065637469766521");
 const INITIATOR = {

@@ -16,7 +16,7 @@ function pack(box: Outbox, bytes = 1100): SentPacket {
   return packet;
 }
 
-t.test("what is lost goes again first, what is acknowledged never", async (t) => {
+t.test("lost messages are resent first, and acknowledged ones never", async (t) => {
   const box = outbox();
   for (let count = 0; count < 30; count++) box.submit(new Uint8Array(90), undefined);
   const [first, second] = [pack(box), pack(box)];

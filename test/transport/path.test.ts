@@ -1,7 +1,7 @@
 import t from "tap";
 import { chargeOf, datagramBytesFor, windowMin, windowOffered } from "../../src/transport/path.ts";
 
-/** What Linux 6.18 was seen to charge. */
+/** The charges measured on Linux 6.18. */
 const MEASURED: readonly (readonly [number, number])[] = [
   [64, 832],
   [300, 1280],

@@ -43,7 +43,7 @@ const REFUSED: readonly Refused[] = [
 ];
 
 for (const { says, credentials, initiator, responder, isResponderPlain } of REFUSED) {
-  t.test(`a hello that cannot be answered is told why: ${says.source}`, async (t) => {
+  t.test(`a refused hello gets the reason: ${says.source}`, async (t) => {
     const keyring = credentials === undefined ? undefined : { ...KEYRING, ...initiator };
     const world = worldOf(keyring, isResponderPlain ? undefined : { ...KEYRING, ...responder });
     const a = world.host();
@@ -75,7 +75,7 @@ t.test("a version from the future is answered in every version, and so is ours u
   t.match(hintText(Uint8Array.of(200)), /does not know \(200\)/);
 });
 
-t.test("what is no answer to an attempt's own hello neither ends nor opens it", async (t) => {
+t.test("only an answer to its own hello ends or opens an attempt", async (t) => {
   const world = new LossyWorld(1, encrypted());
   const a = world.host();
   const b = world.host();

@@ -55,7 +55,7 @@ t.test("three later acknowledgements, or time, make a packet lost", async (t) =>
   t.equal(packets.oldest?.number, 5);
 });
 
-t.test("how long nothing arrived is told by what was lost without an arrival between", async (t) => {
+t.test("the length of an outage is measured by consecutive losses", async (t) => {
   const packets = new SentPackets();
   for (let number = 0; number < 12; number++) send(packets, number * 10);
   const ignore = () => {};

@@ -21,7 +21,7 @@ t.test("the peer's delay is taken off, but believed only so far", async (t) => {
   t.ok(rtt.smoothedMs > 10, "never below the smallest seen");
 });
 
-t.test("congestion is held for lasting after three patiences, and never without a sample", async (t) => {
+t.test("congestion is persistent after three time-outs, and never without a sample", async (t) => {
   const rtt = new RttEstimator();
   t.equal(rtt.persistentMs, Number.POSITIVE_INFINITY);
   rtt.sample(40, 0, 0);

@@ -62,7 +62,7 @@ t.test("a hello from who lacks a key gets no link, whichever key it is", async (
   }
 });
 
-t.test("what was recorded and is sent again brings nothing up and delivers nothing twice", async (t) => {
+t.test("replayed datagrams open no link and deliver nothing twice", async (t) => {
   const world = new LossyWorld(1, encrypted());
   const recorded: Uint8Array[] = [];
   world.filter = (_from, _to, datagram) => recorded.push(datagram.slice()) > 0;

@@ -68,7 +68,7 @@ function exchange(credentials: Credentials) {
   };
 }
 
-/** What two ends with these keys send each other, to the byte; docs/vectors.json holds it. */
+/** The exact bytes that two ends with these keys exchange, as published in docs/vectors.json. */
 export function protocolVectors(): string {
   const vectors = {
     "read me": "made by npm run vectors; docs/PROTOCOL.md, Datagrams, says what stands where",

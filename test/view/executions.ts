@@ -57,7 +57,7 @@ export function chainOf(timeline: Timeline, index: number): readonly Moment[] {
     .map(({ moment }) => timeline.moment(moment));
 }
 
-/** Who and what began the chain of causes. */
+/** The node and event at the start of the chain of causes. */
 export function rootOf(timeline: Timeline, index: number): string {
   const { root } = explain(timeline, index);
   return `${timeline.who(root)} ${timeline.moment(root).title}`;

@@ -324,7 +324,7 @@ const answer: fc.Arbitrary<StepAnswer> = fc.oneof(
   shape({ kind: fc.constant("get" as const), record: optionalRecord }),
 );
 
-/** What the fields of results hold. */
+/** An arbitrary for each type of result field. */
 export const STORED: { readonly [Type in StoredType]: fc.Arbitrary<FieldTypes[Type]> } = {
   flag: fc.boolean(),
   count,

@@ -3,7 +3,7 @@ import * as fields from "../../src/wire/fields.ts";
 
 type Check = (value: number, name: string) => number;
 
-/** What each check takes of `EDGES`; the rest it must refuse. */
+/** The values of `EDGES` that each check accepts. It must refuse the rest. */
 const TAKEN: readonly [string, Check, readonly number[]][] = [
   ["slotField", fields.slotField, [0, 1, 1025, 65_535, 65_536, 2 ** 53 - 1]],
   ["countField", fields.countField, [0, 1, 1025, 65_535, 65_536, 2 ** 53 - 1]],
@@ -32,7 +32,7 @@ t.test("a minus zero becomes zero", async (t) => {
   }
 });
 
-t.test("words are numbered from one, so that a missing field is none", async (t) => {
+t.test("words are numbered from one, so that a missing field is invalid", async (t) => {
   const words = ["yes", "no"] as const;
   for (const word of words) t.equal(fields.wordField(words, fields.wordNumber(words, word), "it"), word);
   for (const value of [0, 3, 2 ** 32 - 1]) {

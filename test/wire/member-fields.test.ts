@@ -18,7 +18,7 @@ function replyWith(view: typeof VIEW): Reply {
   return { id: 1, body, applied: 1 as Slot, revision: 0, leader: undefined, servedBy: "n1" };
 }
 
-t.test("changes of the members, and who they are, come back as they were sent", async (t) => {
+t.test("membership changes and member lists round-trip", async (t) => {
   const steps = [
     ADD,
     { ...ADD, vote: false },
@@ -37,7 +37,7 @@ t.test("changes of the members, and who they are, come back as they were sent", 
   t.match(decodeReply(encodeReply(replyWith(VIEW))), replyWith(VIEW));
 });
 
-t.test("what no client and no node writes is refused with a reason", async (t) => {
+t.test("invalid fields are refused with a reason", async (t) => {
   const bad: readonly (readonly [Request, RegExp])[] = [
     [{ ...CHANGE, epoch: -1, step: ADD }, /epoch -1/],
     [{ ...CHANGE, step: { ...ADD, name: "x".repeat(300) } }, /name has 300/],

@@ -59,7 +59,7 @@ const step: fc.Arbitrary<TxnStep> = fc.oneof(
   interval.map((within): TxnStep => ({ kind: "delete-range", ...within })),
 );
 
-/** What the fields of operations hold. */
+/** An arbitrary for each type of operation field. */
 const FIELDS: { readonly [Type in keyof FieldTypes]: fc.Arbitrary<FieldTypes[Type]> } = {
   ...STORED,
   bytes: fc.oneof(shortBytes, bytes({ maxLength: 1300 })),

@@ -12,7 +12,7 @@ import { operation } from "./operation-arbitraries.ts";
 const decode = (bytes: Uint8Array): Operation | string => decodeBytes(bytes, readOperation);
 const KEY = Uint8Array.of(1);
 
-/** An operation's bytes as somebody else might write them. */
+/** Encodes an operation by hand, as another client might. */
 function written(type: number, write: (writer: protobuf.Writer) => void): Uint8Array {
   const writer = new protobuf.Writer().uint32(type);
   write(writer);
@@ -35,7 +35,7 @@ t.test("damaged operations are refused, not thrown over", async (t) => {
   survivesDamage(t, decode, fc.sample(operation, { numRuns: 300, seed: 6 }).map(encodeOperation));
 });
 
-t.test("what a newer client may know and this node does not is refused with a reason", async (t) => {
+t.test("unknown parts from a newer client are refused with a reason", async (t) => {
   const words =
     (fields: readonly (readonly [field: number, value: number])[]) => (writer: protobuf.Writer) => {
       for (const [field, value] of fields) writer.uint32(field * 8).uint32(value);

@@ -65,7 +65,7 @@ t.test("a minus zero does not get in", async (t) => {
   t.ok(typeof decoded !== "string" && decoded.message.kind === "fetch" && Object.is(decoded.message.from, 0));
 });
 
-t.test("what is no member's message is refused", async (t) => {
+t.test("a payload that is not a member's message is refused", async (t) => {
   t.match(decodePeer(new Uint8Array(0)), /not protobuf/);
   t.match(decodePeer(Uint8Array.of(0)), /type 0 is not known/);
   t.match(decodePeer(Uint8Array.of(32)), /type 32 is not known/);

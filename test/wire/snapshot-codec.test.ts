@@ -42,7 +42,7 @@ const message: fc.Arbitrary<SnapshotMessage> = fc.oneof(
 const plain = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (_, item) => (item instanceof Uint8Array ? [...item] : item)));
 
-t.test("what is said of snapshots is read as it was written", async (t) => {
+t.test("snapshot messages round-trip", async (t) => {
   fc.assert(
     fc.property(message, (sent) => {
       const payload = encodeSnapshotMessage(GROUP, sent);

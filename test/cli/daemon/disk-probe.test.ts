@@ -21,7 +21,7 @@ t.test("a disk is measured by syncs of a file that is gone afterwards", async (t
   });
 });
 
-t.test("a quick disk is no finding, a slow one is", async (t) => {
+t.test("only a slow disk is reported", async (t) => {
   const times = (slowMs: number) => [...new Array(40).fill(1), ...new Array(10).fill(slowMs)];
   t.same(diskFindings("/d", times(20)), []);
   t.match(diskFindings("/d", times(40)), [{ severity: "advice" }]);

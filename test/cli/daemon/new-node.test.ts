@@ -34,7 +34,7 @@ t.test("each machine's file makes its node, with keys that only the owner reads"
   t.match(keys, { pairs: [{}], clusterKeys: [{}], founder: { id: "admin" } });
 });
 
-t.test("repeated, init leaves the node alone, and notices when it is another one's", async (t) => {
+t.test("a repeated init changes nothing, and detects the directory of another node", async (t) => {
   const again = (file: string) => run(KVD, "init", at("prod", file), "--data-dir", at("n2"), "--if-missing");
   t.match(await again("n2.node"), { status: 0, stdout: /left as it is/ });
   t.match(await again("n1.node"), { status: 8, stderr: /holds a node other than n1/ });

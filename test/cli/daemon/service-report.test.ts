@@ -3,7 +3,7 @@ import type { Slot } from "../../../src/base/ids.ts";
 import type { Timer, Timers } from "../../../src/base/seams.ts";
 import { type ReportedStatus, ServiceReport } from "../../../src/cli/daemon/service-report.ts";
 
-/** Time that passes when it is told to. */
+/** A clock that the test advances. */
 class ManualTime implements Timers {
   #nowMs = 1_000;
   readonly #repeated: { readonly periodMs: number; dueMs: number; readonly action: () => void }[] = [];
@@ -58,7 +58,7 @@ function reporting(watchdogMs?: number) {
   const told: string[] = [];
   const manager = { watchdogMs, notify: (assignment: string) => void told.push(assignment) };
   const report = new ServiceReport({ manager, clock: time, timers: time });
-  /** What was said since the last time, without pings. */
+  /** The notifications since the last call, without pings. */
   const news = (): readonly string[] => told.splice(0);
   return { time, report, news };
 }
@@ -131,7 +131,7 @@ t.test(
   },
 );
 
-t.test("a stop is told, and nothing but the watchdog's ping after it", async (t) => {
+t.test("a stop is reported, and only watchdog pings follow it", async (t) => {
   const { time, report, news } = reporting(30_000);
   let now = status({ leader: LEADER });
   report.listening(() => now);

@@ -46,7 +46,7 @@ t.test("a line that a killed process left unfinished stays by itself", async (t)
   t.match(readFileSync(path, "utf8"), /^\{"type":"ev\n\{"type":"event".*\n$/);
 });
 
-t.test("what finds no room is dropped and counted, and nobody waits", async (t) => {
+t.test("lines that do not fit the buffer are dropped and counted, without blocking", async (t) => {
   const path = join(dir, "dropping");
   const file = new TraceFile(path, DEPS, 2000);
   for (let number = 0; number < 50; number++) file.add(event(number));

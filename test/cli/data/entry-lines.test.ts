@@ -47,7 +47,7 @@ t.test("a line that is no entry is refused by its number, and nothing is guessed
   t.throws(() => entryOfLine({ bytes: Uint8Array.of(0xff), number: 1 }), /line 1 is not UTF-8/);
 });
 
-t.test("what other surfaces and programs tell of a record is read as well", async (t) => {
+t.test("records printed by other interfaces and programs are read too", async (t) => {
   const told = '"revision":5,"create_revision":5,"version":1';
   for (const [line, key, value, lives] of [
     [`{"key":"a","value":"1",${told},"lease":null,"ttl_ms":null}`, "a", "1", {}],

@@ -79,7 +79,7 @@ t.test("a key with another value is kept, replaced, or stops it with line and ke
   t.equal(String(store.values.get("b")), "2");
 });
 
-t.test("of lines with the same key the last one wins, whatever its size", async (t) => {
+t.test("the last line for a key wins, whatever its size", async (t) => {
   const store = new FakeStore();
   const large = `old ${"x".repeat(100_000)}`;
   const entries = [entry("doc", large), entry("a", "1"), entry("doc", "newer"), entry("doc", "new")];

@@ -2,7 +2,7 @@ import t from "tap";
 import { STRUCK_OUT, withoutSecretSettings, withoutSecrets } from "../../../src/cli/diagnosis/redaction.ts";
 import { formatToken, newToken } from "../../../src/io/principal-token.ts";
 
-t.test("what is a secret by its form goes, wherever it stands", async (t) => {
+t.test("text that looks like a secret is removed everywhere", async (t) => {
   const token = formatToken(newToken("web"));
   const pem = "-----BEGIN PRIVATE KEY-----\nMIIabc\n-----END PRIVATE KEY-----";
   const text = `a ${token} b\n${pem}\nhttp://me:pw@host/x\nAuthorization: Bearer abc.def\n`;
@@ -21,7 +21,7 @@ t.test("figures, names and ids stay", async (t) => {
   t.equal(withoutSecretSettings(settings), settings);
 });
 
-t.test("settings whose names speak of a secret keep their name alone", async (t) => {
+t.test("settings with secret-like names lose their values", async (t) => {
   const cases: readonly [string, string][] = [
     ["password: hunter2", "password: "],
     ["  api_token = 'x y' # z", "  api_token = "],

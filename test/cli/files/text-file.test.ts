@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { readText, textIn } from "../../../src/cli/files/text-file.ts";
 
-t.test("what cannot be read is refused with file, line, cause and what to do", async (t) => {
+t.test("an unreadable file is refused with name, line, cause and advice", async (t) => {
   const dir = mkdtempSync(join(tmpdir(), "kvd-text-test-"));
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
   const file = join(dir, "saved");

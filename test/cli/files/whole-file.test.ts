@@ -9,7 +9,7 @@ t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 const path = join(dir, "file");
 const BYTES = Buffer.from("content");
 
-t.test("a file has its name once it is whole, and is its owner's alone", async (t) => {
+t.test("a file gets its name only when complete, and only its owner can read it", async (t) => {
   const file = await WholeFile.create(path, false);
   await file.write(BYTES);
   await file.write(BYTES);
@@ -21,7 +21,7 @@ t.test("a file has its name once it is whole, and is its owner's alone", async (
   t.equal(statSync(path).mode & 0o777, 0o600);
 });
 
-t.test("what is given up leaves nothing, and what was there stays", async (t) => {
+t.test("an abandoned write leaves no file, and keeps the old one", async (t) => {
   const file = await WholeFile.create(path, true);
   await file.write(BYTES);
   await file.abandon();
@@ -29,7 +29,7 @@ t.test("what is given up leaves nothing, and what was there stays", async (t) =>
   t.equal(readFileSync(path, "utf8"), "contentcontent");
 });
 
-t.test("a file is replaced only for whoever says so, also one that appears meanwhile", async (t) => {
+t.test("a file is replaced only on request, even if it appears during the write", async (t) => {
   await t.rejects(WholeFile.create(path, false), { exitCode: 9, code: "file_exists" });
   const replacing = await WholeFile.create(path, true);
   await replacing.write(BYTES);

@@ -16,7 +16,7 @@ async function read(text: string | Uint8Array, format?: ImportFormat) {
 }
 
 const ETCD = `{"header":{"revision":4},"kvs":[{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}],"count":1}`;
-/** As `kvcli range -o json` prints it. Key and value happen to be valid base64. */
+/** The output of `kvcli range -o json`. Key and value happen to be valid base64. */
 const RECORD = '{"key":"mode","value":"true","create_revision":2,"mod_revision":2,"version":1}';
 const CONSUL = '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="\n\t}\n]\n';
 
@@ -64,7 +64,7 @@ t.test("a text is known by its beginning, and read as it is meant", async (t) =>
   }
 });
 
-t.test("what may be meant otherwise is refused, with the place and what to do", async (t) => {
+t.test("ambiguous input is refused with its position and advice", async (t) => {
   for (const [text, says] of [
     ['```\n{"key":"a","value":"1"}\n```\n', /line 1 is not JSON, but a later line is/],
     ['{"key":"a","value":"1",}\n', /line 1 is not JSON: .*at character 2\d/],

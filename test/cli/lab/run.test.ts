@@ -2,7 +2,7 @@ import t from "tap";
 import { failureText } from "../../../src/cli/lab/failure.ts";
 import { LabRun, type LabRunPlan } from "../../../src/cli/lab/run.ts";
 
-/** Even seeds are clean; seed 3 needs `kill`, and takes long; seed 7 dies; other odd ones fail by the weather alone. */
+/** Even seeds pass. Seed 3 needs `kill` and is slow, seed 7 crashes, and other odd ones fail without any fault. */
 const WORKER = new URL(
   `data:text/javascript,${encodeURIComponent(`
     import { parentPort } from "node:worker_threads";

@@ -10,7 +10,7 @@ const COVERED = [
   { name: "bridge", count: 0 },
 ];
 
-t.test("what occurred stands in columns, what never did by name", async (t) => {
+t.test("counts are shown in columns, and events that never occurred by name", async (t) => {
   const text = coverageText([{ title: "faults", covered: COVERED }], 45);
   t.equal(
     text,

@@ -26,7 +26,7 @@ t.test("each task is answered by its own answer", async (t) => {
   t.strictSame(answers, [2, 4, 6, 8, 10]);
 });
 
-t.test("a thread that dies fails its task alone", async (t) => {
+t.test("a thread that dies fails only its own task", async (t) => {
   const pool = open(t as Tap);
   const answers = await Promise.allSettled([0, 1, 0, 2, 3].map((task) => pool.run(task)));
   t.match(answers, [

@@ -36,7 +36,7 @@ t.test("members that changed between the look and the question are looked at aga
   t.same(operator.asked, [4, 5, 6]);
 });
 
-t.test("who looks at what always changes gives up in the end", async (t) => {
+t.test("a change gives up if the membership keeps changing", async (t) => {
   const operator = operatorSeeing(epochs(1, 2, 3, 4, 5, 6, 7, 8, 9), 0);
   await t.rejects(changeMembers(operator, { step: STEP, dryRun: false }), /changed meanwhile/);
   t.same(operator.asked, [1, 2, 3, 4, 5]);

@@ -30,7 +30,7 @@ t.test("a node that neither answers nor has a link to the leader cannot take ove
   });
 });
 
-t.test("a link that is up still, and on which nothing is acknowledged, is none", async (t) => {
+t.test("a link without acknowledgements counts as down", async (t) => {
   t.match(reach({ answers: false, up: true, acked: [7, 7] }), { kind: "away" });
   t.match(reach({ answers: false, up: true, acked: [7, 9] }), { kind: "doubtful" });
   t.match(reach({ answers: false, up: true, acked: [70, 9] }), { kind: "doubtful" }, "a new link");
@@ -44,6 +44,6 @@ t.test("a node that only one side reaches may be coming up, and may be tried", a
   t.match(reach({ answers: false, up: true }), { kind: "doubtful", why: "n2 does not answer" });
 });
 
-t.test("of a node that both reach nothing is said", async (t) => {
+t.test("a node that both sides reach is not reported", async (t) => {
   t.same(reach({ answers: true, up: true }), { kind: "reached" });
 });

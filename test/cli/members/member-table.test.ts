@@ -17,7 +17,7 @@ function surveyed(name: string, status: Partial<NodeStatus> | undefined): Survey
   return { name, address, endpoint: "127.0.0.1:1", status: status as NodeStatus | undefined };
 }
 
-t.test("each member is told with its role, and how far it is if it answers", async (t) => {
+t.test("each member is listed with its role, and its progress if it answers", async (t) => {
   const rows = memberRows(VIEW, [
     surveyed("n1", { role: "leader", serving: true, chosen: 90, applied: 90 } as never),
     surveyed("n3", { role: "follower", serving: false, chosen: 50, applied: 40 } as never),
@@ -31,7 +31,7 @@ t.test("each member is told with its role, and how far it is if it answers", asy
   t.match(memberLines(rows), /n2 +2 +\S+ +voter +no answer +-\nn3 +3 +\S+ +joining +follows +50\n$/);
 });
 
-t.test("without a leader the members are told as whoever has learned most knows them", async (t) => {
+t.test("without a leader, the list comes from the node that has learned most", async (t) => {
   const peers = ["n10", "n2", "n4"].map((name) => ({ name, up: false, rttMs: 0, loss: 0 }));
   const known = knownMembers([
     surveyed("n1", {

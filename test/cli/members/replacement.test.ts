@@ -29,12 +29,12 @@ function confirm(membership: Membership, fresh: string, { typed, ...flags }: Rec
   return confirmHalfDone(run, viewOf(membership), { old: "n1", fresh });
 }
 
-t.test("of two founders neither has come in the place of the other", async (t) => {
+t.test("one founder cannot be the replacement of another", async (t) => {
   t.equal(halfDone(viewOf(FOUNDERS), BOTH), "impossible");
   t.equal(halfDone(viewOf(FIVE), { old: "n4", fresh: "n1" }), "impossible");
 });
 
-t.test("who came earlier has not come in the place of who came later", async (t) => {
+t.test("an older member cannot be the replacement of a newer one", async (t) => {
   t.equal(halfDone(viewOf(FIVE), { old: "n5", fresh: "n4" }), "impossible");
 });
 
@@ -54,14 +54,14 @@ t.test("members of a cluster that has grown may be something else", async (t) =>
   t.equal(halfDone(viewOf(grown(FIVE, 6)), { old: "n1", fresh: "n5" }), "doubtful", "n6 came later");
 });
 
-t.test("what is impossible is refused, with what it would do and what may be meant", async (t) => {
+t.test("an impossible replacement is refused with its effect and a suggestion", async (t) => {
   const refusal =
     /n2 is not a new node.* n1 would be removed.*member remove n1; .*member replace n1 NAME HOST:PORT/;
   for (const flags of [{}, { yes: true }, { "dry-run": true }])
     await t.rejects(confirm(FOUNDERS, "n2", flags), { message: refusal, exitCode: 2 });
 });
 
-t.test("what is in doubt goes on when somebody says so, and only then", async (t) => {
+t.test("a doubtful replacement needs confirmation", async (t) => {
   const asked = /n5 votes already, and may not have been added to replace n1: --yes removes n1/;
   await t.rejects(confirm(FIVE, "n5"), { message: asked, exitCode: 2 });
   await t.rejects(confirm(FIVE, "n5", { typed: "n" }), { code: "not_confirmed" });

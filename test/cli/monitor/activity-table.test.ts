@@ -96,7 +96,7 @@ t.test("numbers stand below each other, whatever they are", async (t) => {
   for (const row of rows) t.match(row.slice(0, end), /\S$/);
 });
 
-t.test("what does not fit is left out whole, and nothing is longer than the terminal is wide", async (t) => {
+t.test("parts that do not fit are omitted, and no line exceeds the terminal's width", async (t) => {
   for (let columns = 20; columns < 170; columns += 3) {
     const [, , header = "", ...rows] = lines(CLUSTER, columns);
     const widest = Math.max(...[header, ...rows].map((line) => line.length));
@@ -118,7 +118,7 @@ t.test("rows are sorted by a column, the highest first, what is unknown last", a
   t.match(lines(CLUSTER, 1_000, "LAG")[2], / LAG\* /);
 });
 
-t.test("alarms, and why a cluster serves nobody, are told above the table", async (t) => {
+t.test("alarms and the cause of an outage appear above the table", async (t) => {
   const alarmed = { ...CLUSTER, nodes: [BUSY, { ...IDLE, alarms: ["disk is full", "quota"] }] };
   t.same(lines(alarmed).slice(1, 4), ["n2: disk is full", "n2: quota", ""]);
   const down = { ...CLUSTER, leader: undefined, outage: "no leader: 1 of 3 voters answer" };

@@ -6,7 +6,7 @@ import { surveyed } from "./surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 
-/** Of two nodes that choose ten slots, and apply them, in each second; a second goes by at each look. */
+/** A view of two nodes that choose and apply ten slots a second. Each sample is one second later. */
 function viewed(periodMs = 1_000): ActivityView {
   let looks = 0;
   return new ActivityView(async () => {
@@ -96,7 +96,7 @@ t.test("? explains the columns, and goes back", async (t) => {
   t.equal(view.text(80), before, "other keys do nothing");
 });
 
-t.test("programs are told the same, and null where nothing is known", async (t) => {
+t.test("the output for programs has the same figures, and null for unknown ones", async (t) => {
   const view = viewed();
   await view.look();
   t.match(view.activity && jsonActivity(view.activity), {

@@ -6,7 +6,7 @@ import { surveyed } from "./surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];
 
-/** So many that took so long. */
+/** A histogram with these counts and durations. */
 function took(...groups: readonly (readonly [count: number, ms: number])[]): readonly number[] {
   const counts: number[] = new Array(TIME_BUCKETS).fill(0);
   for (const [count, ms] of groups) counts[bucketOf(ms)] = (counts[bucketOf(ms)] ?? 0) + count;
@@ -15,7 +15,7 @@ function took(...groups: readonly (readonly [count: number, ms: number])[]): rea
 
 type Timings = Readonly<Record<string, readonly number[]>>;
 
-/** A node that has been up for so many ms, and has counted so much. */
+/** A node with this uptime in ms and these counters. */
 function counted(
   uptimeMs: number,
   timings: Timings = {},
@@ -42,7 +42,7 @@ const SAME: Partial<NodeStatus> = {
 };
 const LEADER: Partial<NodeStatus> = { ...SAME, role: "leader", serving: true };
 
-t.test("what is shown is what came between two looks, by the node's own clock", async (t) => {
+t.test("rates cover the time between two samples, by the node's own clock", async (t) => {
   const counters = (failed: number) =>
     new Map([
       ["request_failed_timeout", failed],
@@ -98,7 +98,7 @@ t.test("what is shown is what came between two looks, by the node's own clock", 
   ]);
 });
 
-t.test("where there is nothing to compare with, nothing is told per second", async (t) => {
+t.test("there are no rates without an earlier sample", async (t) => {
   const now = surveyed([{ status: LEADER, measures: counted(7_000) }]);
   const rates = (before: ReturnType<typeof surveyed>) => activityOf(before, now).nodes[0]?.rates;
   t.equal(rates([]), undefined, "a first look");
@@ -113,7 +113,7 @@ t.test("where there is nothing to compare with, nothing is told per second", asy
   });
 });
 
-t.test("a member that does not answer is there with its path from the leader alone", async (t) => {
+t.test("a silent member is listed with only its path from the leader", async (t) => {
   const peers = [{ name: "n2", up: true, rttMs: 0.5, loss: 0.25 }];
   const [one, two] = surveyed([
     { status: { ...LEADER, peers, alarms: ["disk"] }, measures: counted(1) },

@@ -93,7 +93,7 @@ t.test("each figure that is wrong is a finding with its evidence", async (t) => 
 const GIB = 2 ** 30;
 const HOUR_MS = 3_600_000;
 
-/** A disk with so many GiB free now, and so many GiB so many hours ago. */
+/** A disk with `free` GiB now, and earlier samples in GiB and hours. */
 function disk(free: number, hour: readonly [number, number], day: readonly [number, number]) {
   return figures({
     disk_free_bytes: free * GIB,
@@ -105,7 +105,7 @@ function disk(free: number, hour: readonly [number, number], day: readonly [numb
   });
 }
 
-t.test("a disk that will be full at the present rate is told, with when", async (t) => {
+t.test("a filling disk is reported with the time until it is full", async (t) => {
   t.match(found(disk(10.25, [10.25, 1], [15.25, 24])), [
     {
       severity: "warning",

@@ -11,7 +11,7 @@ t.test("a path that carries what it was given has no finding", async (t) => {
   t.same(pathFindings(before, from({ ...pathTo("n2", { largeLost: 99 }), up: false })), []);
 });
 
-t.test("what was lost since the look before counts, and on a new link all of it", async (t) => {
+t.test("loss is counted since the last sample, or since a new link came up", async (t) => {
   const after = from(pathTo("n2", { acked: 125, lost: 8 }));
   const finding = {
     severity: "warning",

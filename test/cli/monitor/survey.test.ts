@@ -31,7 +31,7 @@ t.test("a leader that cannot be confirmed by a majority does not serve", async (
   t.match(outageOf(members(LEADER, FOLLOWER, undefined, undefined)), /^no majority: 2 of 4 .* 3 are/);
 });
 
-t.test("who has no vote is not needed, and helps nobody", async (t) => {
+t.test("non-voters do not affect the quorum", async (t) => {
   const alone: Answer = { ...LEADER, voters: ["n1"] };
   t.equal(outageOf(members(alone, undefined)), undefined);
   const two: Answer = { ...FOLLOWER, voters: ["n1", "n2"] };
@@ -58,7 +58,7 @@ t.test("a majority without a serving leader does not serve", async (t) => {
   t.match(outageOf(members(PREPARING, FOLLOWER, FOLLOWER)), /^no leader: 3 of 3 voters answer/);
 });
 
-t.test("of two that say they lead the later ballot counts", async (t) => {
+t.test("if two nodes claim to lead, the higher ballot wins", async (t) => {
   const later: Answer = { role: "leader", serving: true, ballot: "10.2" };
   t.equal(leaderOf(members(LEADER, later, FOLLOWER))?.name, "n2");
 });

@@ -3,7 +3,7 @@ import type { NodeMeasures, NodeStatus, PathStatus } from "../../../src/wire/cli
 
 const MEASURES: NodeMeasures = { wallMs: 0, figures: new Map(), settings: new Map(), timings: new Map() };
 
-/** Members n1, n2, ... of whose status only what is given here is known. */
+/** Members n1, n2, ... with only the given parts of their status. */
 export function surveyed(
   all: readonly {
     readonly status?: Partial<NodeStatus>;
@@ -29,7 +29,7 @@ export function surveyed(
   });
 }
 
-/** A link to `name` on which so many packets arrived and were lost. */
+/** A link to `name` with the given packet counts. */
 export function pathTo(name: string, path: Partial<PathStatus> = {}, rttMs = 1) {
   const counted = {
     datagramBytes: 1200,

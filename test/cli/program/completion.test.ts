@@ -20,7 +20,7 @@ async function script(program: Program, shell: string): Promise<string> {
   return terminal.stdout;
 }
 
-/** What bash offers for each command line whose last word, perhaps empty, is under the cursor. */
+/** Bash's completions for the last word of each line, which may be empty. */
 async function offered(t: Test, program: Program, lines: readonly (readonly string[])[]) {
   const asked = lines.map((words) => {
     const quoted = [program.name, ...words].map((word) => `'${word}'`).join(" ");

@@ -35,7 +35,7 @@ function verbsOf(commands: readonly Command[], before: readonly string[] = []): 
   });
 }
 
-/** What has to be there for the parser to be content. */
+/** The arguments that the parser requires. */
 function needed({ usage, options, positionals }: Command): readonly string[] {
   const flags = Object.entries(options ?? {}).filter(([, { demandOption }]) => demandOption);
   return [

@@ -12,7 +12,7 @@ const PROGRAMS = { "kvd.8": KVD, "kvadm.8": KVADM, "kvcli.1": KVCLI, "kvlab.1": 
 const hasGroff = spawnSync("groff", ["--version"]).status === 0;
 const skip = hasGroff ? false : "groff is not installed here";
 
-/** The page as a terminal shows it, without line breaks, and what the formatter complains of. */
+/** The formatted page without line breaks, and the formatter's warnings. */
 function formatted(text: string): { readonly text: string; readonly complaints: string } {
   const args = ["-man", "-ww", "-Tascii", "-P-c", "-P-b", "-P-u", "-rLL=1000n"];
   const ran = spawnSync("groff", args, { input: text, encoding: "utf8" });
@@ -45,7 +45,7 @@ t.test("every verb and every option of a program is in its page", { skip }, asyn
   }
 });
 
-t.test("what is an order to the formatter stands in the page as it was written", { skip }, async (t) => {
+t.test("text that looks like a formatter command is printed literally", { skip }, async (t) => {
   const examples = [["$0 put 'a\\b' -x", ".TH is no order here"]] as const;
   const program = { name: "p", describe: "d", commands: [], options: {}, examples, exitTable: "'0'  done" };
   const { text, complaints } = formatted(manPage(program, { section: 1, seeAlso: ["q(8)"] }));

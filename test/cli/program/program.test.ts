@@ -241,7 +241,7 @@ t.test("an argument that is missing is named, with how the verb is used", async 
     t.match(await run(KVCLI, ...argv), { status: 2, stderr: says }, argv.join(" "));
 });
 
-t.test("what users of other programs type is answered with the verb that they mean", async (t) => {
+t.test("commands of other stores get the matching verb as a hint", async (t) => {
   for (const [program, argv, says] of [
     [KVCLI, ["expire", "k", "10"], /unknown command 'expire'; use: kvcli touch KEY 30s/],
     [KVCLI, ["INFO"], /use: kvadm status/],

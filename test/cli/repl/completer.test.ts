@@ -28,7 +28,7 @@ t.test("verbs, aliases, words of scripts and of the prompt are completed", async
   t.ok((await completed("")).length > 25);
 });
 
-t.test("options and their choices are completed, of this command alone", async (t) => {
+t.test("only the current command's options and choices are completed", async (t) => {
   t.same(await completed("put k v --if-a"), ["--if-absent "]);
   t.same(await completed("get k --if"), []);
   t.same(await completed("get k --consistency "), ["linearizable", "sequential", "stale"]);

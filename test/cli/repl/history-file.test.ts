@@ -7,7 +7,7 @@ import { HISTORY_LINES_MAX, HistoryFile, historyPath } from "../../../src/cli/re
 const dir = mkdtempSync(join(tmpdir(), "kvd-history-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
 
-t.test("lines are there for the next prompt, newest first, and for nobody else", async (t) => {
+t.test("the history is kept for the next prompt, newest first, in a private file", async (t) => {
   const path = join(dir, "history");
   const history = new HistoryFile(path);
   t.same(history.load(), []);

@@ -25,7 +25,7 @@ function searched(history: readonly string[], line = "") {
 
 const HISTORY = ["put team/bob 2", "put team/ada 1", "get team/ada", "ls"];
 
-t.test("what is typed is looked for from the newest line on, and further back on demand", async (t) => {
+t.test("a search starts at the newest line, and continues backwards on demand", async (t) => {
   const { press, shown } = searched(HISTORY);
   t.equal(shown(), "(reverse-i-search)`': ");
   press("a", "d", "a");

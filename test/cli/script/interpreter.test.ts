@@ -9,7 +9,7 @@ import { firstWords } from "../../../src/cli/script/script-words.ts";
 import { SharedClients } from "../../../src/cli/session/shared-clients.ts";
 import { FakeTerminal } from "../fake-terminal.ts";
 
-/** A program whose verbs talk to nobody. */
+/** A program whose verbs need no cluster. */
 const PROGRAM: Program = {
   ...KVCLI,
   commands: [
@@ -105,7 +105,7 @@ t.test("a number repeats a command until it fails", async (t) => {
   t.match(await script("0 say x\n"), { status: 2, stdout: "" });
 });
 
-t.test("multi gathers lines for one txn, and refuses a mistyped one alone", async (t) => {
+t.test("multi gathers lines for one txn, and refuses only the mistyped one", async (t) => {
   const { base, interpreter } = started();
   t.equal(await interpreter.run("multi rev(a)=5 && absent(b)"), 0);
   t.ok(interpreter.isInTxn);

@@ -61,7 +61,7 @@ t.test(
   },
 );
 
-t.test("what is kept of the log, and how often a snapshot is made, is told in slots and bytes", async (t) => {
+t.test("the log's tail and the snapshot interval are set in slots and bytes", async (t) => {
   t.match(load(GOOD).config, {
     tail: { slots: 10_000, bytes: 64 * 2 ** 20 },
     snapshotPeriod: { slots: 100_000, bytes: 256 * 2 ** 20 },
@@ -140,7 +140,7 @@ t.test("a wrong value is refused with line, rule and value", async (t) => {
   t.match(errorOf("- 1\n"), /^kvd\.yaml:1: /);
 });
 
-t.test("a plain node listens on loopback alone, any other where it is told to", async (t) => {
+t.test("a plain node listens only on loopback, an encrypted one on any address", async (t) => {
   t.match(load("data_dir: /d\nlisten: 10.0.0.1:7400\n").config, {
     security: "encrypted",
     listen: { host: "10.0.0.1" },
@@ -196,7 +196,7 @@ t.test("a path that would be made beside the right one is refused", async (t) =>
   t.match(errorOf(`${GOOD}tail.slots: true\n`), /^kvd\.yaml:3: tail\.slots: a whole number/);
 });
 
-t.test("what is no YAML is told by line, rule and what to do", async (t) => {
+t.test("invalid YAML is reported with line, rule and advice", async (t) => {
   for (const [text, says] of [
     [`${GOOD}secur`, /^kvd\.yaml:3: not YAML: .*colon.*or the file is cut off here$/],
     [
@@ -224,7 +224,7 @@ t.test("what is no YAML is told by line, rule and what to do", async (t) => {
     t.match(errorOf(text), says, text);
 });
 
-t.test("of a file that is no list of settings nothing is said to be missing", async (t) => {
+t.test("a file that is not a map of settings causes no errors about missing ones", async (t) => {
   t.equal(errorOf("- 1\n"), "kvd.yaml:1: lines of 'setting: value' are needed");
   t.match(errorOf("name: a\nname: b\nname: c\n").split("\n"), [
     /^kvd\.yaml:2: not YAML: /,

@@ -23,7 +23,7 @@ t.test("a certificate and its key go together", async (t) => {
   t.match(httpConflict({ ...loopback, "http.tls.key": "k.pem" }), { key: "http.tls.cert" });
 });
 
-t.test("what is off conflicts with nothing", async (t) => {
+t.test("a disabled listener conflicts with nothing", async (t) => {
   t.equal(httpConflict({ "http.listen": "off", "http.auth": "token" }), undefined);
   t.equal(httpConfig({ "http.listen": "off", "http.auth": "off" }), undefined);
   t.same(httpConfig({ ...everywhere, ...files }), {

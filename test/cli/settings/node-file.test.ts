@@ -39,7 +39,7 @@ t.test("a file that was changed by hand, or cut short, is refused", async (t) =>
   t.throws(() => parseNodeFile("[", crypto));
 });
 
-t.test("a file that names nobody is refused", async (t) => {
+t.test("a file that names no node is refused", async (t) => {
   t.throws(() => plannedMember({ ...PLAN, node: n(9) }), /9 is not in the membership/);
 });
 

@@ -16,7 +16,7 @@ function write(cert: string, key: string): void {
   writeFileSync(paths.key, key, { mode: 0o600 });
 }
 
-t.test("a certificate and its key are read; what is no pair says why", async (t) => {
+t.test("a certificate and its key are read, and a mismatch is explained", async (t) => {
   t.throws(() => readTls(paths), { code: "tls", message: /cannot read '.*cert\.pem': ENOENT/ });
   write(TEST_CERT, TEST_KEY);
   t.same(readTls(paths), { cert: TEST_CERT, key: TEST_KEY });
@@ -30,7 +30,7 @@ t.test("a certificate and its key are read; what is no pair says why", async (t)
   t.same(readTls(paths).key, TEST_KEY, "a group may");
 });
 
-t.test("a new pair is taken once it is at rest, and a bad one is told of once", async (t) => {
+t.test("a new pair is loaded once it stops changing, and a bad one is reported once", async (t) => {
   write(TEST_CERT, TEST_KEY);
   let look = (): void => undefined;
   const every: Timers["every"] = (_ms, action) => {

@@ -102,7 +102,7 @@ t.test("a key that is put may live for a time, or as long as a lease", async (t)
     );
 });
 
-t.test("what is not a transaction is a usage error that names the place", async (t) => {
+t.test("an invalid transaction is a usage error with its position", async (t) => {
   const bad: readonly (readonly [string, RegExp])[] = [
     ["", /character 1: expected 'if' or 'then'/],
     ["put a 1", /expected 'if' or 'then'/],

@@ -16,7 +16,7 @@ t.test("any bytes go through a word, and text is itself", async (t) => {
   );
 });
 
-t.test("what is UTF-8 in the midst of other bytes stays readable", async (t) => {
+t.test("UTF-8 between other bytes stays readable", async (t) => {
   const bytes = Buffer.concat([Buffer.from([0xff]), Buffer.from("é\u{1f600}"), Buffer.from([0xc3, 0x28])]);
   t.equal(wordOfBytes(bytes), "\udcffé\u{1f600}\udcc3(");
 });

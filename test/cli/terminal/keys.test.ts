@@ -1,7 +1,7 @@
 import t from "tap";
 import { keysOf } from "../../../src/cli/terminal/keys.ts";
 
-t.test("what comes at once is told key by key", async (t) => {
+t.test("a burst of input is split into keys", async (t) => {
   t.same(keysOf("q"), ["q"]);
   t.same(keysOf("s\x1b[C\x1b[D\x1bOC+ \x03\x1a"), [
     "s",

@@ -5,11 +5,11 @@ import { FakeTerminal } from "../fake-terminal.ts";
 import { shownScreen } from "../shown-screen.ts";
 
 const NEVER_MS = 2 ** 30;
-// Of other events the test runner has listeners that come and go.
+// Only these, because the test runner adds and removes listeners for other events.
 const HEARD = ["SIGTSTP", "SIGWINCH", "uncaughtExceptionMonitor"];
 const heard = (): number => HEARD.reduce((sum, event) => sum + process.listenerCount(event), 0);
 
-/** Somebody who looks at a number that grows with each look, and what `look` does with it. */
+/** A live view of a counter that `look` gets with each sample. */
 function looked(look: (looks: number) => Promise<void> = async () => undefined, periodMs = NEVER_MS) {
   const terminal = new FakeTerminal({}, { isLive: true });
   let looks = 0;
@@ -29,14 +29,14 @@ function looked(look: (looks: number) => Promise<void> = async () => undefined, 
   const turn = async (): Promise<void> => {
     for (let step = 0; step < 20; step++) await Promise.resolve();
   };
-  /** What is left of it when it has ended. */
+  /** The state of the terminal after the view has ended. */
   const left = () => ({ isRaw: terminal.isRaw, heard: heard() - atFirst, screen: rows().join("") });
   return { terminal, running, rows, turn, left, looks: () => looks };
 }
 
 const GONE = { isRaw: false, heard: 0, screen: "" };
 
-t.test("what was found is shown at once, its keys below it, until q", async (t) => {
+t.test("a sample is shown at once, with the key help below it, until q", async (t) => {
   const { terminal, running, rows, turn, left } = looked();
   await turn();
   t.same(rows().slice(0, 3), ["look 1 at 80 columns", "q quit  p pause  x cross", ""]);
@@ -75,7 +75,7 @@ t.test("it is looked at again and again, but not in a pause", async (t) => {
   t.equal(await running, 0);
 });
 
-t.test("nobody who quits waits for what does not answer", async (t) => {
+t.test("quitting does not wait for a pending sample", async (t) => {
   const hang = (looks: number) => (looks === 1 ? Promise.resolve() : new Promise<void>(() => undefined));
   const { terminal, running, looks, left } = looked(hang, 1);
   while (looks() < 2) await new Promise((resolve) => setTimeout(resolve, 1));
@@ -104,7 +104,7 @@ t.test("Ctrl-C and signals end it with their status, and leave the terminal as i
 
 const unanswered = new KvdError(failure("timeout", "not_applied", "no answer within 5 s"));
 
-t.test("a first look that fails ends it, a later one is told above what was seen last", async (t) => {
+t.test("a failed first sample ends the view; a later failure appears above the last sample", async (t) => {
   const atOnce = looked(() => Promise.reject(unanswered));
   await t.rejects(atOnce.running, { message: "no answer within 5 s" });
   t.equal(atOnce.terminal.stdout, "", "the screen is as it was");
@@ -120,7 +120,7 @@ t.test("a first look that fails ends it, a later one is told above what was seen
   t.equal(await running, 0);
 });
 
-t.test("an error that nobody expects leaves the terminal as it was, too", async (t) => {
+t.test("an unexpected error also restores the terminal", async (t) => {
   const broken = (looks: number) => (looks < 2 ? Promise.resolve() : Promise.reject(new Error("broken")));
   const { running, left } = looked(broken, 1);
   await t.rejects(running, { message: "broken" });

@@ -20,7 +20,7 @@ t.test("a text takes the place of the one before, whatever that was", async (t) 
     for (const text of texts) t.same(shown(before, text), shown(text), JSON.stringify([before, text]));
 });
 
-t.test("lines go on in the next row, and what has no row is counted", async (t) => {
+t.test("long lines wrap, and lines that do not fit are counted", async (t) => {
   t.same(shown("012345678901\nend\n"), ["0123456789", "01", "end", "q quit", ""]);
   t.same(shown("0123456789\n"), ["0123456789", "q quit", "", "", ""], "a full line is one");
   t.same(shown("1\n2\n3\n4\n"), ["1", "2", "3", "4", "q quit"]);
@@ -34,7 +34,7 @@ t.test("neither a row nor the cursor moves what is on the screen", async (t) => 
   t.notMatch(one, "\x1b[2J", "nothing is cleared first: that is what flickers");
 });
 
-t.test("who leaves gets the old screen and the cursor back", async (t) => {
+t.test("leaving restores the screen and the cursor", async (t) => {
   t.equal(ENTER_SCREEN, "\x1b[?1049h\x1b[?25l");
   t.equal(LEAVE_SCREEN, "\x1b[?25h\x1b[?1049l");
 });

@@ -4,7 +4,7 @@ import t from "tap";
 import { REPOSITORY } from "../../tidy/source-files.ts";
 
 const KVCLI = join(REPOSITORY, "bin/kvcli");
-/** Whoever gets as far as asking it ends with status 3. */
+/** An endpoint without a node: a command that contacts it exits with status 3. */
 const NOBODY = ["-E", "127.0.0.1:9", "--timeout", "100ms"];
 
 /** Runs kvcli as a shell does, with standard input redirected as `input` says. */

@@ -80,7 +80,7 @@ export type Ask = Fenced &
     | { readonly kind: "history"; readonly key: string; readonly limit?: number; readonly before?: number }
     /** Watches the prefix for this many whole revisions. */
     | { readonly kind: "watch"; readonly prefix: string; readonly from: number; readonly revisions: number }
-    /** Who has a lock, or leads an election. */
+    /** Asks for the holder of a lock, or the leader of an election. */
     | { readonly kind: "holder" | "leader"; readonly lock: string }
     /** Takes a lock if it is free, and releases it at once. */
     | { readonly kind: "try"; readonly lock: string }

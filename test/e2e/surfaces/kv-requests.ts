@@ -5,7 +5,7 @@ export interface HttpRequest {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
-  /** As JSON, unless it is text. */
+  /** Sent as JSON, unless it is a string. */
   readonly body?: unknown;
 }
 
@@ -40,7 +40,7 @@ export function modifyBody(ask: Extract<Ask, { kind: "modify" | "cas" }>): objec
   return { op: ask.op, arg: ask.argument, ...lifetimeOf(ask) };
 }
 
-/** As fields of a query or a body. */
+/** The lifetime as fields of a query or a body. */
 export function lifetimeOf(ask: Ask): Readonly<Record<string, string>> {
   return { ...("ttlMs" in ask && { ttl: `${ask.ttlMs}ms` }), ...("keepTtl" in ask && { keep_ttl: "true" }) };
 }

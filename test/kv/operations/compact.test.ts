@@ -12,7 +12,7 @@ function asker() {
   return { ask: made.ask.bind(made), history, machine: made.bench.machine };
 }
 
-t.test("what is forgotten stays so, and no more is forgotten than was changed", async (t) => {
+t.test("compaction never goes back, and never passes the current revision", async (t) => {
   const { ask, machine } = asker();
   for (let round = 0; round < 5; round++) ask(put("a", "1"));
   t.match(ask(compact(3)), { result: { revision: 5, compacted: 3 } });

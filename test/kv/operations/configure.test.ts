@@ -15,7 +15,7 @@ t.test(
   },
 );
 
-t.test("what is set takes no revision, and stays until it is set again", async (t) => {
+t.test("a setting takes no revision, and stays until it is set again", async (t) => {
   const made = new Asker();
   t.equal(made.bench.machine.leaderLeaseMs, 0, "off at first");
   made.ask(put("a", "1"));

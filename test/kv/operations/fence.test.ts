@@ -58,7 +58,7 @@ t.test("a lock that has ended, or is another's, changes nothing, and the refusal
   }
 });
 
-t.test("a fence comes before the condition, and what is none is refused", async (t) => {
+t.test("a fence is checked before the condition, and an invalid one is refused", async (t) => {
   const asker = new Asker();
   const fence = { key: text("lock"), token: 1 };
   const unmet = { ...put("p", "2"), condition: { kind: "revision", revision: 9 } } as Operation;

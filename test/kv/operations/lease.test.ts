@@ -165,7 +165,7 @@ t.test("a list that names a lease that is gone changes nothing", async (t) => {
   t.ok(LEASE_KEYS_MAX > SLOT_KEYS_MAX);
 });
 
-t.test("whoever has leases of its own puts keys with no others", async (t) => {
+t.test("an owner can attach keys only to its own leases", async (t) => {
   const { bench, ask, keys } = clocked();
   ask(0, { kind: "lease-grant", leaseId: 7, ttlMs: 1000, owner: "ada" });
   ask(0, grant(8));
@@ -194,7 +194,7 @@ t.test("whoever has leases of its own puts keys with no others", async (t) => {
   t.equal(bench.machine.expiries.keysHeld(7), 1);
 });
 
-t.test("a lease with an owner is found by that owner, and by whoever names none", async (t) => {
+t.test("an owned lease is visible to its owner, and to requests without an owner", async (t) => {
   const { bench, ask } = clocked();
   ask(0, { kind: "lease-grant", leaseId: 7, ttlMs: 1000, owner: "ada" });
   ask(0, grant(8));

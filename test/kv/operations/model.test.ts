@@ -200,7 +200,7 @@ t.test("every operation does what a plain map would, in any batches, and a repea
   );
 });
 
-/** What is said for people is not part of the model. */
+/** The model has no error messages. */
 function withoutMessage(outcome: ReturnType<Bench["one"]>) {
   if (outcome.kind === "result") return outcome;
   const { code, conflict } = outcome.failure;

@@ -6,7 +6,7 @@ import { modify, put, text } from "../test-state.ts";
 
 type Row = readonly [kind: Change["kind"], stored: string | undefined, argument: string, expected: string];
 
-/** What a change makes of a stored value: the new value, `same`, or the code of a failure. */
+/** The effect of each change on a stored value: the new value, `same`, or an error code. */
 const TABLE: readonly Row[] = [
   ["incr", undefined, "5", "5"],
   ["incr", "40", "2", "42"],

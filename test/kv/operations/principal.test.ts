@@ -79,7 +79,7 @@ t.test("a machine that starts from the rows knows the same principals, in order"
   );
 });
 
-t.test("what is kept of a principal does not pin the datagram it came in", async (t) => {
+t.test("a stored principal does not pin the datagram it came in", async (t) => {
   const { bench, ask } = asked();
   const datagram = new Uint8Array(60_000);
   const made = create("ada") as Extract<Operation, { kind: "principal-create" }>;

@@ -31,16 +31,13 @@ t.test("a value that was set is read at every node", async (t) => {
   );
 });
 
-t.test(
-  "a leader that comes back late does not depose its successor, and what it is asked is done",
-  async (t) => {
-    for (let seed = 4; seed <= 15; seed++) {
-      const { broken, steps, lines } = await runInLab(textOf("late-leader.chi"), seed);
-      t.equal(broken, 0, `seed ${seed}\n${lines.join("\n")}`);
-      const down = steps.findIndex(({ line }) => line.command.kind === "fail");
-      t.equal(lines[down - 1], "expect leader node-1: ok", "it led when it failed");
-      const after = lines.slice(down).filter((line) => line.startsWith("expect leader"));
-      t.same(new Set(after), new Set(["expect leader node-2: ok"]), "its successor leads to the end");
-    }
-  },
-);
+t.test("a leader that returns late does not depose its successor, and still answers requests", async (t) => {
+  for (let seed = 4; seed <= 15; seed++) {
+    const { broken, steps, lines } = await runInLab(textOf("late-leader.chi"), seed);
+    t.equal(broken, 0, `seed ${seed}\n${lines.join("\n")}`);
+    const down = steps.findIndex(({ line }) => line.command.kind === "fail");
+    t.equal(lines[down - 1], "expect leader node-1: ok", "it led when it failed");
+    const after = lines.slice(down).filter((line) => line.startsWith("expect leader"));
+    t.same(new Set(after), new Set(["expect leader node-2: ok"]), "its successor leads to the end");
+  }
+});

@@ -3,7 +3,7 @@ import { runInLab } from "./run-in-lab.ts";
 
 const THREE = "start -n node-1\nstart -n node-2\nstart -n node-3\nwait -t 1\n";
 
-t.test("whoever leads, each node that is to lead does", async (t) => {
+t.test("a failover reaches its target from any leader", async (t) => {
   const text = [1, 2, 3, 3].map((node) => `failover -n node-${node}\nexpect leader node-${node}\n`).join("");
   for (let seed = 1; seed <= 4; seed++) {
     const { broken, lines } = await runInLab(`${THREE}${text}`, seed);
@@ -25,7 +25,7 @@ t.test("a node that cannot be made the leader ends the script", async (t) => {
   await t.rejects(runInLab(nobody), { message: /node-3 was not made the leader: nobody leads/ });
 });
 
-t.test("what does not run cannot be made the leader: the script is refused", async (t) => {
+t.test("a script that makes a stopped node the leader is refused", async (t) => {
   await t.rejects(runInLab(`${THREE}pause -n node-1\nfailover -n node-1`), {
     message: "test.chi:6:1: node-1 cannot lead: it is paused here",
   });

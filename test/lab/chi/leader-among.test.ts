@@ -6,7 +6,7 @@ function status(name: string, ballot: string, serving: boolean): NodeStatus {
   return { name, ballot, serving } as NodeStatus;
 }
 
-t.test("of several that say they serve, the one with the highest ballot does", async (t) => {
+t.test("if several nodes claim to serve, the highest ballot wins", async (t) => {
   t.equal(leaderAmong([]), undefined);
   t.equal(leaderAmong([undefined, status("a", "9.1", false)]), undefined);
   t.equal(leaderAmong([status("a", "9.1", true), status("b", "10.2", true), undefined]), "b");

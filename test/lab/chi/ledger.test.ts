@@ -29,7 +29,7 @@ t.test("a get shows what was set last, and nothing older", async (t) => {
   t.notOk(sees(ledger, "12"));
 });
 
-t.test("what was refused is never seen, what is unknown may be, once", async (t) => {
+t.test("a refused write is never seen, and an unknown one at most once", async (t) => {
   const ledger = new Ledger();
   setTo(ledger, "11", DONE);
   setTo(ledger, "12", REFUSED);

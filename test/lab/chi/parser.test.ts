@@ -65,7 +65,7 @@ t.test("members are all nodes that the file names, in its order, started or not"
   t.same(parseScript("x.chi", text).members, ["b", "a", "d", "c"]);
 });
 
-/** What is wrong with a file that begins with `start -n node-1`, and how it is said of its second line. */
+/** Bad second lines after `start -n node-1`, with their messages. */
 const BAD: readonly (readonly [line: string, message: string])[] = [
   ["strat -n node-2", "2:1: unknown command 'strat'; did you mean start?"],
   [
@@ -111,12 +111,12 @@ for (const [line, message] of BAD) {
   });
 }
 
-t.test("a value is expected of a get alone", async (t) => {
+t.test("only a get can have an expected value", async (t) => {
   const text = "set -n node-1 -k A -v 11\nexpect 11";
   t.throws(() => parseScript("x.chi", text), { message: /^x.chi:2:1: a set answers ok or an error/ });
 });
 
-t.test("every bad line is told at once, a file without nodes is none", async (t) => {
+t.test("all bad lines are reported together, and a file without nodes is refused", async (t) => {
   const text = "strat -n node-1\nwait -t 1\nwait -t x";
   t.throws(() => parseScript("x.chi", text), { message: /^x.chi:1:1: .*\nx.chi:3:9: [^\n]*$/ });
   t.throws(() => parseScript("x.chi", "# empty\n"), { message: /^x.chi:1:1: no line names a node/ });

@@ -6,7 +6,7 @@ import { type Step, stepText } from "../../../src/lab/chi/step.ts";
 
 export interface LabRun {
   readonly steps: readonly Step[];
-  /** As `kvlab chi` prints them. */
+  /** The lines that `kvlab chi` prints. */
   readonly lines: readonly string[];
   readonly broken: number;
 }

@@ -62,7 +62,7 @@ const VALUE: Answer = { kind: "value", value: "11", revision: 4 };
 const ABSENT: Answer = { kind: "absent", revision: 0 };
 const LOST: Answer = { kind: "error", code: "timeout", outcome: "unknown", message: "no answer" };
 
-t.test("the world is told each action in order", async (t) => {
+t.test("the world gets each action in order", async (t) => {
   const world = new ToldWorld([]);
   const text =
     "start -n a\nwait -t 0.25\npause -n a\nresume -n a\npartition a | b c\nheal\nfail -n a\nrecover -n a";
@@ -107,7 +107,7 @@ t.test("an answer to a request for data is one line for programs, too", async (t
   ]);
 });
 
-/** What is expected of which answer; of whether it is met. */
+/** An expectation, an answer, and whether the answer meets it. */
 const CASES: readonly (readonly [expectation: string, answer: Answer, isMet: boolean])[] = [
   ["ok", VALUE, true],
   ["ok", ABSENT, true],
@@ -141,7 +141,7 @@ for (const [expectation, answer, isMet] of CASES) {
   });
 }
 
-t.test("who leads is asked of the world at that moment", async (t) => {
+t.test("the leader is looked up when it is needed", async (t) => {
   t.equal((await run("expect leader a", new ToldWorld([], "a"))).broken, 0);
   t.equal((await run("expect leader not b", new ToldWorld([], "a"))).broken, 0);
   t.equal((await run("expect leader not b", new ToldWorld([]))).broken, 0);
@@ -170,7 +170,7 @@ t.test("a get that shows what the key cannot hold is broken without any expectat
   t.same(steps[1]?.broken, { expected: "12, going by the answers before", seen: "11" });
 });
 
-t.test("when the world breaks, the line at which it did is told", async (t) => {
+t.test("a failure of the world is reported with its line", async (t) => {
   const world = new ToldWorld([]);
   world.heal = () => Promise.reject(new Error("it is gone"));
   await t.rejects(run("start -n a\n\nheal\nwait -t 1", world), {

@@ -30,7 +30,7 @@ t.test("a word knows where it begins and whether it was quoted", async (t) => {
   ]);
 });
 
-t.test("a quote without an end and an unknown escape are told where they are", async (t) => {
+t.test("an unclosed quote and an unknown escape are reported with their position", async (t) => {
   t.match(splitWords('set "a b'), { column: 5, message: /the quote " has no end/ });
   t.match(splitWords(String.raw`set "a\qb"`), { column: 7, message: /after a backslash/ });
 });

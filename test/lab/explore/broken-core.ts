@@ -8,7 +8,7 @@ import type { OpenCore } from "../../../src/lab/explore/core.ts";
 
 const BUILD = fileURLToPath(new URL("../../../src/", import.meta.url));
 
-/** One place of a compiled file of the protocol, and what stands there instead. */
+/** A piece of a compiled protocol file, and its replacement. */
 export interface Fault {
   readonly file: string;
   readonly sound: string;

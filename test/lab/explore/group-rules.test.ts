@@ -66,7 +66,7 @@ t.test("each rule is broken by the history that breaks it", async (t) => {
   for (const [rule, facts] of broken) t.equal(ruleBrokenBy(facts, 3), rule);
 });
 
-t.test("what a member without a vote accepted makes nothing chosen", async (t) => {
+t.test("the acceptance of a non-voter chooses nothing", async (t) => {
   const two = [SOUND[0] ?? [], [promised(LOW)], SOUND[1] ?? []];
   t.equal(ruleBrokenBy(two, 2), "I1");
 });

@@ -32,7 +32,7 @@ t.test("equal graphs are described alike, and any difference shows", async (t) =
   t.equal(texts.size, others.length + 1);
 });
 
-t.test("an object met twice is told from two equal ones, and a circle comes to an end", async (t) => {
+t.test("a shared object differs from two equal ones, and cycles terminate", async (t) => {
   const one = { a: 1 };
   t.not(describeGraph([one, one]), describeGraph([one, { a: 1 }]));
   const circle: { self?: unknown } = {};

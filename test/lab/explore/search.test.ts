@@ -20,7 +20,7 @@ t.test("a tiny instance is searched to its end, the same way each time", async (
   t.same(countsOf(searchOf(scenario("learner"), { core }).run()), ["exhausted", 60_410, 24, 0]);
 });
 
-t.test("the reduced search finds one state for each that differ by names alone, and no other", async (t) => {
+t.test("the reduced search keeps exactly one of the states that differ only by names", async (t) => {
   const full = searchOf(ONE_CANDIDATE, { core, isReduced: false });
   full.run();
   const { table } = full;
@@ -42,7 +42,7 @@ t.test("bounds on states and depth end a search, and it says so", async (t) => {
   t.same(countsOf(searchOf(ONE_CANDIDATE, { core, statesMax: 10 }).run()).slice(0, 1), ["states-reached"]);
 });
 
-t.test("a search in slices ends early when it is told to, with what it has found", async (t) => {
+t.test("a search in slices can be stopped early, and keeps its findings", async (t) => {
   const slices = searchOf(scenario("learner"), { core }).slices();
   t.match(slices.next(false), { done: false, value: { states: 1, depth: 0 } });
   const next = slices.next(false);

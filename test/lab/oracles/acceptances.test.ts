@@ -9,7 +9,7 @@ const [B1, B2, B3] = [ballot(1, N1), ballot(2, N2), ballot(3, N3)];
 const A: Value = { kind: "batch", bytes: new Uint8Array([1]) };
 const B: Value = { kind: "batch", bytes: new Uint8Array([2]) };
 
-/** Of three. */
+/** A majority of three voters. */
 const isMajority = (_: unknown, set: number): boolean => [0b011, 0b101, 0b110, 0b111].includes(set & 0b111);
 
 const promisedBy =
@@ -82,11 +82,11 @@ t.test("the value of the highest ballot in the majority is the one to propose", 
   t.doesNotThrow(propose(B));
 });
 
-t.test("what nobody proposed nobody can have accepted", async (t) => {
+t.test("only proposed values can be accepted", async (t) => {
   t.throws(() => withFirst().onAccepted(N2, S, B3), /^I3/);
 });
 
-t.test("what was forgotten is not asked about again", async (t) => {
+t.test("forgotten slots are not checked again", async (t) => {
   const acceptances = withFirst(N1, N2);
   acceptances.forgetBelow(slot(8));
   t.equal(acceptances.chosenAt(S), undefined);

@@ -105,7 +105,7 @@ t.test("a result is that of the one execution, and applied where it was answered
   t.throws(world.answer(world.ask({ sequence: 9, value: "z" }), result({})), /^I20 an answer is of an/);
 });
 
-t.test("what nobody asked for, or in other words, is never chosen", async (t) => {
+t.test("a command that no client sent in that form is never chosen", async (t) => {
   const world = new World();
   const batch = (shape: RequestShape) => apply(new Model(), 0, shape);
   t.throws(() => world.answers.onChosen(slot(3), batch({ sequence: 9, value: "z" })), /^I3.*nobody/);

@@ -5,7 +5,7 @@ import { CallLog } from "../../../src/lab/oracles/call-log.ts";
 const GET = { kind: "get", key: new Uint8Array([1]) } as const;
 const NOTHING = { kind: "record", record: undefined } as const;
 
-t.test("an answer of an older revision than somebody had been told of before is caught", async (t) => {
+t.test("an answer older than a revision that a client has seen is caught", async (t) => {
   const log = new CallLog();
   const early = log.invoke("c1", GET);
   log.onRevision(7);
@@ -15,7 +15,7 @@ t.test("an answer of an older revision than somebody had been told of before is 
   t.throws(() => log.finish(log.invoke("c2", GET), NOTHING, 6), /told of/);
 });
 
-t.test("what the log ended has taken effect before anybody is told of its revision", async (t) => {
+t.test("an expiry takes effect before any client sees its revision", async (t) => {
   const log = new CallLog();
   const before = log.invoke("c1", GET);
   log.onEnded({ slot: slot(3), revision: 5, keys: ["k"] });

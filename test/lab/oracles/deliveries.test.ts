@@ -22,7 +22,7 @@ const HANDLER: LinkHandler = {
   onDown: () => undefined,
 };
 
-/** One member's transport, which does nothing by itself, and what it tells its process. */
+/** One member's passive transport, and the events that it delivers. */
 class End {
   queuedBytes = 1;
   readonly service: TransportService;
@@ -86,7 +86,7 @@ t.test("nothing is delivered more often than it was sent", async (t) => {
   a.service.sendMessage(LINK, MESSAGE);
 });
 
-t.test("what is acknowledged has arrived", async (t) => {
+t.test("an acknowledged message has arrived", async (t) => {
   const { a, b } = open();
   a.service.sendMessage(LINK, MESSAGE);
   a.service.tick(0);
@@ -111,7 +111,7 @@ t.test("on a link that stays up everything arrives, but what may be withdrawn", 
   deliveries.finish(1000);
 });
 
-t.test("messages of strangers are nobody's business", async () => {
+t.test("messages of non-members are ignored", async () => {
   const { a, clock, deliveries } = open(STRANGER);
   a.service.sendMessage(LINK, MESSAGE);
   a.deliver();

@@ -54,7 +54,7 @@ const without = (rows: readonly Row[], revision: number): Row[] =>
 const withEvents = (rows: readonly Row[], revision: number, events: readonly KeyEvent[]): Row[] =>
   rows.map((row) => (row.table === "events" && row.revision === revision ? { ...row, events } : row));
 
-t.test("the changes that the slots made are right, and what is forgotten may be gone", async (t) => {
+t.test("stored changes match the slots, and compacted ones may be missing", async (t) => {
   const { rows, check } = world();
   t.doesNotThrow(() => check(rows));
   t.doesNotThrow(() => check(rows, 3));

@@ -32,7 +32,7 @@ t.test("an entry governs the slots above its own", async (t) => {
   );
 });
 
-t.test("everybody decides who founds a cluster, and the majority of those from then on", async (t) => {
+t.test("founding needs all voters, and later slots a majority", async (t) => {
   const genesis = unfounded(membershipOf(3));
   const governing = new GoverningHistory(genesis);
   const isOf = (node: number) => node < 3;
@@ -45,7 +45,7 @@ t.test("everybody decides who founds a cluster, and the majority of those from t
   t.equal(governing.onChosen(slot(2), entryFor(moved)), true, "a member may move");
 });
 
-t.test("what is no single step changes nothing", async (t) => {
+t.test("an entry that is not a single step changes nothing", async (t) => {
   const bad = [
     entryFor(GROWN, 2),
     entryFor({ ...without(GROWN, n(3)), epoch: 2 }, 1),

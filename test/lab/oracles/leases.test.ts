@@ -22,7 +22,7 @@ function world() {
   return { leases, step };
 }
 
-t.test("nobody comes into office while another relies on a lease, by true time", async (t) => {
+t.test("no leader is elected while another relies on a lease, in true time", async (t) => {
   const { step } = world();
   step(0, 1000, { ballot: b(1, 1), leaseMs: 100 });
   t.throws(
@@ -32,7 +32,7 @@ t.test("nobody comes into office while another relies on a lease, by true time",
   t.doesNotThrow(() => step(1, 1200, { ballot: b(2, 2), leads: true }));
 });
 
-t.test("a lease that was given up, or died with its holder, hinders nobody", async (t) => {
+t.test("a lease does not count once it is given up or its holder has died", async (t) => {
   const { leases, step } = world();
   step(0, 1000, { ballot: b(1, 1), leaseMs: 100 });
   step(0, 1010, { ballot: b(1, 1) });
@@ -43,7 +43,7 @@ t.test("a lease that was given up, or died with its holder, hinders nobody", asy
 });
 
 t.test(
-  "who learns late of promises below the holder's ballot is in nobody's way, but gets no lease",
+  "a candidate with late promises below the holder's ballot is harmless, but gets no lease",
   async (t) => {
     const { step } = world();
     step(1, 1000, { ballot: b(5, 2), leaseMs: 100 });

@@ -15,17 +15,14 @@ const LONG: readonly Operation[] = Array.from({ length: 20 }, (_, index) => [
   refusedPut(10 * index + 4, 10 * index + 6, "refused"),
 ]).flat();
 
-t.test(
-  "of a long history with a stale read at its end the last certainty and the read are left",
-  async (t) => {
-    const stale = read(300, 301, stored(19));
-    const minimal = minimise([...LONG, stale, put(302, 303, stored(21))]);
-    t.strictSame(minimal?.operations, [stale]);
-    t.match(minimal, { failed: stale, start: [{ state: { tag: "p20", version: 20, modRevision: 20 } }] });
-  },
-);
+t.test("a long history with a final stale read shrinks to the last certain call and the read", async (t) => {
+  const stale = read(300, 301, stored(19));
+  const minimal = minimise([...LONG, stale, put(302, 303, stored(21))]);
+  t.strictSame(minimal?.operations, [stale]);
+  t.match(minimal, { failed: stale, start: [{ state: { tag: "p20", version: 20, modRevision: 20 } }] });
+});
 
-t.test("a write that others have seen stays, one that nobody saw goes", async (t) => {
+t.test("an observed write stays, and an unobserved one is removed", async (t) => {
   const wanted = [
     unknownPut(300, 301, "u"),
     read(310, 311, { tag: "u", version: 21, revision: 21, created: 1 }),
@@ -42,7 +39,7 @@ t.test("a history without fault has no minimum", async (t) => {
   t.equal(minimise(LONG), undefined);
 });
 
-t.test("what is left of a random broken history is short, of it, and still impossible", async (t) => {
+t.test("a random broken history shrinks to a short subset that is still impossible", async (t) => {
   let longest = 0;
   let seen = 0;
   for (let seed = 1; seed <= 60; seed++) {

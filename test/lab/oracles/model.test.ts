@@ -40,7 +40,7 @@ t.test("a request is executed once, however often it is chosen", async (t) => {
   t.equal(model.executions.size, 1);
 });
 
-t.test("what its client has acknowledged, or what is past its deadline, is not executed", async (t) => {
+t.test("an acknowledged or expired request is not executed", async (t) => {
   const model = new Model();
   apply(model, 10, { sequence: 3, value: "c", acknowledged: 2 });
   apply(model, 11, { sequence: 2, value: "b" }, { sequence: 4, value: "d", deadlineMs: 10 });

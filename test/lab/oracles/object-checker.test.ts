@@ -70,7 +70,7 @@ t.test("too large a search is given up and not called either", async (t) => {
   t.equal(checkObject(REGISTER, [...calls, read(20, 21, 99)], 500).kind, "gave-up");
 });
 
-/** What a register of one copy answers to four clients; with `breaks`, one read in the middle tells a value of long ago. */
+/** A history of four clients on a single-copy register. With `breaks`, one read in the middle is stale. */
 function simulate(random: SeededRandom, breaks: boolean): readonly Call<Access>[] {
   const calls: Call<Access>[] = [];
   const clients: { invoked: number; access: Access | undefined; value: number }[] = [];

@@ -16,7 +16,7 @@ t.test("cluster time may lag, and go on from where it is", async (t) => {
   t.doesNotThrow(() => pass(new Pace(1), [1000, 0], [2000, 1000], [2000, 9000], [3000, 10_000]));
 });
 
-t.test("time that was lost is never made good: somebody's lease would end early", async (t) => {
+t.test("lost time is never made up, because a lease would end early", async (t) => {
   t.throws(() => pass(new Pace(1), [1000, 0], [1000, 5000], [6000, 10_000], [6500, 10_100]), /^I25 nothing/);
 });
 

@@ -63,7 +63,7 @@ t.test("a history may end where it is forgotten, and not before", async (t) => {
   t.throws(told([6], false, { floor: 8 }), /^I22/);
 });
 
-t.test("a change is told as it was", async (t) => {
+t.test("a change is reported as it happened", async (t) => {
   const { event, model, reply } = world();
   const request = { kind: "history", ...ASKED, key: text("k"), before: 0, limit: 1, bytesMax: 999 } as const;
   for (const wrong of [{ previousRevision: 2 }, { record: undefined }, { key: text("other") }]) {
@@ -87,15 +87,22 @@ t.test("the past is refused only where it is forgotten", async (t) => {
   t.throws(refused({ ...history, before: 4 }, compacted(3, 4)), /^I22/);
 });
 
-t.test("what was changed last before the window, and again in it, may be refused until then", async (t) => {
-  const { refused } = world(5);
-  const { refused: early } = world(4);
-  const range = { kind: "range", start: text("a"), end: undefined, revision: 5 } as const;
-  t.doesNotThrow(refused({ ...range, revision: 5 }, compacted(5, 6)));
-  t.throws(early({ ...range, revision: 5 }, compacted(5, 6)), /^I22/, "what changes next was not there then");
-});
+t.test(
+  "a read may be refused if the key changed before the window and again after the revision",
+  async (t) => {
+    const { refused } = world(5);
+    const { refused: early } = world(4);
+    const range = { kind: "range", start: text("a"), end: undefined, revision: 5 } as const;
+    t.doesNotThrow(refused({ ...range, revision: 5 }, compacted(5, 6)));
+    t.throws(
+      early({ ...range, revision: 5 }, compacted(5, 6)),
+      /^I22/,
+      "what changes next was not there then",
+    );
+  },
+);
 
-t.test("a revision that somebody was told of has come", async (t) => {
+t.test("a revision that a client has seen counts as reached", async (t) => {
   const { refused } = world();
   const get = { kind: "get", key: text("k") } as const;
   const ahead = failure("bad_request", "not_applied", "");

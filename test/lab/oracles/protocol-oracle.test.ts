@@ -91,7 +91,7 @@ class World {
     this.#oracle.onDeath(index);
   }
 
-  /** Members 1 and 2 have promised member 1's ballot, at which it proposes a no-op; it alone holds it. */
+  /** Members 1 and 2 promise member 1's ballot. It proposes a no-op, which only it holds. */
   propose(): this {
     for (const index of [0, 1]) this.write(index, TICK, [{ kind: "promised", ballot: B1 }], { promised: B1 });
     this.step(
@@ -136,7 +136,7 @@ const learn = (value: Value = NOOP): Partial<Effects> => ({ chosen: [{ slot: S1,
 
 const AT_TWO = { chosen: slot(2) };
 
-t.test("what a quorum has on disk may be learned, once and as it is", async (t) => {
+t.test("a value on a quorum's disks may be learned, once and unchanged", async (t) => {
   const world = new World().choose();
   world.step(0, received(N2, accepted), learn(), AT_TWO);
   t.strictSame(world.chosen, [S1]);
@@ -161,7 +161,7 @@ t.test("nothing is said of the own disk before its write", async (t) => {
   t.throws(() => world.step(1, TICK, { messages: [{ to: [N1], message: prepare }] }), /^I8 a round/);
 });
 
-t.test("nobody follows or accepts below the promise", async (t) => {
+t.test("no member follows or accepts below its promise", async (t) => {
   const world = new World().propose();
   world.step(1, TICK, {}, { promised: B2 });
   const ack: Message = { kind: "heartbeat-ack", ballot: B1, round: 1, digest: 0, granted: false, progress };
@@ -170,7 +170,7 @@ t.test("nobody follows or accepts below the promise", async (t) => {
   t.throws(() => world.step(1, TICK, { messagesAfterWrites: [{ to: N1, message: accepted }] }), /^I6/);
 });
 
-t.test("a pre-vote makes nobody promise", async (t) => {
+t.test("a pre-vote causes no promise", async (t) => {
   const input = received(N2, { kind: "pre-vote", ballot: B2, learned: S1 });
   const effects = { writes: [{ kind: "promised", ballot: B2 }] as const };
   t.throws(() => new World().step(0, input, effects, { promised: B2 }), /^I36/);
@@ -195,7 +195,7 @@ t.test("a watermark concludes only what was accepted at its ballot", async (t) =
   );
 });
 
-t.test("no read gets an index below what anybody had learned when it arrived", async (t) => {
+t.test("no read index is below any member's learned watermark at the read's arrival", async (t) => {
   const world = new World().choose();
   world.step(0, { kind: "read", id: 1 });
   world.step(0, received(N2, accepted), learn(), AT_TWO);
@@ -207,7 +207,7 @@ t.test("no read gets an index below what anybody had learned when it arrived", a
   t.throws(() => world.step(2, TICK, { messages: [{ to: [N1], message: reply }] }), /^I28/);
 });
 
-t.test("nobody serves before its ballot has chosen something", async (t) => {
+t.test("no leader serves before its ballot has chosen a value", async (t) => {
   t.throws(() => new World().propose().step(0, TICK, {}, { serving: true }), /^I30/);
   t.doesNotThrow(() => new World().choose().step(0, TICK, {}, { serving: true }));
 });
@@ -253,7 +253,7 @@ t.test("a ballot that was handed over proposes nothing", async (t) => {
   );
 });
 
-t.test("a member stands in a leader's place only while it has promised nobody more", async (t) => {
+t.test("a member takes over from a leader only if it has made no higher promise", async (t) => {
   const stand = (handOver: Ballot): Message => ({ kind: "prepare", ballot: B3, from: S1, handOver });
   const standing = (handOver: Ballot): void => {
     const world = new World();

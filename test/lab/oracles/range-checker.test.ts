@@ -69,7 +69,7 @@ t.test("a range may show a write of unknown outcome, and from then on it is ther
   t.equal(verdictOf(A, unknown, sees, range(9, 10, { "w/a": record("a", 1) })), "impossible");
 });
 
-t.test("what is given up is called so", async (t) => {
+t.test("a check that gives up says so", async (t) => {
   const operations = Array.from({ length: 10 }, (_, index) =>
     on(`w/${index}`, unknownPut(1, 2, `u${index}`)),
   );

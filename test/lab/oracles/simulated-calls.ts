@@ -15,7 +15,7 @@ import { ChangeDraw, type ChangeKind } from "../../../src/lab/workload/drawn-cha
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 
-/** What the simulated store gets wrong, once, in the second half of the history. */
+/** A fault of the simulated store, made once in the second half of the history. */
 export type CallFault =
   | "none"
   | "doubled-modify"

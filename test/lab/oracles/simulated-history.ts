@@ -2,7 +2,7 @@ import type { Action, OpenOperation, Operation } from "../../../src/lab/oracles/
 import { History } from "../../../src/lab/oracles/history.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 
-/** What the simulated store gets wrong, once, in the middle of the history. */
+/** A fault of the simulated store, made once in the middle of the history. */
 export type Fault = "none" | "lost-put" | "doubled-put" | "stale-read" | "undone-delete";
 
 interface Stored {
@@ -18,7 +18,7 @@ interface UnderWay {
   finish: (() => void) | undefined;
 }
 
-/** One key of a store of one copy: what a linearizable store does, and how each promise looks when broken. */
+/** One key of a single-copy store, which is linearizable unless a fault is injected. */
 class SimulatedKey {
   #stored: Stored | undefined;
   #before: Stored | undefined;

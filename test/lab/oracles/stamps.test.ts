@@ -10,7 +10,7 @@ t.test("stamps may rise as fast as the fastest clock that is being steered", asy
   t.throws(() => stamps.onProposed(1, 9000, 1100), /^I25/);
 });
 
-t.test("who leads when time is yet to begin may begin anywhere, who follows on may not", async (t) => {
+t.test("only the first leader may start cluster time anywhere", async (t) => {
   const stamps = new Stamps(1);
   stamps.onServing(0, 0);
   stamps.onProposed(0, 5000, 100);

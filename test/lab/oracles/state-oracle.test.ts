@@ -76,7 +76,7 @@ t.test("a key that is missing, too many or old breaks I18", async (t) => {
   t.throws(() => check([...rows, old]), /^I18.*version 1, instead of 3, 2|^I18/);
 });
 
-t.test("a row may go once nobody can ask for it, and no sooner", async (t) => {
+t.test("a row may be removed only when no request can need it", async (t) => {
   const { rows, check } = world();
   t.doesNotThrow(() => check(rows.filter((row) => !isRow(row, 1))), "acknowledged, and past its time");
   t.throws(() => check(rows.filter((row) => !isRow(row, 2))), /^I24.*forgets/);

@@ -35,7 +35,7 @@ t.test("a promise is on disk after every crash", async (t) => {
   t.throws(() => statements.onImage(disk(promise(B1))), /^I8/);
 });
 
-t.test("what was accepted is on disk at that ballot or a higher one", async (t) => {
+t.test("an accepted value is on disk at that ballot or a higher one", async (t) => {
   const statements = new Statements("n1");
   statements.onAccepted(B1, [S], disk(promise(B1), entry(S, B1)));
   t.doesNotThrow(() => statements.onImage(disk(promise(B2), entry(S, B2))));
@@ -43,7 +43,7 @@ t.test("what was accepted is on disk at that ballot or a higher one", async (t) 
   t.throws(() => new Statements("n1").onAccepted(B2, [S], disk(promise(B2), entry(S, B1))), /^I8/);
 });
 
-t.test("what is learned, truncated or damaged need not be there at its ballot", async (t) => {
+t.test("a learned, truncated or damaged slot need not be on disk at its ballot", async (t) => {
   const statements = new Statements("n1");
   const sound = [promise(B1), entry(S, B1)];
   statements.onAccepted(B1, [S], disk(...sound));

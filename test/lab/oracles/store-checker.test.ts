@@ -10,15 +10,12 @@ import { type CallFault, SimulatedCalls } from "./simulated-calls.ts";
 const SEEDS = 10;
 const STEPS = 400;
 
-t.test(
-  "a store of one copy is linearizable, whatever is asked of it and however little is told",
-  async (t) => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const calls = new SimulatedCalls(new SeededRandom(seed)).run(STEPS, "none");
-      t.equal(checkStore(calls).kind, "linearizable", `seed ${seed}`);
-    }
-  },
-);
+t.test("a single-copy store is linearizable for any requests, however few are answered", async (t) => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const calls = new SimulatedCalls(new SeededRandom(seed)).run(STEPS, "none");
+    t.equal(checkStore(calls).kind, "linearizable", `seed ${seed}`);
+  }
+});
 
 const FAULTS: readonly CallFault[] = [
   "doubled-modify",
@@ -38,7 +35,7 @@ for (const fault of FAULTS) {
       if (kind === "impossible") noticed++;
     }
     t.ok(failed >= SEEDS / 2, `it happened in ${failed} of ${SEEDS} histories`);
-    // What is overwritten before anybody looks, nobody can notice.
+    // A fault is invisible if its value is overwritten before a read.
     t.ok(noticed > failed / 3 && noticed <= failed, `noticed in ${noticed}`);
   });
 }
@@ -82,7 +79,7 @@ const first = call(
   1,
 );
 
-t.test("a change that nobody was answered may have any revision that is left, and no other", async (t) => {
+t.test("an unanswered change may have only an unclaimed revision", async (t) => {
   const unknown = call([3, undefined], put("b"));
   const kind = (...rest: readonly StoreCall[]): string => checkStore([first, unknown, ...rest]).kind;
   t.equal(kind(call([4, 5], GET, record("b", 2, 2), 7)), "linearizable");
@@ -92,7 +89,7 @@ t.test("a change that nobody was answered may have any revision that is left, an
   t.equal(kind(...twice), "impossible", "one change has one revision");
 });
 
-t.test("a key goes only when somebody deletes it, or the log says that its time was over", async (t) => {
+t.test("a key disappears only by a delete or a logged expiry", async (t) => {
   const gone = call([5, 6], GET, { kind: "record", record: undefined }, 3);
   t.equal(checkStore([first, gone]).kind, "impossible");
   const ended = call([3, 4], { kind: "ended", keys: ["k"] }, { kind: "ended" }, 2);

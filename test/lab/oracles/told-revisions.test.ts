@@ -14,7 +14,7 @@ t.test("an unknown revision stands for one number, above all that came before it
   t.notOk(agrees({ at: 1, more: undefined }, { at: 2 }, new Map()));
 });
 
-t.test("what becomes known is known of every record", async (t) => {
+t.test("a revision that becomes known applies to every record", async (t) => {
   const store = new PlainStore(new PlainStore(), unknownRevision(new PlainStore()) - 1);
   store.put(bytesOf("k"), bytesOf("a"), undefined);
   const { createRevision } = store.get(bytesOf("k")) ?? { createRevision: 0 };

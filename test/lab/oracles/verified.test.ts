@@ -14,7 +14,7 @@ t.test("a row is known only with the very thing that it was held against", async
   t.notOk(verified.has({ ...row }, right));
 });
 
-t.test("a request has one payload, whoever stores its hash", async (t) => {
+t.test("a request has the same payload hash on every member", async (t) => {
   const verified = new Verified();
   const model = new Model();
   apply(model, 10, { sequence: 1, value: "a" }, { sequence: 2, value: "b" });

@@ -40,7 +40,7 @@ t.test("each change of the prefix once and in order is right, and nothing less",
   t.doesNotThrow(() => track.onEvent({ kind: "progress", revision: 4 }));
 });
 
-t.test("a repeat, a gap, somebody else's key or another value is caught", async (t) => {
+t.test("a repeat, a gap, a foreign key or a wrong value is caught", async (t) => {
   const { model } = world("a/", 1);
   const fresh = (): WatchTrack => world("a/", 1).track;
   const once = fresh();
@@ -57,7 +57,7 @@ t.test("a repeat, a gap, somebody else's key or another value is caught", async 
   t.throws(() => third.onEvent({ ...eventOf(model, 3), previous: undefined }), /what was there before/);
 });
 
-t.test("a watch from now on begins after what anybody has been told of", async (t) => {
+t.test("a watch from now on starts after every revision that a client has seen", async (t) => {
   t.throws(() => world("a/").track.onEvent({ kind: "progress", revision: 3 }), /^I28 a watch begins fresh/);
   const { track, model } = world("a/");
   t.equal(track.next, undefined);

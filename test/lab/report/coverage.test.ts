@@ -1,7 +1,7 @@
 import t from "tap";
 import { coverageOf } from "../../../src/lab/report/coverage.ts";
 
-t.test("what is known and never occurred is named, what occurred is counted", async (t) => {
+t.test("events are counted, and known ones that never occurred are named", async (t) => {
   const counts = new Map([
     ["fault:kill", 3],
     ["message:accept", 7],

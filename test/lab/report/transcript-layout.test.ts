@@ -35,7 +35,7 @@ t.test("no row is wider than it may be, and nothing of a line is lost", async (t
   t.pass();
 });
 
-t.test("columns where there is room, lanes where there is none", async (t) => {
+t.test("wide terminals get columns, and narrow ones lanes", async (t) => {
   t.strictSame(layoutOf(names(2), 80).rows(1, ["← n1 accept", "  → n1 accepted"], "7.000"), [
     "      7.000                           │← n1 accept               │",
     "                                      │  → n1 accepted           │",

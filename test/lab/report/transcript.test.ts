@@ -103,7 +103,7 @@ t.test("heartbeats that change nothing are folded into the pause", async (t) => 
   ]);
 });
 
-t.test("what is done to a node stands in its column, all else in the world's", async (t) => {
+t.test("a node's events appear in its column, and all others in the world's", async (t) => {
   const lines: readonly TraceLine[] = [
     { type: "event", at: 1, who: "n2", kind: "down", detail: "killed" },
     { type: "event", at: 2, who: "net", kind: "partition", detail: "n1 | n2" },
@@ -123,7 +123,7 @@ t.test("what is done to a node stands in its column, all else in the world's", a
   ]);
 });
 
-t.test("after a restart a node's state is told anew", async (t) => {
+t.test("a node's state is shown again after a restart", async (t) => {
   const started: TraceLine = { type: "event", at: 2, who: "n2", kind: "started", detail: "" };
   const rows = show([step(1, "n2", TICK), started, step(3, "n2", TICK)]);
   t.equal(rows.filter((row) => row.includes("is follower of n1")).length, 2);

@@ -19,7 +19,7 @@ function batch(...keys: readonly string[]): string {
   });
 }
 
-t.test("a batch is told by its commands, as far as its bytes are there", async (t) => {
+t.test("a batch is shown as its commands, as far as its bytes were recorded", async (t) => {
   t.equal(batch("a/b"), "delete a/b");
   t.equal(batch("a", "b", "c", "d"), "delete a, delete b and 2 more");
   t.equal(batch(), "time stamp");
@@ -27,14 +27,14 @@ t.test("a batch is told by its commands, as far as its bytes are there", async (
   t.equal(batch("k".repeat(100)), `delete ${"k".repeat(24)}…`);
 });
 
-t.test("what cannot be read is told by its size", async (t) => {
+t.test("an unreadable value is shown as its size", async (t) => {
   t.equal(valueText({ kind: "batch", bytes: { length: 1000, crc32: "0" } }), "batch 1000 B");
   t.equal(valueText({ kind: "batch", bytes: { length: 3, base64: "////" } }), "batch 3 B");
   t.equal(valueText({ kind: "noop", bytes: { length: 0, base64: "" } }), "noop");
   t.equal(valueText({}), "?");
 });
 
-t.test("a value of the explorer is told by its name", async (t) => {
+t.test("a value of the explorer is shown as its name", async (t) => {
   for (const name of ["x", "y", "v11"])
     t.equal(valueText({ kind: "batch", bytes: { length: name.length, base64: btoa(name) } }), name);
 });

@@ -2,7 +2,7 @@ import t from "tap";
 import { KeyRing } from "../../../src/lab/workload/key-ring.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 
-t.test("a key of its own is written by one writer alone, a hot one by all", async (t) => {
+t.test("a private key has one writer, and a hot key has all", async (t) => {
   const random = new SeededRandom(1);
   const keys = new KeyRing(["a", "b"], 2, 0.5);
   const written = { a: new Set<string>(), b: new Set<string>() };

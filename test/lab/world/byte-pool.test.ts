@@ -12,7 +12,7 @@ t.test("every piece has memory of its own, whatever was taken before", async (t)
   t.ok(pieces.every((piece, index) => piece.length === (index * 37) % 300));
 });
 
-t.test("what is large for a pool does not come out of it", async (t) => {
+t.test("large buffers bypass the pool", async (t) => {
   const pool = new BytePool();
   const large = pool.take(100_000);
   t.equal(large.length, 100_000);

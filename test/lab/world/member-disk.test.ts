@@ -102,7 +102,7 @@ t.test("a state that is lost with a truncated log is fetched from another member
   t.match([...member.alarms], [/the state is lost.*fetches/]);
 });
 
-t.test("a state that is lost with a truncated log keeps a member that is alone from starting", async (t) => {
+t.test("a single member cannot start with a lost state and a truncated log", async (t) => {
   const world = new SmallWorld(1);
   world.start();
   await world.elect();
@@ -116,7 +116,7 @@ t.test("a state that is lost with a truncated log keeps a member that is alone f
   t.match(world.details("n1", "retired"), [/the state is not usable/]);
 });
 
-t.test("what lies on the disk after a death is reported, but not once the disk was exchanged", async (t) => {
+t.test("the disk's content is reported after a crash, unless the disk was replaced", async (t) => {
   const world = new SmallWorld(3);
   world.start();
   await world.elect();

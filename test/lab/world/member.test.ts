@@ -32,7 +32,7 @@ t.test("a point of the start waits for the next process", async (t) => {
   }
 });
 
-t.test("what was said is on the disk of whoever is killed right after it wrote", async (t) => {
+t.test("a member killed right after a write has all that it reported on disk", async (t) => {
   for (const point of ["promise-committed", "entry-committed"] as const) {
     const world = new SmallWorld(3);
     for (const member of world.members) member.arm(point, 1);
@@ -78,7 +78,7 @@ t.test("a member whose old disk was put back retires when it meets who knows bet
   t.ok(leader.isServing);
 });
 
-t.test("a member that forgets without anybody having exchanged its disk is a violation", async (t) => {
+t.test("a member that loses data without a replaced disk is a violation", async (t) => {
   const world = new SmallWorld(3);
   world.start();
   const leader = await world.elect();
@@ -93,7 +93,7 @@ t.test("a member that forgets without anybody having exchanged its disk is a vio
   await t.rejects(world.run(2000), Violation);
 });
 
-t.test("a node joins when it is told to, gets a vote, and makes up a quorum", async (t) => {
+t.test("a node joins on request, gets a vote, and completes a quorum", async (t) => {
   const world = new SmallWorld(2, 1);
   world.start();
   const leader = await world.elect();

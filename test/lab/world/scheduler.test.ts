@@ -48,7 +48,7 @@ t.test("a thousand things in any order", async (t) => {
   t.ok(seen.every((atMs, index) => index === 0 || (seen[index - 1] ?? 0) <= atMs));
 });
 
-t.test("it stops when it is told to, and goes on where it was", async (t) => {
+t.test("the scheduler stops on request, and resumes where it was", async (t) => {
   const scheduler = new Scheduler();
   const seen: string[] = [];
   scheduler.at(1, () => {

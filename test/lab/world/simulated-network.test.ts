@@ -65,7 +65,7 @@ class World {
   }
 }
 
-t.test("what is clogged arrives all at once, and nothing of it is lost", async (t) => {
+t.test("a clogged path delivers everything at once, without loss", async (t) => {
   const world = new World();
   world.network.clog("a", "b");
   world.send(1, 2, 3);

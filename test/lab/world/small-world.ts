@@ -15,7 +15,7 @@ const settle = (): Promise<void> =>
     setImmediate(resolve);
   });
 
-/** Members on a calm network, without clients and without anybody who makes trouble but the test. */
+/** Members on a reliable network, without clients. Only the test causes faults. */
 export class SmallWorld {
   readonly scheduler = new Scheduler();
   readonly random = new SeededRandom(7);
@@ -23,7 +23,7 @@ export class SmallWorld {
   readonly trace: Trace;
   readonly network: SimulatedNetwork;
   readonly members: readonly Member[];
-  /** What lay on the disk of whom after each death, oldest first. */
+  /** The node and its disk after each crash, oldest first. */
   readonly crashes: { readonly node: string; readonly disk: MemoryDisk }[] = [];
   /** Whether a member that went down comes back at once. */
   restarts = true;

@@ -29,7 +29,7 @@ t.test("a member is who holds the key that the membership has of it", async (t) 
   t.equal(pins.problem(N1, undefined), "no-key");
 });
 
-t.test("for a while after a change both keys are taken, then the new one alone", async (t) => {
+t.test("both keys are accepted for a while after a change, then only the new one", async (t) => {
   const { pins, times, rekey } = world();
   rekey(1, 11);
   t.same(pins.keyOf(N1), key(11));
@@ -40,7 +40,7 @@ t.test("for a while after a change both keys are taken, then the new one alone",
   t.equal(pins.problem(N1, holderOf(11)), undefined);
 });
 
-t.test("who was removed does not come back as a newcomer", async (t) => {
+t.test("a removed member cannot return as a newcomer", async (t) => {
   const { pins, members } = world();
   pins.follow(members.filter(({ id }) => id !== N2));
   t.equal(pins.problem(NEW, holderOf(2)), "key-of-another");

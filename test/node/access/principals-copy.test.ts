@@ -114,7 +114,7 @@ t.test("a copy that is missing or damaged lets no key in, and ends nothing", asy
   }
 });
 
-t.test("what the disk does not take is tried again, a minute later", async (t) => {
+t.test("a failed write is retried after a minute", async (t) => {
   const directory = scratch(t);
   const life = new Life(join(directory, "later"));
   life.table?.set("ada", { ...ADA, former: undefined });

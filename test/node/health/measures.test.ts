@@ -68,7 +68,7 @@ t.test("changes of the leader are counted for ten minutes", async (t) => {
   t.equal(lately(), 64, "memory is bounded");
 });
 
-t.test("it is told since when somebody leads, once anybody does", async (t) => {
+t.test("the start of a leadership is reported once there is a leader", async (t) => {
   const { measures, now } = measured();
   const age = () => measures.report(true).figures.get("leader_age_ms");
   t.equal(age(), undefined);
@@ -91,7 +91,7 @@ t.test("times are kept by name", async (t) => {
   t.ok((quantileMs(timings.all.get("mutate") ?? [], 1) ?? 0) >= 40);
 });
 
-t.test("what is lately is forgotten after ten minutes, and not before five", async (t) => {
+t.test("recent figures are dropped after five to ten minutes", async (t) => {
   const recent = new RecentTimes();
   const countAt = (minutes: number): number => countOf(recent.counts(minutes * MINUTE_MS));
   recent.add(100, 0);

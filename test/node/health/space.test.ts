@@ -69,7 +69,7 @@ t.test("the quota warns twice before it refuses", async (t) => {
   t.match(lines, [/70 %/, /85 %/, /used up/, /85 %/]);
 });
 
-t.test("what is free within both files counts as room", async (t) => {
+t.test("free pages in both files count as room", async (t) => {
   const { look } = watched({ reserveBytes: 100 * MIB });
   const files = { logFileBytes: 500 * MIB, stateFileBytes: 700 * MIB };
   t.equal(look({ freeBytes: MIB, usedBytes: 804 * MIB, ...files }).code, "no_space", "97 MiB in the state");
@@ -94,7 +94,7 @@ t.test("the disk is looked at once a second", async (t) => {
   t.equal(space.refusal?.code, "no_space");
 });
 
-t.test("what was free is remembered for a day", async (t) => {
+t.test("samples of free space are kept for a day", async (t) => {
   const { look, space } = watched({ reserveBytes: MIB });
   t.equal(space.freeBefore(60_000), undefined);
   look({ freeBytes: 500 * MIB });
@@ -105,7 +105,7 @@ t.test("what was free is remembered for a day", async (t) => {
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;
 
-t.test("what was free is found again by its age", async (t) => {
+t.test("a sample of free space is found by its age", async (t) => {
   const trail = new FreeSpaceTrail();
   t.equal(trail.within(HOUR_MS, 0), undefined);
   for (let minute = 0; minute <= 180; minute++) trail.note(1_000 - minute, minute * MINUTE_MS);

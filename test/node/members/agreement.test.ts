@@ -5,7 +5,7 @@ import type { StatePoint } from "../../../src/wire/received.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
 
 const SELF = nodeId(1);
-/** Of a member whose state is as it should be. */
+/** The hash of a correct state. */
 const hashAt = (at: number): number => at * 31;
 const point = (at: number, hash = hashAt(at)): StatePoint => ({ at: slot(at), hash });
 
@@ -82,7 +82,7 @@ t.test("a leader that most voters differ from hands over, once a minute", async 
   t.same(fenced, [], "which of them is wrong the next leader will find");
 });
 
-t.test("followers tell what they have, leaders what is agreed, and nobody anything of nothing", async (t) => {
+t.test("followers send their hash, leaders the agreed one, and neither sends an empty one", async (t) => {
   const { agreement } = member(3, 100);
   t.strictSame(agreement.toTell("heartbeat-ack"), point(100));
   t.equal(agreement.toTell("heartbeat"), undefined);

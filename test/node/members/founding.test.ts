@@ -48,7 +48,7 @@ function world(met: readonly number[], joined?: Membership) {
   return { leader, linked, founding, roster, alarms, retired };
 }
 
-t.test("whoever leads proposes the disks of all once it has met them", async (t) => {
+t.test("the leader proposes the disks of all members once it has met them", async (t) => {
   const { leader, founding } = world([2, 3]);
   leader.role = "follower";
   t.equal(founding.tick(), undefined);
@@ -61,7 +61,7 @@ t.test("whoever leads proposes the disks of all once it has met them", async (t)
   t.equal(founding.reason, undefined);
 });
 
-t.test("a node that waits says for whom, and that the missing one may hold the data", async (t) => {
+t.test("a waiting node names the missing member, and says that it may hold the data", async (t) => {
   const { leader, linked, founding, alarms } = world([2]);
   founding.tick();
   t.same(alarms.texts, [], "the others may be about to start");

@@ -8,7 +8,7 @@ import { membershipOf } from "../../paxos/fixtures.ts";
 const [N2, N3] = [nodeId(2), nodeId(3)];
 
 t.test(
-  "an accept can be withdrawn, a heartbeat is never repeated, and who has no link is left out",
+  "an accept can be withdrawn, a heartbeat is never repeated, and members without a link are skipped",
   async (t) => {
     const sent: unknown[] = [];
     const mail = new Mail(GROUP_ZERO, {

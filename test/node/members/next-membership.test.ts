@@ -76,7 +76,7 @@ t.test("members and ids come to an end", async (t) => {
   t.match(nextMembership({ ...THREE, nextNodeId: 1024 }, ADD), { message: /given away once/ });
 });
 
-t.test("what is there already is told from what is to be made", async (t) => {
+t.test("a step that is already done is distinguished from a new one", async (t) => {
   const grown = nextMembership(THREE, ADD);
   if ("code" in grown) throw new Error(grown.message);
   t.equal(isAsWanted(THREE, ADD), false);

@@ -199,7 +199,7 @@ t.test("a witness of what this disk no longer holds is amnesia of our own", asyn
   t.equal(links.judge(hello({ witnessEnd: 10 })).kind, "amnesia", "a slot of the same ballot is missing");
 });
 
-t.test("what a member said of its disk is told back to it", async (t) => {
+t.test("a member's statements about its disk are sent back to it", async (t) => {
   const { links, disks } = harness([KNOWN]);
   const said = ballot(3, nodeId(3));
   disks.witness(nodeId(1), {
@@ -245,7 +245,7 @@ t.test("the rounds that a leader used are held against its disk, what it propose
 
 // A follower that had fetched a slot retired at its next restart, for a vote that it had never had to
 // write.
-t.test("what a member answered without a write is not held against its disk", async (t) => {
+t.test("an answer that needed no write says nothing about the member's disk", async (t) => {
   const { links, disks } = harness([KNOWN]);
   const said = ballot(3, nodeId(3));
   disks.witness(nodeId(1), {
@@ -265,7 +265,7 @@ t.test("a new life of a member replaces all links to the old one", async (t) => 
   t.match(again, { kind: "welcome", replaces: [7] });
 });
 
-t.test("of two links that a peer opened in one life the later one stays", async (t) => {
+t.test("if one process opens two links, the later one stays", async (t) => {
   const { links, closed } = harness([KNOWN]);
   links.onUp(7 as LinkId, hello(), false);
   links.onUp(8 as LinkId, hello(), false);

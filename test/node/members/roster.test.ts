@@ -6,7 +6,7 @@ import { joining, membershipOf, n } from "../../paxos/fixtures.ts";
 const GENESIS = membershipOf(1);
 const JOINED = withLearner(withLearner(GENESIS, joining(2)), joining(3), "joining");
 
-t.test("a node that joins looks for those whom it was told of, until its own log knows more", async (t) => {
+t.test("a joining node uses the members in its file until its log knows more", async (t) => {
   const roster = new Roster({ joined: JOINED }, GENESIS);
   t.same(
     roster.members.map(({ name }) => name),
@@ -49,7 +49,7 @@ t.test("a member that moved while all were down is sought at its new address", a
   t.equal(roster.membership, THREE, "the log says otherwise, until the leader has written it there");
 });
 
-t.test("what the log says later is newer than what the node was told", async (t) => {
+t.test("a later membership in the log overrides the one that the node was given", async (t) => {
   const roster = new Roster({}, THREE, [{ name: "n1", from: { host: "10.9.9.9", port: 1 }, to: NEW }]);
   t.equal(roster.hasMoved, false);
   t.equal(roster.members, THREE.members);

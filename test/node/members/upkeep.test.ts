@@ -24,7 +24,7 @@ function harness(membership: Membership = JOINING) {
   return { leader, run };
 }
 
-t.test("who joins gets its vote once it has kept up for a while", async (t) => {
+t.test("a joining node gets its vote after keeping up for a while", async (t) => {
   const { leader, run } = harness();
   leader.refusal = "behind";
   run(5_000);
@@ -36,7 +36,7 @@ t.test("who joins gets its vote once it has kept up for a while", async (t) => {
   t.match(leader.begun, { members: { 3: { name: "n4", role: "voter" } } });
 });
 
-t.test("who falls behind meanwhile begins anew", async (t) => {
+t.test("the wait restarts if it falls behind", async (t) => {
   const { leader, run } = harness();
   run(900);
   leader.refusal = "behind";
@@ -56,7 +56,7 @@ t.test("a learner stays one, and only who leads gives votes", async (t) => {
   t.equal(follower.leader.begun, undefined);
 });
 
-t.test("of two that join one votes first", async (t) => {
+t.test("two joining nodes get their votes one at a time", async (t) => {
   const { leader, run } = harness(withLearner(JOINING, joining(5), "joining"));
   run(1_100);
   t.match(

@@ -27,7 +27,7 @@ function command(operation: Operation, deadlineMs = 2000): Command {
   return { identity, operation, payload: new Uint8Array(0) };
 }
 
-t.test("what may be proposed is not refused, and what is refused was not applied", async (t) => {
+t.test("a valid command is admitted, and a refused one is not applied", async (t) => {
   t.equal(admissionRefusal(command(PUT), IDLE), undefined);
   const refused = (one: Command, load: Partial<Load>) => admissionRefusal(one, { ...IDLE, ...load });
   const far = IDLE.timeMs + DEADLINE_AHEAD_MS_MAX;

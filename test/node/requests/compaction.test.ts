@@ -5,7 +5,7 @@ const HOUR_MS = 3_600_000;
 const window = { ageMs: HOUR_MS, revisions: 1000 };
 const at = (timeMs: number, revision: number) => ({ timeMs, revision });
 
-t.test("what is older than the window is forgotten, and nothing that is younger", async (t) => {
+t.test("only changes older than the window are compacted", async (t) => {
   const compaction = new Compaction(window, at(0, 0));
   const made: number[] = [];
   for (let minute = 1; minute <= 180; minute++) {
@@ -49,7 +49,7 @@ t.test("after a restart the age of what is there counts from then", async (t) =>
   t.equal(compaction.due(5000, at(11 * HOUR_MS, 500), 0), 500);
 });
 
-t.test("what surely was made by then is told, and nothing that may be younger", async (t) => {
+t.test("the revision for an age is certainly that old", async (t) => {
   const compaction = new Compaction(window, at(1000, 5));
   t.equal(compaction.lastBefore(999), 0, "that is not known");
   t.equal(compaction.lastBefore(1000), 5);

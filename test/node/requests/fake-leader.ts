@@ -41,7 +41,7 @@ export class FakeLeader {
     this.handedOver++;
   }
 
-  /** What was begun is chosen, and perhaps settled. */
+  /** Chooses the pending change, and optionally settles it. */
   choose(isSettled: boolean): void {
     if (this.begun !== undefined) this.roster.update(this.begun, isSettled);
     if (isSettled) this.begun = undefined;

@@ -53,7 +53,7 @@ t.test("an answer goes to its asker, once, and only from the leader that was ask
   t.same(bench.told, ["9 pong"]);
 });
 
-t.test("a request whose leader is gone or silent is answered: nobody knows what became of it", async (t) => {
+t.test("a request whose leader is gone or silent ends with an unknown outcome", async (t) => {
   const bench = new Bench();
   bench.ask();
   bench.nowMs = 9;

@@ -68,7 +68,7 @@ t.test("a damaged slot is shown as such, and an empty one is left out", async (t
   t.equal(page.next, 14);
 });
 
-t.test("a page ends at the limit, after so many slots passed over, and after so many bytes", async (t) => {
+t.test("a page is bounded by its limit, by skipped slots and by bytes", async (t) => {
   const few = logPage(logOf(NOOP, NOOP, NOOP), view(13), { from: slot(10), limit: 2 });
   t.equal(few.slots.length, 2);
   t.equal(few.next, 12);

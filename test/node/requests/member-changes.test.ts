@@ -70,7 +70,7 @@ t.test("a dry run changes nothing and tells who would be", async (t) => {
   t.match(answers, [{ kind: "members", view: { settled: false, membership: { members: { length: 4 } } } }]);
 });
 
-t.test("what was made already is answered, whoever made it, and made no second time", async (t) => {
+t.test("a step that any leader has already made is answered and not repeated", async (t) => {
   const grown = withLearner(THREE, { ...joining(4), address: { host: "127.0.0.1", port: 9 } });
   const { leader, answers, ask } = harness(grown);
   ask(ADD, { epoch: 1 });
@@ -114,7 +114,7 @@ t.test("a leader hands over before it is removed", async (t) => {
   t.match(answers, [{ kind: "members" }, failed({ code: "not_leader", outcome: "not_applied" })]);
 });
 
-t.test("what passes by itself is waited for, and then refused with the reason", async (t) => {
+t.test("a change waits for a temporary obstacle, and is then refused with the reason", async (t) => {
   const reasons = [
     ["busy", "unavailable"],
     ["unsettled", "unavailable"],
@@ -149,7 +149,7 @@ t.test("a change that is under way is waited for to the asker's end", async (t) 
   t.match(answers, [failed({ code: "timeout", outcome: "unknown" })]);
 });
 
-t.test("the last voter is not removed, and nobody waits without bound", async (t) => {
+t.test("the last voter is not removed, and every wait is bounded", async (t) => {
   const alone = harness(membershipOf(1));
   alone.ask({ kind: "remove", name: "n1" });
   t.match(alone.answers, [failed({ code: "unsafe" })]);
@@ -158,7 +158,7 @@ t.test("the last voter is not removed, and nobody waits without bound", async (t
   t.match(answers, [failed({ code: "overloaded" })]);
 });
 
-t.test("a change that waits is not begun for somebody who has lost the right to it", async (t) => {
+t.test("a waiting change does not start if its sender has lost the right", async (t) => {
   const { leader, answers, ask, tick, world } = harness();
   leader.refusal = "busy";
   ask(REMOVE);

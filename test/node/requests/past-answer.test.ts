@@ -26,7 +26,7 @@ function past() {
   return { events, state: stateOf(events) };
 }
 
-/** What the changes have left. */
+/** The state after these changes. */
 function stateOf({ all }: EventLog): TestState {
   const state = new TestState();
   for (const { key, record, revision } of all) {
@@ -72,7 +72,7 @@ t.test("a key's changes come newest first, down to what is forgotten, a page at 
   t.equal(history("a", 100), "7 -5 4");
 });
 
-t.test("a record is told as it was after any revision that is kept", async (t) => {
+t.test("a record can be read at any retained revision", async (t) => {
   const source = past();
   const get = { kind: "get", id: 1, timeoutMs: 1, consistency: LINEARIZABLE } as const;
   const at = (key: string, revision: number): string =>
@@ -88,7 +88,7 @@ t.test("a record is told as it was after any revision that is kept", async (t) =
   t.match(ahead, { failure: { code: "behind", retryable: true } }, "another replica may be there");
 });
 
-t.test("an interval is told as it was after any revision that is kept", async (t) => {
+t.test("a range can be read at any retained revision", async (t) => {
   const source = past();
   const page = { kind: "range", id: 1, timeoutMs: 1, keysOnly: false, consistency: LINEARIZABLE } as const;
   const at = (start: string, end: string | undefined, revision: number, limit = 100): string => {
@@ -105,7 +105,7 @@ t.test("an interval is told as it was after any revision that is kept", async (t
   t.equal(at("later", undefined, 6), "later=6 old=1");
 });
 
-t.test("what is now is not of the past", async (t) => {
+t.test("a read of the present is not treated as a past read", async (t) => {
   const get = { kind: "get", id: 1, timeoutMs: 1, key: text("a"), consistency: LINEARIZABLE } as const;
   t.notOk(isPast(get));
   t.ok(isPast({ ...get, revision: 1 }));

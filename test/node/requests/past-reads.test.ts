@@ -4,7 +4,7 @@ import { EFFORT_PER_TURN, PAST_READS_MAX, PastReads } from "../../../src/node/re
 import type { LinkId } from "../../../src/transport/service.ts";
 import { text } from "../../kv/test-state.ts";
 
-/** Reads of known cost, and what became of them in which turn. */
+/** Runs reads of known cost, and records the outcome and turn of each. */
 class Bench {
   readonly told = new Map<number, string>();
   readonly reads = new PastReads({
@@ -18,7 +18,7 @@ class Bench {
     this.told.set(id, `${what} in turn ${this.turn}`);
   }
 
-  /** A read that needs so much effort. */
+  /** Adds a read that needs `cost` effort. */
   add(cost: number, { deadlineMs = 1000, link = 1 } = {}): number {
     const id = ++this.#id;
     let left = cost;
@@ -45,7 +45,7 @@ class Bench {
   }
 }
 
-t.test("what is found soon is answered in the same turn", async (t) => {
+t.test("a short search is answered in the same turn", async (t) => {
   const bench = new Bench();
   const ids = [bench.add(0), bench.add(100)];
   t.equal(bench.run(), false);
@@ -78,7 +78,7 @@ t.test("many long searches go on a few at a time, and all of them end", async (t
   );
 });
 
-t.test("a search whose time is up is refused, one that nobody waits for is dropped", async (t) => {
+t.test("an expired search is refused, and an abandoned one dropped", async (t) => {
   const bench = new Bench();
   const late = bench.add(EFFORT_PER_TURN * 10, { deadlineMs: 50 });
   const gone = bench.add(EFFORT_PER_TURN * 10, { link: 2 });

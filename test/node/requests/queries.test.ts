@@ -36,7 +36,7 @@ function world() {
   return { queries, answers, revoke };
 }
 
-t.test("who loses the right to an answer while it waits is told at once, and gets none", async (t) => {
+t.test("a waiting request is refused as soon as its sender loses the right", async (t) => {
   const { queries, answers, revoke } = world();
   const base = { timeoutMs: 1_000, consistency: { level: "linearizable" } } as const;
   const page = { limit: 1, bytesMax: 100 };

@@ -43,7 +43,7 @@ t.test("reads tell how much time is left, of keys and of leases", async (t) => {
   t.match(page(10, 5, 0), { leases: [], more: false });
 });
 
-t.test("who may use the cluster is told without what is made of secrets", async (t) => {
+t.test("the list of principals has no verifiers", async (t) => {
   const bench = new Bench();
   const verifier = (seed: number) => new Uint8Array(32).fill(seed);
   const operations: Operation[] = [

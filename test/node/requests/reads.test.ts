@@ -46,7 +46,7 @@ class Bench {
     return state as unknown as ReadsDeps["state"];
   }
 
-  /** Asks, and gives what is told at once. */
+  /** Sends a read, and returns its immediate answer. */
   ask(consistency: Consistency, timeoutMs = 5_000): Told | undefined {
     const id = ++this.#id;
     const key = new Uint8Array(1);
@@ -54,12 +54,12 @@ class Bench {
     return this.told.get(id);
   }
 
-  /** What the read that was asked last was told by now. */
+  /** The answer to the last read, if any. */
   get last(): Told | undefined {
     return this.told.get(this.#id);
   }
 
-  /** The leader's answer to what is asked now, after so long. */
+  /** Gives the leader's answer to the pending question after `afterMs`. */
   confirm(index: Slot | undefined, afterMs = 0): void {
     const id = this.reads.askFor();
     if (id === undefined) throw new Error("nobody wants an index");
@@ -83,7 +83,7 @@ t.test("a linearizable read is answered when an index asked for after it is appl
   t.strictSame(bench.last, { level: "linearizable" });
 });
 
-t.test("nothing is read where there is no state, at no level", async (t) => {
+t.test("a node without a state answers no read at any level", async (t) => {
   const bench = new Bench();
   bench.refusal = failure("behind", "not_applied", "no state");
   for (const consistency of [
@@ -95,7 +95,7 @@ t.test("nothing is read where there is no state, at no level", async (t) => {
   }
 });
 
-t.test("a sequential read waits for what its session has seen, and asks nobody", async (t) => {
+t.test("a sequential read waits for its session's position, and asks no other node", async (t) => {
   const bench = new Bench();
   t.strictSame(bench.ask({ level: "sequential", token: slot(10) }), { level: "sequential" });
   t.equal(bench.ask({ level: "sequential", token: slot(11) }), undefined);
@@ -195,7 +195,7 @@ t.test(
   },
 );
 
-t.test("reads that nobody confirms or that cannot be meant are refused", async (t) => {
+t.test("unconfirmed and invalid reads are refused", async (t) => {
   const bench = new Bench();
   bench.ask({ level: "linearizable" }, 100);
   bench.reads.askFor();

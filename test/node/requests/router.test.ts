@@ -148,7 +148,7 @@ class Bench {
     return link === CLIENT ? this.remote : { kind: "node", key: VERIFIER };
   }
 
-  /** What became of a request, however it was encoded by whoever left its own checks out. */
+  /** The outcome of a request from a client that skips its own checks. */
   ask(request: Request, link = CLIENT): "forbidden" | "done" | string {
     this.done.length = 0;
     this.answers.length = 0;
@@ -176,7 +176,7 @@ class Bench {
 const put = (key: string): Operation => ({ kind: "put", key: text(key), value: text("1"), previous: false });
 const isHarmless = ({ kind }: Request): boolean => kind === "ping" || kind === "cancel";
 
-t.test("who is no principal any more gets nothing, whatever it asks and however", async (t) => {
+t.test("every request of a revoked principal is refused", async (t) => {
   const bench = new Bench();
   bench.remote = { kind: "principal", id: "gone", secret: VERIFIER };
   const asked = new Set<string>();
@@ -194,7 +194,7 @@ t.test("who is no principal any more gets nothing, whatever it asks and however"
   t.same(bench.done, []);
 });
 
-t.test("what looks after the cluster takes an admin of all of it", async (t) => {
+t.test("administrative requests need an admin without a prefix", async (t) => {
   const bench = new Bench();
   const kinds = new Set<string>();
   fc.assert(
@@ -263,7 +263,7 @@ t.test("a change takes the right to its keys, and its leases are made its own", 
   t.match(bench.admitted, { owner: "other" }, "the HTTP interface speaks for others");
 });
 
-t.test("only members forward, and the leader asks again for whom they do", async (t) => {
+t.test("only members forward, and the leader checks the principal again", async (t) => {
   const bench = new Bench();
   t.equal(bench.change(put("b"), "web", MEMBER), "forbidden");
   t.equal(bench.change(put("app/b"), "web", MEMBER), "done");

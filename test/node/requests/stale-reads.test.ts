@@ -32,7 +32,7 @@ class StaleWorld {
   readonly members: readonly Member[];
   readonly asker: Host;
   readonly complaints: string[] = [];
-  /** By what was read: answered within a bound, refused. */
+  /** Counts of the reads by outcome. */
   readonly tally = { fresh: 0, asked: 0, refused: 0, old: 0 };
   /** When each count was acknowledged. */
   readonly #acknowledged: number[] = [];
@@ -168,7 +168,7 @@ class StaleWorld {
         victim.kill();
         break;
       case 3:
-        // What the others say does not arrive; what it says does.
+        // The member can send, but not receive.
         for (const { name } of this.members) if (name !== victim.name) this.network.cut(name, victim.name);
         break;
       default:

@@ -39,7 +39,7 @@ t.test("a page that is full where a revision ends stands at the next one", async
   t.equal(shown(page), "a1 >5+0");
 });
 
-t.test("what was there before is asked for only if the event is not had, and counts", async (t) => {
+t.test("the previous record is looked up only if the event lacks it, and counts as effort", async (t) => {
   let asked = 0;
   const before = { value: text("x".repeat(500)), createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
   const previousOf = () => {

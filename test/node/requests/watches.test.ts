@@ -11,7 +11,7 @@ type Page = Extract<ReplyBody, { kind: "events" }>;
 
 const LINK = 1 as LinkId;
 
-/** A hub over a log in memory, and what it has answered, by the id of the request. */
+/** A hub over a log in memory, with its answers by request id. */
 class Bench {
   readonly log = new EventLog();
   readonly answers = new Map<number, ReplyBody>();
@@ -56,7 +56,7 @@ class Bench {
     return { id, refused };
   }
 
-  /** What was answered, as `key@revision`, a delete with a minus, and then `>next+skip`. */
+  /** The answer as text: `key@revision`, with a minus for a delete, and then `>next+skip`. */
   told(id: number): string | undefined {
     const answer = this.answers.get(id);
     if (answer === undefined) return undefined;
@@ -78,7 +78,7 @@ function one(key: string) {
   return { start: text(key), end: text(`${key}\0`) };
 }
 
-t.test("each watch is told what changes in its interval, and nothing else", async (t) => {
+t.test("each watch gets only the changes in its range", async (t) => {
   const bench = new Bench();
   const key = bench.watch(one("a/1"));
   const under = bench.watch(prefix("a/"));
@@ -166,7 +166,7 @@ t.test("a watch from a revision that is still to come hears nothing earlier", as
   t.equal(bench.told(id), "b@3 c@3 >4", "and not what it had of that one");
 });
 
-t.test("what was there before is told to those that ask for it, as far as it is known", async (t) => {
+t.test("previous records are sent on request, if they are known", async (t) => {
   const bench = new Bench((log) => {
     log.change("a");
     log.change("b");
@@ -189,7 +189,7 @@ t.test("what was there before is told to those that ask for it, as far as it is 
   t.strictSame(values(past.id), [undefined, 2, undefined, 3]);
 });
 
-t.test("what is forgotten is refused with the oldest revision, whenever it was forgotten", async (t) => {
+t.test("a compacted revision is refused with the oldest one, whenever it was compacted", async (t) => {
   const bench = new Bench((log) => {
     for (let index = 0; index < 5; index++) log.change("a");
     log.compacted = 2;
@@ -209,7 +209,7 @@ t.test("what is forgotten is refused with the oldest revision, whenever it was f
   t.equal(bench.told(later.id), undefined);
 });
 
-t.test("old events are looked at a few at a time, and everybody has a turn", async (t) => {
+t.test("old events are read a few at a time, and every watch gets a turn", async (t) => {
   const bench = new Bench((log) => {
     for (let index = 0; index < 5000; index++) log.change("x");
     log.change("a");
@@ -231,7 +231,7 @@ t.test("old events are looked at a few at a time, and everybody has a turn", asy
   t.match(bench.told(due.id), /^>[1-9]\d\d$/, "time is up for one behind, too: it goes on from there");
 });
 
-t.test("a change costs its own watches alone", async (t) => {
+t.test("a change costs work only for its own watches", async (t) => {
   const bench = new Bench();
   for (let index = 0; index < 3000; index++) bench.watch(one(`key/${index}`));
   for (let turns = 0; turns < 10; turns++) bench.hub.run(0);
@@ -265,7 +265,7 @@ t.test("their number is bounded", async (t) => {
   t.match(bench.watch({}).refused, { code: "overloaded", retryable: true });
 });
 
-t.test("who asked over a link that is down is waited for no longer", async (t) => {
+t.test("watches are dropped when their link goes down", async (t) => {
   const bench = new Bench((log) => log.change("a"));
   const gone = 2 as LinkId;
   const kept = bench.watch({});

@@ -63,7 +63,7 @@ function harness(applied: number, chosen: number) {
   return { state, run, order, values, log, accept, store };
 }
 
-t.test("what is learned on disk is applied first, then what is chosen after it", async (t) => {
+t.test("slots learned on disk are applied before newly chosen ones", async (t) => {
   const { state, run, order, store } = harness(1, 3);
   store(1);
   store(2);
@@ -147,7 +147,7 @@ t.test("a value that was accepted and lost is never applied in place of the chos
   });
 });
 
-t.test("what is chosen during a replay is applied from memory, right after it", async (t) => {
+t.test("slots chosen during a replay are applied from memory, right after it", async (t) => {
   const { state, run, order, store } = harness(1, 101);
   for (let at = 1; at <= 100; at++) store(at);
   run();

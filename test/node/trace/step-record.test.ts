@@ -69,7 +69,7 @@ t.test("every step is a line that parses back to what was recorded, and is bound
   t.pass();
 });
 
-t.test("ballots are text, bytes have length and checksum, and what is empty is left out", async (t) => {
+t.test("ballots are text, bytes have length and checksum, and empty fields are omitted", async (t) => {
   const value = { kind: "batch", bytes: new Uint8Array([1, 2, 3]) } as const;
   const big = { kind: "batch", bytes: new Uint8Array(1000) } as const;
   const line = recordStep(

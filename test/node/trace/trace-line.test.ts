@@ -20,7 +20,7 @@ t.test("every line parses back, on a line of its own", async (t) => {
   }
 });
 
-t.test("what is no line of a trace is refused with the reason", async (t) => {
+t.test("an invalid trace line is refused with its reason", async (t) => {
   const reasonOf = (text: string): string => {
     const line = parseTraceLine(text);
     return "reason" in line ? line.reason : "none";

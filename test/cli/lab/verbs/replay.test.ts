@@ -59,7 +59,7 @@ t.test("a clean seed without a stretch shows its last second, and says how to ch
   t.match(stdout, / is leader .*\nseed 7: nothing was broken in .*; above is its last second, --from MS/s);
 });
 
-t.test("what is no seed is refused", async (t) => {
+t.test("an invalid seed is refused", async (t) => {
   t.match(await kvlab("replay", "six"), { status: 2, stderr: /'six' is no seed: a number from 0 to/ });
   t.match(await kvlab("replay", "1", "--from", "10", "--to", "5"), {
     status: 2,

@@ -34,7 +34,7 @@ t.test("a world without any fault is no failure when it was asked for", async (t
   t.match({ status, ...JSON.parse(stdout) }, { status: 0, seeds: 1, failed: 0 });
 });
 
-t.test("a command line that cannot be meant is refused with advice", async (t) => {
+t.test("an invalid command line is refused with advice", async (t) => {
   t.match(await kvlab("run", "--seeds", "9..3"), {
     status: 2,
     stderr: /--seeds: '9\.\.3' is not FIRST\.\.LAST/,

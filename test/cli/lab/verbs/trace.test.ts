@@ -97,7 +97,7 @@ t.test("a second header in a file is a restart of its node", async (t) => {
   t.equal(stdout.match(/is follower of n1/g)?.length, 2, "its state is told anew");
 });
 
-t.test("an unfinished last line is no fault, an unreadable one in the middle is damage", async (t) => {
+t.test("an unfinished last line is tolerated, but an unreadable one in the middle is damage", async (t) => {
   const torn = file("torn", [header("n1", 0, WALL_MS), event(1, "n1", "one")], '{"type":"ev');
   t.match(await kvlab(torn), { status: 0, stderr: "" });
   const restart = encodeTraceLine(header("n1", 0, WALL_MS + 900));
@@ -133,7 +133,7 @@ t.test("a line of a type that is not known is passed over", async (t) => {
   t.match(await kvlab(typeless), { status: 9, stderr: /:2: its type is no string/ });
 });
 
-t.test("what is no trace is refused with its name", async (t) => {
+t.test("a file that is not a trace is refused by name", async (t) => {
   t.match(await kvlab(join(dir, "absent")), { status: 9, stderr: /absent' cannot be read: ENOENT/ });
   t.match(await kvlab(dir), { status: 9, stderr: `kvlab: '${dir}' cannot be read: EISDIR\n` });
   t.match(await kvlab(file("empty", [])), { status: 9, stderr: /empty' is no trace: it is empty/ });

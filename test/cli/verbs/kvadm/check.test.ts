@@ -18,37 +18,34 @@ t.teardown(async () => {
 
 const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv);
 
-t.test(
-  "members that made the same of the same slots are told so, while the cluster is written to",
-  async (t) => {
-    let isOver = false;
-    const writing = (async () => {
-      for (let at = 0; !isOver; at++) await client.put(`key-${at % 7}`, `${at}`);
-    })();
-    const { status, stdout } = await kvadm("check", "--timeout", "60s", "-o", "json");
-    isOver = true;
-    await writing;
-    t.equal(status, 0, stdout);
-    const told = JSON.parse(stdout);
-    t.match(told, { kind: "check", equal: true, differs: false });
-    t.same(
-      told.members.map(({ node, verdict }: { node: string; verdict: string }) => [node, verdict]),
-      [
-        ["n1", "equal"],
-        ["n2", "equal"],
-        ["n3", "equal"],
-      ],
-    );
-    t.equal(
-      new Set(
-        told.members.map(
-          ({ slot, hash, keys }: Readonly<Record<string, unknown>>) => `${slot} ${hash} ${keys}`,
-        ),
-      ).size,
-      1,
-    );
-  },
-);
+t.test("equal states are confirmed while the cluster takes writes", async (t) => {
+  let isOver = false;
+  const writing = (async () => {
+    for (let at = 0; !isOver; at++) await client.put(`key-${at % 7}`, `${at}`);
+  })();
+  const { status, stdout } = await kvadm("check", "--timeout", "60s", "-o", "json");
+  isOver = true;
+  await writing;
+  t.equal(status, 0, stdout);
+  const told = JSON.parse(stdout);
+  t.match(told, { kind: "check", equal: true, differs: false });
+  t.same(
+    told.members.map(({ node, verdict }: { node: string; verdict: string }) => [node, verdict]),
+    [
+      ["n1", "equal"],
+      ["n2", "equal"],
+      ["n3", "equal"],
+    ],
+  );
+  t.equal(
+    new Set(
+      told.members.map(
+        ({ slot, hash, keys }: Readonly<Record<string, unknown>>) => `${slot} ${hash} ${keys}`,
+      ),
+    ).size,
+    1,
+  );
+});
 
 t.test("a member that does not answer leaves the question open", async (t) => {
   await cluster.kill("n3");

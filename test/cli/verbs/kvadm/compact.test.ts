@@ -48,7 +48,7 @@ t.test("every node drops its log, down to what was to be kept, and says what it 
   t.match(await client.put("key", "after"), { version: PUTS + 1 });
 });
 
-t.test("a node alone has a snapshot made first, which its log goes on from", async (t) => {
+t.test("a single node makes a snapshot before it shortens its log", async (t) => {
   const own = await openClient({ endpoints: alone.addresses(), timeoutMs: 60_000 });
   t.teardown(() => own.close());
   for (let at = 0; at < 20; at++) await own.put("key", `${at}`);
@@ -86,7 +86,7 @@ t.test("an age is turned into the last revision that is surely so old", async (t
   t.match(await kvadm("compact", "--keep", "some"), { status: 2 });
 });
 
-t.test("a member that does not answer is told, and the others drop theirs", async (t) => {
+t.test("a silent member is reported, and the others shorten their logs", async (t) => {
   await cluster.kill("n3");
   const { status, stdout } = await kvadm("compact", "--keep", "5");
   t.equal(status, 7);

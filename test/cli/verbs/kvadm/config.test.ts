@@ -33,7 +33,7 @@ t.test("a setting holds until it is set again, after a restart, too", async (t) 
   t.match(await kvadm("config", "show", "-o", "value"), { stdout: "off\n" });
 });
 
-t.test("what cannot be set says what can", async (t) => {
+t.test("an invalid setting is refused with the valid ones", async (t) => {
   for (const value of ["301ms", "1s", "100ms", "on", "0"])
     t.match(await kvadm("config", "set", "lease", value), {
       status: 2,

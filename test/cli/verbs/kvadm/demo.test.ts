@@ -55,14 +55,14 @@ t.test("a closed terminal leaves neither nodes nor data behind", async (t) => {
   const { child, dir } = await startDemo(t);
   const pids = DevCluster.open({ dir }).pids();
   t.equal(pids.length, 1);
-  // What was shown there cannot be written any more either.
+  // A closed terminal takes no output either.
   child.stdout.destroy();
   child.stderr.destroy();
   child.kill("SIGHUP");
   const [status] = await once(child, "exit");
   t.equal(status, 0);
   t.notOk(existsSync(dir));
-  // What only waits to be reaped has ended.
+  // A zombie process counts as ended.
   for (const pid of pids) t.equal(identify(pid), undefined);
 });
 

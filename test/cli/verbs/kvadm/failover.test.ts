@@ -51,7 +51,7 @@ t.test("where a leader answers nothing is forced, and a dry run names who would 
   t.equal((await roles()).leader, leader);
 });
 
-t.test("a node that is asked to stand leads, though nobody had missed the leader", async (t) => {
+t.test("a node that is asked to stand wins, even against a healthy leader", async (t) => {
   const { others } = await roles();
   const client = await openClient({ endpoints: cluster.addresses() });
   t.teardown(() => client.close());
@@ -59,7 +59,7 @@ t.test("a node that is asked to stand leads, though nobody had missed the leader
   await client.put("after", "1", { timeoutMs: 60_000 });
 });
 
-t.test("a node that is down is not asked to take over, nor is anybody else", async (t) => {
+t.test("a failover to a node that is down changes nothing", async (t) => {
   const { leader, others } = await roles();
   const [gone] = others;
   await cluster.kill(gone);

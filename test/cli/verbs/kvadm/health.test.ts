@@ -86,7 +86,7 @@ t.test("a member that is down is named, and the others stay ready", async (t) =>
   });
 });
 
-t.test("without a majority nobody is ready", async (t) => {
+t.test("without a majority no node is ready", async (t) => {
   await cluster.kill("n3");
   t.match(await kvadm("is-ready"), { status: 1, stdout: "no\n" });
   t.match(await kvadm("is-ready", "n1", "--timeout", "2s"), { status: 1, stdout: "no\n" });

@@ -66,7 +66,7 @@ t.test("its log is listed slot by slot, and names no values", async (t) => {
   t.match(first.slots, [{ slot: 1, ballot: "1.1", kind: "membership", commands: 0, what: "" }]);
 });
 
-t.test("what cannot be inspected is refused with its reason", async (t) => {
+t.test("a path that cannot be inspected is refused with its reason", async (t) => {
   t.match(await kvadm("inspect", path, "--from", "1"), { status: 2, stderr: /--log/ });
   t.match(await kvadm("inspect", path, "--log", "--limit", "0"), { status: 2, stderr: /'0' is not/ });
   t.match(await kvadm("inspect", join(dir, "none")), { status: 9, stderr: /does not exist/ });

@@ -47,7 +47,7 @@ t.test("a key is created, listed, rotated and revoked; its secret is shown once"
   t.match(await kvadm("key", "rotate", "web"), { status: 1 });
 });
 
-t.test("a token goes to a file that its owner alone may read, and is whole at all times", async (t) => {
+t.test("a token is written atomically to a private file", async (t) => {
   const file = join(dir, "deploy.key");
   const created = await kvadm("key", "create", "--id", "deploy", "--out", file);
   t.match(created, { status: 0, stdout: `deploy  created  token in ${file}\n`, stderr: "" });
@@ -77,7 +77,7 @@ t.test("a token that no node was told of is left nowhere", async (t) => {
   t.throws(() => statSync(file));
 });
 
-t.test("what cannot be meant is a usage error, or says its rule", async (t) => {
+t.test("invalid arguments give a usage error, or name their rule", async (t) => {
   t.match(await kvadm("key", "create", "--role", "root"), { status: 2, stderr: /read-only/ });
   t.match(await kvadm("key", "create", "--id", "a.b"), { status: 2, stderr: /letters, digits/ });
   t.match(await kvadm("key", "rotate", "x", "--grace", "soon"), { status: 2 });

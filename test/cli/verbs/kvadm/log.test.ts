@@ -50,7 +50,7 @@ t.test("a part of the log is listed by its bounds, over as many pages as it take
   );
 });
 
-t.test("bounds that are none, and a node that is none, are refused", async (t) => {
+t.test("invalid bounds and unknown nodes are refused", async (t) => {
   t.match(await kvadm("log", "ls", "--from", "3", "--to", "2"), { status: 2, stderr: /--to 2 is before/ });
   t.match(await kvadm("log", "ls", "--limit", "0"), { status: 2 });
   t.match(await kvadm("log", "ls", "n9"), { status: 2, stderr: /no member is called 'n9'/ });

@@ -23,7 +23,7 @@ const run = (program: Program, ...argv: string[]) => runAt(cluster, program, arg
 
 const member = (...argv: string[]) => run(KVADM, "member", ...argv);
 
-t.test("the members are told with id, address and role", async (t) => {
+t.test("members are listed with id, address and role", async (t) => {
   t.match(await member("ls"), {
     status: 0,
     stdout: /^NODE +ID +ADDR +ROLE +STATE +LAG\nn1 +1 +\S+ +voter +leads +\d\n$/,
@@ -48,7 +48,7 @@ t.test("a dry run says what would be, and nothing is changed", async (t) => {
   t.match(JSON.parse((await member("ls", "-o", "json")).stdout), { epoch: 2 });
 });
 
-t.test("a member that is added is told in a file, which a directory is made from", async (t) => {
+t.test("adding a member writes the file from which its directory is made", async (t) => {
   t.match(await member("add", "n2", THERE, "--learner", "-f", FILE), {
     status: 0,
     stdout:
@@ -69,7 +69,7 @@ t.test("a member that is added is told in a file, which a directory is made from
   });
 });
 
-t.test("what cannot be is refused with the reason", async (t) => {
+t.test("an impossible change is refused with its reason", async (t) => {
   const refusals: readonly (readonly [readonly string[], number, RegExp])[] = [
     [["add", "n2", "127.0.0.1:2"], 2, /a member is called n2 already/],
     [["add", "n3", THERE], 2, /is the address of n2 already/],
@@ -110,7 +110,7 @@ t.test("a learner that never came is let go, and its id with it", async (t) => {
   });
 });
 
-t.test("the only member is told at once that it has nobody to hand over to", async (t) => {
+t.test("a hand-over by the only member fails at once", async (t) => {
   t.match(await member("remove", "n2"), { status: 0 });
   t.match(await run(KVADM, "failover"), { status: 1, stderr: /n1 is the only member/ });
 });

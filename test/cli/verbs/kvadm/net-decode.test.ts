@@ -114,7 +114,7 @@ t.test("captured packets are read with the secrets of their links, and only with
   t.match(await decode(path, "--keys", wrong), { stdout: /not sealed with its secret/ });
 });
 
-t.test("what is no capture is refused with what to do", async (t) => {
+t.test("a file that is not a capture is refused with advice", async (t) => {
   t.match(await decode(file("text", "hello")), { status: 2, stderr: /tcpdump -w FILE udp/ });
   const next = new Uint8Array(64);
   next.set([0x0a, 0x0d, 0x0d, 0x0a]);

@@ -54,7 +54,7 @@ async function recovered(...paths: string[]) {
   return { ...result, keys };
 }
 
-/** Of every file but LMDB's table of readers. */
+/** The contents of all files except LMDB's table of readers. */
 function contentsOf(path: string): string {
   const hash = createHash("sha256");
   for (const name of readdirSync(path, { recursive: true, encoding: "utf8" }).sort()) {
@@ -90,23 +90,20 @@ async function tamper(
 const flipped = (value: Uint8Array): Uint8Array => value.with(value.length - 1, (value.at(-1) ?? 0) ^ 1);
 const entry = (at: number): Uint8Array => entryKey(GROUP_ZERO, slot(at), 0);
 
-t.test(
-  "what was accepted and is not known to be chosen comes with it, and the directory stays as it was",
-  async (t) => {
-    const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
-    const before = contentsOf(path);
-    const { status, keys, stdout, stderr } = await recovered(path);
-    t.match({ status, stderr }, { status: 0, stderr: "" });
-    t.same([...keys.keys()], ["k1", "k2", "k3", "k4", "k5", "k6"]);
-    t.match(stdout, /\naccepted +slots 5 to 6: not known to be chosen, but included/);
-    t.match(stdout, /\nmay be lost +writes that a majority without n1 acknowledged from slot 7 on/);
-    t.equal(contentsOf(path), before);
-    t.same(
-      readdirSync(dir).filter((name) => name.includes("scratch") || name.includes("part")),
-      [],
-    );
-  },
-);
+t.test("accepted values not known to be chosen are recovered, and the directory is unchanged", async (t) => {
+  const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
+  const before = contentsOf(path);
+  const { status, keys, stdout, stderr } = await recovered(path);
+  t.match({ status, stderr }, { status: 0, stderr: "" });
+  t.same([...keys.keys()], ["k1", "k2", "k3", "k4", "k5", "k6"]);
+  t.match(stdout, /\naccepted +slots 5 to 6: not known to be chosen, but included/);
+  t.match(stdout, /\nmay be lost +writes that a majority without n1 acknowledged from slot 7 on/);
+  t.equal(contentsOf(path), before);
+  t.same(
+    readdirSync(dir).filter((name) => name.includes("scratch") || name.includes("part")),
+    [],
+  );
+});
 
 t.test("a dry run says what is there and what may be lost, and writes nothing", async (t) => {
   const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
@@ -169,23 +166,20 @@ t.test(
   },
 );
 
-t.test(
-  "a request that was sent twice is executed once, and a change of members is none of the data",
-  async (t) => {
-    const [first, second, third] = puts(3);
-    const leaving = memberChange(without(genesisOf(3), nodeId(3)));
-    const slots = [first, second, third, second, leaving, putAt(6, "k6", "after it")];
-    const path = await left({ node: 1, slots, learned: 4, flushed: 3 });
-    const { plan } = await planned(path);
-    t.match(plan, { end: 7, members: [{ name: "n1" }, { name: "n2" }] });
-    t.equal(plan.members.length, 2);
-    const { status, stdout } = await recovered(path);
-    t.equal(status, 0);
-    t.match(stdout, /4 keys at revision 4;/);
-  },
-);
+t.test("a repeated request is executed once, and membership entries do not affect the data", async (t) => {
+  const [first, second, third] = puts(3);
+  const leaving = memberChange(without(genesisOf(3), nodeId(3)));
+  const slots = [first, second, third, second, leaving, putAt(6, "k6", "after it")];
+  const path = await left({ node: 1, slots, learned: 4, flushed: 3 });
+  const { plan } = await planned(path);
+  t.match(plan, { end: 7, members: [{ name: "n1" }, { name: "n2" }] });
+  t.equal(plan.members.length, 2);
+  const { status, stdout } = await recovered(path);
+  t.equal(status, 0);
+  t.match(stdout, /4 keys at revision 4;/);
+});
 
-t.test("a damaged record is told, and is no empty slot", async (t) => {
+t.test("a damaged record is reported, and not treated as empty", async (t) => {
   const path = await left({ node: 1, slots: puts(8), learned: 5, flushed: 3 });
   await tamper(path, "entries", entry(6), flipped);
   const { plan } = await planned(path);

@@ -55,38 +55,35 @@ async function signalled(signal: "SIGINT" | "SIGKILL", target: string): Promise<
 const LARGE = "x".repeat(256 * 1024);
 for (let at = 0; at < 16; at++) await client.put(`large-${at}`, LARGE);
 
-t.test(
-  "what is saved under load holds all that was acknowledged before, and makes a new cluster",
-  async (t) => {
-    let isOver = false;
-    const load = (async () => {
-      for (let at = 0; !isOver; at++) await client.put("load", `${at}`);
-    })();
-    const { revision } = await client.put("last", "one");
-    const { leader } = client;
-    const saved = await kvadm("snapshot", "save", file, "-o", "json");
-    isOver = true;
-    await load;
-    t.equal(saved.status, 0, saved.stderr);
-    const told = JSON.parse(saved.stdout);
-    t.match(told, { kind: "snapshot_saved", v: 1, file, keys: 18 });
-    t.ok(
-      told.node !== leader || client.leader !== leader,
-      "by a follower, as long as nobody else came to lead",
-    );
-    t.ok(told.chunks > 4);
-    t.ok(told.revision >= revision, "the last acknowledged change is in it");
-    t.equal(statSync(file).mode & 0o777, 0o600);
-    t.same(readdirSync(out), ["kvd.snap"]);
-    const verified = JSON.parse((await kvadm("snapshot", "verify", file, "-o", "json")).stdout);
-    t.match(verified, { hash: told.hash, revision: told.revision, keys: 18 });
-    const fresh = join(dir, "fresh");
-    t.match(await kvadm("snapshot", "restore", file, "--single", "--data-dir", fresh), { status: 0 });
-    const storage = await openDataDirectory(fresh, deps);
-    t.equal([...storage.state(GROUP_ZERO).range(new Uint8Array(0), undefined)].length, 18);
-    await storage.close();
-  },
-);
+t.test("a snapshot saved under load has all acknowledged writes, and founds a new cluster", async (t) => {
+  let isOver = false;
+  const load = (async () => {
+    for (let at = 0; !isOver; at++) await client.put("load", `${at}`);
+  })();
+  const { revision } = await client.put("last", "one");
+  const { leader } = client;
+  const saved = await kvadm("snapshot", "save", file, "-o", "json");
+  isOver = true;
+  await load;
+  t.equal(saved.status, 0, saved.stderr);
+  const told = JSON.parse(saved.stdout);
+  t.match(told, { kind: "snapshot_saved", v: 1, file, keys: 18 });
+  t.ok(
+    told.node !== leader || client.leader !== leader,
+    "by a follower, as long as nobody else came to lead",
+  );
+  t.ok(told.chunks > 4);
+  t.ok(told.revision >= revision, "the last acknowledged change is in it");
+  t.equal(statSync(file).mode & 0o777, 0o600);
+  t.same(readdirSync(out), ["kvd.snap"]);
+  const verified = JSON.parse((await kvadm("snapshot", "verify", file, "-o", "json")).stdout);
+  t.match(verified, { hash: told.hash, revision: told.revision, keys: 18 });
+  const fresh = join(dir, "fresh");
+  t.match(await kvadm("snapshot", "restore", file, "--single", "--data-dir", fresh), { status: 0 });
+  const storage = await openDataDirectory(fresh, deps);
+  t.equal([...storage.state(GROUP_ZERO).range(new Uint8Array(0), undefined)].length, 18);
+  await storage.close();
+});
 
 t.test("a file that is there stays, unless it is to be replaced by one that may be older", async (t) => {
   const before = readFileSync(file);
@@ -101,7 +98,7 @@ t.test("a file that is there stays, unless it is to be replaced by one that may 
   t.same(readdirSync(out), ["kvd.snap"]);
 });
 
-t.test("the node that is named gives it, and stdout gets the bytes alone", async (t) => {
+t.test("the named node sends the snapshot, and stdout gets only its bytes", async (t) => {
   const leader = present(client.leader, "somebody leads");
   const endpoint = present(cluster.list().find(({ id }) => id === leader)?.endpoint, "it has an endpoint");
   const { status, stdout, stderr } = await kvadm("snapshot", "save", "-", "-E", endpoint);
@@ -112,20 +109,17 @@ t.test("the node that is named gives it, and stdout gets the bytes alone", async
   t.match(await kvadm("snapshot", "verify", copy), { status: 0 });
 });
 
-t.test(
-  "a save that is interrupted leaves nothing, and one that is killed stands in nobody's way",
-  async (t) => {
-    const target = join(out, "other.snap");
-    // What was just written is not in any snapshot yet: one has to be made, which takes a while.
-    await client.put("new", "1");
-    t.equal(await signalled("SIGINT", target), 130);
-    t.same(readdirSync(out), ["kvd.snap"]);
-    await client.put("new", "2");
-    t.equal(await signalled("SIGKILL", target), null);
-    t.notOk(readdirSync(out).includes("other.snap"));
-    t.match(await kvadm("snapshot", "save", target), { status: 0 });
-  },
-);
+t.test("an interrupted save leaves nothing, and a killed one does not block the next", async (t) => {
+  const target = join(out, "other.snap");
+  // This write forces a new snapshot, which takes a while.
+  await client.put("new", "1");
+  t.equal(await signalled("SIGINT", target), 130);
+  t.same(readdirSync(out), ["kvd.snap"]);
+  await client.put("new", "2");
+  t.equal(await signalled("SIGKILL", target), null);
+  t.notOk(readdirSync(out).includes("other.snap"));
+  t.match(await kvadm("snapshot", "save", target), { status: 0 });
+});
 
 t.test("without a quorum what a node knows is saved, and that is said", async (t) => {
   const [first, second] = cluster.list();

@@ -34,7 +34,7 @@ async function saved(): Promise<number> {
     for (let at = 0; at < KEYS; at++) await client.put(`key-${at}`, `value-${at}`, patience);
     await client.put("short", "lived", { ...patience, ttlMs: 3_600_000 });
     const { revision } = await client.delete("key-0", patience);
-    // What is applied goes to the state's disk when it has waited a while.
+    // Applied slots reach the state on disk after a delay.
     const { applied } = await statusOf(cluster);
     while ((await statusOf(cluster)).state_durable < applied) {
       await new Promise((resolve) => setTimeout(resolve, 200));
@@ -77,7 +77,7 @@ t.test("a snapshot tells whose it is and what is in it", async (t) => {
   t.match(json, { kind: "snapshot", revision, keys: KEYS, chunks: 1, members: [{ id: 1, name: "n1" }] });
 });
 
-t.test("verify finds a flipped bit, a cut file, and what is none, and says what to do", async (t) => {
+t.test("verify detects a flipped bit, a truncated file and a foreign file, with advice", async (t) => {
   const { status, stdout } = await kvadm("snapshot", "verify", file, "-o", "json");
   t.equal(status, 0);
   t.ok(JSON.parse(stdout).rows > KEYS);
@@ -115,7 +115,7 @@ t.test(
     writeFileSync(harmed, sound.subarray(0, sound.length - 10));
     t.match(await kvadm("snapshot", "restore", harmed, "--single", "--data-dir", fresh), { status: 7 });
     t.same(readdirSync(fresh), []);
-    // As at the root of a new file system.
+    // The root of a new file system has this directory.
     mkdirSync(join(fresh, "lost+found"));
     t.match(await kvadm(...command, fresh), {
       status: 0,

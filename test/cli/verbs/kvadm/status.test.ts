@@ -15,7 +15,7 @@ t.teardown(async () => {
 
 const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
 
-t.test("the status of a cluster that serves nobody is shown, and is a negative answer", async (t) => {
+t.test("the status of a cluster that does not serve is shown, and is a negative answer", async (t) => {
   t.match(await kvadm("status"), { status: 0, stderr: "" });
   t.match(await kvadm("status", "-q"), { status: 0, stdout: "" });
   await cluster.kill("n2");

@@ -125,7 +125,7 @@ t.test("wait ends as soon as it is so, or in its time with status 1", async (t) 
   t.match(await kvcli("wait", "never", "--timeout", "3s"), { status: 1, stderr: /never: timed out/ });
 });
 
-t.test("what is exported comes back byte for byte, with the time that was left", async (t) => {
+t.test("export and import preserve every byte and the remaining TTL", async (t) => {
   const bytes = (minLength: number, maxLength: number) => fc.uint8Array({ minLength, maxLength });
   const entries = fc.uniqueArray(fc.tuple(bytes(1, 12), bytes(0, 40)), {
     maxLength: 30,
@@ -198,7 +198,7 @@ t.test("an import behind a fence puts its keys while the lock is held, and none 
   t.match(await withInput(lines, "import", "--fence", "fenced/lock"), { status: 2, stderr: /KEY:TOKEN/ });
 });
 
-t.test("a damaged line is named, and what was before it is done", async (t) => {
+t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
   const good = '{"key":"damage/a","value":"1"}\n';
   for (const [bad, why] of [
     ['{"key":"x"\n', /line 2 is not JSON: an object does not end/],

@@ -93,7 +93,7 @@ t.test("a range is deleted only by one who says so", async (t) => {
   t.match(await kvcli("del", "--prefix", "r/", "--yes"), { status: 1, stdout: /^0 keys/ });
 });
 
-t.test("somebody who can be asked is asked, and what was confirmed is what goes", async (t) => {
+t.test("an interactive user is asked, and only the confirmed keys are deleted", async (t) => {
   await fill("ask/", 3);
   t.match(await kvcliWith({ typed: "n" }, "del", "--prefix", "ask/"), {
     status: 2,
@@ -103,7 +103,7 @@ t.test("somebody who can be asked is asked, and what was confirmed is what goes"
   t.match(await kvcliWith({ typed: "Yes" }, "del", "--prefix", "ask/"), { status: 0, stdout: /^3 keys/ });
 });
 
-t.test("what does not go with a range, and a range without its end, are usage errors", async (t) => {
+t.test("options that do not apply to a range, and a range without an end, are usage errors", async (t) => {
   for (const argv of [
     ["del"],
     ["del", "a", "--prefix", "b"],

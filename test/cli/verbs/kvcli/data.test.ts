@@ -95,7 +95,7 @@ t.test("kvadm names the leader and its ballot, and says who is not it", async (t
   t.equal((await kvcli("put", "q", "1", "-q")).stdout, "");
 });
 
-t.test("nobody at the endpoint is status 3: surely not applied", async (t) => {
+t.test("an endpoint without a node gives status 3: not applied", async (t) => {
   const nowhere = ["-E", "127.0.0.1:9", "--timeout", "300ms"];
   t.match(await kvcli("put", "a", "1", ...nowhere), { status: 3, stderr: /is kvd running there\?/ });
   t.match(await kvcli("get", "a", "-E", "nonsense:x"), { status: 2 });

@@ -113,7 +113,7 @@ t.test("an election has a leader while a command runs, and can be looked at", as
   await leadership.resign();
 });
 
-t.test("what cannot be meant is a usage error", async (t) => {
+t.test("invalid arguments give a usage error", async (t) => {
   const bad = [
     ["lock", ""],
     ["lock", "job", "--ttl", "soon"],

@@ -45,7 +45,7 @@ t.test("a dry run deletes nothing, whichever word asks for it", async (t) => {
   t.match(await kvcli("del", "--prefix", "app/", "--dry-run=no", "--yes"), { stdout: /^3 keys deleted/ });
 });
 
-t.test("what others export is imported, and a dry run shows how it is understood", async (t) => {
+t.test("exports of other stores are imported, and a dry run shows how they are read", async (t) => {
   const file = join(dir, "table.csv");
   writeFileSync(file, "\ufeffKey;Value\r\nin/a;1\r\nin/b;two words\r\n");
   t.same(await kvcli("import", "--dry-run=1", "-f", file), {

@@ -44,7 +44,7 @@ async function standing(): Promise<number> {
   return Number(stdout);
 }
 
-t.test("what happened is told from a revision on, a line for each change", async (t) => {
+t.test("changes are printed from a revision on, one per line", async (t) => {
   const from = `${(await standing()) + 1}`;
   await kvcli("put", "app/a", "one");
   await kvcli("mput", "app/b=x", "app/c=two words");
@@ -106,7 +106,7 @@ t.test("a file is kept as a value is, from the beginning, and a delete leaves it
   t.same(readdirSync(dir).sort(), ["app.cfg", "link.cfg"], "and nothing is left beside it");
 });
 
-t.test("what is there is told first, and each change once", async (t) => {
+t.test("current values come first, then each change once", async (t) => {
   await kvcli("mput", "now/a=1", "now/b=2");
   const { terminal, status } = start(["watch", "--prefix", "now/", "--now", "--once", "-o", "value"]);
   while (!terminal.stdout.includes("2\n")) await new Promise(setImmediate);
@@ -205,7 +205,7 @@ t.test("the past of a key is listed, and read", async (t) => {
   t.match(await kvcli("history", "nothing"), { status: 1, stderr: /no changes found/ });
 });
 
-t.test("what cannot be meant is a usage error", async (t) => {
+t.test("invalid arguments give a usage error", async (t) => {
   t.match(await kvcli("watch"), { status: 2, stderr: /name a key, or --prefix/ });
   t.match(await kvcli("watch", "a", "--prefix", "b"), { status: 2 });
   t.match(await kvcli("watch", "a", "--from", "0"), { status: 2 });

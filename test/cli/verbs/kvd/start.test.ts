@@ -95,7 +95,7 @@ t.test("kvd start --init makes the directory once, and needs the file no more af
 });
 
 t.test(
-  "kvd init takes the place from the settings, and --if-missing leaves alone what is there",
+  "kvd init takes the directory from the settings, and --if-missing keeps an existing one",
   async (t) => {
     const file = join(dir, "place.yaml");
     const path = join(dir, "place");
@@ -132,7 +132,7 @@ t.test("kvd start tells the service manager when it listens and when it stops", 
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
   };
-  // A start that takes long pings the watchdog, too: what counts is that it goes on afterwards.
+  // A slow start also pings the watchdog, so look for a ping after READY.
   const alive = /^READY=1\n(?:.*\n)*STATUS=n1 .*\n(?:.*\n)*WATCHDOG=1$/m;
   t.match(await until(alive), alive);
   child.kill("SIGTERM");
@@ -237,14 +237,14 @@ t.test(
   },
 );
 
-t.test("a node whose log nobody reads any more serves on", async (t) => {
+t.test("a node keeps serving after the reader of its log is gone", async (t) => {
   const { path, port } = await madeDirectory("unread");
   const child = execFile(process.execPath, [KVD, ...START, path]);
   t.teardown(() => child.kill("SIGKILL"));
   child.stderr?.destroy();
   const client = await openClient({ endpoints: [{ host: "127.0.0.1", port }], timeoutMs: 30_000 });
   t.teardown(() => client.close());
-  // By then it has said that it started and that it leads, to nobody.
+  // The node has now logged its start and its election to the closed pipe.
   t.equal((await client.put("k", "v")).version, 1);
   t.equal(child.exitCode, null);
   child.kill("SIGTERM");

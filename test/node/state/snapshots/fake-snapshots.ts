@@ -8,7 +8,7 @@ import type {
   SnapshotStorage,
 } from "../../../../src/storage/snapshot.ts";
 
-/** A manifest that is told from others by its watermark and `salt`. */
+/** A manifest identified by its watermark and `salt`. */
 export function manifestAt(watermark: number, chunks = 3, salt = 0): SnapshotManifest {
   const hash = new Uint8Array(32).fill(salt, 8);
   new DataView(hash.buffer).setFloat64(0, watermark);
@@ -38,7 +38,7 @@ class FakeReceiver implements SnapshotReceiver {
   readonly #has = new Set<number>();
   isAbandoned = false;
   built: BuiltState = { kind: "built", state: 2 };
-  /** What ends only when the test says so. */
+  /** Operations that the test has to finish. */
   readonly pending: (() => void)[] = [];
 
   constructor(manifest: SnapshotManifest) {
@@ -89,7 +89,7 @@ export class FakeSnapshots implements SnapshotStorage {
     this.#onWritten = done;
   }
 
-  /** What is being written is whole, at this watermark. */
+  /** Completes the snapshot that is being written. */
   written(manifest: SnapshotManifest): void {
     this.latest = manifest;
     this.isWriting = false;

@@ -33,7 +33,7 @@ class Bench {
       this.fetch.tick(this.needed, this.nowMs);
   }
 
-  /** What was sent since the last call. */
+  /** The messages sent since the last call. */
   take(): readonly { to: NodeId; message: SnapshotMessage }[] {
     return this.sent.splice(0);
   }
@@ -98,7 +98,7 @@ t.test("one that is being made is waited for, one that reaches too short is not 
   t.match(bench.take(), [{ to: N2 }]);
 });
 
-t.test("it is in vain when nobody has given one for long, until somebody does", async (t) => {
+t.test("a fetch counts as stuck after a long time without a snapshot, until one is offered", async (t) => {
   const bench = new Bench();
   const refuseFor = (durationMs: number): void => {
     for (const endMs = bench.nowMs + durationMs; bench.nowMs < endMs; ) {
@@ -121,7 +121,7 @@ t.test("it is in vain when nobody has given one for long, until somebody does", 
   t.equal(alone.fetch.isInVain(alone.nowMs), true, "there is nobody to be asked");
 });
 
-t.test("only so many chunks are under way, those that the own disk still writes included", async (t) => {
+t.test("outstanding chunks are bounded, including those still being written", async (t) => {
   const bench = new Bench();
   bench.run(10);
   bench.take();
@@ -212,7 +212,7 @@ t.test("wrong chunks come to nothing, and too many of them end it", async (t) =>
   t.match(bench.take(), [{ to: N3, message: { kind: "snapshot-ask", hash: undefined } }]);
 });
 
-t.test("what is no longer needed, or helps no longer, is given up", async (t) => {
+t.test("a fetch is abandoned when it is no longer needed or useful", async (t) => {
   for (const needed of [undefined, at(21)]) {
     const bench = new Bench();
     bench.run(10);
@@ -264,7 +264,7 @@ t.test("a snapshot that does not fit on the disk is not begun, and asked for aga
 t.test("a path on which a chunk takes long is given ever more time, and late chunks count", async (t) => {
   const manifest = manifestAt(12);
   const bench = new Bench();
-  /** Offers the snapshot whenever it is asked for; answers when, for so long. */
+  /** Offers the snapshot on each request for `durationMs`, and returns the times of the requests. */
   const offers = (durationMs: number) => {
     const timesMs: number[] = [];
     for (const endMs = bench.nowMs + durationMs; bench.nowMs < endMs; ) {

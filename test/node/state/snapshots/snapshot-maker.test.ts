@@ -16,7 +16,7 @@ function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoo
   return { maker, tick };
 }
 
-t.test("a snapshot is made after so many slots, or so many bytes", async (t) => {
+t.test("a snapshot is made after the configured number of slots or bytes", async (t) => {
   const snapshots = new FakeSnapshots();
   const { maker, tick } = setUp(snapshots, { slots: 100, bytes: 5000 });
   tick(at(100));
@@ -60,7 +60,7 @@ t.test("one that a member needs is made as soon as the state on disk reaches so 
   t.equal(snapshots.writes, 1);
 });
 
-t.test("one that somebody needs, however little is to be in it, is made where there is none", async (t) => {
+t.test("a requested snapshot is made if none exists, however small", async (t) => {
   const snapshots = new FakeSnapshots();
   const { maker, tick } = setUp(snapshots, { slots: 1e9, bytes: 1e9 });
   maker.want(at(1));

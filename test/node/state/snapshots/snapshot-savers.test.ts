@@ -63,7 +63,7 @@ t.test("a snapshot stays while it is saved, and not for a saver that vanished", 
   t.notOk(savers.isSaving(50_000));
 });
 
-t.test("who has fetched the last chunk holds nothing, and others go on", async (t) => {
+t.test("fetching the last chunk releases the snapshot, and other savers continue", async (t) => {
   const { snapshots, savers, chunk } = setUp();
   snapshots.latest = manifestAt(50);
   chunk(ANNA, 0);

@@ -25,7 +25,7 @@ function setUp(firstKept: number, needed?: Slot) {
   return { snapshots, server, wanted, ask, sent };
 }
 
-t.test("what is offered reaches as far as is needed, and as the log that follows it", async (t) => {
+t.test("an offered snapshot is recent enough, and the log continues it", async (t) => {
   const { snapshots, ask, wanted } = setUp(30);
   t.match(ask(10), { answer: "making" });
   t.same(wanted, [30]);
@@ -39,7 +39,7 @@ t.test("what is offered reaches as far as is needed, and as the log that follows
 
 // Two members that both needed a snapshot promised each other one, and waited for ever while a third could
 // have given it.
-t.test("who needs a snapshot itself makes none, but gives the one that it has", async (t) => {
+t.test("a node that needs a snapshot makes none, but serves the one that it has", async (t) => {
   const { snapshots, ask, wanted } = setUp(30, at(60));
   t.match(ask(10), { answer: "none" });
   t.same(wanted, []);
@@ -47,7 +47,7 @@ t.test("who needs a snapshot itself makes none, but gives the one that it has", 
   t.match(ask(10), { answer: "offered" });
 });
 
-t.test("who has chunks of a snapshot is offered that one, or told that it is gone", async (t) => {
+t.test("a partial receiver is offered the same snapshot, or learns that it is gone", async (t) => {
   const { snapshots, ask, wanted } = setUp(1);
   snapshots.latest = manifestAt(40);
   t.match(ask(10, 0, manifestAt(40, 3, 9).hash), { answer: "none" });
