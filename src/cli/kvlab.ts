@@ -32,9 +32,9 @@ export const KVLAB: Program = {
       choices: ["table", "json"],
       describe: "form of the answer; or KVD_OUTPUT",
     },
-    quiet: { alias: "q", type: "boolean", describe: "the exit status alone" },
+    quiet: { alias: "q", type: "boolean", describe: "print nothing, and only set the exit status" },
   },
-  examples: [["$0 run --seeds 1..100", "a hundred worlds; a failing one says how to see it again"]],
+  examples: [["$0 run --seeds 1..100", "run a hundred seeds; a failure prints its replay command"]],
   exitTable: LAB_EXIT_TABLE,
 };
 

@@ -16,7 +16,7 @@ export function askedFields(input: Input, declared: readonly Parameter[]): Param
   const { query, headers, body } = input;
   if (body.length === 0) return query;
   if (namesAny(input, declared))
-    throw badRequest("what to do is in the query and in the body; give it in one");
+    throw badRequest("the operation is in the query and in the body; give it in one");
   if (isForm(mediaType(headers["content-type"]), body)) return new Parameters(formText(body), declared);
   return new JsonFields(
     jsonBody(body),

@@ -13,8 +13,7 @@ const AGE_MS_RENEW = 400;
 const SWEEP_MS = 250;
 
 const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create makes one";
-const PLAIN =
-  "a token came over plain HTTP, where everybody on its way can read it: use https, and rotate the token";
+const PLAIN = "a token came over plain HTTP, where others can read it: use https, and rotate the token";
 /**
  * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
  */

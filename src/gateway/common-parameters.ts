@@ -20,7 +20,7 @@ export const CONSISTENCY: Parameter = {
   kind: "choice",
   values: LEVELS,
   describe:
-    "linearizable: with every change that was acknowledged before the request; sequential: with at least what this node's clients have seen; stale: whatever a node has",
+    "linearizable: sees every change acknowledged before the request; sequential: at least what this node's clients have seen; stale: a node's local state",
 };
 
 export const READ_PARAMETERS: readonly Parameter[] = [
@@ -37,7 +37,7 @@ export const READ_PARAMETERS: readonly Parameter[] = [
   TIMEOUT,
 ];
 export const CHANGE_PARAMETERS: readonly Parameter[] = [
-  { ...CONSISTENCY, describe: "changes are always linearizable, so no other value is taken" },
+  { ...CONSISTENCY, describe: "changes are always linearizable, so no other value is accepted" },
   TIMEOUT,
 ];
 

@@ -53,7 +53,7 @@ export const ITEM_PATCH: Route = {
 
 function planPatch(input: Input): Plan {
   refuseWeakChange(input.query);
-  refuseConditions(input, "say op: cas, which compares the value");
+  refuseConditions(input, "use op: cas, which compares the value");
   const key = itemKey(input.rest);
   const type = mediaType(input.headers["content-type"]);
   if (type === MERGE_PATCH)

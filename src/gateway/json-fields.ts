@@ -160,6 +160,6 @@ export function formText(body: Uint8Array): string {
     );
   const bare = text.split("&").find((part) => part !== "" && !part.includes("="));
   if (bare !== undefined)
-    throw badRequest(`'${bare.slice(0, 60)}' in the form has no value; say NAME=VALUE, or send JSON`);
+    throw badRequest(`'${bare.slice(0, 60)}' in the form has no value; write NAME=VALUE, or send JSON`);
   return Buffer.from(text, "utf8").toString("latin1");
 }

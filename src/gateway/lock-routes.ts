@@ -60,7 +60,7 @@ const LOCKS: Words = {
   path: "/v1/locks/*",
   tag: "locks",
   name: "the lock's name, percent-encoded; slashes need no encoding",
-  get: "Who has the lock, and how many wait; with Accept: text/event-stream, an event whenever that changes.",
+  get: "Returns the holder and the number of waiters; with Accept: text/event-stream, an event on every change.",
   claim: "Takes the lock for a lease. With wait, it waits for its turn; first come, first served.",
   keep: "Keeps the lease alive, and tells whether it has the lock; the holder may give another value.",
   release: "Releases the lock, or gives up the place in its queue.",
@@ -69,7 +69,7 @@ const ELECTIONS: Words = {
   path: "/v1/elections/*",
   tag: "elections",
   name: "the election's name, percent-encoded; slashes need no encoding",
-  get: "Who leads, and how many stand by; with Accept: text/event-stream, an event whenever that changes.",
+  get: "Returns the leader and the number of waiters; with Accept: text/event-stream, an event on every change.",
   claim: "Stands for election with a lease; answers once it leads.",
   keep: "Keeps the lease alive, and tells whether it leads; the leader may proclaim another value.",
   release: "Resigns, or gives up standing by.",
@@ -221,7 +221,7 @@ function planRelease({ rest, query }: Input): Plan {
   refuseWeakChange(query);
   const name = lockNameOf(rest);
   const leaseId = query.integer("lease", LEASE_IDS.min, LEASE_IDS.max);
-  if (leaseId === undefined) throw badRequest("no lease is named; say ?lease=ID");
+  if (leaseId === undefined) throw badRequest("no lease is named; add ?lease=ID");
   return {
     touches: touchesOf("write", name),
     act: async ({ client, change }) => {

@@ -22,7 +22,7 @@ export function metricsRoute(options: MetricsOptions): Route {
     parameters: [],
     document: {
       tag: "health",
-      summary: "What this node and its process measure, for Prometheus.",
+      summary: "Returns the metrics of this node and its process, for Prometheus.",
       replies: { 200: { describe: "one figure on a line", content: { "text/plain": TEXT } } },
     },
     plan: () => ({

@@ -10,7 +10,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
   403: "a web page of another site sent it, or this listener does not serve that Host",
   408: "the request did not arrive completely in time",
   413: "too large",
-  415: "this type of body is not taken; compressed bodies never are",
+  415: "the content type is not supported, or the body is compressed",
   431: "the head is too large: a large value belongs in the body",
   500: "a fault in kvd itself",
   503: "not applied; try again",

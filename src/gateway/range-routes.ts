@@ -106,7 +106,7 @@ export const RANGE_ROUTES: readonly Route[] = [
     bodyBytesMax: 4 * 1024,
     document: {
       tag: "items",
-      summary: "Deletes a range if it holds as many keys as confirm says.",
+      summary: "Deletes a range if it holds exactly confirm keys.",
       replies: {
         200: jsonContent(
           "deleted; with dry_run, how many keys would be",
@@ -234,7 +234,7 @@ function planDeleteRange({ query }: Input): Plan {
   if (!isNamed)
     throw badRequest("no range is named; name a prefix, or start and end; the prefix '' is every key");
   if ((expectedCount === undefined) !== isDry)
-    throw badRequest("say confirm=N, the number of keys to delete, or dry_run=true, which returns it");
+    throw badRequest("add confirm=N, the number of keys to delete, or dry_run=true, which returns it");
   const interval = { start, ...(end === undefined ? {} : { end }) };
   return {
     touches: [{ access: isDry ? "read" : "write", start, end }],

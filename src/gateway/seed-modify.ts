@@ -109,7 +109,7 @@ function planModify(input: Input): Plan {
  */
 export function askedInJson(fields: JsonFields): Asked {
   if (fields.has("expected") && fields.json("expected") === undefined)
-    throw badRequest("expected is null; to store a value where there is none say op: set-if-absent");
+    throw badRequest("expected is null; to create a key use op: set-if-absent");
   return {
     bytes: (name) => (name === "arg" ? fields.document(name) : fields.bytes(name)),
     text: (name) => fields.text(name),

@@ -127,7 +127,7 @@ function planSet(input: Input): Plan {
   const { fields, raw } = askedToSet(input);
   const key = checkedKey(
     fields.bytes("key"),
-    "say /kv/set?key=KEY&value=VALUE, or send the value as the body",
+    "use /kv/set?key=KEY&value=VALUE, or send the value as the body",
   );
   const named = fields.bytes("value");
   if (named !== undefined && raw !== undefined)
@@ -136,7 +136,7 @@ function planSet(input: Input): Plan {
   // A forgotten parameter looks the same as an empty body, and would empty the value.
   if (given === undefined)
     throw badRequest(
-      "there is no value: say value=VALUE, or send it as the body; value= stores an empty one",
+      "there is no value: add value=VALUE, or send it as the body; value= stores an empty one",
     );
   const value = checkedValue(given);
   const lifetime = lifetimeField(fields);

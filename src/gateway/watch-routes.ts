@@ -36,7 +36,7 @@ export const WATCH_ROUTE: Route = {
       max: Number.MAX_SAFE_INTEGER,
       describe: "the first revision to report; by default the next one",
     },
-    { name: "prev", kind: "flag", describe: "also returns what was there before" },
+    { name: "prev", kind: "flag", describe: "also returns the previous record" },
     {
       name: "wait",
       kind: "duration",
@@ -48,7 +48,7 @@ export const WATCH_ROUTE: Route = {
   document: {
     tag: "watch",
     summary: `Changes, each once and in order: as server-sent events (Accept: ${EVENTS_TYPE}), as lines (${LINES_TYPE}), or one poll at a time.`,
-    headers: { "Last-Event-ID": "goes on after this event" },
+    headers: { "Last-Event-ID": "resumes after this event" },
     replies: {
       200: {
         describe: "the changes; next is the revision at which the next poll begins",

@@ -162,7 +162,7 @@ export class ChiCluster implements ChiWorld {
   }
 
   #addressOf(node: string): Address {
-    return present(this.#cluster.addresses()[this.#members.indexOf(node)], "a script names members alone");
+    return present(this.#cluster.addresses()[this.#members.indexOf(node)], "a script names only members");
   }
 }
 

@@ -13,7 +13,7 @@ export const SEED_POSITIONAL = { seed: { type: "string", describe: "as kvlab run
 export function seedOf({ args }: Run): number {
   const text = args.text("seed");
   if (/^\d{1,10}$/.test(text) && Number(text) <= SEED_MAX) return Number(text);
-  throw usageError(`'${text}' is no seed: a number from 0 to ${SEED_MAX}`);
+  throw usageError(`'${text}' is not a seed: a number from 0 to ${SEED_MAX}`);
 }
 
 const JOBS_MAX = 256;
@@ -50,7 +50,7 @@ export function withoutOf(run: Run): readonly Fault[] {
       if (fault !== undefined) return fault;
       const nearest = nearestName(name, FAULTS);
       const hint = nearest === undefined ? `there are ${FAULTS.join(", ")}` : `did you mean ${nearest}?`;
-      throw usageError(`--without: '${name}' is no kind of fault; ${hint}`);
+      throw usageError(`--without: '${name}' is not a kind of fault; ${hint}`);
     });
 }
 

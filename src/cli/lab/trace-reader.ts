@@ -40,15 +40,15 @@ export class TraceReader {
     }
     this.#lines = createInterface({ input: this.#input })[Symbol.asyncIterator]();
     const text = await this.#nextText();
-    if (text === undefined) throw this.#refusal("is no trace: it is empty");
+    if (text === undefined) throw this.#refusal("is not a trace: it is empty");
     const line = parseTraceLine(text);
-    if ("reason" in line) throw this.#refusal(`is no trace: ${line.reason}`);
-    if (line.type !== "trace") throw this.#refusal("is no trace: its first line is no header");
+    if ("reason" in line) throw this.#refusal(`is not a trace: ${line.reason}`);
+    if (line.type !== "trace") throw this.#refusal("is not a trace: its first line is not a header");
     if (Object.values(line.members).some((name) => typeof name !== "string"))
-      throw this.#refusal("is no trace: its members have no names");
+      throw this.#refusal("is not a trace: its members have no names");
     const { wallMs = 0 } = line;
     if (typeof wallMs !== "number" || Number.isNaN(new Date(wallMs).getTime()))
-      throw this.#refusal("is no trace: its wallMs is no date");
+      throw this.#refusal("is not a trace: its wallMs is not a date");
     return this.#place(line) as HeaderLine;
   }
 

@@ -46,7 +46,7 @@ export function parseExpectation(words: readonly Word[], first: Word, checkNode:
   }
   switch (what.isQuoted ? undefined : what.text) {
     case "one-of":
-      if (rest.length === 0) throw problem(what.column, "one-of needs values, or absent, behind it");
+      if (rest.length === 0) throw problem(what.column, "one-of needs values, or absent, after it");
       return { kind: "content", contents: rest.map(contentOf) };
     case "error":
       return { kind: "error", codes: parseCodes(only(rest, what, "a code, or any")) };
@@ -79,13 +79,13 @@ function parseCodes(word: Word): readonly ErrorCode[] {
     const nearest = nearestName(text, ERROR_CODES);
     const hint =
       nearest === undefined ? `there are any, ${ERROR_CODES.join(", ")}` : `did you mean ${nearest}?`;
-    throw problem(word.column, `'${text}' is no error code; ${hint}`);
+    throw problem(word.column, `'${text}' is not an error code; ${hint}`);
   });
 }
 
 function only(words: readonly Word[], before: Word, what: string): Word {
   const [word, ...rest] = words;
-  if (word === undefined) throw problem(before.column, `'${before.text}' needs ${what} behind it`);
+  if (word === undefined) throw problem(before.column, `'${before.text}' needs ${what} after it`);
   refuseMore(rest);
   return word;
 }
@@ -93,5 +93,5 @@ function only(words: readonly Word[], before: Word, what: string): Word {
 function refuseMore(words: readonly Word[]): void {
   const [extra] = words;
   if (extra === undefined) return;
-  throw problem(extra.column, `'${extra.text}' is one word too many; a value with spaces stands in quotes`);
+  throw problem(extra.column, `'${extra.text}' is one word too many; quote a value with spaces`);
 }

@@ -64,5 +64,5 @@ function expectationProblem(asked: Command | undefined, command: Command): strin
   if (command.kind !== "expect" || command.expectation.kind === "leader") return undefined;
   if (asked === undefined) return "there is no get, set or delete above that this could be about";
   if (command.expectation.kind !== "content" || asked.kind === "get") return undefined;
-  return `a ${asked.kind} answers ok or an error; what a key holds is told by a get`;
+  return `a ${asked.kind} answers ok or an error; use a get to check the value`;
 }

@@ -102,7 +102,7 @@ function parseFlags(name: Command["kind"], words: readonly Word[], first: Word):
     }
     if (given.has(flag)) throw problem(word.column, `-${flag} is given twice`);
     const value = words[at + 1];
-    if (value === undefined) throw problem(word.column, `-${flag} needs a ${FLAGS[flag]} behind it`);
+    if (value === undefined) throw problem(word.column, `-${flag} needs a ${FLAGS[flag]} after it`);
     given.set(flag, value);
   }
   for (const flag of flags) {
@@ -119,14 +119,17 @@ function usageOf(name: Command["kind"]): string {
 function parseSeconds(word: Word): number {
   const seconds = Number(word.text);
   if (/^(?:\d+\.?\d*|\.\d+)$/.test(word.text) && seconds <= SECONDS_MAX) return seconds * 1000;
-  throw problem(word.column, `'${word.text}' is no number of seconds from 0 to ${SECONDS_MAX}, as 1 or 0.3`);
+  throw problem(
+    word.column,
+    `'${word.text}' is not a number of seconds from 0 to ${SECONDS_MAX}, as 1 or 0.3`,
+  );
 }
 
 function checkNode(word: Word): string {
   if (NODE_NAME.test(word.text)) return word.text;
   throw problem(
     word.column,
-    `'${word.text}' is no node name: a letter, then letters, digits, dots and hyphens, 63 at most`,
+    `'${word.text}' is not a node name: a letter, then letters, digits, dots and hyphens, 63 at most`,
   );
 }
 

@@ -97,7 +97,7 @@ class Runner {
       return isMet ? undefined : { expected, seen: leader === undefined ? "no leader" : `leader ${leader}` };
     }
     const answer = this.#answer;
-    assert(answer !== undefined, "an expectation stands behind a question");
+    assert(answer !== undefined, "an expectation follows a request");
     return isMetBy(expectation, answer) ? undefined : { expected, seen: answerText(answer) };
   }
 }

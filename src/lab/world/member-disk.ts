@@ -127,7 +127,7 @@ export class MemberDisk {
 
   /** Puts another image on the disk. The process must be down. */
   replace(image: MemoryDisk): void {
-    assert(this.#session.kind === "closed", "a disk is replaced while nobody uses it");
+    assert(this.#session.kind === "closed", "a disk is replaced only while it is closed");
     assert(this.#replaced === undefined, "a disk is replaced once");
     this.#replaced = this.#image;
     this.#image = image;

@@ -26,12 +26,12 @@ const UNPRINTABLE = /[^\P{C}\n]/gu;
 /** `kvlab chi`: scenarios in files. */
 export const labChiCommand: Command = {
   usage: "chi <files..>",
-  describe: "run scenarios: nodes that start, fail and recover, and what is asked of them",
+  describe: "run scenarios in which nodes start, fail, recover and answer requests",
   positionals: { files: { type: "string", array: true, describe: "scripts; - reads standard input" } },
   options: {
     real: { type: "boolean", describe: "with real processes on this host, in real time" },
-    seed: { type: "string", describe: "of the simulated world; the same gives the same run [1]" },
-    "keep-going": { type: "boolean", describe: "go on behind an expectation that was not met" },
+    seed: { type: "string", describe: "the seed of the simulation; equal seeds give equal runs [1]" },
+    "keep-going": { type: "boolean", describe: "continue after a failed expectation" },
     ...htmlOption("the run of one scenario"),
   },
   examples: [

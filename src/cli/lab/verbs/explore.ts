@@ -30,10 +30,10 @@ export const labExploreCommand: Command = {
   usage: "explore",
   describe: "try all orders of messages, time-outs, crashes and doubled messages of small groups",
   options: {
-    scenario: { alias: "S", type: "string", describe: "this one alone [all, one after the other]" },
-    list: { type: "boolean", describe: "say what each scenario looks for, and search nothing" },
-    depth: { alias: "d", type: "string", describe: "so many steps from the beginning [the scenario's own]" },
-    states: { type: "string", describe: `stop each scenario at so many states [${STATES}]` },
+    scenario: { alias: "S", type: "string", describe: "search only this scenario [all]" },
+    list: { type: "boolean", describe: "describe the scenarios without searching" },
+    depth: { alias: "d", type: "string", describe: "the maximum number of steps [the scenario's own]" },
+    states: { type: "string", describe: `the maximum number of states for each scenario [${STATES}]` },
     timers: { type: "boolean", describe: "with a heartbeat or tick more of each voter, at any time" },
     checks: {
       type: "boolean",

@@ -47,7 +47,7 @@ async function replay(run: Run): Promise<ExitCode> {
   const page = await PageFile.wanted(run);
   if (formatOf(run, "table") === "json" && stretch !== undefined && page === undefined)
     throw usageError(
-      "-o json tells what came of the seed, without the steps: --trace FILE writes those as JSON lines",
+      "-o json prints only the result of the seed: --trace FILE writes the steps as JSON lines",
     );
   const window = new WindowLines(
     stretch === undefined ? { kind: "last", ms: LAST_STRETCH_MS } : { kind: "between", ...stretch },

@@ -18,10 +18,10 @@ const COLUMNS = 110;
 /** `kvlab run`: runs many seeds and reports their results. */
 export const labRunCommand: Command = {
   usage: "run",
-  describe: "run many seeds, each a cluster with clients and misfortunes of its own, and judge them",
+  describe: "run and check many seeds, each a cluster with its own clients and faults",
   options: {
-    seeds: { alias: "s", type: "string", describe: `FIRST..LAST, or one alone [${SEEDS}]` },
-    minutes: { type: "string", describe: "go on with new seeds from FIRST until so much time is over" },
+    seeds: { alias: "s", type: "string", describe: `FIRST..LAST, or a single seed [${SEEDS}]` },
+    minutes: { type: "string", describe: "run seeds from FIRST on for this long" },
     ...JOBS_OPTION,
     ...WITHOUT_OPTION,
     shrink: {

@@ -60,7 +60,7 @@ t.test("a clean seed without a stretch shows its last second, and says how to ch
 });
 
 t.test("an invalid seed is refused", async (t) => {
-  t.match(await kvlab("replay", "six"), { status: 2, stderr: /'six' is no seed: a number from 0 to/ });
+  t.match(await kvlab("replay", "six"), { status: 2, stderr: /'six' is not a seed: a number from 0 to/ });
   t.match(await kvlab("replay", "1", "--from", "10", "--to", "5"), {
     status: 2,
     stderr: /--to: 5 is before --from: 10/,

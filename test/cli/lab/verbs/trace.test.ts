@@ -136,10 +136,10 @@ t.test("a line of a type that is not known is passed over", async (t) => {
 t.test("a file that is not a trace is refused by name", async (t) => {
   t.match(await kvlab(join(dir, "absent")), { status: 9, stderr: /absent' cannot be read: ENOENT/ });
   t.match(await kvlab(dir), { status: 9, stderr: `kvlab: '${dir}' cannot be read: EISDIR\n` });
-  t.match(await kvlab(file("empty", [])), { status: 9, stderr: /empty' is no trace: it is empty/ });
+  t.match(await kvlab(file("empty", [])), { status: 9, stderr: /empty' is not a trace: it is empty/ });
   t.match(await kvlab(file("headless", [event(1, "n1", "one")])), {
     status: 9,
-    stderr: /first line is no header/,
+    stderr: /first line is not a header/,
   });
   const other = file("other", [
     { type: "trace", version: 1, writer: "kvd 1", members: { 1: "alpha" }, at: 0 },

@@ -101,7 +101,14 @@ t.test("when no page is written, the command says why", async (t) => {
       "--html",
       PAGE,
     ],
-    [9, /its wallMs is no date/, "view", trace("b.jsonl", { ...HEADER, wallMs: 1e30 }, STEP), "--html", PAGE],
+    [
+      9,
+      /its wallMs is not a date/,
+      "view",
+      trace("b.jsonl", { ...HEADER, wallMs: 1e30 }, STEP),
+      "--html",
+      PAGE,
+    ],
     [0, /no counter-example/, "explore", "-S", "rivals", "--states", "10", "--html", PAGE],
   ] as const) {
     t.match(await kvlab(...words), { status, stderr });
