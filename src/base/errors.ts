@@ -30,6 +30,8 @@ export type ErrorCode =
   | "result_too_large" // executed, but its answer was too large to keep for a repeat
   | "forbidden" // the principal has no right to do this; the message names the missing right
   | "unavailable" // the node is stopping or cannot serve this
+  | "cross_shard" // the request spans keys that a sharded prefix does not keep together
+  | "moved" // another group serves these keys, or is about to; the client library follows by itself
   | "unsafe"; // this would cost the cluster its majority; nothing was changed
 
 /** The state that a failed condition found instead of the expected one. */
@@ -65,6 +67,7 @@ export function isRetryable(code: ErrorCode): boolean {
     case "lost_leadership":
     case "behind":
     case "unavailable":
+    case "moved":
       return true;
     case "bad_request":
     case "too_large":
@@ -84,6 +87,7 @@ export function isRetryable(code: ErrorCode): boolean {
     case "result_too_large":
     case "forbidden":
     case "unsafe":
+    case "cross_shard":
       return false;
     default:
       return unreachable(code);

@@ -189,9 +189,13 @@ export class FieldReader {
     return name;
   }
 
+  get isAtEnd(): boolean {
+    return this.#offset === this.#bytes.length;
+  }
+
   /** Throws LayoutError unless everything was read. */
   finish(): void {
-    if (this.#offset !== this.#bytes.length) throw new LayoutError("bytes are left over");
+    if (!this.isAtEnd) throw new LayoutError("bytes are left over");
   }
 
   #take(count: number): number {

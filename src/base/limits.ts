@@ -72,6 +72,21 @@ export const BATCH_COMMANDS_MAX = 1024;
 /** Members of one cluster, including those without a vote. The leader sends to each of them. */
 export const MEMBERS_MAX = 30;
 
+/** Groups besides home. Each takes a few file descriptors and maps at its members. */
+export const GROUPS_MAX = 256;
+/** Sharded prefixes. Every change of a key is compared with all of them. */
+export const PREFIXES_MAX = 16;
+export const PREFIX_BYTES_MAX = 256;
+/** Finished moves that are remembered, so that a watch can follow a shard. Older changes count as compacted. */
+export const PAST_MOVES_MAX = 256;
+/** While there are groups, home stamps a batch at least this often. */
+export const HOME_STAMP_MS = 5_000;
+/**
+ * A node serves shards only while its copy of home is younger than this. That bounds how long a revoked principal is
+ * served, and how far a group's time is ahead of home's after a restart of all nodes.
+ */
+export const HOME_AGE_MS_MAX = 10_000;
+
 /** Slots and bytes that a group may have proposed and not yet chosen. */
 export const IN_FLIGHT_SLOTS_MAX = 64;
 export const IN_FLIGHT_BYTES_MAX = 16 * MIB;

@@ -1,5 +1,7 @@
 import type { ErrorCode, Failure } from "../base/errors.ts";
 import { failure } from "../base/errors.ts";
+import type { GroupId } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
 import type { Reply, Request } from "../wire/client-messages.ts";
 import type { KnownNode } from "./directory.ts";
 import type { Target } from "./target.ts";
@@ -39,6 +41,8 @@ export interface CallOptions {
 export interface Call extends CallOptions {
   readonly waitMs: number;
   phase: CallPhase;
+  /** The group of the last attempt. */
+  group: GroupId;
   /** Attempts that failed, for the back-off. */
   retries: number;
   /** Redirects followed since the last back-off. */
@@ -67,6 +71,7 @@ export function newCall(options: CallOptions): Call {
     settle: options.settle,
     fail: options.fail,
     phase: { kind: "parked" },
+    group: GROUP_ZERO,
     retries: 0,
     redirects: 0,
     isDoubtful: false,

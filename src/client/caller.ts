@@ -1,4 +1,5 @@
 import { type ErrorCode, type Failure, failure, KvdError } from "../base/errors.ts";
+import type { GroupId } from "../base/ids.ts";
 import { DEADLINE_AHEAD_MS_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Operation, Result } from "../kv/command.ts";
@@ -13,6 +14,7 @@ import { refuseUnfitChangeOptions } from "./option-names.ts";
 import type { ChangeOptions, ClientOptions, RequestOptions } from "./options.ts";
 import type { Answered } from "./replies.ts";
 import type { Target } from "./target.ts";
+import { executorOf } from "./target.ts";
 import type { Mutation, Writer } from "./writer.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -30,6 +32,8 @@ export interface CallerDeps {
   readonly options: ClientOptions;
   /** The rights that requests are restricted to; undefined: no restriction. */
   readonly rights: Rights | undefined;
+  /** The group of all requests; by default each goes where its keys are. */
+  readonly group?: GroupId;
 }
 
 interface AskOptions extends RequestOptions {
@@ -49,6 +53,11 @@ export class Caller {
   constructor(deps: CallerDeps) {
     this.#deps = deps;
     this.timeoutMs = deps.options.timeoutMs ?? TIMEOUT_MS;
+  }
+
+  /** A caller whose requests all go to this group, and end with `moved` if it does not have their keys. */
+  in(group: GroupId): Caller {
+    return new Caller({ ...this.#deps, group });
   }
 
   /** Asks for something that changes nothing. */
@@ -95,7 +104,7 @@ export class Caller {
     const mutation = this.#deps.writer.begin(operation, repeatableMs, options);
     const request = (id: number, remainingMs: number): Request =>
       this.#deps.writer.request(mutation, id, remainingMs);
-    return this.#call({ target: { kind: "leader" }, changes: true, request, options, mutation });
+    return this.#call({ target: executorOf(operation), changes: true, request, options, mutation });
   }
 
   #call(call: {
@@ -131,7 +140,9 @@ export class Caller {
           new KvdError(final, mutation === undefined ? undefined : this.#deps.writer.requestIdText(mutation)),
         );
       };
-      const { target, changes, request } = call;
+      const { changes, request } = call;
+      const { group } = this.#deps;
+      const target = group === undefined ? call.target : { ...call.target, group };
       const giveUpMs = this.#deps.clock.nowMs() + timeoutMs;
       const begin = (): void => {
         if (signal?.aborted === true) {

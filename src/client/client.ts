@@ -76,7 +76,8 @@ import type {
   RevokeReply,
   TxnReply,
 } from "./replies.ts";
-import { nodeAt, type Target } from "./target.ts";
+import { Shards } from "./shards.ts";
+import { atKey, nodeAt, type Target } from "./target.ts";
 import { modifyReply, timedModify } from "./timed-modify.ts";
 import type { TxnRequest } from "./txn.ts";
 import { txnOperation } from "./txn.ts";
@@ -116,6 +117,8 @@ export class Client {
   readonly #watches: Watches;
   /** Administrative requests. */
   readonly operator: Operator;
+  /** The map of shards. */
+  readonly shards: Shards;
 
   /** Takes ownership of `deps.network`. */
   constructor(options: ClientOptions, deps: LinksDeps, limits?: Limits) {
@@ -130,6 +133,7 @@ export class Client {
     const [dispatcher, writer] = [this.#dispatcher, this.#writer];
     this.#caller = new Caller({ dispatcher, writer, clock, options, rights: limits?.rights });
     this.operator = new Operator(this.#caller, deps.timers);
+    this.shards = new Shards(this.#caller, dispatcher.directory, deps);
     this.#watches = new Watches({
       ask: async ({ request, ...poll }) => expectBody(await this.#ask(REPLICA, request, poll), "events"),
       timers: deps.timers,
@@ -305,7 +309,7 @@ export class Client {
       consistency: consistency(this.#dispatcher.token),
       ...past,
     });
-    const reply = await this.#ask(readTarget(options), request, options);
+    const reply = await this.#ask(atKey(readTarget(options), keyBytes), request, options);
     const { record, timeLeftMs } = expectBody(reply, "record");
     const { revision, servedBy, level, stalenessMs } = answeredAs(reply, options);
     return { record, timeLeftMs, revision, servedBy, level, stalenessMs };
@@ -364,7 +368,10 @@ export class Client {
     const consistency = consistencyOf(options, READ_NAMES.history);
     const question = { key: bytesOf(key), consistency: () => consistency(this.#dispatcher.token) };
     return walkHistory(question, options, async (request) => {
-      return expectBody(await this.#ask(readTarget(options), request, options), "history");
+      return expectBody(
+        await this.#ask(atKey(readTarget(options), question.key), request, options),
+        "history",
+      );
     });
   }
 

@@ -1,7 +1,13 @@
 import { unreachable } from "../base/assert.ts";
+import type { GroupId } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
 import type { Address } from "../base/seams.ts";
+import { decodeShape } from "../base/shape.ts";
+import { EMPTY_MAP, groupOf } from "../kv/shards/map.ts";
 import type { LinkId } from "../transport/service.ts";
 import type { LeaderHint } from "../wire/client-messages.ts";
+import type { ShardView } from "../wire/shard-codec.ts";
+import { SHARD_VIEW } from "../wire/shard-codec.ts";
 import { formatEndpoint } from "./endpoint-text.ts";
 import type { Target } from "./target.ts";
 
@@ -51,6 +57,9 @@ export class Directory {
   members: readonly LeaderHint[] = [];
 
   #onlySeeds = false;
+  /** The map as it was fetched last. A client fetches it when a node first answers `moved`. */
+  shards: ShardView = { map: EMPTY_MAP, nodes: [] };
+  readonly #groupLeaders = new Map<GroupId, KnownNode | undefined>();
 
   /** With `onlySeeds`, nodes that are discovered later are never asked. */
   constructor(seeds: readonly Address[], onlySeeds = false) {
@@ -99,13 +108,40 @@ export class Directory {
     return [...this.#nodes.values()].every(({ refusals }) => refusals >= REFUSALS_MIN);
   }
 
+  /** Takes the content of an answer to a request for the map. */
+  learnMap(content: Uint8Array): void {
+    const view = decodeShape(SHARD_VIEW, content);
+    if (typeof view === "string" || view.map.epoch < this.shards.map.epoch) return;
+    this.shards = view;
+    for (const id of this.#groupLeaders.keys())
+      if (groupOf(view.map, id) === undefined) this.#groupLeaders.delete(id);
+  }
+
+  leaderOf(group: GroupId): KnownNode | undefined {
+    return group === GROUP_ZERO ? this.leader : this.#groupLeaders.get(group);
+  }
+
+  setLeader(group: GroupId, node: KnownNode | undefined): void {
+    if (group === GROUP_ZERO) this.leader = node;
+    else this.#groupLeaders.set(group, node);
+  }
+
+  /** The node is not known to lead any group any more. */
+  depose(node: KnownNode): void {
+    for (const group of [GROUP_ZERO, ...this.#groupLeaders.keys()])
+      if (this.leaderOf(group) === node) this.setLeader(group, undefined);
+  }
+
   /** Chooses a node for `target`. It takes `avoid` only when no other is available. */
-  choose(target: Target, avoid: KnownNode | undefined, nowMs: number): Choice {
+  choose(target: Target, avoid: KnownNode | undefined, nowMs: number, group = GROUP_ZERO): Choice {
+    // Most nodes of a large cluster would only relay a read of another group, so its leader is asked.
+    if (target.kind === "replica" && group !== GROUP_ZERO && this.leaderOf(group) !== avoid)
+      return this.choose({ kind: "leader" }, avoid, nowMs, group);
     switch (target.kind) {
       case "node":
         return chooseNode(this.add(target.address), nowMs);
       case "leader": {
-        const leader = this.leader;
+        const leader = this.leaderOf(group);
         if (leader === undefined) return this.#chooseReplica(avoid, nowMs);
         return isReachable(leader, nowMs) ? chooseNode(leader, nowMs) : this.#chooseReplica(leader, nowMs);
       }

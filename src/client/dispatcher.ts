@@ -1,13 +1,15 @@
 import { unreachable } from "../base/assert.ts";
 import type { Failure } from "../base/errors.ts";
 import { failure } from "../base/errors.ts";
-import type { Slot } from "../base/ids.ts";
+import type { GroupId, Slot } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
 import type { Address, Random } from "../base/seams.ts";
 import { SerialMap } from "../base/serial-map.ts";
 import { Ticker } from "../base/ticker.ts";
 import type { LinkId } from "../transport/service.ts";
 import { encodeRequest } from "../wire/client-codec.ts";
 import type { Reply } from "../wire/client-messages.ts";
+import { LINEARIZABLE, routedPayload } from "../wire/shard-codec.ts";
 import { backOffMs } from "./back-off.ts";
 import type { Call, CallOptions } from "./call.ts";
 import { newCall, timeUp, verdict } from "./call.ts";
@@ -30,6 +32,8 @@ const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_TIMEOUT_MS = 500;
 const REDIRECTS_MAX = 2;
+/** A request for a moving shard is repeated this often, and at once when the map has changed. */
+const MOVED_RETRY_MS = 25;
 /** Replica reads in one sweep from which a link to every member pays. */
 const SPREAD_READS_MIN = 4;
 
@@ -51,6 +55,7 @@ export class Dispatcher implements LinksHandler {
   #wasLate = false;
   #lastSweepMs: number;
   #isClosed = false;
+  #isFetchingMap = false;
   /** Replica reads since the last sweep: worth a link to every member. */
   #replicaReads = 0;
   /** The session's token: the highest applied slot in any answer. */
@@ -103,8 +108,11 @@ export class Dispatcher implements LinksHandler {
 
   onReply(reply: Reply, node: KnownNode): void {
     if (reply.applied > this.token) this.token = reply.applied;
-    this.#learnLeader(reply, node);
     const call = this.#attempts.get(reply.id);
+    // Only home tells a token. The answer of another group does not say which it is, but its attempt does.
+    if (reply.applied > 0) this.#learnLeader(GROUP_ZERO, reply, node);
+    else if (call?.phase.kind === "sent" && call.phase.id === reply.id)
+      this.#learnLeader(call.group, reply, node);
     if (call === undefined) return;
     const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
     if (reply.body.kind !== "failure") {
@@ -147,7 +155,9 @@ export class Dispatcher implements LinksHandler {
   }
 
   #dispatch(call: Call, nowMs: number): void {
-    const choice = this.directory.choose(call.target, call.avoid, nowMs);
+    const { group = GROUP_ZERO } = call.target;
+    call.group = typeof group === "number" ? group : group(this.directory.shards.map);
+    const choice = this.directory.choose(call.target, call.avoid, nowMs, call.group);
     switch (choice.kind) {
       case "send":
         this.#send(call, choice.node, choice.link, nowMs);
@@ -165,11 +175,16 @@ export class Dispatcher implements LinksHandler {
   }
 
   /** Tells a node that holds a request open to drop it. */
-  #cancel({ phase, waitMs }: Call): void {
+  #cancel({ phase, waitMs, group }: Call): void {
     if (phase.kind !== "sent" || waitMs === 0 || this.#isClosed) return;
     const { id, node } = phase;
     if (node.phase.kind !== "up") return;
-    this.links.send(node, node.phase.link, encodeRequest({ kind: "cancel", id }), this.#deps.clock.nowMs());
+    this.links.send(
+      node,
+      node.phase.link,
+      encodeRequest({ kind: "cancel", id, group }),
+      this.#deps.clock.nowMs(),
+    );
   }
 
   #park(call: Call): void {
@@ -192,7 +207,15 @@ export class Dispatcher implements LinksHandler {
     this.#lastId += 1;
     const id = this.#lastId;
     const remainingMs = Math.max(1, Math.ceil(call.giveUpMs - nowMs));
-    if (!this.links.send(node, link, encodeRequest(call.request(id, remainingMs)), nowMs)) {
+    const {
+      group,
+      target: { scope },
+    } = call;
+    const payload = routedPayload(
+      encodeRequest(call.request(id, remainingMs)),
+      scope === undefined ? { group } : { group, scope },
+    );
+    if (!this.links.send(node, link, payload, nowMs)) {
       this.#backOff(call, node.fullUntilMs);
       return;
     }
@@ -200,7 +223,7 @@ export class Dispatcher implements LinksHandler {
     if (node.outstanding === node.patient) node.quietSinceMs = nowMs;
     node.outstanding += 1;
     if (call.waitMs > 0) node.patient += 1;
-    const isForwarded = call.target.kind === "leader" && node !== this.directory.leader;
+    const isForwarded = call.target.kind === "leader" && node !== this.directory.leaderOf(group);
     const baseMs = isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
     const timeoutMs = call.waitMs + baseMs * 2 ** Math.min(call.abandoned.length, 4);
     call.phase = { kind: "sent", id, node, atMs: nowMs, timeoutMs };
@@ -225,15 +248,32 @@ export class Dispatcher implements LinksHandler {
 
   #onFailure(call: Call, refusal: Failure, node: KnownNode): void {
     if (refusal.outcome === "unknown") call.isDoubtful = true;
-    if (!refusal.retryable || refusal.code === call.lastingCode) {
+    const isMoved = refusal.code === "moved";
+    if (
+      !refusal.retryable ||
+      (isMoved && typeof call.target.group !== "function") ||
+      refusal.code === call.lastingCode
+    ) {
       this.#fail(call, verdict(call, refusal));
       return;
     }
     const nowMs = this.#deps.clock.nowMs();
     call.lastFailure = refusal;
     call.avoid = node;
-    const isRedirect = refusal.code === "not_leader" && this.directory.leader !== undefined;
-    if (isRedirect && this.directory.leader !== node && call.redirects < REDIRECTS_MAX) {
+    if (isMoved) {
+      this.#backOff(call, nowMs + MOVED_RETRY_MS);
+      this.#fetchMap(nowMs);
+      return;
+    }
+    // A group that no node reaches may have been replaced.
+    if (call.group !== GROUP_ZERO && call.retries > 0) this.#fetchMap(nowMs);
+    const leader = this.directory.leaderOf(call.group);
+    if (
+      refusal.code === "not_leader" &&
+      leader !== undefined &&
+      leader !== node &&
+      call.redirects < REDIRECTS_MAX
+    ) {
       call.redirects += 1;
       this.#dispatch(call, nowMs);
       return;
@@ -243,17 +283,42 @@ export class Dispatcher implements LinksHandler {
     this.#backOff(call, nowMs + backOffMs(call.retries, this.#random));
   }
 
-  #learnLeader(reply: Reply, node: KnownNode): void {
-    const { leader } = reply;
-    if (leader !== undefined && leader.name === reply.servedBy) {
+  /** One request for the map serves all calls that wait for a move. */
+  #fetchMap(nowMs: number): void {
+    if (this.#isFetchingMap) return;
+    this.#isFetchingMap = true;
+    const known = this.directory.shards.map.epoch;
+    this.start({
+      target: { kind: "leader" },
+      changes: false,
+      timeoutMs: ATTEMPT_TIMEOUT_MS,
+      giveUpMs: nowMs + ATTEMPT_TIMEOUT_MS,
+      request: (id, timeoutMs) => ({ kind: "map", id, timeoutMs, known, consistency: LINEARIZABLE }),
+      settle: ({ body }) => {
+        this.#isFetchingMap = false;
+        if (body.kind !== "shards" || body.content.length === 0) return;
+        this.directory.learnMap(body.content);
+        if (this.directory.shards.map.epoch === known) return;
+        for (const call of this.#backingOff)
+          if (call.phase.kind === "backing-off" && call.lastFailure?.code === "moved")
+            call.phase = { kind: "backing-off", untilMs: 0 };
+        this.#wakeBackedOff(this.#deps.clock.nowMs());
+      },
+      fail: () => {
+        this.#isFetchingMap = false;
+      },
+    });
+  }
+
+  #learnLeader(group: GroupId, { leader, servedBy }: Reply, node: KnownNode): void {
+    const known = this.directory.leaderOf(group);
+    if (leader === undefined) {
+      if (known === node) this.directory.setLeader(group, undefined);
+    } else if (leader.name === servedBy) {
       // It is where it answers, wherever the members believe it to be.
-      this.directory.leader = node;
-    } else if (leader !== undefined) {
-      const known = this.directory.leader;
-      if (known?.address.port === leader.port && known.address.host === leader.host) return;
-      this.directory.leader = this.directory.add(leader);
-    } else if (this.directory.leader === node) {
-      this.directory.leader = undefined;
+      this.directory.setLeader(group, node);
+    } else if (known?.address.port !== leader.port || known.address.host !== leader.host) {
+      this.directory.setLeader(group, this.directory.add(leader));
     }
   }
 

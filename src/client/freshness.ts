@@ -4,7 +4,6 @@ import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { READ_NAMES } from "./option-names.ts";
 import type { ReadOptions } from "./options.ts";
 import type { Answered, FreshAnswer } from "./replies.ts";
-import type { Target } from "./target.ts";
 
 /**
  * Returns a function that gives a read's consistency for the session's current `token`, so that each attempt
@@ -38,7 +37,9 @@ export function consistencyOf(
 }
 
 /** Linearizable reads go to the leader, weaker ones to any replica. */
-export function readTarget({ consistency = "linearizable" }: ReadOptions): Target {
+export function readTarget({ consistency = "linearizable" }: ReadOptions): {
+  readonly kind: "leader" | "replica";
+} {
   return consistency === "linearizable" ? { kind: "leader" } : { kind: "replica" };
 }
 

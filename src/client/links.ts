@@ -258,7 +258,7 @@ export class Links implements LinkHandler {
   #forget(node: KnownNode, link: LinkId, notBeforeMs: number): void {
     this.#byLink.delete(link);
     node.phase = { kind: "closed", notBeforeMs };
-    if (this.#directory.leader === node) this.#directory.leader = undefined;
+    this.#directory.depose(node);
     this.#handler.onLost(node);
   }
 }

@@ -62,6 +62,7 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
 export function statusOf({ code, outcome }: Failure, conditional: boolean): number {
   switch (code) {
     case "bad_request":
+    case "cross_shard":
       return 400;
     case "too_large":
       return 413;
@@ -95,6 +96,7 @@ export function statusOf({ code, outcome }: Failure, conditional: boolean): numb
     case "deadline_too_far":
     case "behind":
     case "foreign_cluster":
+    case "moved":
     case "unavailable":
       return outcome === "unknown" ? 504 : 503;
     default:

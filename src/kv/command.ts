@@ -26,6 +26,9 @@ export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Op
   return declared;
 }
 
+/** The length of a client's id. */
+export const CLIENT_BYTES = 16;
+
 /**
  * Identifies a request, so that any node recognises a repeat. `client` is 16 random bytes, new for each client
  * object. `sequence` counts from 1. The client will never ask again for results up to and including `acknowledged`.

@@ -1,17 +1,19 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
 import type { KeyEvent } from "./event.ts";
+import { touchNote } from "./event.ts";
 import { cutEvents } from "./event-rows.ts";
 import type { Expiries } from "./expiries.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import type { Principals } from "./principals.ts";
-import type { ChangeReader, Expiry, StateReader, StateRow, TombstoneRow } from "./state.ts";
+import type { Holdings } from "./shards/holdings.ts";
+import type { MovedRow } from "./shards/page.ts";
+import { isInScope } from "./shards/shard.ts";
+import type { ChangeReader, Expiry, KeyRow, StateReader, StateRow, TombstoneRow } from "./state.ts";
 
 /** A key's row of the slot. */
-interface ChangedKey {
-  readonly table: "keys";
-  readonly key: Uint8Array;
+interface ChangedKey extends KeyRow {
   record: KeyRecord | undefined;
 }
 
@@ -46,6 +48,9 @@ export interface DraftStart {
   /** Changed along with the keys. */
   readonly expiries: Expiries;
   readonly principals: Principals;
+  readonly holdings: Holdings;
+  /** Merges encoded records of another group into the exactly-once table. False when they are malformed. */
+  readonly inheritResults: (records: Uint8Array) => boolean;
 }
 
 /** The state before the draft's slot. */
@@ -65,6 +70,8 @@ export class Draft {
   readonly #events: KeyEvent[] = [];
   readonly expiries: Expiries;
   readonly principals: Principals;
+  readonly holdings: Holdings;
+  readonly inheritResults: DraftStart["inheritResults"];
   readonly timeMs: number;
   leaderLeaseMs: number;
   #revision: number;
@@ -84,6 +91,8 @@ export class Draft {
     this.timeMs = start.timeMs;
     this.expiries = start.expiries;
     this.principals = start.principals;
+    this.holdings = start.holdings;
+    this.inheritResults = start.inheritResults;
   }
 
   /** The store's revision: that of the last change. */
@@ -224,6 +233,33 @@ export class Draft {
     this.#erase(key, keyText(key), modRevision);
   }
 
+  /** Sets the time at which a key ends. */
+  touch(key: Uint8Array, expiresMs: number): void {
+    this.expiries.set(keyText(key), { kind: "ttl", expiresMs });
+    const { part } = this.holdings;
+    if (part?.kind === "offered" && isInScope(key, part.move))
+      this.#events.push(touchNote(key, this.#takeRevision()));
+  }
+
+  /** Writes or removes a key that moves with its shard. That is no change of the key, and takes no revision. */
+  place({ key, record: moved, expiresMs }: MovedRow): void {
+    const text = keyText(key);
+    if (this.get(key) !== undefined) this.#keyCount--;
+    else if (moved !== undefined) this.#recall(text, key);
+    if (moved !== undefined) this.#keyCount++;
+    this.expiries.set(
+      text,
+      moved === undefined || expiresMs === undefined ? undefined : { kind: "ttl", expiresMs },
+    );
+    this.#changed.set(text, { table: "keys", key, record: moved && { ...moved, leaseId: 0 }, isMoved: true });
+  }
+
+  /** Takes a revision for the request that is above `floor`, too. */
+  takeRevisionAbove(floor: number): number {
+    this.#revision = Math.max(this.#revision, floor);
+    return this.#takeRevision();
+  }
+
   #erase(key: Uint8Array, text: string, previousRevision: number): void {
     const changed = this.#changed.get(text);
     const revision = this.#takeRevision();
@@ -248,7 +284,7 @@ export class Draft {
     const isKnown = revision > this.#compacted;
     if (isKnown || own !== undefined)
       this.#setTombstone(text, { table: "tombstones", key, revision: undefined });
-    return isKnown ? revision : 0;
+    return isKnown && !this.holdings.isBeforeArrival(key, revision) ? revision : 0;
   }
 
   #setTombstone(text: string, row: TombstoneRow): void {

@@ -2,6 +2,7 @@ import { assert, present } from "../base/assert.ts";
 import { equalBytes } from "../base/bytes.ts";
 import type { Effort } from "./effort.ts";
 import type { EventReader, KeyEvent } from "./event.ts";
+import { touchedKey } from "./event.ts";
 import { keyText } from "./key-text.ts";
 import type { AppliedState } from "./state.ts";
 
@@ -48,7 +49,7 @@ export class EventHistory implements EventReader {
   *events(from: number): Iterable<KeyEvent> {
     assert(from > this.compacted, "what is forgotten is not asked for");
     for (const { events } of this.#state.eventRows(from))
-      for (const event of events) if (event.revision >= from) yield event;
+      for (const event of events) if (event.revision >= from && touchedKey(event) === undefined) yield event;
   }
 
   at(key: Uint8Array, revision: number, effort?: Effort): KeyEvent {

@@ -1,3 +1,4 @@
+import { EMPTY_BYTES } from "../base/bytes.ts";
 import type { Effort } from "./effort.ts";
 import type { KeyRecord } from "./key-record.ts";
 
@@ -27,4 +28,18 @@ export interface EventReader {
   at(key: Uint8Array, revision: number, effort?: Effort): KeyEvent;
   /** The revision of a key's last change; 0 when none is known. */
   newest(key: Uint8Array): number;
+}
+
+/**
+ * A `touch` changes no record, but the copy of a shard must find it among the changes. While a key is being copied,
+ * its touch therefore leaves a note: a change of the empty key, which no reader sees, with the key as its value.
+ */
+export function touchNote(key: Uint8Array, revision: number): KeyEvent {
+  const record = { value: key, createRevision: revision, modRevision: revision, version: 1, leaseId: 0 };
+  return { key: EMPTY_BYTES, revision, record, previousRevision: 0 };
+}
+
+/** The key that a note names; undefined for a real change. */
+export function touchedKey(event: KeyEvent): Uint8Array | undefined {
+  return event.key.length === 0 ? event.record?.value : undefined;
 }

@@ -122,6 +122,43 @@ export class ExactlyOnce {
     this.#hold(history, record, this.#openRow(slot));
   }
 
+  /**
+   * Merges a record that came with a shard. The acknowledgements are merged by maximum: otherwise a late duplicate of a
+   * request that the giver has executed and forgotten would be executed again here.
+   */
+  inherit(slot: Slot, record: ExecutedRecord, timeMs: number): void {
+    const history = this.#historyOf(record.client);
+    const { latest } = history;
+    const present = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
+    const own = present && history.results.get(record.sequence)?.record;
+    // A record that is acknowledged here adds only the time for which its client is kept.
+    const kept =
+      present !== undefined && record.sequence <= present.acknowledged
+        ? present
+        : own !== undefined && timeMs <= own.keepUntilMs
+          ? own
+          : record;
+    const { outcome } = kept;
+    const merged = {
+      ...kept,
+      client: history.client,
+      acknowledged: Math.max(present?.acknowledged ?? 0, record.acknowledged),
+      clientKeepUntilMs: Math.max(present?.clientKeepUntilMs ?? 0, record.clientKeepUntilMs),
+      outcome: outcome.kind === "result" ? storedOutcome(outcome) : outcome,
+    };
+    this.#hold(history, merged, this.#openRow(slot));
+  }
+
+  /** The rows of slot `from` and later, ascending. */
+  *rowsFrom(from: number): Iterable<Pick<ExecutedRow, "slot" | "records">> {
+    for (const row of this.#rows) if (row.slot >= from && !row.dropped) yield row;
+  }
+
+  /** Whether no later record has acknowledged or replaced this one. */
+  holds(record: ExecutedRecord): boolean {
+    return this.#historyOf(record.client).results.get(record.sequence)?.record === record;
+  }
+
   /** The records of the slot that ends here, or undefined when it executed nothing. */
   closeSlot(): readonly ExecutedRecord[] | undefined {
     const records = this.#open?.records;

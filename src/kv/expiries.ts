@@ -29,6 +29,8 @@ export class Expiries {
   readonly #leases = new Map<number, HeldLease>();
   readonly #order = new SortedKeys((text) => this.#leases.has(Number(text)));
   #due = newHeap();
+  /** Keys that became due while their shard was moving. */
+  #suspended: Due[] = [];
   readonly #changedKeys = new Set<string>();
   readonly #changedLeases = new Set<number>();
 
@@ -145,6 +147,24 @@ export class Expiries {
     return undefined;
   }
 
+  /** Takes the first entry out of the queue until `resume`. */
+  suspendFirst(): void {
+    const due = this.#due.pop();
+    if (due !== undefined) this.#suspended.push(due);
+  }
+
+  resume(): void {
+    for (const due of this.#suspended) if (this.#counts(due)) this.#due.push(due);
+    this.#suspended = [];
+  }
+
+  /** Whether a lease holds a key whose text starts with `prefix`. */
+  hasLeasedKey(prefix: string): boolean {
+    for (const { keys } of this.#leases.values())
+      for (const text of keys) if (text.startsWith(prefix)) return true;
+    return false;
+  }
+
   /** The rows that were changed since they were taken last. */
   takeRows(): StateRow[] {
     const rows: StateRow[] = [];
@@ -171,6 +191,7 @@ export class Expiries {
     for (const [text, expiry] of this.#keys)
       if (expiry.kind === "ttl") swept.push({ kind: "key", atMs: expiry.expiresMs, text });
     this.#due = swept;
+    this.#suspended = [];
   }
 }
 

@@ -17,7 +17,7 @@ import type { Role } from "./principal.ts";
 
 /**
  * The types of the fields that operations and results are made of. `wire/field-codecs.ts` says how each travels,
- * `storage/result-rows.ts` how those of results are stored.
+ * `kv/result-layout.ts` how those of results are stored.
  */
 export interface FieldTypes {
   readonly bytes: Uint8Array;

@@ -104,7 +104,8 @@ export class Generation {
   #addRow(row: Row): void {
     switch (row.table) {
       case "keys":
-        // The key's last change in the slot says the same.
+        // For other keys, their last change in the slot says the same.
+        if (row.isMoved) this.changes.addMoved(row);
         return;
       case "events":
         return this.changes.add(row);

@@ -1,3 +1,5 @@
+import { toHex } from "../base/bytes.ts";
+
 /**
  * A byte string as text, one UTF-16 unit per byte: a key for maps, and ordered by `<` exactly as the
  * bytes are, unsigned. At most a few thousand bytes long.
@@ -12,4 +14,15 @@ export function textBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
   return bytes;
+}
+
+/** Several keys of this length fit one message. */
+const SHOWN_BYTES_MAX = 256;
+
+/** A key or prefix as a message shows it. */
+export function shownKey(key: Uint8Array): string {
+  if (key.length > SHOWN_BYTES_MAX) return `${shownKey(key.subarray(0, SHOWN_BYTES_MAX))}...`;
+  const text = new TextDecoder().decode(key);
+  const isPlain = !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u.test(text);
+  return isPlain ? `'${text}'` : `the bytes ${toHex(key)}`;
 }

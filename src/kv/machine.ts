@@ -1,10 +1,15 @@
 import { assert } from "../base/assert.ts";
-import { BALLOT_ZERO, type Ballot, type Slot } from "../base/ids.ts";
+import type { GroupId } from "../base/ids.ts";
+import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type Slot } from "../base/ids.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
+import { decodeShape } from "../base/shape.ts";
 import type { Batch, Command } from "./command.ts";
+import { CLIENT_BYTES } from "./command.ts";
 import { Draft, type DraftReader } from "./draft.ts";
+import type { Verdict } from "./exactly-once.ts";
 import { ExactlyOnce } from "./exactly-once.ts";
+import { EXECUTED_RECORDS } from "./executed-layout.ts";
 import { Expiries } from "./expiries.ts";
 import { invalidIdentityReason } from "./invalid-reason.ts";
 import { changedKeysMax } from "./operation-size.ts";
@@ -13,6 +18,8 @@ import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
 import type { Principal } from "./principal.ts";
 import { Principals } from "./principals.ts";
+import { Holdings } from "./shards/holdings.ts";
+import { writeRefusal } from "./shards/write-refusal.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "./slot-effects.ts";
 import type { ExpiryRows, MachineMeta } from "./state.ts";
 
@@ -37,6 +44,8 @@ export interface AppliedSlot {
  * Source: Schneider 1990, "Implementing fault-tolerant services using the state machine approach".
  */
 export class Machine {
+  /** The shards after the last applied slot. */
+  readonly holdings: Holdings;
   readonly #reader: DraftReader;
   readonly #crypto: Pick<Crypto, "crc32">;
   readonly #executed: ExactlyOnce;
@@ -51,7 +60,13 @@ export class Machine {
   #compacted: number;
   #leaderLeaseMs: number;
 
-  constructor(reader: DraftReader, recovered: RecoveredMachine, crypto: Pick<Crypto, "crc32">) {
+  constructor(
+    reader: DraftReader,
+    recovered: RecoveredMachine,
+    crypto: Pick<Crypto, "crc32">,
+    group: GroupId = GROUP_ZERO,
+  ) {
+    this.holdings = new Holdings(group, recovered.meta.sharding);
     this.#reader = reader;
     this.#crypto = crypto;
     this.#executed = new ExactlyOnce(recovered.executed());
@@ -101,6 +116,11 @@ export class Machine {
     return this.#executed.size;
   }
 
+  /** The exactly-once table, as a move reads it. */
+  get executed(): Pick<ExactlyOnce, "rowsFrom" | "holds"> {
+    return this.#executed;
+  }
+
   /** The leases and the expiries of keys after the last applied slot. */
   get expiries(): Pick<Expiries, "of" | "lease" | "leasesFrom" | "keysHeld" | "keysOf" | "size"> {
     return this.#expiries;
@@ -132,6 +152,8 @@ export class Machine {
       timeMs: this.#timeMs,
       expiries: this.#expiries,
       principals: this.#principals,
+      holdings: this.holdings,
+      inheritResults: (records) => this.#inherit(slot, records),
     });
     // This comes first, so that no command of the slot sees an expired key.
     expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
@@ -161,13 +183,31 @@ export class Machine {
     const { identity } = command;
     const wrongIdentity = invalidIdentityReason(identity);
     if (wrongIdentity !== undefined) return { kind: "failure", failure: wrongIdentity };
+    // These steps are idempotent, and a repeat has to tell where the move stands now.
+    if (command.operation.kind === "move-step") return execute(command.operation, draft);
     const payloadHash = this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;
     const verdict = this.#executed.examine(identity, payloadHash, timeMs);
+    // Another group may have executed the request, so only a stored answer is true without the shard.
+    const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.holdings, command.operation);
+    if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;
     const outcome = execute(command.operation, draft);
     this.#executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
     return outcome;
+  }
+
+  #inherit(slot: Slot, bytes: Uint8Array): boolean {
+    const records = decodeShape(EXECUTED_RECORDS, bytes);
+    if (
+      typeof records === "string" ||
+      records.some(
+        ({ client, sequence, acknowledged }) => client.length !== CLIENT_BYTES || acknowledged >= sequence,
+      )
+    )
+      return false;
+    for (const record of records) this.#executed.inherit(slot, record, this.#timeMs);
+    return true;
   }
 
   /** Adds the slot's other rows to `rows`, which holds those of the keys and their changes. */
@@ -191,8 +231,14 @@ export class Machine {
       compacted: this.#compacted,
       leaderLeaseMs: this.#leaderLeaseMs,
     };
-    return { slot, rows, meta };
+    const sharding = this.holdings.encoded;
+    return { slot, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };
   }
+}
+
+function isRepeat(verdict: Verdict): boolean {
+  if (verdict.kind !== "answered") return false;
+  return verdict.outcome.kind === "result" || verdict.outcome.failure.repeated === true;
 }
 
 function keysChangedMax(batch: Batch): number {

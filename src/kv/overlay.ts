@@ -93,7 +93,7 @@ export class Overlay implements AppliedState {
   }
 
   *eventRows(from: number): Iterable<EventRow> {
-    const first = this.#generations.find(({ changes }) => changes.keyCount > 0)?.changes.firstRevision;
+    const first = this.#generations.find(({ changes }) => changes.rows.length > 0)?.changes.firstRevision;
     // Watches mostly ask for changes that are newer than all on disk.
     if (first === undefined || from < first) yield* this.#base.eventRows(from);
     for (const generation of this.#generations) yield* generation.eventRows(from);

@@ -1,6 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
 import type { KeyEvent } from "./event.ts";
+import { touchedKey } from "./event.ts";
 import {
   decodeEvents,
   eventRowBytes,
@@ -71,12 +72,20 @@ export class PackedChanges {
     writeRowHead(writer, events);
     for (const event of events) {
       assert(writer.length < BLOCK_BYTES_MAX, "a large change has a row of its own");
-      this.#point(keyText(event.key), block + writer.length);
+      if (touchedKey(event) === undefined) this.#point(keyText(event.key), block + writer.length);
       writeEvent(writer, event);
     }
     this.#rows.push(new PackedEventRow(row, writer.memory, start, writer.length));
     this.#firstRevision ??= events[0]?.revision;
     this.#bytes += ENTRY_BYTES;
+  }
+
+  /** Copies a key that comes or leaves with its shard. It is in the index, but in no row of changes. */
+  addMoved({ key, record }: KeyRow): void {
+    const event = { key, revision: record?.modRevision ?? 0, record, previousRevision: 0 };
+    const writer = this.#writerFor(eventRowBytes([event]));
+    this.#point(keyText(key), (this.#blocks.length - 1) * BLOCK_BYTES_MAX + writer.length);
+    writeEvent(writer, event);
   }
 
   /** The row of a key, by its text; undefined when none of the changes is of this key. */

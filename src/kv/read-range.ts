@@ -1,4 +1,6 @@
 import type { KeyRecord } from "./key-record.ts";
+import type { Scope } from "./shards/shard.ts";
+import { walkScope } from "./shards/walk.ts";
 import type { StateReader } from "./state.ts";
 
 /** The bytes of an item in a reply without its key and value, roughly. */
@@ -14,6 +16,8 @@ export interface RangeQuery {
   readonly bytesMax: number;
   /** Values are left out: empty. */
   readonly keysOnly: boolean;
+  /** Only keys of these shards. */
+  readonly scope?: Scope;
 }
 
 export interface RangeAnswer {
@@ -22,6 +26,8 @@ export interface RangeAnswer {
   readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
   /** Whether there are keys after the last item: it continues at the last key followed by a zero byte. */
   readonly more: boolean;
+  /** With a scope it continues here instead, and a page may be empty although there is more. */
+  readonly nextKey?: Uint8Array;
 }
 
 /** A page of an interval while it fills. */
@@ -53,6 +59,12 @@ export class RangePage {
 /** Reads an interval up to the query's bounds; a first item above `bytesMax` is still returned, so that a reader gets on. */
 export function readRange(reader: StateReader, query: RangeQuery): RangeAnswer {
   const page = new RangePage(query);
+  if (query.scope !== undefined) {
+    const nextKey = walkScope(reader.range(query.start, query.end), query.scope, (key, record) =>
+      page.offer(key, record),
+    );
+    return nextKey === undefined ? page.answer(false) : { ...page.answer(true), nextKey };
+  }
   for (const [key, record] of reader.range(query.start, query.end))
     if (!page.offer(key, record)) return page.answer(true);
   return page.answer(false);

@@ -1,8 +1,8 @@
-import { compareBytes, equalBytes, prefixEnd, toHex } from "../base/bytes.ts";
+import { prefixEnd } from "../base/bytes.ts";
 import { declarationOf, type Operation } from "./command.ts";
 import { fenceOf } from "./fence.ts";
-import { type KeyAccess, keyAccess } from "./key-access.ts";
-import type { KeyInterval } from "./key-record.ts";
+import { isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
+import { shownKey } from "./key-text.ts";
 import type { Role } from "./principal.ts";
 
 const ADVICE = "ask an admin for a key that allows it (kvadm key create)";
@@ -30,7 +30,7 @@ export function keyRefusal(rights: Rights, { access, start, end }: KeyAccess): s
   if (access === "write" && role === "read-only")
     return `principal ${id} is read-only: this takes the role read-write; ${ADVICE}`;
   if (isWithin(prefix, { start, end })) return undefined;
-  return `principal ${id} may touch only keys that start with ${shown(prefix)}, and this request reaches others; ${ADVICE}`;
+  return `principal ${id} may touch only keys that start with ${shownKey(prefix)}, and this request reaches others; ${ADVICE}`;
 }
 
 /** Why a principal may not manage the cluster. An admin with a prefix may not. */
@@ -84,17 +84,4 @@ function firstRefusal(rights: Rights, accesses: readonly KeyAccess[]): string | 
     if (refusal !== undefined) return refusal;
   }
   return undefined;
-}
-
-function isWithin(prefix: Uint8Array, { start, end }: KeyInterval): boolean {
-  if (prefix.length === 0) return true;
-  if (!equalBytes(start.subarray(0, prefix.length), prefix)) return false;
-  const last = prefixEnd(prefix);
-  return last === undefined || (end !== undefined && compareBytes(end, last) <= 0);
-}
-
-function shown(prefix: Uint8Array): string {
-  const text = new TextDecoder().decode(prefix);
-  const isPlain = !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u.test(text);
-  return isPlain ? `'${text}'` : `the bytes ${toHex(prefix)}`;
 }

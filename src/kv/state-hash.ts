@@ -22,6 +22,8 @@ export class StateHash {
   readonly #number = new DataView(new ArrayBuffer(8));
   #low = 0;
   #high = 0;
+  /** The holdings are long and seldom change. */
+  #sharding: { readonly bytes: Uint8Array; readonly sum: number } | undefined;
 
   constructor(crypto: Pick<Crypto, "crc32">) {
     this.#crypto = crypto;
@@ -42,8 +44,16 @@ export class StateHash {
   #row(row: Row): void {
     switch (row.table) {
       case "keys":
+        if (row.isMoved)
+          this.#event({
+            key: row.key,
+            record: row.record,
+            revision: row.record?.modRevision ?? 0,
+            previousRevision: 0,
+          });
+        return;
       case "tombstones":
-        // These rows follow from the slot's changes, which are hashed.
+        // These rows, and those of keys that did not move, follow from the slot's changes, which are hashed.
         return;
       case "events":
         for (const event of row.events) this.#event(event);
@@ -125,6 +135,11 @@ export class StateHash {
     this.#double(meta.principalCount);
     this.#double(meta.compacted);
     this.#double(meta.leaderLeaseMs);
+    const { sharding } = meta;
+    if (sharding === undefined) return;
+    if (this.#sharding?.bytes !== sharding)
+      this.#sharding = { bytes: sharding, sum: this.#crypto.crc32(sharding) };
+    this.#word(this.#sharding.sum);
   }
 
   #bytes(bytes: Uint8Array): void {

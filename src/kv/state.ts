@@ -26,6 +26,8 @@ export interface KeyRow {
   readonly key: Uint8Array;
   /** Undefined: the key was deleted. */
   readonly record: KeyRecord | undefined;
+  /** Set when the key came or left with its shard, so that no change tells of it. */
+  readonly isMoved?: true;
 }
 
 export interface LeaseRow {
@@ -86,6 +88,8 @@ export interface MachineMeta {
   readonly compacted: number;
   /** The duration of the leader lease in ms; 0 when it is off. */
   readonly leaderLeaseMs: number;
+  /** The encoded `Holdings`; absent in a cluster that was never sharded. */
+  readonly sharding?: Uint8Array;
 }
 
 /** Before the first slot. */

@@ -1,4 +1,5 @@
 import type { Ballot } from "../base/ids.ts";
+import { HOME_AGE_MS_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import { ClusterTimeEstimate, LeaderClock } from "../kv/cluster-time.ts";
 import type { Batch } from "../kv/command.ts";
@@ -7,6 +8,12 @@ import type { State } from "./state/state.ts";
 /** What a leader writes on a batch besides its commands. */
 export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
 
+/** The time of one group at this node. */
+export type GroupClock = Pick<
+  ClusterClock,
+  "timeMs" | "toldMs" | "isLeading" | "hear" | "onApplied" | "lead" | "stopLeading" | "stamp" | "canStamp"
+>;
+
 /** Cluster time at this node: by its own clock while it leads, and else by what it heard or applied last. */
 export class ClusterClock {
   readonly #clock: Clock;
@@ -14,6 +21,9 @@ export class ClusterClock {
   readonly #heard: ClusterTimeEstimate;
   /** Since this node may stamp batches, and the ballot under which it does. */
   #leading: { readonly clock: LeaderClock; readonly ballot: Ballot } | undefined;
+
+  /** Whether a leader has told the time since this process began, or this node has led. */
+  #isInformed = false;
 
   constructor(clock: Clock, state: Pick<State, "machine">) {
     this.#clock = clock;
@@ -36,13 +46,23 @@ export class ClusterClock {
     return this.#leading === undefined || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
   }
 
-  /** Whether this node may stamp batches. */
+  /** Whether this node has applied what home chose lately. That can be told only while home has groups. */
+  get isCurrent(): boolean {
+    return this.#isInformed && this.timeMs - this.#state.machine.timeMs < HOME_AGE_MS_MAX;
+  }
+
+  get canStamp(): boolean {
+    return this.isLeading;
+  }
+
+  /** Whether this node leads, and has applied all that was chosen before. */
   get isLeading(): boolean {
     return this.#leading !== undefined;
   }
 
   /** The leader of `ballot` has told its time. */
   hear(timeMs: number, ballot: Ballot): void {
+    this.#isInformed ||= timeMs > 0;
     this.#heard.hear(timeMs, ballot, this.#clock.nowMs());
   }
 
@@ -55,6 +75,7 @@ export class ClusterClock {
   lead(ballot: Ballot): void {
     const clock = this.#leading?.clock ?? this.#begin();
     this.#leading = { clock, ballot };
+    this.#isInformed = true;
   }
 
   /** This node leads no more, and goes on from its own last word. */

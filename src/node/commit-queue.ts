@@ -84,6 +84,11 @@ export class CommitQueue {
     return this.#writing !== undefined;
   }
 
+  /** Whether writes of this group wait, or are under way. */
+  holds(group: GroupId): boolean {
+    return [this.#gathering, this.#writing].some((commit) => commit?.groups.has(group));
+  }
+
   #gather(): Gathering {
     this.#gathering ??= {
       groups: new Map(),

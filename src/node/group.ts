@@ -1,40 +1,51 @@
 import { assert } from "../base/assert.ts";
-import { NOBODY, type NodeId, type Slot } from "../base/ids.ts";
+import type { GroupId } from "../base/ids.ts";
+import { GROUP_ZERO, NOBODY, type NodeId, type Slot } from "../base/ids.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Effects, Input, Write } from "../paxos/effects.ts";
+import type { TransportService } from "../transport/service.ts";
+import type { Received } from "../wire/received.ts";
 import type { LinkRights } from "./access/link-rights.ts";
-import type { ClusterClock } from "./cluster-clock.ts";
+import { Applier } from "./applier.ts";
+import type { GroupClock } from "./cluster-clock.ts";
 import type { CommitQueue } from "./commit-queue.ts";
 import type { Consensus } from "./consensus.ts";
 import type { Health } from "./health/health.ts";
 import { Notices } from "./health/notices.ts";
-import type { Mail } from "./members/mail.ts";
+import { Agreement } from "./members/agreement.ts";
+import { Mail } from "./members/mail.ts";
+import type { Members } from "./members/members.ts";
 import type { Roster } from "./members/roster.ts";
-import type { NodeDeps } from "./node-deps.ts";
-import type { Replies } from "./replies.ts";
-import type { HistoryWindow } from "./requests/compaction.ts";
+import type { NodeDeps, NodeOptions } from "./node-deps.ts";
+import type { RepliesDeps, ReplyHead } from "./replies.ts";
+import { Replies } from "./replies.ts";
+import { Compaction } from "./requests/compaction.ts";
+import { Proposals } from "./requests/proposals.ts";
 import { Queries } from "./requests/queries.ts";
 import { Writes } from "./requests/writes.ts";
-import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
 
-/** Slots applied before the loop gets its turn. */
-const SLOTS_PER_TURN_MAX = 64;
-
-export interface GroupDeps {
+/** The parts of a node that all of its groups share. */
+export interface SharedParts {
   readonly node: NodeDeps;
+  readonly options: NodeOptions;
   readonly health: Health;
-  readonly history: HistoryWindow;
-  readonly snapshotPeriod: SnapshotPeriod;
+  readonly commits: CommitQueue;
+  /** The members of the cluster. */
+  readonly roster: Roster;
+  readonly members: Members;
+  readonly transport: TransportService;
+  readonly rights: LinkRights;
+  readonly replying: RepliesDeps;
+}
+
+/** The parts of a group that exist before it does, because the node's links and rights rest on those of home. */
+export interface GroupCore {
   readonly consensus: Consensus;
   readonly state: State;
-  readonly time: ClusterClock;
-  readonly commits: CommitQueue;
-  readonly roster: Roster;
-  readonly mail: Mail;
-  readonly replies: Replies;
-  readonly rights: LinkRights;
+  readonly time: GroupClock;
+  readonly head: ReplyHead;
 }
 
 /**
@@ -42,49 +53,102 @@ export interface GroupDeps {
  * and that is done here, in order: messages, writes, the messages that wait for them, what is chosen, answers.
  */
 export class Group {
+  readonly id: GroupId;
   readonly consensus: Consensus;
   readonly state: State;
-  readonly time: ClusterClock;
+  readonly time: GroupClock;
   readonly replies: Replies;
   readonly writes: Writes;
   readonly queries: Queries;
   readonly snapshots: Snapshots;
+  readonly mail: Mail;
+  /** The reads and writes that this node has taken for the group. */
+  requests = 0;
   readonly #clock: Clock;
   readonly #commits: CommitQueue;
   readonly #roster: Roster;
-  readonly #mail: Mail;
+  readonly #members: Pick<Roster, "members" | "nameOf">;
+  readonly #agreement: Agreement;
+  readonly #proposals = new Proposals();
+  readonly #applier: Applier;
   readonly #notices: Notices;
   /** As the protocol was told last. */
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
 
-  constructor(deps: GroupDeps) {
-    const { node, health, history, consensus, state, time, commits, roster, mail, replies, rights } = deps;
-    const { clock, random, storage, log, keys } = node;
-    const { alarms, counters, measures, space } = health;
+  constructor({ consensus, state, time, head }: GroupCore, shared: SharedParts) {
+    const { node, options, health, commits, roster, transport, rights } = shared;
+    const { clock, random, storage, log } = node;
+    const { counters, measures, space } = health;
+    const { group } = consensus;
+    const self = storage.identity.node;
+    const alarms = health.alarms.of(group);
+    const members =
+      group === GROUP_ZERO
+        ? roster
+        : { members: consensus.membership.members, nameOf: (id: NodeId) => roster.nameOf(id) };
+    const founder = group === GROUP_ZERO ? node.keys?.founder : undefined;
+    const fence = (reason: string): never => node.fence(reason, group);
+    const agreement = new Agreement({ self, roster: members, hashes: state.hashes, alarms, fence });
+    const mail = new Mail(group, {
+      transport,
+      roster: members,
+      peers: shared.members.peers,
+      agreement,
+      time,
+    });
+    const replies = new Replies(shared.replying, head);
+    const compaction = new Compaction(options.history, state.machine);
+    const parts = { clock, consensus, state, time, replies, space, compaction, proposals: this.#proposals };
+    this.id = group;
     this.consensus = consensus;
     this.state = state;
     this.time = time;
     this.replies = replies;
+    this.mail = mail;
     this.#clock = clock;
     this.#commits = commits;
     this.#roster = roster;
-    this.#mail = mail;
-    this.#notices = new Notices({ log, alarms, counters, measures, roster });
-    const founder = keys?.founder;
-    this.writes = new Writes({ clock, random, consensus, state, time, replies, space, founder, history });
-    this.queries = new Queries({ clock, consensus, state, time, replies, rights });
+    this.#members = members;
+    this.#agreement = agreement;
+    this.#notices = new Notices({ group, log, alarms, counters, measures, roster });
+    this.writes = new Writes({ ...parts, random, founder });
+    this.queries = new Queries({ ...parts, rights });
     this.snapshots = new Snapshots({
-      self: storage.identity.node,
-      snapshots: storage.snapshots(consensus.group),
-      period: deps.snapshotPeriod,
-      consensus,
-      state,
+      ...parts,
+      self,
+      snapshots: storage.snapshots(group),
+      period: options.snapshotPeriod,
       mail,
       alarms,
-      space,
     });
+    this.#applier = new Applier({ ...parts, queries: this.queries, snapshots: this.snapshots });
     this.step(state.isLost ? { kind: "state-lost" } : { kind: "state-durable", watermark: state.durable });
+  }
+
+  /** The names of the members that have a vote. */
+  get voters(): readonly string[] {
+    return this.#members.members
+      .filter(({ role }) => role === "voter")
+      .map(({ id }) => this.#roster.nameOf(id));
+  }
+
+  get isLeading(): boolean {
+    return this.consensus.view.role === "leader";
+  }
+
+  /** Whether a command waits for its answer. */
+  get isWriting(): boolean {
+    return !this.#proposals.isEmpty;
+  }
+
+  /** Takes what travels beside a heartbeat or its acknowledgement: cluster time, and the hash of the sender's state. */
+  hear(from: NodeId, { message, state, timeMs }: Received): void {
+    // A leader of an earlier ballot may be ahead of its successor's time.
+    if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
+      this.time.hear(timeMs, message.ballot);
+    if (state !== undefined && this.#agreement.onHeard(from, message.kind, state, this.#clock.nowMs()))
+      this.handOver();
   }
 
   /** Tells the protocol one thing that happened, and does all that follows from it. */
@@ -99,7 +163,7 @@ export class Group {
       if (write.kind === "install") installed = write.watermark;
       if (write.kind === "learned" || write.kind === "install") this.state.onLearned(write.watermark);
     }
-    if (installed !== undefined) this.#onInstalled();
+    if (installed !== undefined) this.#applier.onInstalled(this.consensus.view.chosen);
     this.step({ kind: "durable", writeSequence });
     if (installed !== undefined) this.step({ kind: "state-durable", watermark: installed });
   }
@@ -108,7 +172,7 @@ export class Group {
   endTurn(): boolean {
     const readId = this.queries.askFor();
     if (readId !== undefined) this.step({ kind: "read", id: readId });
-    const isBehind = this.#apply();
+    const isBehind = this.#applier.run();
     this.#followLease();
     this.#propose();
     return this.queries.run() || isBehind;
@@ -124,13 +188,18 @@ export class Group {
   tick(): boolean {
     const effects = this.#take({ kind: "tick" });
     this.#follow(effects);
+    this.keepHouse();
+    return effects.messages.some(({ message }) => message.kind === "heartbeat");
+  }
+
+  /** The part of a tick that goes on while the protocol rests: time-outs of reads, snapshots, and the state on disk. */
+  keepHouse(): void {
     const nowMs = this.#clock.nowMs();
     this.queries.expire();
     this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
     this.state.flush(nowMs, this.#onFlushed);
-    return effects.messages.some(({ message }) => message.kind === "heartbeat");
   }
 
   /** Gives leadership up, to `to` or to the best follower. */
@@ -149,7 +218,8 @@ export class Group {
     const { role, settled, epoch } = this.consensus.view;
     // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
     if (role === "follower") this.writes.stopLeading();
-    if (this.#roster.update(this.consensus.membership, settled === epoch)) this.#noteLeader();
+    if (this.id === GROUP_ZERO && this.#roster.update(this.consensus.membership, settled === epoch))
+      this.#noteLeader();
   }
 
   #perform(effects: Effects): void {
@@ -157,30 +227,10 @@ export class Group {
       if (notice.kind === "serving") this.writes.onServing(this.consensus.view.chosen);
       this.#notices.add(notice);
     }
-    for (const broadcast of effects.messages) this.#mail.broadcast(broadcast);
-    if (!this.#commits.add(this.consensus.group, effects)) this.#mail.send(effects.messagesAfterWrites);
-    if (effects.chosen.length > 0) {
-      this.state.add(effects.chosen);
-      // Other slots wait for the end of the turn, so that the next write of the log can begin first.
-      if (this.writes.isWaiting) this.#apply();
-    }
+    for (const broadcast of effects.messages) this.mail.broadcast(broadcast);
+    if (!this.#commits.add(this.id, effects)) this.mail.send(effects.messagesAfterWrites);
+    if (effects.chosen.length > 0) this.#applier.add(effects.chosen);
     for (const { id, index } of effects.reads) this.queries.onOutcome(id, index);
-  }
-
-  /** Applies what is chosen, slot by slot, and answers those who wait for it. True when there is more to do at once. */
-  #apply(): boolean {
-    const { state, writes } = this;
-    for (let count = 0; count < SLOTS_PER_TURN_MAX; count++) {
-      const value = state.next();
-      if (value === undefined) return false;
-      const settled = writes.settle(state.applied, value);
-      const outcomes = state.apply(value, settled?.kind === "mine" ? settled.proposed.batch : undefined);
-      this.#noteState();
-      this.queries.onApplied();
-      this.snapshots.onApplied(value.bytes.length);
-      writes.onApplied(value, settled, outcomes);
-    }
-    return state.isBehind;
   }
 
   #propose(): void {
@@ -223,22 +273,7 @@ export class Group {
     this.step({ kind: "install", watermark, digest, membership, state: ready.state });
   }
 
-  #onInstalled(): void {
-    this.state.endReplacement(this.consensus.view.chosen);
-    this.#noteState();
-    this.snapshots.installed();
-    this.time.onApplied();
-    this.queries.onInstalled();
-  }
-
   readonly #onFlushed = (watermark: Slot): void => this.step({ kind: "state-durable", watermark });
-
-  /** From now on replies tell of the state as it is now. */
-  #noteState(): void {
-    const { head } = this.replies;
-    head.applied = this.state.applied;
-    head.revision = this.state.machine.revision;
-  }
 
   #noteLeader(): void {
     this.replies.head.leader = this.#roster.hintOf(this.consensus.view.leader);

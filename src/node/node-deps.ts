@@ -1,20 +1,16 @@
-import type {
-  Address,
-  Clock,
-  Crypto,
-  DiskSpace,
-  Fatal,
-  Lookup,
-  Network,
-  Random,
-  Timers,
-} from "../base/seams.ts";
+import type { GroupId } from "../base/ids.ts";
+import type { Address, Clock, Crypto, DiskSpace, Lookup, Network, Random, Timers } from "../base/seams.ts";
+import type { LogTailBounds } from "../paxos/log-tail.ts";
 import type { Storage } from "../storage/storage.ts";
 import type { TransportFactory } from "../transport/service.ts";
 import type { PrincipalsFile } from "./access/known-principals.ts";
 import type { Insider } from "./access/node-keyring.ts";
 import type { NodeKeys } from "./access/node-keys.ts";
+import type { SpaceLimits } from "./health/space.ts";
 import type { Log } from "./log.ts";
+import type { MovedMember } from "./members/roster.ts";
+import type { HistoryWindow } from "./requests/compaction.ts";
+import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
 import type { NodeRecorder } from "./trace/node-recorder.ts";
 import type { StepObserver } from "./trace/step.ts";
 
@@ -33,8 +29,8 @@ export interface NodeDeps {
   readonly random: Random;
   readonly crypto: Crypto;
   readonly retire: Retire;
-  /** Ends the process, because its state is wrong: no later one may use it. */
-  readonly fence: Fatal;
+  /** Ends the process, because its state of this group is wrong: no later one may use it. */
+  readonly fence: (reason: string, group: GroupId) => never;
   readonly log: Log;
   /** Whether an address is on this machine, where large datagrams are cheap. */
   readonly isSameHost: (address: Address) => boolean;
@@ -56,4 +52,19 @@ export interface NodeDeps {
   readonly recorder?: NodeRecorder | undefined;
   /** Sees every step of the protocol after it was taken. */
   readonly onStep?: StepObserver | undefined;
+}
+
+export interface NodeOptions {
+  /** As `status` reports it. */
+  readonly version: string;
+  /** How much of the past is kept while this node leads. */
+  readonly history: HistoryWindow;
+  readonly space: SpaceLimits;
+  /** How much of the log is kept for members that are behind. */
+  readonly tail: LogTailBounds;
+  readonly snapshotPeriod: SnapshotPeriod;
+  /** Members that are elsewhere than the log says. */
+  readonly moved?: readonly MovedMember[];
+  /** The settings that should be the same at all members, as `status` reports them. */
+  readonly settings?: ReadonlyMap<string, string>;
 }

@@ -1,41 +1,34 @@
 import { GROUP_ZERO } from "../base/ids.ts";
-import {
-  ELECTION_TIMEOUT_MS_MAX,
-  ELECTION_TIMEOUT_MS_MIN,
-  HEARTBEAT_MS,
-  MESSAGE_BYTES_MAX,
-  TICK_MS,
-} from "../base/limits.ts";
+import { ELECTION_TIMEOUT_MS_MAX, HEARTBEAT_MS, MESSAGE_BYTES_MAX, TICK_MS } from "../base/limits.ts";
 import type { Address } from "../base/seams.ts";
 import { Ticker } from "../base/ticker.ts";
 import type { PrincipalTable } from "../kv/principal.ts";
 import type { ChangeRefusal } from "../paxos/change-refusal.ts";
-import type { LogTailBounds } from "../paxos/log-tail.ts";
 import type { Membership } from "../paxos/membership.ts";
 import type { Keyring } from "../transport/keyring.ts";
 import type { LinkId, TransportService } from "../transport/service.ts";
 import type { NodeStatus } from "../wire/client-messages.ts";
-import { payloadKind } from "../wire/payload.ts";
-import { decodePeer } from "../wire/peer-codec.ts";
-import { decodeSnapshotMessage } from "../wire/snapshot-codec.ts";
 import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
 import { LinkRights } from "./access/link-rights.ts";
 import { NodeKeyring } from "./access/node-keyring.ts";
 import { Refusals } from "./access/refusals.ts";
 import { ClusterClock } from "./cluster-clock.ts";
-import { type Commit, CommitQueue, logWrites } from "./commit-queue.ts";
+import { CommitQueue } from "./commit-queue.ts";
 import { Consensus } from "./consensus.ts";
 import { Group } from "./group.ts";
+import { Groups } from "./groups/groups.ts";
+import { Mover } from "./groups/mover.ts";
 import { Health } from "./health/health.ts";
-import type { SpaceLimits } from "./health/space.ts";
 import { Status } from "./health/status.ts";
+import type { Beat } from "./inbox.ts";
+import { Inbox } from "./inbox.ts";
+import { LogWriter } from "./log-writer.ts";
 import { Members } from "./members/members.ts";
-import { type MovedMember, ownMember, Roster } from "./members/roster.ts";
-import type { NodeDeps } from "./node-deps.ts";
-import { Replies, type ReplyHead } from "./replies.ts";
-import type { HistoryWindow } from "./requests/compaction.ts";
+import { ownMember, Roster } from "./members/roster.ts";
+import type { NodeDeps, NodeOptions } from "./node-deps.ts";
+import type { ReplyHead } from "./replies.ts";
+import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
-import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
 import { State } from "./state/state.ts";
 
 /** A tick that comes later than this first takes the datagrams that wait: they may prove that a peer is alive. */
@@ -46,25 +39,8 @@ const LEADER_REST_MS = HEARTBEAT_MS + TICK_MS / 2;
 const FOLLOWER_REST_MS = LEADER_REST_MS + 2 * TICK_MS;
 const LINKS_MAX = 2048;
 const LINK_IDLE_MS = 30_000;
-/** A quarter of the shortest election time-out: from here on a leader's own writes are slow. */
-const SLOW_COMMIT_MS = ELECTION_TIMEOUT_MS_MIN / 4;
 /** How long a stopping node waits for its disk. */
 const STOP_WRITES_MS_MAX = 2000;
-
-export interface NodeOptions {
-  /** As `status` reports it. */
-  readonly version: string;
-  /** How much of the past is kept while this node leads. */
-  readonly history: HistoryWindow;
-  readonly space: SpaceLimits;
-  /** How much of the log is kept for members that are behind. */
-  readonly tail: LogTailBounds;
-  readonly snapshotPeriod: SnapshotPeriod;
-  /** Members that are elsewhere than the log says. */
-  readonly moved?: readonly MovedMember[];
-  /** The settings that should be the same at all members, as `status` reports them. */
-  readonly settings?: ReadonlyMap<string, string>;
-}
 
 /**
  * One member of a cluster: a socket, a disk and a loop. Every datagram, finished write and tick is an input; what must
@@ -78,12 +54,15 @@ export class KvdNode {
   readonly #commits: CommitQueue;
   readonly #roster: Roster;
   readonly #members: Members;
-  readonly #group: Group;
+  readonly #groups: Groups;
+  readonly #inbox: Inbox;
+  readonly #logWriter: LogWriter;
+  readonly #mover: Mover;
   readonly #router: Router;
   readonly #status: Status;
   readonly #ticker: Ticker;
   /** The heartbeat or acknowledgement in the datagram that is being received. */
-  #beat: "heartbeat" | "heartbeat-ack" | undefined;
+  #beat: Beat | undefined;
   #isTurnScheduled = false;
   #isStopped = false;
 
@@ -107,47 +86,40 @@ export class KvdNode {
     const commits = new CommitQueue(clock);
     const leader = roster.hintOf(consensus.view.leader);
     const head: ReplyHead = { applied: state.applied, revision: state.machine.revision, leader };
-    const shared = { node: deps, health, roster, consensus, state, time, commits };
-    const members = new Members(GROUP_ZERO, { ...shared, transport, head });
-    const { peers, founding, mail } = members;
+    const base = { node: deps, options, health, roster, commits, transport };
+    const core = { consensus, state, time, head };
+    const members = new Members({ ...base, ...core });
+    const { peers, founding } = members;
     const refusals = new Refusals({ clock, counters, log });
-    const replies = new Replies({ name, transport, counters, measures, refusals, founding }, head);
+    const replying = { name, transport, counters, measures, refusals, founding };
     const rights = new LinkRights({ isEncrypted: keys !== undefined, transport, peers, principals, insider });
-    const { history, snapshotPeriod } = options;
-    const group = new Group({ ...shared, history, snapshotPeriod, mail, replies, rights });
-    const status = new Status({
-      name,
-      version: options.version,
-      node: deps,
-      health,
-      transport,
-      roster,
-      peers,
-      founding,
-      group,
-    });
-    this.#router = new Router({
+    const shared = { ...base, members, rights, replying };
+    const groups = new Groups(new Group(core, shared), time, shared);
+    const status = new Status({ ...base, name, version: options.version, peers, founding, groups });
+    const relay = new Relay(groups, shared);
+    const router = new Router({
+      ...deps,
+      ...shared,
       identity,
       name,
-      clock,
       counters,
-      transport,
-      roster,
       peers,
-      rights,
-      group,
-      entries: storage.logReader(GROUP_ZERO),
+      groups,
+      relay,
       status,
       keyring,
-      recorder: deps.recorder,
     });
+    this.#router = router;
+    this.#inbox = new Inbox(groups, router, shared);
+    this.#mover = new Mover(groups, router, shared);
+    this.#logWriter = new LogWriter(groups, shared, () => this.#scheduleTurn());
     this.#health = health;
     this.#principalsCopy = copy;
     this.#transport = transport;
     this.#commits = commits;
     this.#roster = roster;
     this.#members = members;
-    this.#group = group;
+    this.#groups = groups;
     this.#status = status;
   }
 
@@ -161,14 +133,17 @@ export class KvdNode {
   /** Hands leadership over if it holds it, waits for what is being written, and closes everything. */
   async stop(): Promise<void> {
     const { clock, network, storage } = this.#deps;
-    if (this.#isLeading && this.#roster.members.length > 1) {
-      this.#group.handOver();
+    const led = this.#groups.all.filter(
+      ({ isLeading, consensus }) => isLeading && consensus.membership.members.length > 1,
+    );
+    if (led.length > 0) {
+      for (const { id } of led) this.#groups.wake(id)?.handOver();
       this.#scheduleTurn();
-      await this.#until(() => !this.#isLeading, 2 * ELECTION_TIMEOUT_MS_MAX);
+      await this.#until(() => !led.some(({ isLeading }) => isLeading), 2 * ELECTION_TIMEOUT_MS_MAX);
     }
     this.#ticker.stop();
     this.#isStopped = true;
-    const isQuiet = (): boolean => !this.#commits.isWriting && !this.#group.state.isFlushing;
+    const isQuiet = (): boolean => !this.#commits.isWriting && !this.#groups.isWriting;
     const isClosable = await this.#until(isQuiet, STOP_WRITES_MS_MAX);
     this.#members.peers.closeAll();
     this.#transport.flush(clock.nowMs());
@@ -178,13 +153,18 @@ export class KvdNode {
   }
 
   status(): NodeStatus {
-    return this.#status.now;
+    return this.#status.of(this.#groups.home);
+  }
+
+  /** The groups at this node, home first: for the lab, which checks their insides. */
+  get groups(): readonly Group[] {
+    return this.#groups.all;
   }
 
   /** Has this leader change the members, by one step from the present ones. Returns why it cannot, if so. */
   changeMembership(next: (current: Membership) => Membership): ChangeRefusal | undefined {
     const membership = next(this.#roster.membership);
-    const refusal = this.#group.consensus.changeRefusal(membership);
+    const refusal = this.#groups.home.consensus.changeRefusal(membership);
     if (refusal === undefined) this.#change(membership);
     this.#scheduleTurn();
     return refusal;
@@ -192,13 +172,13 @@ export class KvdNode {
 
   /** Who may use the cluster, with their secrets: for other parts of this process only. */
   principals(): PrincipalTable {
-    const { state, time, queries } = this.#group;
+    const { state, time, queries } = this.#groups.home;
     const { principals } = state.machine;
     return { get: (id) => principals.get(id), timeMs: time.timeMs, ageMs: queries.ageMs };
   }
 
   get #isLeading(): boolean {
-    return this.#group.consensus.view.role === "leader";
+    return this.#groups.home.isLeading;
   }
 
   #openTransport(keyring: Keyring | undefined): TransportService {
@@ -222,7 +202,7 @@ export class KvdNode {
         onPayload: (link, payload) => this.#onPayload(link, payload),
         onDown: (link, reason, detail) => {
           this.#members.handshakes.onDown(link, reason, detail);
-          this.#group.queries.onLinkDown(link);
+          for (const { queries } of this.#groups.all) queries.onLinkDown(link);
         },
       },
     });
@@ -239,6 +219,12 @@ export class KvdNode {
     this.#scheduleTurn();
   }
 
+  #onPayload(link: LinkId, payload: Uint8Array): void {
+    const beat = this.#inbox.take(link, payload);
+    if (beat === undefined) this.#ticker.wake();
+    else this.#beat = beat;
+  }
+
   #onTimer(lateMs: number): void {
     if (lateMs > LATE_TICK_MS) this.#deps.timers.soon(() => this.#tick());
     else this.#tick();
@@ -248,26 +234,27 @@ export class KvdNode {
     if (this.#isStopped) return;
     const { clock, storage } = this.#deps;
     const nowMs = clock.nowMs();
-    const group = this.#group;
+    const group = this.#groups.home;
     if (this.#health.space.isDue)
-      this.#health.space.look({ logBytes: storage.logBytes(), stateBytes: group.state.bytes });
+      this.#health.space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
     this.#transport.tick(nowMs);
     this.#members.peers.tick(nowMs);
     const hasBeaten = group.tick();
     this.#change(this.#members.founding.tick());
-    this.#members.mail.withdraw(group.consensus.view);
+    group.mail.withdraw(group.consensus.view);
+    this.#groups.tick(nowMs);
     this.#router.tick();
     this.#change(this.#members.upkeep.tick());
     this.#principalsCopy.tick();
     this.#endTurn();
     // Resting only makes time-outs less exact. Elections, writes and transfers of snapshots need exact ones.
-    if (!group.isIdle || this.#commits.isWriting) this.#ticker.wake();
+    if (!group.isIdle || this.#groups.isAwake || this.#commits.isWriting) this.#ticker.wake();
     else if (hasBeaten || this.#roster.members.length === 1) this.#ticker.rest(LEADER_REST_MS);
   }
 
   /** Has the leader propose this membership, if there is one. */
   #change(membership: Membership | undefined): void {
-    if (membership !== undefined) this.#group.step({ kind: "change", membership });
+    if (membership !== undefined) this.#groups.home.step({ kind: "change", membership });
   }
 
   /** Ends the turn once the datagrams and finished writes that already wait are taken. */
@@ -282,97 +269,14 @@ export class KvdNode {
 
   #endTurn(): void {
     // A follower's disk works on the new slots while this thread applies the chosen ones.
-    if (!this.#isLeading) this.#beginCommit();
-    const hasMore = this.#group.endTurn();
+    if (!this.#isLeading && !this.#groups.isAwake) this.#logWriter.begin();
+    const hasMore = this.#groups.endTurn();
+    const hasAsked = this.#mover.run();
     this.#members.peers.followRoster();
     // Accepts leave before the own write begins. Messages that must not are held by the commit queue.
     this.#transport.flush(this.#deps.clock.nowMs());
-    this.#beginCommit();
-    if (hasMore) this.#scheduleTurn();
-  }
-
-  #beginCommit(): void {
-    const commit = this.#commits.begin();
-    if (commit === undefined) return;
-    const { clock, storage } = this.#deps;
-    const startMs = clock.nowMs();
-    storage.writeLog(logWrites(commit), () => this.#onCommitted(commit, clock.nowMs() - startMs));
-  }
-
-  /** A commit is on disk: that is an input of each group that wrote, and what waited for it may follow. */
-  #onCommitted(commit: Commit, elapsedMs: number): void {
-    this.#health.measures.committed(elapsedMs);
-    this.#health.counters.add("log_commits");
-    this.#health.counters.add("log_commit_ms", elapsedMs);
-    if (elapsedMs > SLOW_COMMIT_MS) this.#health.counters.add("log_commits_slow");
-    this.#commits.end();
-    for (const { writeSequence, writes } of commit.groups.values())
-      this.#group.onDurable(writeSequence, writes);
-    for (const peer of commit.peers) this.#members.disks.onRemembered(peer);
-    for (const { envelopes } of commit.messages) this.#members.mail.send(envelopes);
-    // Nothing leaves because a member was remembered: it has to say hello once more.
-    if (commit.groups.size + commit.messages.length > 0) this.#scheduleTurn();
-    this.#beginCommit();
-  }
-
-  #onPayload(link: LinkId, payload: Uint8Array): void {
-    // Once the log names the disks of the members, nothing counts that another disk says.
-    this.#members.peers.followRoster();
-    const kind = payloadKind(payload);
-    if (kind !== "peer") this.#ticker.wake();
-    switch (kind) {
-      case "peer":
-        return this.#onPeerMessage(link, payload);
-      case "snapshot":
-        return this.#onSnapshotMessage(link, payload);
-      case "request":
-        return this.#router.onRequest(link, payload);
-      case "reply":
-        return this.#router.onReply(link, payload);
-      default:
-        this.#health.counters.add("payload_unknown");
-    }
-  }
-
-  #onPeerMessage(link: LinkId, payload: Uint8Array): void {
-    const from = this.#members.peers.memberOf(link);
-    if (from === undefined) return this.#health.counters.add("peer_message_from_stranger");
-    const decoded = decodePeer(payload);
-    if (typeof decoded === "string" || decoded.group !== GROUP_ZERO) {
-      return this.#health.counters.add("peer_message_malformed");
-    }
-    const { message, state, timeMs } = decoded;
-    if (!this.#members.peers.hears(from, message))
-      return this.#health.counters.add("peer_message_from_newcomer");
-    const group = this.#group;
-    if (message.kind === "heartbeat" || message.kind === "heartbeat-ack") this.#beat = message.kind;
-    else this.#ticker.wake();
-    // A leader of an earlier ballot may be ahead of its successor's time.
-    if (message.kind === "heartbeat" && message.ballot >= group.consensus.view.promised)
-      group.time.hear(timeMs, message.ballot);
-    if (
-      state !== undefined &&
-      this.#members.agreement.onHeard(from, message.kind, state, this.#deps.clock.nowMs())
-    )
-      group.handOver();
-    if (message.kind === "accept") {
-      // An acceptor may always be silent. Promises and heartbeats need next to no room.
-      if (this.#health.space.isExhausted) return this.#health.counters.add("accept_without_space");
-      if (!this.#members.founding.allows(message.value))
-        return this.#health.counters.add("accept_of_foreign_disks");
-    }
-    this.#members.disks.witness(from, message);
-    group.step({ kind: "received", from, message });
-  }
-
-  #onSnapshotMessage(link: LinkId, payload: Uint8Array): void {
-    const from = this.#members.peers.memberOf(link);
-    if (from === undefined) return this.#health.counters.add("peer_message_from_stranger");
-    const decoded = decodeSnapshotMessage(payload);
-    if (typeof decoded === "string" || decoded.group !== GROUP_ZERO) {
-      return this.#health.counters.add("peer_message_malformed");
-    }
-    this.#group.snapshots.onMessage(from, decoded.message, this.#deps.clock.nowMs());
+    this.#logWriter.begin();
+    if (hasMore || hasAsked) this.#scheduleTurn();
   }
 
   /** Whether the condition holds before the time is up. */

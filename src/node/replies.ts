@@ -9,19 +9,22 @@ import type { Measures } from "./health/measures.ts";
 import type { Founding } from "./members/founding.ts";
 import type { AnswerObserver } from "./trace/node-recorder.ts";
 
+/** The link of a request that this node makes itself. Its answer goes only to `onAnswer`. */
+export const OWN_LINK = -1 as LinkId;
+
 /** Where an answer goes: a link, and the asker's own number for the request. */
 export interface Origin {
   readonly link: LinkId;
   readonly id: number;
   /** The kind of the request and when it came, monotonic ms, if its latency is measured. */
   readonly timed?: { readonly kind: string; readonly sinceMs: number };
-  /** Present if the recorder has sampled the request. */
+  /** Gets the answer of a request that the recorder has sampled, or that this node has made itself. */
   readonly onAnswer?: AnswerObserver | undefined;
 }
 
 /** What every reply says of the group, besides its body. `Group` keeps it up to date. */
 export interface ReplyHead {
-  /** Every slot below is applied here: a session that has seen this reply must never be shown less. */
+  /** Every slot below is applied here: a session that has seen this reply must never be shown less. Only home tells it. */
   applied: Slot;
   /** The store's revision there. */
   revision: number;
@@ -67,15 +70,16 @@ export class Replies {
   }
 
   /** Gives a client the answer of the leader to which its request was forwarded. */
-  passOn(origin: Origin, { body, applied, revision, leader }: Reply): void {
+  passOn(origin: Origin, { body, applied, revision, leader, freshness }: Reply): void {
     const { name: servedBy, transport } = this.#deps;
     this.#measure(origin, body);
-    const reply = encodeReply({ id: origin.id, body, applied, revision, leader, servedBy });
+    if (origin.link === OWN_LINK) return;
+    const reply = encodeReply({ id: origin.id, body, applied, revision, leader, servedBy, freshness });
     transport.sendMessage(origin.link, reply);
   }
 
   #send(origin: Origin, body: ReplyBody, freshness?: Freshness): void {
-    if (this.#isSent(origin, body, freshness)) return;
+    if (origin.link === OWN_LINK || this.#isSent(origin, body, freshness)) return;
     this.#deps.counters.add("reply_undeliverable");
     // Where there is no room for a long answer there may be for a short one.
     const message = "the answers before this one have not been taken yet; ask again later";

@@ -3,6 +3,7 @@ import { concatBytes } from "../base/bytes.ts";
 import type { GroupId, Slot } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { decodeEvents } from "../kv/event-layout.ts";
+import { decodeExecuted } from "../kv/executed-layout.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { Principal } from "../kv/principal.ts";
 import type { ExecutedRecord, Row as StateRow } from "../kv/slot-effects.ts";
@@ -36,7 +37,7 @@ import type { StateMark } from "./snapshot.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 import type { SnapshotWriter, WalkedState } from "./snapshot-writer.ts";
 import { stateOperation } from "./state-operation.ts";
-import { decodeExecuted, decodeKeyRecord, encodeStateMark } from "./state-rows.ts";
+import { decodeKeyRecord, encodeStateMark } from "./state-rows.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
 import { openStoredRow } from "./stored-row.ts";
 import { decodeTombstone } from "./tombstone-rows.ts";
@@ -229,7 +230,7 @@ export class GroupState implements StateStorage, WalkedState {
     };
   }
 
-  *#executed(): Generator<{ slot: Slot; records: ExecutedRecord[] }> {
+  *#executed(): Generator<{ slot: Slot; records: readonly ExecutedRecord[] }> {
     for (const row of this.#rows("executed", this.#all())) {
       const records = decodeExecuted(this.#open(RECORD_TYPE.executed, row.key, row.value));
       yield { slot: readSlot(row.key), records };

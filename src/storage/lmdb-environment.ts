@@ -3,7 +3,8 @@ import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
 import { present } from "../base/assert.ts";
 import type { Fatal } from "../base/seams.ts";
 import { DataDirectoryError } from "./data-directory-error.ts";
-import { mapBytes } from "./map-bytes.ts";
+import { groupMapBytes, mapBytes } from "./map-bytes.ts";
+import { GROUPS_DIRECTORY } from "./schema.ts";
 
 /**
  * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
@@ -22,6 +23,7 @@ const PAGE_BYTES = 4096;
  * Computed for the first environment. All later ones use it too, because they share the same address space.
  */
 let mapSize: number | undefined;
+const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
 const TABLES_MAX = 16;
 
 /** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
@@ -90,7 +92,7 @@ export class LmdbEnvironment {
       encoding: "binary",
       keyEncoding: "binary",
       pageSize: PAGE_BYTES,
-      mapSize,
+      mapSize: OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize,
       maxDbs: TABLES_MAX,
       readOnly: options.mode === "read",
       ...noSync,

@@ -1,26 +1,24 @@
 import { assert, present } from "../base/assert.ts";
-import { GROUP_ZERO, type GroupId, type NodeId, slot } from "../base/ids.ts";
-import type { Crypto, Fatal, Timer, Timers } from "../base/seams.ts";
-import type { Write } from "../paxos/effects.ts";
+import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
+import type { Timer } from "../base/seams.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log-reader.ts";
-import { AbsentState } from "./absent-state.ts";
-import { liftFence } from "./directory-contents.ts";
+import type { Membership } from "../paxos/membership.ts";
+import { removeInBackground } from "./background-files.ts";
+import { FIRST_STATE } from "./directory-contents.ts";
 import type { DirectoryLock } from "./directory-lock.ts";
-import { Fingerprint } from "./fingerprint.ts";
+import { emptyState } from "./founding-state.ts";
+import type { GroupDirectoryDeps } from "./group-directory.ts";
+import { GroupDirectory, groupPath, makeGroupPath } from "./group-directory.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { encodePeer } from "./identity-record.ts";
-import type { OpenCommitThread } from "./large-commits.ts";
 import { failStop, type LmdbEnvironment, type RowOperation } from "./lmdb-environment.ts";
-import { LmdbSnapshots } from "./lmdb-snapshots.ts";
-import { countOperation, metaOperation, type OpenedLog } from "./log-directory.ts";
+import { logRemovalOperations, metaOperation, newLogOperations, pointerOperation } from "./log-directory.ts";
 import { LogGroup, type LogGroupDeps } from "./log-group.ts";
-import { LogSummary } from "./log-summary.ts";
-import type { NewStateDirectory } from "./new-state-directory.ts";
+import { recoverGroup } from "./log-recovery.ts";
 import { RECORD_TYPE } from "./record.ts";
-import { peerKey, STATE_POINTER_KEY } from "./schema.ts";
+import { peerKey } from "./schema.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
-import type { FoundSnapshots } from "./snapshot-directory.ts";
-import { removeUnusableState, StateDirectory } from "./state-directory.ts";
+import { createStateDirectory } from "./state-directory.ts";
 import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./storage.ts";
 
 /**
@@ -29,26 +27,10 @@ import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./st
  */
 const QUIET_MS = 100;
 
-export interface StorageDeps {
-  readonly crypto: Crypto;
-  readonly timers: Timers;
-  readonly fatal: Fatal;
-  /** Absent: all rows of the state are written from this thread. */
-  readonly openCommitThread?: OpenCommitThread;
-}
-
 /** The parts of an opened data directory. The storage owns them from then on. */
-export interface LmdbStorageParts extends StorageDeps {
+export interface LmdbStorageParts extends GroupDirectoryDeps {
   readonly lock: DirectoryLock;
-  readonly log: OpenedLog;
-  /** Undefined when the state is lost or must not be used, so that another member has to provide one. */
-  readonly state: StateDirectory | undefined;
-  /** Why an existing state must not be used. */
-  readonly fence: string | undefined;
-  readonly snapshots: FoundSnapshots;
-  /** Watches the commits of snapshots, and of states that are built from them. */
-  readonly snapshotGuard: HangGuard;
-  readonly dataDirectory: string;
+  readonly directories: Map<GroupId, GroupDirectory>;
   readonly identity: Identity;
 }
 
@@ -58,11 +40,8 @@ export class LmdbStorage implements Storage {
   readonly #lock: DirectoryLock;
   readonly #environment: LmdbEnvironment;
   readonly #parts: LmdbStorageParts;
-  #state: StateDirectory | undefined;
-  readonly #absent: AbsentState;
-  readonly #snapshots: LmdbSnapshots;
-  /** Resolves when the previous state is deleted. */
-  #removal: Promise<void> = Promise.resolve();
+  /** Resolves when the last group was added or removed. */
+  #regrouped: Promise<void> = Promise.resolve();
   readonly #peers: Map<NodeId, PeerRecord>;
   readonly #groups = new Map<GroupId, LogGroup>();
   readonly #groupDeps: LogGroupDeps;
@@ -81,22 +60,11 @@ export class LmdbStorage implements Storage {
     this.#lock = parts.lock;
     this.#environment = log.environment;
     this.#parts = parts;
-    this.#state = parts.state;
-    this.#absent = new AbsentState(parts.identity.genesis, parts.fence);
+
     this.#peers = log.peers;
     this.#groupDeps = { environment: log.environment, crypto, fatal };
     this.#guard = new HangGuard(parts.timers, fatal, "log");
-    this.#snapshots = new LmdbSnapshots(
-      {
-        ...parts,
-        clusterId: parts.identity.clusterId,
-        identity: log.identityBody,
-        guard: parts.snapshotGuard,
-        stateNumber: parts.state?.number ?? log.stateNumber,
-        state: () => present(this.#state, "I18: a snapshot is of a state that is there").group(GROUP_ZERO),
-      },
-      parts.snapshots,
-    );
+
     for (const [group, found] of log.groups) {
       this.#groups.set(group, new LogGroup(this.#groupDeps, group, found));
     }
@@ -105,6 +73,20 @@ export class LmdbStorage implements Storage {
 
   get peers(): readonly PeerRecord[] {
     return [...this.#peers.values()];
+  }
+
+  get groups(): readonly GroupId[] {
+    return [...this.#groups.keys()].filter((group) => group !== GROUP_ZERO);
+  }
+
+  addGroup(group: GroupId, membership: Membership, done: () => void): void {
+    assert(!this.#groups.has(group), "a group is added once");
+    this.#regroup(group, this.#add(group, membership), done);
+  }
+
+  removeGroup(group: GroupId, done: () => void): void {
+    assert(group !== GROUP_ZERO, "home is never removed");
+    this.#regroup(group, this.#remove(group), done);
   }
 
   recoverLog(group: GroupId): RecoveredLog {
@@ -120,7 +102,7 @@ export class LmdbStorage implements Storage {
     assert(writes.length > 0, "a log commit writes something");
     const operations: RowOperation[] = [];
     const touched: LogGroup[] = [];
-    let next: NewStateDirectory | undefined;
+    const installs: Promise<() => void>[] = [];
     for (const write of writes) {
       if (write.kind === "peer") {
         operations.push(this.#planPeer(write.peer));
@@ -128,20 +110,22 @@ export class LmdbStorage implements Storage {
         const group = this.#group(write.group);
         group.plan(write.writes, operations);
         touched.push(group);
-        next = this.#planInstall(write.group, write.writes, operations) ?? next;
+        const install = write.writes.find((one) => one.kind === "install");
+        if (install === undefined) continue;
+        installs.push(this.#directory(write.group).prepareInstall(install.state));
+        operations.push(pointerOperation(this.#parts.crypto, write.group, install.state));
       }
     }
     this.#writing = true;
     this.#isQuiet = false;
     this.#guard.begin();
-    const opened = next === undefined ? undefined : this.#adopt(next);
-    Promise.all([opened, this.#environment.commit(operations)]).then(
-      ([state]) => {
+    Promise.all([this.#environment.commit(operations), ...installs]).then(
+      ([, ...replacements]) => {
         this.#guard.end();
         this.#writing = false;
         for (const group of touched) group.onDurable();
         this.#watchGarbage();
-        if (state !== undefined) this.#replaceState(state);
+        for (const replace of replacements) replace();
         done();
       },
       (error: unknown) => failStop("log", this.#groupDeps.fatal, error),
@@ -149,12 +133,11 @@ export class LmdbStorage implements Storage {
   }
 
   state(group: GroupId): StateStorage {
-    return this.#state?.group(group) ?? this.#absent;
+    return this.#directory(group).state;
   }
 
   snapshots(group: GroupId): SnapshotStorage {
-    assert(group === GROUP_ZERO, "a state directory is of one group");
-    return this.#snapshots;
+    return this.#directory(group).snapshots;
   }
 
   logBytes(): number {
@@ -170,11 +153,10 @@ export class LmdbStorage implements Storage {
     this.#sweeping?.cancel();
     this.#isClosing = true;
     await this.#swept;
-    await this.#snapshots.close();
+    await this.#regrouped;
+    for (const directory of this.#parts.directories.values()) await directory.close();
     this.#guard.stop();
-    this.#parts.snapshotGuard.stop();
-    await this.#removal;
-    await this.#state?.close();
+    this.#parts.guard.stop();
     await this.#environment.close();
     await this.#lock.release();
   }
@@ -216,55 +198,45 @@ export class LmdbStorage implements Storage {
     return metaOperation(crypto, RECORD_TYPE.peer, peerKey(peer.node), encodePeer(peer));
   }
 
-  /** The new state if the writes contain an `install`. Appends the change of the log's pointer to it. */
-  #planInstall(
-    group: GroupId,
-    writes: readonly Write[],
-    operations: RowOperation[],
-  ): NewStateDirectory | undefined {
-    const install = writes.find((write) => write.kind === "install");
-    if (install === undefined) return undefined;
-    assert(group === GROUP_ZERO, "a state directory is of one group");
-    assert(
-      this.#state?.group(group).isFlushing !== true,
-      "I19: nothing is flushed while a state is installed",
+  #regroup(group: GroupId, work: Promise<void>, done: () => void): void {
+    this.#regrouped = work.then(done, (error: unknown) =>
+      failStop(`group ${group}`, this.#parts.fatal, error),
     );
-    const built = this.#snapshots.built(install.state);
-    const { crypto } = this.#groupDeps;
-    operations.push(countOperation(crypto, RECORD_TYPE.statePointer, STATE_POINTER_KEY, built.number));
-    return built;
   }
 
-  async #adopt(built: NewStateDirectory): Promise<StateDirectory> {
-    const deps = { ...this.#parts, identity: this.#parts.log.identityBody };
-    return StateDirectory.adopt(built.number, deps, await built.take());
+  /** The group exists from the commit of its log on, so its state is made first. */
+  async #add(group: GroupId, membership: Membership): Promise<void> {
+    const { crypto, log, root, directories } = this.#parts;
+    const founding = emptyState(membership);
+    await createStateDirectory(
+      makeGroupPath(root, group),
+      FIRST_STATE,
+      { crypto, identity: log.identityBody },
+      founding,
+    );
+    await this.#environment.commit(newLogOperations(crypto, group, founding.mark));
+    const added = new LogGroup(this.#groupDeps, group, recoverGroup(this.#environment, crypto, group));
+    directories.set(
+      group,
+      await GroupDirectory.open(group, this.#parts, { log: added.recovered, stateNumber: FIRST_STATE }),
+    );
+    this.#groups.set(group, added);
   }
 
-  #replaceState(state: StateDirectory): void {
-    const before = this.#state;
-    this.#state = state;
-    this.#snapshots.onInstalled();
-    const { dataDirectory, log } = this.#parts;
-    liftFence(dataDirectory);
-    const removed = before?.remove() ?? removeUnusableState(dataDirectory, log.stateNumber);
-    this.#removal = removed.catch((error: unknown) => failStop("state", this.#groupDeps.fatal, error));
+  async #remove(group: GroupId): Promise<void> {
+    const directory = this.#directory(group);
+    this.#groups.delete(group);
+    this.#parts.directories.delete(group);
+    await directory.close();
+    await this.#environment.commit(logRemovalOperations(this.#environment, group));
+    await removeInBackground(groupPath(this.#parts.root, group));
   }
 
   #group(group: GroupId): LogGroup {
-    const known = this.#groups.get(group);
-    if (known !== undefined) return known;
-    const summary = new LogSummary();
-    const fresh = new LogGroup(this.#groupDeps, group, {
-      summary,
-      membership: { since: slot(1), membership: this.identity.genesis },
-      isNew: true,
-      fingerprint: new Fingerprint(),
-      held: new Map(),
-      accepted: [],
-      damaged: new Set(),
-      garbageFrom: summary.firstKept,
-    });
-    this.#groups.set(group, fresh);
-    return fresh;
+    return present(this.#groups.get(group), "a group is added before it is used");
+  }
+
+  #directory(group: GroupId): GroupDirectory {
+    return present(this.#parts.directories.get(group), "a group is added before it is used");
   }
 }

@@ -1,11 +1,16 @@
+import { present } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
-import type { Crypto } from "../base/seams.ts";
+import type { Crypto, Fatal } from "../base/seams.ts";
 import { DataDirectoryError, REPLACE_NODE_ADVICE } from "./data-directory-error.ts";
+import { FIRST_STATE } from "./directory-contents.ts";
+import { Fingerprint } from "./fingerprint.ts";
 import { decodeCount, decodeIdentity, decodePeer, encodeCount } from "./identity-record.ts";
 import { checkLmdbFile } from "./lmdb-check.ts";
-import { LmdbEnvironment, type RowOperation, STORAGE_OPTIONS } from "./lmdb-environment.ts";
+import { failStop, LmdbEnvironment, type RowOperation, STORAGE_OPTIONS } from "./lmdb-environment.ts";
 import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";
+import { LogSummary } from "./log-summary.ts";
+import { membershipOperation } from "./membership-record.ts";
 import { makeRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
   FORMAT_KEY,
@@ -15,12 +20,15 @@ import {
   IDENTITY_KEY,
   isKnownFormat,
   LOG_TABLES,
+  membershipKey,
   PEER_KEYS,
   readGroupKey,
   START_COUNT_KEY,
-  STATE_POINTER_KEY,
+  statePointerKey,
 } from "./schema.ts";
+import type { StateMark } from "./snapshot.ts";
 import type { Identity, PeerRecord } from "./storage.ts";
+import { encodeSummary } from "./summary-record.ts";
 
 /** The verified content of `log/`. */
 export interface OpenedLog {
@@ -29,8 +37,8 @@ export interface OpenedLog {
   /** The body of the identity's record. A state directory with the same body belongs to this log. */
   readonly identityBody: Uint8Array;
   readonly peers: Map<NodeId, PeerRecord>;
-  /** N of the `state-N` in use. */
-  readonly stateNumber: number;
+  /** N of the `state-N` that each group uses. */
+  readonly stateNumbers: ReadonlyMap<GroupId, number>;
   readonly groups: Map<GroupId, RecoveredGroup>;
 }
 
@@ -81,12 +89,15 @@ function readLog(environment: LmdbEnvironment, crypto: Crypto, path: string): Om
     checkFormat(path, body(RECORD_TYPE.format, FORMAT_KEY));
     const identityBody = body(RECORD_TYPE.identity, IDENTITY_KEY);
     const startCount = decodeCount(body(RECORD_TYPE.startCount, START_COUNT_KEY));
+    const groups = readGroups(environment, crypto);
+    const stateOf = (group: GroupId): number =>
+      decodeCount(body(RECORD_TYPE.statePointer, statePointerKey(group)));
     return {
       identity: { ...decodeIdentity(identityBody), startCount },
       identityBody,
       peers: readPeers(environment, crypto, path),
-      stateNumber: decodeCount(body(RECORD_TYPE.statePointer, STATE_POINTER_KEY)),
-      groups: readGroups(environment, crypto),
+      stateNumbers: new Map([...groups.keys()].map((group) => [group, stateOf(group)])),
+      groups,
     };
   } catch (error) {
     if (error instanceof DataDirectoryError) throw error;
@@ -137,6 +148,58 @@ function checkFormat(path: string, body: Uint8Array): void {
       `${path} was written with other storage options (${options}): run the version that wrote it`,
     );
   }
+}
+
+/** N of the `state-N` that a group used when the log was opened. */
+export function stateNumberOf(log: OpenedLog, group: GroupId): number {
+  return present(log.stateNumbers.get(group), "every group has a state");
+}
+
+/** The row that makes `state-N` the state of a group. */
+export function pointerOperation(crypto: Crypto, group: GroupId, number: number): RowOperation {
+  return countOperation(crypto, RECORD_TYPE.statePointer, statePointerKey(group), number);
+}
+
+/** The rows of a new group's log, which begins at the mark of its first state. */
+export function newLogOperations(
+  crypto: Crypto,
+  group: GroupId,
+  { watermark, digest, membership }: StateMark,
+): readonly RowOperation[] {
+  const key = groupKey(group);
+  const marks = { firstKept: watermark, learned: watermark, end: watermark, digest };
+  const summary = encodeSummary({
+    summary: Object.assign(new LogSummary(), marks),
+    fingerprint: new Fingerprint(),
+  });
+  return [
+    pointerOperation(crypto, group, FIRST_STATE),
+    { table: "groups", key, value: makeRecord(crypto, RECORD_TYPE.logSummary, key, summary) },
+    membershipOperation(crypto, group, { since: watermark, membership }),
+  ];
+}
+
+/** The removal of all rows of a group's log. */
+export function logRemovalOperations(environment: LmdbEnvironment, group: GroupId): readonly RowOperation[] {
+  const entries = environment.keys("entries", {
+    start: groupKey(group),
+    end: groupKey((group + 1) as GroupId),
+  });
+  return [
+    { table: "meta", key: statePointerKey(group), value: undefined },
+    { table: "meta", key: membershipKey(group), value: undefined },
+    { table: "groups", key: groupKey(group), value: undefined },
+    ...Array.from(entries, (key) => ({ table: "entries", key, value: undefined })),
+  ];
+}
+
+/** Ends the process when the commit fails. It is never tried again, and the environment is not closed, which could hang. */
+export async function commitOrFail(
+  log: OpenedLog,
+  { fatal }: { readonly fatal: Fatal },
+  operations: readonly RowOperation[],
+): Promise<void> {
+  await log.environment.commit(operations).catch((error: unknown) => failStop("log", fatal, error));
 }
 
 /** A row of the log's `meta` table. */

@@ -45,7 +45,6 @@ export class LogGroup implements LogReader {
   #durableFirstKept: Slot;
   #durableLearned: Slot;
   #garbageFrom: Slot;
-  #isNew: boolean;
 
   constructor(deps: LogGroupDeps, group: GroupId, found: RecoveredGroup) {
     this.#deps = deps;
@@ -59,7 +58,7 @@ export class LogGroup implements LogReader {
     this.#durableFirstKept = found.summary.firstKept;
     this.#durableLearned = found.summary.learned;
     this.#garbageFrom = found.garbageFrom;
-    this.#isNew = found.isNew;
+
     this.recovered = recoveredLog(found);
   }
 
@@ -68,7 +67,6 @@ export class LogGroup implements LogReader {
    * `onDurable`.
    */
   plan(writes: readonly Write[], operations: RowOperation[]): void {
-    if (this.#isNew) this.#planFirstMembership(operations);
     for (const write of writes) this.#planWrite(write, operations);
     for (const write of writes) {
       if (write.kind === "entry") this.#summary.assertAccepted(write.entry);
@@ -132,11 +130,6 @@ export class LogGroup implements LogReader {
         this.#planInstall(write.watermark, write.digest);
         return;
     }
-  }
-
-  #planFirstMembership(operations: RowOperation[]): void {
-    this.#isNew = false;
-    operations.push(membershipOperation(this.#deps.crypto, this.#group, this.recovered.membership));
   }
 
   #planEntry(entry: LogEntry, operations: RowOperation[]): void {

@@ -21,8 +21,7 @@ export interface RecoveredGroup {
   readonly summary: LogSummary;
   /** The membership that governs from the learned watermark on. */
   readonly membership: GoverningMembership;
-  /** Whether none of it is on disk yet. */
-  readonly isNew: boolean;
+
   /** The fingerprint in the summary. It covers everything that was written, even if it was lost. */
   readonly fingerprint: Fingerprint;
   /** Sound entries in [learned, end). */
@@ -86,7 +85,7 @@ export function recoverGroup(environment: LmdbEnvironment, crypto: Crypto, group
   if (!actual.equals(fingerprint)) addUnknown(damaged, { summary, held, fingerprint, actual });
   const sound = accepted.filter((entry) => !damaged.has(entry.slot));
   const garbageFrom = findGarbage(environment, group, firstKept);
-  return { summary, membership, isNew: false, fingerprint, held, accepted: sound, damaged, garbageFrom };
+  return { summary, membership, fingerprint, held, accepted: sound, damaged, garbageFrom };
 }
 
 /**

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { GROUPS_MAX } from "../base/limits.ts";
 
 /**
  * This takes address space, not disk. Maps do not grow later, because growing one at run time leaves the old
@@ -22,6 +23,15 @@ export function mapBytes(spaceBytes: number = freeAddressSpace()): number {
   throw new Error(
     `this process may use ${mebibytes} MiB more of address space, which is too little: raise ulimit -v`,
   );
+}
+
+/**
+ * The first size of a map of a group besides home, given the size of home's. There may be hundreds, so they are smaller,
+ * and LMDB grows one that fills up.
+ */
+export function groupMapBytes(homeBytes: number): number {
+  const share = homeBytes === MAP_BYTES_MAX ? 16 : GROUPS_MAX;
+  return Math.floor(homeBytes / share / PAGE_BYTES) * PAGE_BYTES;
 }
 
 /** How much this process may still map. Without /proc: as much as there is on large machines. */

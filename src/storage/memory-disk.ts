@@ -268,18 +268,21 @@ export class MemoryDisk {
   readonly identity: FoundingIdentity;
   startCount = 0;
   readonly peers: Map<NodeId, PeerRecord>;
+  /** The members of the groups besides home. */
+  readonly groups: Map<GroupId, Membership>;
   readonly logs: Map<GroupId, MemoryLog>;
   readonly states: Map<GroupId, MemoryState>;
   readonly snapshots: Map<GroupId, MemorySnapshot>;
   /** Snapshots that are being received. */
   readonly received: Map<GroupId, MemorySnapshot>;
-  /** States that no `install` has named, by number. The next start removes them. */
-  readonly unusedStates: Map<number, MemoryState>;
+  /** States that no `install` has named, by group and number. The next start removes them. */
+  readonly unusedStates: Map<`${GroupId}/${number}`, MemoryState>;
 
   constructor(identity: FoundingIdentity, from?: MemoryDisk) {
     this.identity = identity;
     this.startCount = from?.startCount ?? 0;
     this.peers = new Map(from?.peers);
+    this.groups = new Map(from?.groups);
     this.logs = new Map();
     this.states = new Map();
     this.snapshots = new Map(from?.snapshots);
@@ -291,6 +294,15 @@ export class MemoryDisk {
 
   copy(): MemoryDisk {
     return new MemoryDisk(this.identity, this);
+  }
+
+  genesis(group: GroupId): Membership {
+    return this.groups.get(group) ?? this.identity.genesis;
+  }
+
+  removeGroup(group: GroupId): void {
+    for (const table of [this.groups, this.logs, this.states, this.snapshots, this.received])
+      table.delete(group);
   }
 
   log(group: GroupId): MemoryLog {

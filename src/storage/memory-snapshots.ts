@@ -185,11 +185,11 @@ export class MemorySnapshots implements SnapshotStorage {
       finish: (manifest, done) => {
         const built = build.finish(manifest);
         const apply = (image: MemoryDisk): void => {
-          if (built !== undefined) image.unusedStates.set(number, built);
+          if (built !== undefined) image.unusedStates.set(`${this.#deps.group}/${number}`, built);
         };
         commit(name, apply, () => done(built !== undefined));
       },
-      remove: () => disk.unusedStates.delete(number),
+      remove: () => disk.unusedStates.delete(`${this.#deps.group}/${number}`),
     };
   }
 }

@@ -1,5 +1,5 @@
 import { AssertionError, assert, present } from "../base/assert.ts";
-import { type GroupId, type Slot, slot } from "../base/ids.ts";
+import { GROUP_ZERO, type GroupId, type Slot, slot } from "../base/ids.ts";
 import type { Crypto, Fatal, Random, Timers } from "../base/seams.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log-reader.ts";
 import type { Membership } from "../paxos/membership.ts";
@@ -68,9 +68,7 @@ export class MemoryStorage implements Storage {
     disk.unusedStates.clear();
     for (const group of disk.states.keys()) {
       if (isStateSound(disk, group) || makeState(disk, group, deps.crypto)) continue;
-      if (
-        isAlone(recoverLog(disk.log(group), disk.identity.genesis).membership.membership, disk.identity.node)
-      )
+      if (isAlone(recoverLog(disk.log(group), disk.genesis(group)).membership.membership, disk.identity.node))
         throw unusableState();
       this.#lost.add(group);
     }
@@ -88,8 +86,33 @@ export class MemoryStorage implements Storage {
     return [...this.#disk.peers.values()].sort((left, right) => left.node - right.node);
   }
 
+  get groups(): readonly GroupId[] {
+    return [...this.#disk.groups.keys()];
+  }
+
+  addGroup(group: GroupId, membership: Membership, done: () => void): void {
+    assert(group !== GROUP_ZERO && !this.#disk.groups.has(group), "a group is added once");
+    this.#commit(
+      "groups",
+      newCommit("state", (disk) => disk.groups.set(group, membership), []),
+      done,
+    );
+  }
+
+  removeGroup(group: GroupId, done: () => void): void {
+    assert(group !== GROUP_ZERO, "home is never removed");
+    this.#snapshots.get(group)?.close();
+    for (const name of this.#pending.keys()) if (name.endsWith(` ${group}`)) this.#pending.delete(name);
+    for (const table of [this.#snapshots, this.#states, this.#lost]) table.delete(group);
+    this.#commit(
+      "groups",
+      newCommit("state", (disk) => disk.removeGroup(group), []),
+      done,
+    );
+  }
+
   recoverLog(group: GroupId): RecoveredLog {
-    return recoverLog(this.#disk.log(group), this.identity.genesis);
+    return recoverLog(this.#disk.log(group), this.#disk.genesis(group));
   }
 
   logReader(group: GroupId): LogReader {
@@ -119,7 +142,7 @@ export class MemoryStorage implements Storage {
   }
 
   state(group: GroupId): StateStorage {
-    return this.#lost.has(group) ? new AbsentState(this.identity.genesis) : this.#groupState(group);
+    return this.#lost.has(group) ? new AbsentState(this.#disk.genesis(group)) : this.#groupState(group);
   }
 
   snapshots(group: GroupId): SnapshotStorage {
@@ -172,7 +195,7 @@ export class MemoryStorage implements Storage {
     const state = new MemoryGroupState({
       group,
       state: this.#disk.state(group),
-      genesis: this.identity.genesis,
+      genesis: this.#disk.genesis(group),
       crypto: this.#deps.crypto,
       fatal: this.#deps.fatal ?? failedAssertion,
       writer: () => this.#snapshots.get(group)?.writer,
@@ -298,8 +321,11 @@ function applyLog(disk: MemoryDisk, writes: readonly LogWrite[]): void {
     else disk.log(write.group).apply(write.writes);
   }
   for (const { group, state } of installsOf(writes)) {
-    disk.states.set(group, present(disk.unusedStates.get(state), "I19: what is installed was built"));
-    disk.unusedStates.delete(state);
+    disk.states.set(
+      group,
+      present(disk.unusedStates.get(`${group}/${state}`), "I19: what is installed was built"),
+    );
+    disk.unusedStates.delete(`${group}/${state}`);
   }
 }
 

@@ -4,7 +4,7 @@ import type { Crypto } from "../base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../paxos/log-reader.ts";
 import { checkDataDirectory } from "./directory-contents.ts";
 import { joinEntry } from "./entry-rows.ts";
-import { openLogDirectory } from "./log-directory.ts";
+import { openLogDirectory, stateNumberOf } from "./log-directory.ts";
 import { recoveredLog } from "./log-group.ts";
 import { scanSlots } from "./log-recovery.ts";
 import { entryKey, LOG_DIRECTORY } from "./schema.ts";
@@ -41,7 +41,7 @@ export async function readLogOffline(
   return {
     identity: log.identity,
     recovered: recoveredLog(found),
-    stateNumber: log.stateNumber,
+    stateNumber: stateNumberOf(log, GROUP_ZERO),
     *entries() {
       for (const { slot, read } of scanSlots(log.environment, crypto, GROUP_ZERO, firstKept)) {
         if (read !== undefined && slot < end) yield read.entry;

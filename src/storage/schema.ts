@@ -1,12 +1,12 @@
 import { assert } from "../base/assert.ts";
-import { type GroupId, isSlot, type NodeId, type Slot } from "../base/ids.ts";
+import { GROUP_ZERO, type GroupId, isSlot, type NodeId, type Slot } from "../base/ids.ts";
 import { getSafeInteger, putU32 } from "../base/layout.ts";
 
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
- * Version 13 added public keys of members; records of version 12 are read as they are.
+ * Version 13 added public keys of members, and 14 groups and shards. Older records are read as they are.
  */
-export const FORMAT_VERSION = 13;
+export const FORMAT_VERSION = 14;
 /** The oldest version that this kvd opens. Opening a directory gives it the present version. */
 export const FORMAT_VERSION_OLDEST = 12;
 
@@ -37,7 +37,7 @@ export const SNAPSHOT_TABLES = ["meta", "chunks"] as const;
 export const FORMAT_KEY = textKey("format");
 export const IDENTITY_KEY = textKey("identity");
 export const START_COUNT_KEY = textKey("start-count");
-export const STATE_POINTER_KEY = textKey("state");
+
 const PEER_PREFIX = "peer-";
 const MEMBERSHIP_PREFIX = "membership-";
 
@@ -66,6 +66,9 @@ export function snapshotDirectoryName(number: number): string {
 }
 
 export const SNAPSHOT_DIRECTORY_PATTERN = /^snapshot-([0-9]+)$/;
+/** Holds a directory for each group besides home, named by its number, with that group's states and snapshots. */
+export const GROUPS_DIRECTORY = "groups";
+
 export const LOG_DIRECTORY = "log";
 /** The log's name until `init` is complete. Renaming it is the last step. */
 export const LOG_DIRECTORY_UNFINISHED = "log.new";
@@ -74,6 +77,11 @@ export const SECRETS_FILE = "keys";
 
 export function peerKey(node: NodeId): Uint8Array {
   return textKey(`${PEER_PREFIX}${String(node).padStart(4, "0")}`);
+}
+
+/** The key of the number of the group's `state-N`. */
+export function statePointerKey(group: GroupId): Uint8Array {
+  return textKey(group === GROUP_ZERO ? "state" : `state-${group}`);
 }
 
 export function membershipKey(group: GroupId): Uint8Array {

@@ -14,12 +14,10 @@ import { equalBytes } from "../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import type { RecoveredLog } from "../paxos/log-reader.ts";
-import type { Membership } from "../paxos/membership.ts";
 import { removeInBackground } from "./background-files.ts";
-import { emptyState, type FoundingState } from "./founding-state.ts";
+import type { FoundingState } from "./founding-state.ts";
 import { GroupState, type GroupStateDeps } from "./group-state.ts";
 import { HangGuard } from "./hang-guard.ts";
-import { decodeIdentity } from "./identity-record.ts";
 import { LargeCommits, type OpenCommitThread } from "./large-commits.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, LmdbEnvironment } from "./lmdb-environment.ts";
@@ -49,14 +47,14 @@ export interface StateDirectoryDeps {
   readonly unsafeNoSync?: boolean;
 }
 
-/** The environment `state-N`. */
+/** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
 export class StateDirectory {
   readonly number: number;
+  readonly state: GroupState;
   readonly #environment: LmdbEnvironment;
   readonly #guard: HangGuard;
   readonly #deps: GroupStateDeps;
-  readonly #groups = new Map<GroupId, GroupState>();
-  readonly #genesis: Membership;
+
   readonly #path: string;
 
   private constructor(
@@ -69,7 +67,7 @@ export class StateDirectory {
     this.number = number;
     this.#path = path;
     this.#environment = environment;
-    this.#genesis = decodeIdentity(deps.identity).genesis;
+
     this.#guard = new HangGuard(deps.timers, deps.fatal, "state");
     const condemn = (reason: string) =>
       writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
@@ -82,11 +80,11 @@ export class StateDirectory {
       fatal: deps.fatal,
       condemn,
     };
-    this.#groups.set(GROUP_ZERO, new GroupState(this.#deps, GROUP_ZERO, mark));
+    this.state = new GroupState(this.#deps, GROUP_ZERO, mark);
   }
 
   /**
-   * Opens the state and checks it against the log of group 0. Rejects with an Error that says why it is not
+   * Opens the state and checks it against the log of its group. Rejects with an Error that says why it is not
    * usable.
    */
   static async open(number: number, deps: StateDirectoryDeps, log: RecoveredLog): Promise<StateDirectory> {
@@ -110,14 +108,6 @@ export class StateDirectory {
   /** Takes over the environment of a state that was built here from a snapshot and verified. */
   static adopt(number: number, deps: StateDirectoryDeps, environment: LmdbEnvironment): StateDirectory {
     return new StateDirectory(number, deps, environment, readMark(environment, deps));
-  }
-
-  group(group: GroupId): GroupState {
-    const known = this.#groups.get(group);
-    if (known !== undefined) return known;
-    const fresh = new GroupState(this.#deps, group, emptyState(this.#genesis).mark);
-    this.#groups.set(group, fresh);
-    return fresh;
   }
 
   async close(): Promise<void> {

@@ -2,13 +2,14 @@ import { unreachable } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
 import { encodeEvents } from "../kv/event-layout.ts";
+import { encodeExecuted } from "../kv/executed-layout.ts";
 import type { Row } from "../kv/slot-effects.ts";
 import { encodeExpiry, encodeLease } from "./expiry-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { encodePrincipal } from "./principal-rows.ts";
 import { makeRecord, RECORD_HEADER_BYTES, RECORD_TYPE, type RecordType, sealRecord } from "./record.ts";
 import { eventKey, leaseKey, principalKey, slotKey, userKey } from "./schema.ts";
-import { encodeExecuted, encodeKeyRecord } from "./state-rows.ts";
+import { encodeKeyRecord } from "./state-rows.ts";
 import { encodeTombstone } from "./tombstone-rows.ts";
 
 /** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */
@@ -25,7 +26,7 @@ export function stateOperation(crypto: Crypto, group: GroupId, row: Row): RowOpe
       const key = eventKey(group, row.revision, row.part);
       const value = row.encoded ?? encodeEvents(row.events);
       sealRecord(crypto, RECORD_TYPE.events, key, value);
-      // Revisions only rise, and group 0 is the only group, so this is the last row of the table.
+      // Revisions only rise, and a state directory holds one group, so this is the last row of the table.
       return { table: "events", key, value, isLast: group === GROUP_ZERO };
     }
     case "executed": {

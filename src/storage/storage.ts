@@ -94,6 +94,12 @@ export interface StateStorage extends AppliedState {
 export interface Storage {
   readonly identity: Identity;
   readonly peers: readonly PeerRecord[];
+  /** The groups on this disk besides home. The methods below take only these, and home. */
+  readonly groups: readonly GroupId[];
+  /** Makes an empty log and state. `done` runs in a turn of its own once they are on disk. One at a time. */
+  addGroup(group: GroupId, membership: Membership, done: () => void): void;
+  /** Deletes all of a group. None of its log commits or flushes may be under way, and no `addGroup`. */
+  removeGroup(group: GroupId, done: () => void): void;
   recoverLog(group: GroupId): RecoveredLog;
   logReader(group: GroupId): LogReader;
   /**

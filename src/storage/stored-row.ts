@@ -2,6 +2,7 @@ import { unreachable } from "../base/assert.ts";
 import { LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeEvents } from "../kv/event-layout.ts";
+import { decodeExecuted } from "../kv/executed-layout.ts";
 import type { Row } from "../kv/slot-effects.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
 import { decodePrincipal } from "./principal-rows.ts";
@@ -16,7 +17,7 @@ import {
   readUserKey,
 } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
-import { decodeExecuted, decodeKeyRecord } from "./state-rows.ts";
+import { decodeKeyRecord } from "./state-rows.ts";
 import { decodeTombstone } from "./tombstone-rows.ts";
 
 const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {

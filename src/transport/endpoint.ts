@@ -144,7 +144,7 @@ export class Endpoint implements TransportService {
     return this.#byId.get(id)?.sendMessage(payload, about, urgency) ?? false;
   }
 
-  withdraw(id: LinkId, below: { readonly epoch: number; readonly position: number }): void {
+  withdraw(id: LinkId, below: Withdrawable): void {
     this.#byId.get(id)?.withdraw(below);
   }
 

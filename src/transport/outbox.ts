@@ -44,7 +44,7 @@ export class Outbox {
   readonly #wholeByAge = new Fifo<Outgoing>();
   readonly #fragmented: FragmentSender;
   /** The newest held message for each position. */
-  readonly #byPosition = new Map<number, Outgoing>();
+  readonly #byPosition = new Map<number | string, Outgoing>();
   #wholeBytesMax: number;
   #wholeIdNext = 0;
   #orderNext = 0;
@@ -86,7 +86,7 @@ export class Outbox {
     if (!this.#limits.memory.take(heldBytes)) return false;
     const message = new Outgoing(payload, this.#orderNext++, about, urgency);
     this.#heldBytes += heldBytes;
-    if (about !== undefined) this.#byPosition.set(about.position, message);
+    if (about !== undefined) this.#byPosition.set(positionKey(about), message);
     if (payload.length <= this.#wholeBytesMax) this.#whole.push(message);
     else this.#fragmented.submit(message);
     return true;
@@ -152,9 +152,9 @@ export class Outbox {
    * Detects a repeat of a message that is still held. Callers repeat unanswered messages, and on a slow path
    * the copies would pile up faster than they leave.
    */
-  #isOnItsWay({ epoch, position }: Withdrawable): boolean {
-    const held = this.#byPosition.get(position);
-    return held?.about?.epoch === epoch && !this.#marks.isWithdrawn(held);
+  #isOnItsWay(about: Withdrawable): boolean {
+    const held = this.#byPosition.get(positionKey(about));
+    return held?.about?.epoch === about.epoch && !this.#marks.isWithdrawn(held);
   }
 
   /** The whole message to send next; withdrawn ones in front of it are forgotten. */
@@ -194,8 +194,8 @@ export class Outbox {
 
   #release(message: Outgoing): void {
     const { about } = message;
-    if (about !== undefined && this.#byPosition.get(about.position) === message) {
-      this.#byPosition.delete(about.position);
+    if (about !== undefined && this.#byPosition.get(positionKey(about)) === message) {
+      this.#byPosition.delete(positionKey(about));
     }
     this.#heldBytes -= message.heldBytes;
     this.#limits.memory.giveBack(message.heldBytes);
@@ -213,4 +213,8 @@ export class Outbox {
     });
     this.#fragmented.purge();
   }
+}
+
+function positionKey({ channel = 0, position }: Withdrawable): number | string {
+  return channel === 0 ? position : `${channel}:${position}`;
 }

@@ -11,6 +11,8 @@ export type LinkId = number & { readonly [brand]: "LinkId" };
  * `epoch` and `position` are numbers that only grow.
  */
 export interface Withdrawable {
+  /** Each channel counts by itself; 0 by default. */
+  readonly channel?: number;
   readonly epoch: number;
   readonly position: number;
 }
@@ -128,7 +130,7 @@ export interface TransportService {
   /** The next flush sends this many padded packets of the safe size, to measure loss and round trip. */
   measure(link: LinkId, packets: number): void;
   /** Forgets unsent and unacknowledged messages whose epoch or position is less than that of `below`. */
-  withdraw(link: LinkId, below: { readonly epoch: number; readonly position: number }): void;
+  withdraw(link: LinkId, below: Withdrawable): void;
   receive(datagram: Uint8Array, from: Address, nowMs: number): void;
   /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
   tick(nowMs: number): void;

@@ -3,7 +3,15 @@ import { unreachable } from "../base/assert.ts";
 import { LEASES_PAGE_MAX, PRINCIPALS_MAX } from "../base/limits.ts";
 import type { Reply, Request } from "./client-messages.ts";
 import { eventsBody, historyBody, readEvents, readHistoryReply } from "./event-fields.ts";
-import { countField, malformed, refuseCrowded, sizedField, slotField, textField } from "./fields.ts";
+import {
+  bytesField,
+  countField,
+  malformed,
+  refuseCrowded,
+  sizedField,
+  slotField,
+  textField,
+} from "./fields.ts";
 import { freshnessBody } from "./freshness-fields.ts";
 import { hashBody, hashField } from "./hash-fields.ts";
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
@@ -27,6 +35,7 @@ import { KEY_BYTES } from "./request-fields.ts";
 import { declarationOf, REQUESTS } from "./requests.ts";
 import { RESULT_REPLY, readResultReply } from "./result-fields.ts";
 import { kvd } from "./schema.generated.js";
+import { readRouted, routedPayload } from "./shard-codec.ts";
 import { chunkBody, chunkField, snapshotBody, snapshotField } from "./snapshot-reply-fields.ts";
 import { statusBody, statusField } from "./status-fields.ts";
 
@@ -35,7 +44,7 @@ const REPLY_FIELDS_MAX = 11;
 
 /** The payload of a client's request, in memory of its own. */
 export function encodeRequest(request: Request): Uint8Array {
-  return declarationOf(request).encode(request);
+  return routedPayload(declarationOf(request).encode(request), request);
 }
 
 /**
@@ -43,7 +52,8 @@ export function encodeRequest(request: Request): Uint8Array {
  * the sizes of keys later, so that it can name the limit in its answer.
  */
 export function decodeRequest(payload: Uint8Array): Request | string {
-  return decodeBytes(payload, readRequest);
+  if (payload[0] !== MESSAGE_TYPE.groupRequest) return decodeBytes(payload, readRequest);
+  return decodeBytes(payload, (reader) => readRouted(reader.skip(1), readRequest));
 }
 
 /** Indexed by the type of the request. */
@@ -76,6 +86,7 @@ export function encodeReply(reply: Reply): Uint8Array {
         ...freshnessBody(reply.freshness),
         more,
         items: items.map(itemBody),
+        nextKey: body.nextKey ?? null,
       });
     }
     case "leases": {
@@ -104,6 +115,8 @@ export function encodeReply(reply: Reply): Uint8Array {
         ...head,
         ...statusBody(body.status),
       });
+    case "shards":
+      return encodePayload(MESSAGE_TYPE.shardsReply, kvd.ShardsReply, { ...head, content: body.content });
     case "pong":
       return encodePayload(MESSAGE_TYPE.pongReply, kvd.PongReply, head);
     case "handed-over":
@@ -150,7 +163,17 @@ function readReply(reader: protobuf.Reader): Reply {
     }
     case MESSAGE_TYPE.rangeReply: {
       const body = kvd.RangeReply.decode(reader);
-      return withFreshness(body, { kind: "range", items: body.items.map(itemField), more: body.more });
+      const next = body.nextKey.length === 0 ? {} : { nextKey: body.nextKey };
+      return withFreshness(body, {
+        kind: "range",
+        items: body.items.map(itemField),
+        more: body.more,
+        ...next,
+      });
+    }
+    case MESSAGE_TYPE.shardsReply: {
+      const body = kvd.ShardsReply.decode(reader);
+      return withHead(body, { kind: "shards", content: bytesField(body.content) });
     }
     case MESSAGE_TYPE.statusReply: {
       const body = kvd.StatusReply.decode(reader);

@@ -1,9 +1,11 @@
 import type { Failure } from "../base/errors.ts";
-import type { Ballot, NodeId, Slot } from "../base/ids.ts";
+import type { Ballot, GroupId, NodeId, Slot } from "../base/ids.ts";
 import type { Result } from "../kv/command.ts";
 import type { KeyEvent } from "../kv/event.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { Role } from "../kv/principal.ts";
+import type { CopyCursor } from "../kv/shards/page.ts";
+import type { Scope } from "../kv/shards/shard.ts";
 import type { ValueKind } from "../paxos/value.ts";
 import type { ChangeMembersRequest, MembersView } from "./member-messages.ts";
 
@@ -27,7 +29,28 @@ export interface Freshness {
 }
 
 /** The client chooses `id`, unique for each link, and the reply repeats it. `timeoutMs` is how long it will wait. */
-export type Request =
+export type Request = Question & Routing;
+
+/** The part of the store that a request is for. */
+export interface Routing {
+  /** Absent: home. */
+  readonly group?: GroupId;
+  /** Restricts a range or a watch to these shards. The group answers `moved` unless it has all of them. */
+  readonly scope?: Scope;
+}
+
+/** A read about shards. It is always linearizable. */
+interface ShardsRead {
+  readonly id: number;
+  readonly timeoutMs: number;
+  readonly consistency: Consistency;
+}
+
+type Question =
+  /** Asks home for the map, unless it still has the epoch `known`; 0: in any case. */
+  | (ShardsRead & { readonly kind: "map"; readonly known: number })
+  /** Asks the giver of the move `epoch` for the next page. */
+  | (ShardsRead & { readonly kind: "copy-page"; readonly epoch: number; readonly cursor: CopyCursor })
   | {
       readonly kind: "mutate";
       readonly id: number;
@@ -164,7 +187,7 @@ export interface SnapshotRequest {
 }
 
 /** Asks for the changes of an interval of keys, a page as soon as there are any. */
-export interface WatchRequest {
+export interface WatchRequest extends Routing {
   readonly kind: "watch";
   readonly id: number;
   readonly timeoutMs: number;
@@ -229,7 +252,15 @@ export type ReplyBody =
   | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
   /** Ascending by id. */
   | { readonly kind: "principals"; readonly principals: readonly PrincipalItem[] }
-  | { readonly kind: "range"; readonly items: readonly RangeItem[]; readonly more: boolean }
+  /** `nextKey`: where a range with a scope goes on. Such a page may be empty although there is more. */
+  | {
+      readonly kind: "range";
+      readonly items: readonly RangeItem[];
+      readonly more: boolean;
+      readonly nextKey?: Uint8Array;
+    }
+  /** An encoded `ShardView` or `CopyPage`; empty when there is nothing to tell. */
+  | { readonly kind: "shards"; readonly content: Uint8Array }
   /** In the order in which they were made. The next request names `next` as `from`, and `skip`. */
   | {
       readonly kind: "events";
@@ -312,7 +343,7 @@ export interface LeaderHint {
 export interface Reply {
   readonly id: number;
   readonly body: ReplyBody;
-  /** The replica's applied watermark when it answered: the session's next token. */
+  /** The replica's applied watermark when it answered: the session's next token. 0 from groups besides home. */
   readonly applied: Slot;
   /** The store's revision when it answered. */
   readonly revision: number;
@@ -401,6 +432,25 @@ export interface NodeStatus {
   readonly counters: ReadonlyMap<string, number>;
   /** Absent: an older node, which does not tell. */
   readonly measures?: NodeMeasures;
+  /** The groups at this node, home first. Absent in a cluster that has only home. */
+  readonly groups?: readonly GroupStatus[];
+}
+
+/** One group as one of its members sees it. Asking for it wakes no group. */
+export interface GroupStatus {
+  readonly id: GroupId;
+  /** The leader's name; empty when none is known. A resting group names its last leader. */
+  readonly leader: string;
+  readonly resting: boolean;
+  readonly chosen: number;
+  readonly applied: number;
+  /** With the keys of a move that the group does not serve yet, or any more. */
+  readonly keys: number;
+  readonly stateBytes: number;
+  /** The reads and writes that this member has taken since it started. */
+  readonly requests: number;
+  /** The keys that the group has taken in the move under way. */
+  readonly copiedKeys: number;
 }
 
 /** The first thing that a member says to another; the reply says the same of the answerer. */

@@ -1,12 +1,11 @@
 import type protobuf from "protobufjs/minimal.js";
 import { BATCH_COMMANDS_MAX, RESULT_GRACE_MS } from "../base/limits.ts";
 import type { Batch, Command, Operation, RequestIdentity } from "../kv/command.ts";
+import { CLIENT_BYTES } from "../kv/command.ts";
 import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "./fields.ts";
 import { encodeOperation, readOperation } from "./operation-codec.ts";
 import { decodeBytes, encodeBody } from "./payload.ts";
 import { kvd } from "./schema.generated.js";
-
-const CLIENT_BYTES = 16;
 
 /** Encodes a command as it is sent and stored. A retry must send the same bytes, because their hash identifies it. */
 export function encodeCommand(identity: RequestIdentity, operation: Operation): Uint8Array {

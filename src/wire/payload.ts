@@ -22,6 +22,7 @@ export const MESSAGE_TYPE = {
   "snapshot-offer": 21,
   "chunk-ask": 22,
   chunk: 23,
+  rest: 24,
   mutateRequest: 32,
   getRequest: 33,
   rangeRequest: 34,
@@ -32,6 +33,7 @@ export const MESSAGE_TYPE = {
   watchRequest: 39,
   historyRequest: 40,
   cancelRequest: 41,
+  copyPageRequest: 42,
   measureRequest: 46,
   standRequest: 47,
   principalsRequest: 48,
@@ -39,6 +41,8 @@ export const MESSAGE_TYPE = {
   chunkRequest: 50,
   shortenLogRequest: 51,
   ageRequest: 52,
+  groupRequest: 53,
+  mapRequest: 54,
   recordingRequest: 55,
   membersRequest: 56,
   changeMembersRequest: 57,
@@ -61,6 +65,7 @@ export const MESSAGE_TYPE = {
   chunkReply: 82,
   shorteningReply: 83,
   ageReply: 84,
+  shardsReply: 85,
   membersReply: 88,
   logReply: 90,
   stateHashReply: 91,
@@ -71,13 +76,14 @@ export const MESSAGE_TYPE = {
   refused: 99,
 } as const;
 
-export type PayloadKind = "peer" | "snapshot" | "request" | "reply";
+export type PayloadKind = "peer" | "snapshot" | "rest" | "request" | "reply";
 
 /** Tells by the first byte which codec reads a payload; undefined for an unknown type. */
 export function payloadKind(payload: Uint8Array): PayloadKind | undefined {
   const type = payload[0] ?? 0;
   if (type >= MESSAGE_TYPE.prepare && type <= MESSAGE_TYPE["read-index-reply"]) return "peer";
   if (type >= MESSAGE_TYPE["snapshot-ask"] && type <= MESSAGE_TYPE.chunk) return "snapshot";
+  if (type === MESSAGE_TYPE.rest) return "rest";
   if (type >= MESSAGE_TYPE.mutateRequest && type <= MESSAGE_TYPE.changeKeysRequest) return "request";
   if (type >= MESSAGE_TYPE.resultReply && type <= MESSAGE_TYPE.keysChangedReply) return "reply";
   return undefined;

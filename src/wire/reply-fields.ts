@@ -49,6 +49,8 @@ const ERROR_CODES = Object.keys({
   forbidden: true,
   unavailable: true,
   unsafe: true,
+  cross_shard: true,
+  moved: true,
 } satisfies Record<ErrorCode, true>) as readonly ErrorCode[];
 
 /** The first five fields of every reply. `null` is not written. */

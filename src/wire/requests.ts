@@ -30,6 +30,7 @@ import {
   watchBody,
 } from "./request-fields.ts";
 import { kvd } from "./schema.generated.js";
+import { copyPageBody, readCopyPageRequest, readMapRequest } from "./shard-codec.ts";
 
 type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
 
@@ -89,6 +90,13 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
   leases: made(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),
   status: plain(TYPE.statusRequest, kvd.StatusRequest, readAsked("status"), strangerRefusal),
+  map: plain(TYPE.mapRequest, kvd.MapRequest, readMapRequest, strangerRefusal),
+  "copy-page": made(
+    TYPE.copyPageRequest,
+    [kvd.CopyPageRequest, copyPageBody],
+    readCopyPageRequest,
+    adminRefusal,
+  ),
   ping: plain(TYPE.pingRequest, kvd.PingRequest, readAsked("ping"), allowed),
   cancel: plain(TYPE.cancelRequest, kvd.CancelRequest, readAsked("cancel"), allowed),
   principals: made(

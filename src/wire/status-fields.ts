@@ -13,6 +13,7 @@ import {
 import { leaderHintField, NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { measuresBody, measuresField } from "./measures-fields.ts";
 import type { kvd } from "./schema.generated.js";
+import { groupStatusField } from "./shard-codec.ts";
 
 const ROLES: readonly NodeStatus["role"][] = ["follower", "candidate", "leader"];
 const CLUSTER_ID_BYTES = 32;
@@ -34,6 +35,7 @@ export function statusBody(status: NodeStatus): StatusBody {
     alarms: [...alarms],
     voters: [...voters],
     peers: [...peers],
+    groups: [...(status.groups ?? [])],
     counters: [...counters].map(([name, value]) => ({ name, value })),
     measures: measures === undefined ? null : measuresBody(measures),
   };
@@ -45,6 +47,7 @@ export function statusField(body: kvd.StatusReply): NodeStatus {
     ...identityPart(body),
     ...logPart(body),
     ...healthPart(body),
+    ...(body.groups.length === 0 ? {} : { groups: body.groups.map(groupStatusField) }),
     ...(measures === null || measures === undefined ? {} : { measures: measuresField(measures) }),
   };
 }

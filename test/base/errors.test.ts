@@ -29,6 +29,8 @@ const RETRYABLE: Readonly<Record<ErrorCode, boolean>> = {
   forbidden: false,
   unavailable: true,
   unsafe: false,
+  cross_shard: false,
+  moved: true,
 };
 
 t.test("each code says whether the same request may succeed later", async (t) => {

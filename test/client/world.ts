@@ -1,7 +1,7 @@
 import { present } from "../../src/base/assert.ts";
 import { copyBytes } from "../../src/base/bytes.ts";
 import type { Failure } from "../../src/base/errors.ts";
-import { NOBODY, type NodeId, nodeId, type Slot } from "../../src/base/ids.ts";
+import { GROUP_ZERO, NOBODY, type NodeId, nodeId, type Slot } from "../../src/base/ids.ts";
 import type {
   Address,
   Clock,
@@ -19,6 +19,7 @@ import type { Command } from "../../src/kv/command.ts";
 import { Effort } from "../../src/kv/effort.ts";
 import { EventHistory } from "../../src/kv/event-history.ts";
 import { Machine } from "../../src/kv/machine.ts";
+import { Holdings } from "../../src/kv/shards/holdings.ts";
 import type { Origin } from "../../src/node/replies.ts";
 import { isPast, pastAnswer } from "../../src/node/requests/past-answer.ts";
 import { readAnswer } from "../../src/node/requests/read-answer.ts";
@@ -261,7 +262,12 @@ export class FakeNode {
       },
     };
     return new Watches({
-      state: world,
+      state: {
+        get events() {
+          return world.events;
+        },
+        machine: { holdings: new Holdings(GROUP_ZERO, undefined) },
+      },
       replies: {
         answer: (origin, body) => this.#reply(origin, body),
         refuse: (origin, reason) => this.#reply(origin, { kind: "failure", failure: reason }),
@@ -365,6 +371,9 @@ export class FakeNode {
       case "members":
       case "change-members":
         return refusal("unavailable", "not_applied", "there is nobody else");
+      case "map":
+      case "copy-page":
+        return { kind: "shards", content: new Uint8Array(0) };
       case "stand":
         return { kind: "handed-over", to: this.name };
       case "shorten-log":

@@ -212,10 +212,12 @@ function logContract(t: Test, make: MakeStorage): void {
     }
   });
 
-  t.test("groups do not see each other", async (t) => {
+  t.test("groups do not see each other, and one that is removed leaves nothing", async (t) => {
     const subject = await make(t);
     const first = await subject.open();
     const other = 5 as GroupId;
+    const members = { ...first.identity.genesis, epoch: 2 };
+    await new Promise<void>((resolve) => first.addGroup(other, members, resolve));
     await new Promise<void>((resolve) =>
       first.writeLog(
         [
@@ -231,7 +233,17 @@ function logContract(t: Test, make: MakeStorage): void {
     t.same(slotsOf(second.recoverLog(other).accepted), [2]);
     t.equal(second.recoverLog(other).promised, bal(3));
     t.equal(second.logReader(other).read(slot(1)), undefined);
+    t.same(second.groups, [other]);
+    t.equal(second.recoverLog(other).membership.membership.epoch, 2);
+    t.equal(second.state(other).recovered.membership.epoch, 2);
+    await new Promise<void>((resolve) => second.removeGroup(other, resolve));
     await second.close();
+    const third = await subject.open();
+    t.same(third.groups, []);
+    t.same(slotsOf(third.recoverLog(GROUP_ZERO).accepted), [1]);
+    await new Promise<void>((resolve) => third.addGroup(other, members, resolve));
+    t.equal(third.logReader(other).read(slot(2)), undefined);
+    await third.close();
     await subject.dispose();
   });
 }

@@ -1,11 +1,13 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
+import { GROUP_ZERO } from "../../src/base/ids.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import type { KeyEvent } from "../../src/kv/event.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { Principals } from "../../src/kv/principals.ts";
+import { Holdings } from "../../src/kv/shards/holdings.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { TestState } from "./test-state.ts";
 
@@ -31,6 +33,8 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     state.keys.set(key, [text(key), record]);
   }
   const draft = new Draft(state, {
+    holdings: new Holdings(GROUP_ZERO, undefined),
+    inheritResults: () => false,
     revision,
     keyCount: revision,
     lastLeaseId: 0,

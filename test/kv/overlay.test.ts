@@ -12,7 +12,9 @@ const someKey = fc.oneof(
     .map((key) => Buffer.from(key, "latin1")),
   fc.uint8Array({ maxLength: 2 }),
 );
-const someSlot = fc.array(fc.tuple(someKey, fc.boolean()), { maxLength: 5 });
+// An interval may begin with the empty key, but no record has it.
+const storedKey = someKey.filter(({ length }) => length > 0);
+const someSlot = fc.array(fc.tuple(storedKey, fc.boolean()), { maxLength: 5 });
 const someStep = fc.record({
   rows: someSlot,
   seals: fc.boolean(),

@@ -72,7 +72,12 @@ function drawnOperations(): readonly Operation[] {
   const hot = new HotKeys("app/");
   hot.granted(leaseId);
   const draw = new ChangeDraw(new SeededRandom(1), hot, () => "value");
-  return CHANGE_KINDS.flatMap((kind) => Array.from({ length: 100 }, () => draw.draw(kind).operation));
+  const drawn = CHANGE_KINDS.flatMap((kind) => Array.from({ length: 100 }, () => draw.draw(kind).operation));
+  // The library makes this one by itself, from the delete of a range.
+  return [
+    ...drawn,
+    { kind: "delete-shards", start: text("app/a"), end: text("app/b"), limit: 1, scope: text("") },
+  ];
 }
 
 const OUTSIDE: Readonly<Record<string, Uint8Array>> = {

@@ -35,6 +35,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/storage/lmdb-check.ts",
       "src/storage/lmdb-environment.ts",
       "src/storage/lmdb-trees.ts",
+      "src/storage/group-directory.ts",
       "src/storage/moved-file.ts",
       "src/storage/map-bytes.ts",
       "src/storage/new-state-directory.ts",

@@ -1,12 +1,13 @@
 import fc from "fast-check";
 import type { Conflict, Failure } from "../../src/base/errors.ts";
-import type { Ballot, NodeId, Slot } from "../../src/base/ids.ts";
+import type { Ballot, GroupId, NodeId, Slot } from "../../src/base/ids.ts";
 import type { RequestIdentity, Result } from "../../src/kv/command.ts";
 import type { FieldTypes, StoredType } from "../../src/kv/fields.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import type { StepAnswer } from "../../src/kv/operation-parts.ts";
 import { OPERATIONS } from "../../src/kv/operations/all.ts";
 import { ROLES } from "../../src/kv/principal.ts";
+import { firstCursor } from "../../src/kv/shards/page.ts";
 import type { Value } from "../../src/paxos/value.ts";
 import type {
   Consistency,
@@ -20,6 +21,7 @@ import type {
   SlotItem,
 } from "../../src/wire/client-messages.ts";
 import type { MemberStep } from "../../src/wire/member-messages.ts";
+import { LINEARIZABLE } from "../../src/wire/shard-codec.ts";
 import { membershipOf } from "../paxos/fixtures.ts";
 
 const COUNT_MAX = Number.MAX_SAFE_INTEGER;
@@ -137,6 +139,22 @@ const keyChange: fc.Arbitrary<KeyChange> = fc.oneof(
 );
 
 export const request: fc.Arbitrary<Request> = fc.oneof(
+  shape({
+    kind: fc.constant("map" as const),
+    id: count,
+    timeoutMs: amount,
+    known: count,
+    consistency: fc.constant(LINEARIZABLE),
+  }),
+  shape({
+    kind: fc.constant("copy-page" as const),
+    id: count,
+    timeoutMs: amount,
+    epoch: count,
+    cursor: bytes({ minLength: 1, maxLength: 40 }).map(firstCursor),
+    consistency: fc.constant(LINEARIZABLE),
+    group: fc.integer({ min: 1, max: 9999 }).map((id) => id as GroupId),
+  }),
   shape({
     kind: fc.constant("mutate" as const),
     id: count,

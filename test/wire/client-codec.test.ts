@@ -3,6 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
 import { payloadKind } from "../../src/wire/payload.ts";
+import { REQUESTS } from "../../src/wire/requests.ts";
 import { reply, request } from "./arbitraries.ts";
 import { survivesDamage } from "./hostile-bytes.ts";
 
@@ -17,7 +18,7 @@ t.test("every request comes back as it was sent", async (t) => {
     }),
     { numRuns: 800 },
   );
-  t.equal(seen.size, 23);
+  t.equal(seen.size, Object.keys(REQUESTS).length);
 });
 
 t.test("every reply comes back as it was sent", async (t) => {

@@ -7,6 +7,7 @@ import { modify } from "./modify.ts";
 import { principalCreate, principalRevoke, principalRotate } from "./principal.ts";
 import { put } from "./put.ts";
 import { putAll } from "./put-all.ts";
+import { changeMap, deleteShards, moveStep } from "./shards.ts";
 import { touch } from "./touch.ts";
 import { txn } from "./txn.ts";
 
@@ -27,4 +28,7 @@ export const OPERATIONS = [
   principalRevoke,
   compact,
   configure,
+  changeMap,
+  moveStep,
+  deleteShards,
 ] as const;

@@ -15,7 +15,7 @@ export const touch = operation({
   access: ({ key }) => [keyAccess("write", key)],
   addsExpiries: () => true,
   apply({ key, ttlMs }, draft) {
-    const { expiries, timeMs, revision } = draft;
+    const { expiries, timeMs } = draft;
     const expiry = expiries.of(keyText(key));
     if (expiry?.kind === "lease") {
       const message = `the key lives as long as lease ${expiry.leaseId}: keep that alive, or put the key anew`;
@@ -23,7 +23,7 @@ export const touch = operation({
     }
     const isOver = expiry !== undefined && expiry.expiresMs <= timeMs;
     const touched = !isOver && draft.get(key) !== undefined;
-    if (touched) expiries.set(keyText(key), { kind: "ttl", expiresMs: timeMs + ttlMs });
-    return { kind: "result", result: { kind: "touch", revision, touched } };
+    if (touched) draft.touch(key, timeMs + ttlMs);
+    return { kind: "result", result: { kind: "touch", revision: draft.revision, touched } };
   },
 });

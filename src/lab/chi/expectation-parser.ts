@@ -31,6 +31,8 @@ const ERROR_CODES = Object.keys({
   forbidden: true,
   unavailable: true,
   unsafe: true,
+  cross_shard: true,
+  moved: true,
 } satisfies Record<ErrorCode, true>) as readonly ErrorCode[];
 
 type CheckNode = (word: Word) => string;

@@ -137,6 +137,7 @@ export class Answers implements ClientListener {
       case "keys-changed":
       case "snapshot":
       case "chunk":
+      case "shards":
       case "members":
         return;
       default:

@@ -1,4 +1,4 @@
-import { unreachable } from "../../base/assert.ts";
+import { AssertionError, unreachable } from "../../base/assert.ts";
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { Batch, Operation, OperationOf, Result } from "../../kv/command.ts";
@@ -89,6 +89,10 @@ function resultOf(store: PlainStore, operation: Operation): Result {
     case "principal-revoke":
       setPrincipal(store, operation);
       return { kind: operation.kind, revision: store.revision };
+    case "change-map":
+    case "move-step":
+    case "delete-shards":
+      throw new AssertionError("this model is of a cluster without shards");
     default:
       return unreachable(operation);
   }
@@ -123,6 +127,10 @@ export function keysMaxOf(operation: Operation): number {
       return operation.entries.length;
     case "txn":
       return Math.max(keysOfSteps(operation.steps), keysOfSteps(operation.otherwise));
+    case "change-map":
+    case "move-step":
+    case "delete-shards":
+      throw new AssertionError("this model is of a cluster without shards");
     default:
       return unreachable(operation);
   }

@@ -1,6 +1,7 @@
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Write } from "../../paxos/effects.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log-reader.ts";
+import type { Membership } from "../../paxos/membership.ts";
 import type { SnapshotStorage } from "../../storage/snapshot.ts";
 import type {
   Identity,
@@ -41,6 +42,18 @@ export class ObservedStorage implements Storage {
 
   get peers(): readonly PeerRecord[] {
     return this.#storage.peers;
+  }
+
+  get groups(): readonly GroupId[] {
+    return this.#storage.groups;
+  }
+
+  addGroup(group: GroupId, membership: Membership, done: () => void): void {
+    this.#storage.addGroup(group, membership, done);
+  }
+
+  removeGroup(group: GroupId, done: () => void): void {
+    this.#storage.removeGroup(group, done);
   }
 
   recoverLog(group: GroupId): RecoveredLog {
@@ -104,7 +117,7 @@ export class ObservedStorage implements Storage {
     const written = new Map<Slot, LogEntry>();
     const reader = this.#storage.logReader(GROUP_ZERO);
     for (const part of writes) {
-      if (part.kind !== "group") continue;
+      if (part.kind !== "group" || part.group !== GROUP_ZERO) continue;
       for (const write of part.writes) {
         if (write.kind === "entry") written.set(write.entry.slot, write.entry);
         if (write.kind === "install") this.#reportInstall(write);

@@ -1,7 +1,13 @@
 import { MESSAGE_TYPE, payloadKind } from "../../wire/payload.ts";
 import { decodePeer } from "../../wire/peer-codec.ts";
 
-const PREFIX = { peer: "message:", snapshot: "message:", request: "request:", reply: "reply:" } as const;
+const PREFIX = {
+  peer: "message:",
+  snapshot: "message:",
+  rest: "message:",
+  request: "request:",
+  reply: "reply:",
+} as const;
 
 /** The name of the counter for each type byte of received payloads; undefined for an unknown type. */
 const NAMES: readonly (string | undefined)[] = namesByType();

@@ -124,7 +124,7 @@ export class PlainLink {
   withdraw(below: Withdrawable): void {
     for (const message of this.#outgoing.values()) {
       const { about } = message;
-      if (about === undefined) continue;
+      if (about === undefined || (about.channel ?? 0) !== (below.channel ?? 0)) continue;
       if (about.epoch < below.epoch || about.position < below.position) this.#release(message);
     }
   }

@@ -1,4 +1,4 @@
-import type { NodeOptions } from "../../node/node.ts";
+import type { NodeOptions } from "../../node/node-deps.ts";
 import { CHANGE_KINDS, COMMONNESS } from "../workload/drawn-change.ts";
 import type { Workload } from "../workload/workload.ts";
 import type { DiskPace } from "./member-disk.ts";

@@ -5,6 +5,7 @@ import type { LinkId, TransportService } from "../../transport/service.ts";
 import type { Request } from "../../wire/client-messages.ts";
 import { forbiddenRequest } from "../../wire/request-rights.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
+import { OWN_LINK } from "../replies.ts";
 import type { KnownPrincipals } from "./known-principals.ts";
 import type { Insider } from "./node-keyring.ts";
 
@@ -29,7 +30,7 @@ export class LinkRights {
   /** The rights of the principal or member at the other end. */
   of(link: LinkId): Rights | undefined {
     const { isEncrypted, transport, principals, insider } = this.#deps;
-    if (!isEncrypted) return undefined;
+    if (!isEncrypted || link === OWN_LINK) return undefined;
     const remote = transport.remoteOf(link);
     if (remote?.kind === "principal") {
       if (remote.id === insider?.id) return undefined;

@@ -1,3 +1,5 @@
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Log } from "../log.ts";
 
 /** Alarms that are remembered at once; beyond it all are forgotten. */
@@ -24,8 +26,27 @@ export class Alarms {
     this.#log("warning", "alarm", { text });
   }
 
+  /** The alarms of one group. Those of a group besides home name it. */
+  of(group: GroupId): Pick<Alarms, "raise" | "clear"> {
+    if (group === GROUP_ZERO) return this;
+    const label = labelOf(group);
+    return {
+      raise: (subject, text) => this.raise(label + subject, label + text),
+      clear: (subject) => this.clear(label + subject),
+    };
+  }
+
+  /** Call when a group has left this node. */
+  clearGroup(group: GroupId): void {
+    for (const subject of this.#bySubject.keys()) if (subject.startsWith(labelOf(group))) this.clear(subject);
+  }
+
   /** The problem with this subject is over. */
   clear(subject: string): void {
     this.#bySubject.delete(subject);
   }
+}
+
+function labelOf(group: GroupId): string {
+  return `group ${group}: `;
 }

@@ -1,4 +1,5 @@
-import { formatBallot } from "../../base/ids.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { formatBallot, GROUP_ZERO } from "../../base/ids.ts";
 import type { Notice } from "../../paxos/effects.ts";
 import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";
@@ -8,7 +9,8 @@ import type { Measures } from "./measures.ts";
 
 export interface NoticesDeps {
   readonly log: Log;
-  readonly alarms: Alarms;
+  readonly group: GroupId;
+  readonly alarms: Pick<Alarms, "raise">;
   readonly counters: Counters;
   readonly measures: Measures;
   readonly roster: Roster;
@@ -23,17 +25,19 @@ export class Notices {
   }
 
   add(notice: Notice): void {
-    const { log, alarms, counters, measures } = this.#deps;
-    const event = notice.kind.replaceAll("-", "_");
+    const { group, log, alarms, counters, measures } = this.#deps;
+    const isHome = group === GROUP_ZERO;
+    // Alerts count home's elections, so those of other groups have names of their own.
+    const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
     counters.add(event);
-    if (notice.kind === "following" || notice.kind === "serving") measures.onLeader();
+    if (isHome && (notice.kind === "following" || notice.kind === "serving")) measures.onLeader();
     if (notice.kind === "alarm") return alarms.raise(notice.text, notice.text);
     log(notice.kind === "slow-disk" ? "warning" : "info", event, this.#fieldsOf(notice));
   }
 
   #fieldsOf({ kind: _, ...rest }: Notice): Readonly<Record<string, string | number>> {
-    const { roster } = this.#deps;
-    const fields: Record<string, string | number> = {};
+    const { roster, group } = this.#deps;
+    const fields: Record<string, string | number> = group === GROUP_ZERO ? {} : { group };
     for (const [name, value] of Object.entries(rest)) {
       if (name === "ballot") fields[name] = formatBallot(value);
       else if (name === "leader") fields[name] = roster.nameOf(value);

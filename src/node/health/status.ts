@@ -2,6 +2,7 @@ import { formatBallot } from "../../base/ids.ts";
 import type { LinkStats, TransportService } from "../../transport/service.ts";
 import type { NodeStatus, PeerStatus } from "../../wire/client-messages.ts";
 import type { Group } from "../group.ts";
+import type { Groups } from "../groups/groups.ts";
 import type { Founding } from "../members/founding.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 import type { Roster } from "../members/roster.ts";
@@ -17,7 +18,7 @@ export interface StatusDeps {
   readonly roster: Roster;
   readonly peers: PeerLinks;
   readonly founding: Pick<Founding, "reason">;
-  readonly group: Group;
+  readonly groups: Groups;
   readonly health: Health;
 }
 
@@ -29,9 +30,9 @@ export class Status {
     this.#deps = deps;
   }
 
-  /** One literal, since the lab asks thousands of times a second. */
-  get now(): NodeStatus {
-    const { name, version, node, transport, roster, group, health } = this.#deps;
+  /** With the figures of one group. One literal, since the lab asks thousands of times a second. */
+  of(group: Group): NodeStatus {
+    const { name, version, node, transport, health } = this.#deps;
     const { storage, network, clock } = node;
     const { identity } = storage;
     const { state, time, consensus, replies } = group;
@@ -42,7 +43,7 @@ export class Status {
       version,
       leader: replies.head.leader,
       alarms: health.alarms.texts,
-      voters: roster.voters,
+      voters: group.voters,
       peers: this.#peers(),
       counters: health.counters.withDrops(transport.drops()),
       id: identity.node,
@@ -71,9 +72,10 @@ export class Status {
   }
 
   /** The same with all that is measured. */
-  get measured(): NodeStatus {
-    const { founding, health } = this.#deps;
-    return { ...this.now, measures: health.measures.report(founding.reason === undefined) };
+  measured(group: Group): NodeStatus {
+    const { founding, health, groups } = this.#deps;
+    const status = { ...this.of(group), measures: health.measures.report(founding.reason === undefined) };
+    return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }
 
   #peers(): readonly PeerStatus[] {

@@ -1,8 +1,9 @@
-import type { GroupId, NodeId } from "../../base/ids.ts";
+import type { Ballot, GroupId, NodeId, Slot } from "../../base/ids.ts";
 import type { Broadcast, Envelope, ReplicaView } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { TransportService, Withdrawable } from "../../transport/service.ts";
 import { encodePeer } from "../../wire/peer-codec.ts";
+import { encodeRest } from "../../wire/shard-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../wire/snapshot-codec.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Agreement } from "./agreement.ts";
@@ -44,7 +45,7 @@ export class Mail {
       if (message.kind === "heartbeat" || message.kind === "heartbeat-ack") {
         transport.sendDatagram(link, payload);
       } else {
-        transport.sendMessage(link, payload, subjectOf(message));
+        transport.sendMessage(link, payload, subjectOf(this.#group, message));
       }
     }
   }
@@ -55,7 +56,7 @@ export class Mail {
     for (const { to, message } of envelopes) {
       const link = peers.linkTo(to);
       if (link !== undefined)
-        transport.sendMessage(link, encodePeer(this.#group, message, 0), subjectOf(message));
+        transport.sendMessage(link, encodePeer(this.#group, message, 0), subjectOf(this.#group, message));
     }
   }
 
@@ -66,12 +67,23 @@ export class Mail {
     this.#deps.transport.sendMessage(link, encodeSnapshotMessage(this.#group, message), undefined, urgency);
   }
 
+  /** Tells the other members that the group falls silent, or with BALLOT_ZERO that it wakes. */
+  sendRest(ballot: Ballot, chosen: Slot): void {
+    const { transport, roster, peers } = this.#deps;
+    const payload = encodeRest({ group: this.#group, ballot, chosen });
+    for (const { id } of roster.members) {
+      const link = peers.linkTo(id);
+      if (link !== undefined) transport.sendMessage(link, payload);
+    }
+  }
+
   /** Stops retransmitting what is chosen by now, or of an old ballot: a member that lacks it asks for it. */
   withdraw({ promised, chosen }: Pick<ReplicaView, "promised" | "chosen">): void {
     const { transport, roster, peers } = this.#deps;
     for (const { id } of roster.members) {
       const link = peers.linkTo(id);
-      if (link !== undefined) transport.withdraw(link, { epoch: promised, position: chosen });
+      if (link !== undefined)
+        transport.withdraw(link, { channel: this.#group, epoch: promised, position: chosen });
     }
   }
 }
@@ -80,14 +92,14 @@ export class Mail {
  * By this a message can be withdrawn, and is not sent again while it is still on its way. Of the long pages that others
  * ask for again when they do not come in time, one is on its way at a time, whatever it begins with.
  */
-function subjectOf(message: Message): Withdrawable | undefined {
+function subjectOf(channel: GroupId, message: Message): Withdrawable | undefined {
   switch (message.kind) {
     case "accept":
-      return { epoch: message.ballot, position: message.slot };
+      return { channel, epoch: message.ballot, position: message.slot };
     case "promise":
-      return { epoch: message.ballot, position: Number.POSITIVE_INFINITY };
+      return { channel, epoch: message.ballot, position: Number.POSITIVE_INFINITY };
     case "chosen":
-      return { epoch: Number.POSITIVE_INFINITY, position: Number.POSITIVE_INFINITY };
+      return { channel, epoch: Number.POSITIVE_INFINITY, position: Number.POSITIVE_INFINITY };
     default:
       return undefined;
   }

@@ -1,4 +1,3 @@
-import type { GroupId } from "../../base/ids.ts";
 import { HostNames } from "../../transport/host-names.ts";
 import type { TransportService } from "../../transport/service.ts";
 import { PinnedKeys } from "../access/pinned-keys.ts";
@@ -8,11 +7,8 @@ import type { Consensus } from "../consensus.ts";
 import type { Health } from "../health/health.ts";
 import type { NodeDeps } from "../node-deps.ts";
 import type { ReplyHead } from "../replies.ts";
-import type { State } from "../state/state.ts";
-import { Agreement } from "./agreement.ts";
 import { Founding } from "./founding.ts";
 import { Handshakes } from "./handshakes.ts";
-import { Mail } from "./mail.ts";
 import { PeerDisks } from "./peer-disks.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { ownMember, type Roster } from "./roster.ts";
@@ -23,26 +19,25 @@ export interface MembersDeps {
   readonly health: Health;
   readonly roster: Roster;
   readonly consensus: Consensus;
-  readonly state: State;
+
   readonly time: ClusterClock;
   readonly transport: TransportService;
   readonly commits: CommitQueue;
   readonly head: ReplyHead;
 }
 
-/** All that a node has to do with the other members of a group: links to them, their disks, and messages. */
+/** All that a node has to do with the other members of the cluster: links to them, and their disks. */
 export class Members {
   readonly disks: PeerDisks;
   readonly peers: PeerLinks;
-  readonly agreement: Agreement;
-  readonly mail: Mail;
+
   readonly founding: Founding;
   readonly upkeep: MembershipUpkeep;
   readonly handshakes: Handshakes;
 
-  constructor(group: GroupId, deps: MembersDeps) {
-    const { node, health, roster, consensus, state, time, transport, commits, head } = deps;
-    const { storage, clock, random, keys, log, retire, fence } = node;
+  constructor(deps: MembersDeps) {
+    const { node, health, roster, consensus, time, transport, commits, head } = deps;
+    const { storage, clock, random, keys, log, retire } = node;
     const { alarms, counters } = health;
     const { identity } = storage;
     const nonce = random.bytes(8);
@@ -50,11 +45,10 @@ export class Members {
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
     const disks = new PeerDisks({ identity, roster, nonce, pins, commits, consensus }, storage.peers);
     const peers = new PeerLinks({ identity, roster, disks, transport, names, pins });
-    const agreement = new Agreement({ self: identity.node, roster, hashes: state.hashes, alarms, fence });
+
     this.disks = disks;
     this.peers = peers;
-    this.agreement = agreement;
-    this.mail = new Mail(group, { transport, roster, peers, agreement, time });
+
     this.founding = new Founding({ identity, clock, roster, peers, disks, alarms, retire, consensus });
     this.upkeep = new MembershipUpkeep({ clock, roster, consensus });
     this.handshakes = new Handshakes({

@@ -1,3 +1,5 @@
+import type { Transfer } from "../../kv/shards/holdings.ts";
+
 /** How long changes are kept: until they are older than `ageMs`, or more than `revisions` newer ones exist. */
 export interface HistoryWindow {
   /** In cluster time. */
@@ -48,12 +50,19 @@ export class Compaction {
    * The greatest revision that is to be forgotten now; undefined when it is not time to check, or all up to there is
    * forgotten (`compacted`). `nowMs` is monotonic, `store` the present store.
    */
-  due(nowMs: number, store: StoreTime, compacted: number): number | undefined {
+  due(
+    nowMs: number,
+    store: StoreTime,
+    compacted: number,
+    transfers: readonly Transfer[] = [],
+  ): number | undefined {
     if (nowMs - this.#lookedAtMs < LOOK_MS) return undefined;
     this.#lookedAtMs = nowMs;
     // The last change may never be followed by another slot, in which it would be noted.
     this.note(store);
-    const tooMany = store.revision - this.#window.revisions;
+    let tooMany = store.revision - this.#window.revisions;
+    // Revisions that arriving shards have skipped are no changes.
+    for (const { revision, skipped } of transfers.toReversed()) if (revision > tooMany) tooMany -= skipped;
     const revision = Math.max(tooMany, this.lastBefore(store.timeMs - this.#window.ageMs));
     return revision > compacted ? revision : undefined;
   }

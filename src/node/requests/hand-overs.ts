@@ -1,5 +1,5 @@
 import { failure } from "../../base/errors.ts";
-import { type Ballot, NOBODY } from "../../base/ids.ts";
+import { type Ballot, GROUP_ZERO, NOBODY } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Request } from "../../wire/client-messages.ts";
 import type { Group } from "../group.ts";
@@ -11,7 +11,7 @@ export interface HandOversDeps {
   readonly name: string;
   readonly clock: Pick<Clock, "nowMs">;
   readonly roster: Roster;
-  readonly group: Pick<Group, "consensus" | "step" | "handOver">;
+  readonly group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">;
   readonly replies: Pick<Replies, "answer" | "refuse">;
 }
 
@@ -34,6 +34,10 @@ export class HandOvers {
     this.#deps = deps;
   }
 
+  get isWaiting(): boolean {
+    return this.#waiting.length > 0;
+  }
+
   /** This leader is to hand over, to a certain member or to the best follower. */
   begin(origin: Origin, { to, timeoutMs }: Extract<Request, { kind: "hand-over" }>): void {
     const { name, group, roster, replies } = this.#deps;
@@ -43,8 +47,10 @@ export class HandOvers {
     }
     const target = to === "" ? undefined : roster.idNamed(to);
     if (to !== "" && target === undefined) return this.#refuse(origin, `no member is named ${to}`);
-    if (target !== undefined && !roster.isVoter(target))
-      return this.#refuse(origin, `${to} is a learner: without a vote it cannot lead`);
+    if (target !== undefined && !group.voters.includes(to)) {
+      const why = group.id === GROUP_ZERO ? "is a learner" : `is no member of group ${group.id}`;
+      return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
+    }
     if (to === name) return replies.answer(origin, { kind: "handed-over", to });
     this.#await(origin, timeoutMs, false);
     group.handOver(target);
@@ -52,11 +58,9 @@ export class HandOvers {
 
   /** This node is to lead, when no leader answers. */
   stand(origin: Origin, timeoutMs: number): void {
-    const { name, group, roster, replies } = this.#deps;
+    const { name, group, replies } = this.#deps;
     if (group.consensus.view.serving) return replies.answer(origin, { kind: "handed-over", to: name });
-    const self = roster.idNamed(name);
-    if (self === undefined || !roster.isVoter(self))
-      return this.#refuse(origin, `${name} has no vote: it cannot lead`);
+    if (!group.voters.includes(name)) return this.#refuse(origin, `${name} has no vote: it cannot lead`);
     this.#await(origin, timeoutMs, true);
     group.step({ kind: "stand" });
   }

@@ -1,6 +1,8 @@
 import { unreachable } from "../../base/assert.ts";
 import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
 import type { Clock } from "../../base/seams.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import { strandedGroup } from "../../kv/shards/placement.ts";
 import type { ChangeRefusal } from "../../paxos/change-refusal.ts";
 import type { Membership } from "../../paxos/membership.ts";
 import type { Identity } from "../../storage/storage.ts";
@@ -23,6 +25,7 @@ export interface MemberChangesDeps {
   readonly identity: Pick<Identity, "clusterId" | "genesis" | "node">;
   readonly clock: Clock;
   readonly roster: Roster;
+  readonly groups: { readonly map: ShardMap };
   readonly group: Pick<Group, "step" | "handOver"> & {
     readonly consensus: Pick<Consensus, "changeRefusal"> & {
       readonly view: Pick<Consensus["view"], "role" | "serving">;
@@ -107,7 +110,16 @@ export class MemberChanges {
     if (epoch !== 0 && current.epoch !== epoch) return asBody(changedSince(epoch, current.epoch), false);
     const next = nextMembership(current, step);
     if ("code" in next) return asBody(next, false);
-    return this.#begin(waiting, next, nowMs);
+    const stranded =
+      step.kind === "remove"
+        ? strandedGroup(
+            this.#deps.groups.map,
+            next.members.map(({ id }) => id),
+          )
+        : undefined;
+    if (stranded === undefined) return this.#begin(waiting, next, nowMs);
+    const message = `group ${stranded.id} has no majority without ${step.name}: wait until kvadm shard ls shows no move, or give it other members with kvadm group members`;
+    return asBody(failure("unsafe", "not_applied", message), isBegun);
   }
 
   /** Whether the present membership is the result of the request, and not an obstacle to it. */

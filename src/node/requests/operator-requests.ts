@@ -1,13 +1,13 @@
 import { failure } from "../../base/errors.ts";
-import { type Slot, slot } from "../../base/ids.ts";
+import { GROUP_ZERO, type Slot, slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { LogReader } from "../../paxos/log-reader.ts";
-import type { Identity } from "../../storage/storage.ts";
+import type { Identity, Storage } from "../../storage/storage.ts";
 import type { TransportService } from "../../transport/service.ts";
 import type { KeyChange, Request } from "../../wire/client-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import type { NodeKeyring } from "../access/node-keyring.ts";
 import type { Group } from "../group.ts";
+import type { Groups } from "../groups/groups.ts";
 import type { Status } from "../health/status.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 import type { Roster } from "../members/roster.ts";
@@ -28,6 +28,8 @@ type DataKind =
   | "history"
   | "leases"
   | "watch"
+  | "map"
+  | "copy-page"
   | "cancel"
   | "ping";
 
@@ -44,8 +46,8 @@ export interface OperatorRequestsDeps {
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly rights: LinkRights;
   readonly group: Group;
-  /** The group's log on disk. */
-  readonly entries: LogReader;
+  readonly groups: Pick<Groups, "map">;
+  readonly storage: Pick<Storage, "logReader">;
   readonly status: Pick<Status, "measured">;
   /** Absent, the node's links are plain. */
   readonly keyring: NodeKeyring | undefined;
@@ -59,19 +61,30 @@ export class OperatorRequests {
   readonly #memberChanges: MemberChanges;
 
   constructor(deps: OperatorRequestsDeps) {
-    const { identity, name, clock, roster, group, rights, keyring } = deps;
+    const { identity, name, clock, roster, group, groups, rights, keyring } = deps;
     const { replies } = group;
     this.#deps = deps;
     this.#handOvers = new HandOvers({ name, clock, roster, group, replies });
-    this.#memberChanges = new MemberChanges({ identity, clock, roster, group, replies, rights, keyring });
+    this.#memberChanges = new MemberChanges({
+      identity,
+      clock,
+      roster,
+      groups,
+      group,
+      replies,
+      rights,
+      keyring,
+    });
   }
 
   begin(origin: Origin, request: OperatorRequest): void {
-    const { group, status, entries } = this.#deps;
+    const { group, status, storage } = this.#deps;
     const { writes, consensus, replies } = group;
+    if (group.id !== GROUP_ZERO && (request.kind === "members" || request.kind === "change-members"))
+      return this.#refuse(origin, "only home changes its members; see kvadm group members");
     switch (request.kind) {
       case "status":
-        return replies.answer(origin, { kind: "status", status: status.measured });
+        return replies.answer(origin, { kind: "status", status: status.measured(group) });
       case "members":
         return this.#memberChanges.tell(origin);
       case "change-members":
@@ -87,7 +100,10 @@ export class OperatorRequests {
       case "age":
         return replies.answer(origin, { kind: "age", last: writes.lastRevisionAt(request.ageMs) });
       case "log":
-        return replies.answer(origin, { kind: "log", ...logPage(entries, consensus.view, request) });
+        return replies.answer(origin, {
+          kind: "log",
+          ...logPage(storage.logReader(group.id), consensus.view, request),
+        });
       case "refetch":
         if (group.snapshots.refetch()) return replies.answer(origin, { kind: "pong" });
         return this.#refuse(origin, "this node is not fenced");
@@ -101,6 +117,11 @@ export class OperatorRequests {
       case "chunk":
         return this.#serveSnapshot(origin, request);
     }
+  }
+
+  /** Whether an operator waits for another leader. */
+  get isWaiting(): boolean {
+    return this.#handOvers.isWaiting;
   }
 
   /** Answers the requests whose change is made, or whose time is up. */

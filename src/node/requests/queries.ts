@@ -1,6 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
+import { type Holdings, movedAway } from "../../kv/shards/holdings.ts";
 import type { LinkId } from "../../transport/service.ts";
 import type { Request, WatchRequest } from "../../wire/client-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
@@ -11,6 +12,7 @@ import type { State } from "../state/state.ts";
 import { PastReads } from "./past-reads.ts";
 import { invalidReadReason } from "./read-answer.ts";
 import { Reads } from "./reads.ts";
+import { readRefusal, watchEnd } from "./shard-reads.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 import { Watches } from "./watches.ts";
 
@@ -31,6 +33,8 @@ export class Queries {
   readonly #watches: Watches;
   /** The count of changes of the principals when rights were checked last. */
   #principalChanges = 0;
+  /** The shards of the group when the waiting requests were checked last. */
+  #held: Holdings["held"] | undefined;
 
   constructor(deps: QueriesDeps) {
     const { clock, consensus, state, time, replies } = deps;
@@ -43,6 +47,10 @@ export class Queries {
   /** Everything that was acknowledged longer ago, at any node, is in the state here, ms; undefined: not known. */
   get ageMs(): number | undefined {
     return this.#reads.ageMs;
+  }
+
+  get isWaiting(): boolean {
+    return this.#reads.isWaiting || this.#watches.count + this.#pastReads.count > 0;
   }
 
   read(origin: Origin, request: ReadRequest): void {
@@ -82,14 +90,17 @@ export class Queries {
 
   /** A slot was applied, which may have taken the right to an answer from a request that waits. */
   onApplied(): void {
-    if (this.#deps.state.machine.principals.changes !== this.#principalChanges) this.#refuseForbidden();
+    const { principals, holdings } = this.#deps.state.machine;
+    if (principals.changes !== this.#principalChanges) this.refuseForbidden();
+    if (holdings.held !== this.#held) this.#refuseMoved(holdings);
   }
 
   /** A state from a snapshot has taken the place of the one that was read until now. */
   onInstalled(): void {
     this.#watches.fallBehind();
     this.#pastReads.refuseAll();
-    this.#refuseForbidden();
+    this.refuseForbidden();
+    this.#refuseMoved(this.#deps.state.machine.holdings);
   }
 
   /** At the end of a turn: answers what can be answered; true when there is more to do. */
@@ -108,11 +119,29 @@ export class Queries {
     this.#pastReads.expire(nowMs);
   }
 
-  #refuseForbidden(): void {
+  refuseAll(reason: Failure): void {
+    this.#refuseWhere(() => reason);
+  }
+
+  /** Refuses the waiting requests whose principal has lost the right to them. */
+  refuseForbidden(): void {
     const { state, rights } = this.#deps;
     this.#principalChanges = state.machine.principals.changes;
-    const refusal = (asked: { readonly origin: Origin; readonly request: Request }): Failure | undefined =>
-      rights.refusal(asked.origin.link, asked.request);
+    this.#refuseWhere(({ origin, request }) => rights.refusal(origin.link, request));
+  }
+
+  #refuseMoved(holdings: Holdings): void {
+    this.#held = holdings.held;
+    this.#pastReads.refuseWhere(({ request }) => readRefusal(holdings, request));
+    // The client asks again from where it stood, and is then told the changes up to the release.
+    this.#watches.refuseWhere(({ request, until }) =>
+      watchEnd(holdings, request) === until ? undefined : movedAway(holdings),
+    );
+  }
+
+  #refuseWhere(
+    refusal: (asked: { readonly origin: Origin; readonly request: Request }) => Failure | undefined,
+  ): void {
     this.#reads.refuseWhere(refusal);
     this.#pastReads.refuseWhere(refusal);
     this.#watches.refuseWhere(refusal);

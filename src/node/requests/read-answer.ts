@@ -1,20 +1,27 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
+import { encodeShape } from "../../base/shape.ts";
 import { invalidIntervalReason, invalidKeyReason, invalidRangeReason } from "../../kv/invalid-key-reason.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Machine } from "../../kv/machine.ts";
 import { readRange } from "../../kv/read-range.ts";
 import { leaseOwner, mayRead } from "../../kv/rights.ts";
-import type { Expiry, StateReader } from "../../kv/state.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import { COPY_PAGE } from "../../kv/shards/page.ts";
+import type { Giver } from "../../kv/shards/page-maker.ts";
+import { PageMaker } from "../../kv/shards/page-maker.ts";
+import type { AppliedState, Expiry } from "../../kv/state.ts";
 import type { LeaseItem, PrincipalItem, ReplyBody } from "../../wire/client-messages.ts";
+import { SHARD_VIEW } from "../../wire/shard-codec.ts";
 import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
 
 /** The present state, from which reads are answered. */
 export interface ReadSource {
-  readonly state: StateReader;
+  readonly state: AppliedState;
   /** The store's revision. */
   readonly revision: number;
-  readonly machine: Pick<Machine, "expiries" | "principals" | "timeMs">;
+  readonly machine: Giver["machine"] & Pick<Machine, "principals">;
   /** Cluster time now, as well as the node can tell: remaining times count from here. */
   readonly nowMs: number;
 }
@@ -33,6 +40,8 @@ export function invalidReadReason(request: ReadRequest): Failure | undefined {
       return invalidRangeReason(request);
     case "leases":
     case "principals":
+    case "map":
+    case "copy-page":
       return undefined;
   }
 }
@@ -48,6 +57,15 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
       return leasesAnswer(request, source);
     case "principals":
       return principalsAnswer(source);
+    case "map":
+      return { kind: "shards", content: mapContent(request, source.machine.holdings.map) };
+    case "copy-page": {
+      const page = new PageMaker({ reader: source.state, machine: source.machine }).make(
+        request.epoch,
+        request.cursor,
+      );
+      return { kind: "shards", content: page === undefined ? EMPTY_BYTES : encodeShape(COPY_PAGE, page) };
+    }
     case "watch":
       return { kind: "events", events: [], next: source.revision + 1, skip: 0 };
   }
@@ -61,9 +79,20 @@ function recordAnswer(key: Uint8Array, source: ReadSource): ReplyBody {
 function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: ReadSource): ReplyBody {
   const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
   const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
-  const { items, more } = readRange(source.state, { ...request, limit, bytesMax });
-  if (source.machine.expiries.size === 0) return { kind: "range", items, more };
-  return { kind: "range", items: items.map((item) => ({ ...item, ...lifetimeOf(item.key, source) })), more };
+  const { items, more, nextKey } = readRange(source.state, { ...request, limit, bytesMax });
+  const timed =
+    source.machine.expiries.size === 0
+      ? items
+      : items.map((item) => ({ ...item, ...lifetimeOf(item.key, source) }));
+  return { kind: "range", items: timed, more, ...(nextKey && { nextKey }) };
+}
+
+function mapContent({ known, members }: Extract<ReadRequest, { kind: "map" }>, map: ShardMap): Uint8Array {
+  if (known > 0 && known === map.epoch) return EMPTY_BYTES;
+  return encodeShape(SHARD_VIEW, {
+    map,
+    nodes: members.map(({ id, name, address }) => ({ id, name, ...address })),
+  });
 }
 
 function lifetimeOf(key: Uint8Array, source: ReadSource): { readonly timeLeftMs?: number } {

@@ -1,5 +1,6 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Freshness } from "../../wire/client-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
@@ -8,6 +9,7 @@ import type { State } from "../state/state.ts";
 import { isPast, pastAnswer } from "./past-answer.ts";
 import type { PastReads } from "./past-reads.ts";
 import { invalidReadReason, readAnswer } from "./read-answer.ts";
+import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
 import { type Floor, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
@@ -44,7 +46,9 @@ export class Reads {
     if (invalid !== undefined) return replies.refuse(origin, invalid);
     const read = { origin, request, deadlineMs: clock.nowMs() + request.timeoutMs };
     const { consistency } = request;
-    if (consistency.level === "linearizable") return this.#waiting.arrive(read);
+    // A session's token is a slot of home, and says nothing in other groups.
+    const needsIndex = consistency.level === "sequential" && state.machine.holdings.group !== GROUP_ZERO;
+    if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
     const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);
     this.#await({ applied, revision: consistency.minRevision ?? 0, isConfirmed: false }, read);
   }
@@ -53,6 +57,10 @@ export class Reads {
   get ageMs(): number | undefined {
     this.#staleness.onApplied(this.#deps.state.applied);
     return this.#staleness.ageMs(this.#deps.clock.nowMs());
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting.count > 0;
   }
 
   /** The id under which to ask for an index now; undefined when no read needs one. */
@@ -108,6 +116,10 @@ export class Reads {
 
   #await(floor: Floor, read: WaitingRead): void {
     const { applied, machine } = this.#deps.state;
+    // A revision from the next owner may never be reached here.
+    const refusal =
+      floor.revision > machine.revision ? readRefusal(machine.holdings, read.request) : undefined;
+    if (refusal !== undefined) return this.#deps.replies.refuse(read.origin, refusal);
     if (floor.applied > applied || floor.revision > machine.revision)
       return this.#waiting.waitFor(floor, [read]);
     this.#staleness.onApplied(applied);
@@ -130,8 +142,13 @@ export class Reads {
   #tell({ origin, request, deadlineMs }: WaitingRead, freshness: Freshness): void {
     const { state, time, replies, pastReads } = this.#deps;
     const { reader, events, machine } = state;
+    const refusal = readRefusal(machine.holdings, request);
+    if (refusal !== undefined) return replies.refuse(origin, refusal);
     if (isPast(request)) {
-      const past = pastAnswer(request, { state: reader, events });
+      const past = pastAnswer(request, {
+        state: reader,
+        events: changesSinceArrival(machine.holdings, request, events),
+      });
       return pastReads.add({ origin, request, deadlineMs, freshness, past });
     }
     const source = { state: reader, revision: machine.revision, machine, nowMs: time.timeMs };

@@ -1,17 +1,29 @@
+import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
 import { narrowed, type Rights } from "../../kv/rights.ts";
+import { movedAway } from "../../kv/shards/holdings.ts";
+import { groupOf } from "../../kv/shards/map.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
-import type { Request } from "../../wire/client-messages.ts";
+import type { Request, Routing } from "../../wire/client-messages.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
+import type { Group } from "../group.ts";
+import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
 import type { Counters } from "../health/counters.ts";
 import type { Origin } from "../replies.ts";
+import { OWN_LINK } from "../replies.ts";
+import type { AnswerObserver } from "../trace/node-recorder.ts";
 import { type EncodedCommand, encodedCommand } from "./encoded-command.ts";
 import { Forwards, type MutateRequest } from "./forwards.ts";
 import { OperatorRequests, type OperatorRequestsDeps } from "./operator-requests.ts";
+import type { Relay } from "./relay.ts";
 
-export interface RouterDeps extends OperatorRequestsDeps {
+export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
+  readonly groups: Pick<Groups, "home" | "map" | "isCurrent" | "wake">;
+  readonly relay: Pick<Relay, "replies" | "send" | "onReply" | "tick">;
   readonly transport: Pick<TransportService, "sendMessage" | "measure">;
   readonly counters: Pick<Counters, "add" | "addRequest">;
 }
@@ -23,18 +35,18 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 export class Router {
   readonly #deps: RouterDeps;
   readonly #forwards: Forwards;
-  readonly #operator: OperatorRequests;
+  /** For each group that an operator has asked about. */
+  readonly #operators = new Map<GroupId, OperatorRequests>();
 
   constructor(deps: RouterDeps) {
-    const { clock, transport, peers, group } = deps;
-    const { consensus, replies } = group;
+    const { clock, transport, peers, groups } = deps;
+    const { consensus, replies } = groups.home;
     this.#deps = deps;
     this.#forwards = new Forwards({ clock, transport, peers, consensus, replies });
-    this.#operator = new OperatorRequests(deps);
   }
 
   onRequest(link: LinkId, payload: Uint8Array): void {
-    const { counters, rights: linkRights, group } = this.#deps;
+    const { counters, rights: linkRights } = this.#deps;
     const request = decodeRequest(payload);
     if (typeof request === "string") return counters.add("request_malformed");
     counters.addRequest(request.kind);
@@ -42,34 +54,54 @@ export class Router {
     const rights = linkRights.of(link);
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden === undefined) this.#route(origin, request, rights);
-    else group.replies.refuse(origin, forbidden);
+    else this.#refuse(origin, request, forbidden);
+  }
+
+  /** Makes a request of this node itself, which has all rights. */
+  ask(request: Request, onAnswer: AnswerObserver): void {
+    this.#route({ link: OWN_LINK, id: request.id, onAnswer }, request, undefined);
   }
 
   /** The leader has answered what was forwarded to it. */
   onReply(link: LinkId, payload: Uint8Array): void {
     const reply = decodeReply(payload);
-    if (typeof reply === "string") this.#deps.counters.add("reply_malformed");
-    else this.#forwards.onReply(link, reply);
+    if (typeof reply === "string") return this.#deps.counters.add("reply_malformed");
+    this.#forwards.onReply(link, reply);
+    this.#deps.relay.onReply(link, reply);
   }
 
   /** Settles the requests that wait for other nodes, and refuses those whose time is up. */
   tick(): void {
+    const { relay, clock } = this.#deps;
     this.#forwards.tick();
-    this.#operator.tick();
+    relay.tick(clock.nowMs());
+    for (const [id, operator] of this.#operators) {
+      operator.tick();
+      if (id !== GROUP_ZERO && !operator.isWaiting) this.#operators.delete(id);
+    }
   }
 
   #route(origin: Origin, request: Request, rights: Rights | undefined): void {
-    const { group } = this.#deps;
+    const { groups, roster } = this.#deps;
+    const { group: id = GROUP_ZERO } = request;
+    if (id !== GROUP_ZERO && !groups.isCurrent) return this.#refuse(origin, request, HOME_IS_AWAY);
+    const group = groups.wake(id);
+    if (group === undefined) return this.#relay(origin, request, rights);
     switch (request.kind) {
       case "mutate":
-        return this.#write(origin, request, rights);
+        return this.#write(group, origin, request, rights);
       case "get":
       case "range":
-      case "principals":
       case "history":
+        group.requests++;
+        return group.queries.read(origin, request);
+      case "principals":
+      case "copy-page":
         return group.queries.read(origin, request);
       case "leases":
         return group.queries.read(origin, { ...request, rights });
+      case "map":
+        return group.queries.read(origin, { ...request, members: roster.members });
       case "watch":
         return group.queries.watch(origin, request);
       case "cancel":
@@ -77,15 +109,16 @@ export class Router {
       case "ping":
         return group.replies.answer(origin, { kind: "pong" });
       default:
-        return this.#operator.begin(origin, request);
+        return this.#operatorOf(group).begin(origin, request);
     }
   }
 
   /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */
-  #write(origin: Origin, request: MutateRequest, linkRights: Rights | undefined): void {
-    const { rights: known, group } = this.#deps;
+  #write(group: Group, origin: Origin, request: MutateRequest, linkRights: Rights | undefined): void {
+    const { rights: known, relay } = this.#deps;
     const { forwarded, principal } = request;
-    const isLeading = group.consensus.view.role === "leader";
+    const { role, leader } = group.consensus.view;
+    const isLeading = role === "leader";
     if (forwarded && !known.isMember(origin.link)) {
       const message = "only members forward requests, and this node knows of none here";
       return group.replies.refuse(origin, failure("unavailable", "not_applied", message));
@@ -95,32 +128,56 @@ export class Router {
       return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
     const rights = forwarded && principal !== undefined ? known.named(principal) : linkRights;
-    // Without limits to its rights a command need not be decoded here.
-    if (rights === undefined && !isLeading) return this.#forwards.send(origin, request, undefined);
-    const permitted = this.#permitted(origin, request, rights);
-    if (permitted === undefined) return;
-    if (isLeading) group.writes.admit(origin, permitted);
-    else this.#forwards.send(origin, request, rights?.id);
+    if (isLeading) {
+      const permitted = this.#permitted(origin, request, rights);
+      if (origin.link !== OWN_LINK) group.requests++;
+      if (permitted !== undefined) group.writes.admit(origin, permitted);
+    } else if (this.#mayPass(origin, request, rights)) {
+      if (group.id === GROUP_ZERO) this.#forwards.send(origin, request, rights?.id);
+      else relay.send(origin, { ...request, forwarded: true }, leader);
+    }
+  }
+
+  /** The request is for a group that is not at this node. */
+  #relay(origin: Origin, request: Request, rights: Rights | undefined): void {
+    const { groups, relay } = this.#deps;
+    const { group = GROUP_ZERO } = request;
+    if (request.kind === "cancel") return;
+    if (groupOf(groups.map, group) === undefined) return this.#refuse(origin, request, movedAway({ group }));
+    if (request.kind !== "mutate" || this.#mayPass(origin, request, rights)) relay.send(origin, request);
+  }
+
+  /** Without limits to its rights, a command that goes on to another node need not be decoded here. */
+  #mayPass(origin: Origin, request: MutateRequest, rights: Rights | undefined): boolean {
+    return rights === undefined || this.#permitted(origin, request, rights) !== undefined;
+  }
+
+  #operatorOf(group: Group): OperatorRequests {
+    const operator = this.#operators.get(group.id) ?? new OperatorRequests({ ...this.#deps, group });
+    this.#operators.set(group.id, operator);
+    return operator;
+  }
+
+  /** A client would take home's leader in the answer for that of another group. */
+  #refuse(origin: Origin, { group = GROUP_ZERO }: Routing, reason: Failure): void {
+    const { groups, relay } = this.#deps;
+    (group === GROUP_ZERO ? groups.home : relay).replies.refuse(origin, reason);
   }
 
   /** The command, restricted to what these rights allow; undefined when it was refused. */
-  #permitted(
-    origin: Origin,
-    { command: bytes }: MutateRequest,
-    rights: Rights | undefined,
-  ): EncodedCommand | undefined {
-    const { replies } = this.#deps.group;
+  #permitted(origin: Origin, request: MutateRequest, rights: Rights | undefined): EncodedCommand | undefined {
+    const bytes = request.command;
     const command = decodeCommand(bytes);
     if (typeof command === "string") {
       const message = `the command is malformed: ${command}`;
-      replies.refuse(origin, failure("bad_request", "not_applied", message));
+      this.#refuse(origin, request, failure("bad_request", "not_applied", message));
       return undefined;
     }
     if (rights === undefined) return { bytes, command };
     const { identity, operation } = command;
     const forbidden = forbiddenChange(rights, operation);
     if (forbidden !== undefined) {
-      replies.refuse(origin, forbidden);
+      this.#refuse(origin, request, forbidden);
       return undefined;
     }
     const allowed = narrowed(rights, operation);
@@ -132,8 +189,8 @@ export class Router {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id };
-    const { clock, recorder, group } = this.#deps;
-    const onAnswer = recorder?.onRequest(group.consensus.group, link, request);
+    const { clock, recorder } = this.#deps;
+    const onAnswer = recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
     return { link, id, timed: { kind, sinceMs: clock.nowMs() }, onAnswer };
   }
 }

@@ -1,11 +1,13 @@
 import type { Slot } from "../../base/ids.ts";
 import { SerialMap } from "../../base/serial-map.ts";
 import type { Rights } from "../../kv/rights.ts";
+import type { Member } from "../../paxos/membership.ts";
 import type { Request } from "../../wire/client-messages.ts";
 import type { Origin } from "../replies.ts";
 
 export type ReadRequest =
-  | Extract<Request, { kind: "get" | "range" | "principals" | "watch" | "history" }>
+  | Extract<Request, { kind: "get" | "range" | "principals" | "watch" | "history" | "copy-page" }>
+  | (Extract<Request, { kind: "map" }> & { readonly members: readonly Member[] })
   | LeasesRead;
 
 /** Only the leases that these rights allow are shown; undefined: all. */
@@ -50,6 +52,10 @@ export class WaitingReads {
   readonly #applying: { readonly floor: Floor; readonly reads: readonly WaitingRead[] }[] = [];
   #nextId = 1;
   #count = 0;
+
+  get count(): number {
+    return this.#count;
+  }
 
   get isFull(): boolean {
     return this.#count >= WAITING_READS_MAX;

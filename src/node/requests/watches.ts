@@ -5,12 +5,15 @@ import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../..
 import type { KeyEvent } from "../../kv/event.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
+import type { Machine } from "../../kv/machine.ts";
+import { isInScope } from "../../kv/shards/shard.ts";
 import type { LinkId } from "../../transport/service.ts";
 import type { WatchRequest } from "../../wire/client-messages.ts";
 import type { Consensus } from "../consensus.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
 import { IntervalIndex, type TextInterval } from "./interval-index.ts";
+import { watchEnd } from "./shard-reads.ts";
 import { WatchPage } from "./watch-page.ts";
 
 /** Watches that wait; beyond it the node refuses with `overloaded`. Each takes about a kilobyte. */
@@ -23,7 +26,7 @@ const EVENTS_PER_WATCH_MAX = 500;
 const PREVIOUS_COST = 4;
 
 export interface WatchesDeps {
-  readonly state: Pick<State, "events">;
+  readonly state: Pick<State, "events"> & { readonly machine: Pick<Machine, "holdings"> };
   readonly replies: Pick<Replies, "answer" | "refuse">;
   readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
 }
@@ -33,6 +36,8 @@ interface Watch {
   readonly request: WatchRequest;
   readonly interval: TextInterval;
   readonly page: WatchPage;
+  /** The revision at which some of its shards have left this group; else infinity. */
+  readonly until: number;
   readonly deadlineMs: number;
 }
 
@@ -68,7 +73,9 @@ export class Watches {
   add(origin: Origin, request: WatchRequest, nowMs: number): Failure | undefined {
     if (this.count >= WATCHES_MAX)
       return failure("overloaded", "not_applied", "too many watches wait at this node; try another node");
-    const { events } = this.#deps.state;
+    const { events, machine } = this.#deps.state;
+    const until = watchEnd(machine.holdings, request);
+    if (typeof until !== "number") return until;
     if (request.from <= events.compacted) return compacted(request.from, events.compacted + 1);
     const { start, end } = request;
     const bounds = {
@@ -79,7 +86,7 @@ export class Watches {
     const interval = { start: keyText(start), end: end === undefined ? undefined : keyText(end) };
     // A request with the id of a watch that waits replaces it.
     this.cancel(origin);
-    const watch = { origin, request, interval, page: new WatchPage(request, bounds), deadlineMs };
+    const watch = { origin, request, interval, page: new WatchPage(request, bounds), until, deadlineMs };
     this.#behind.add(watch);
     this.#remember(watch);
     this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, deadlineMs);
@@ -112,7 +119,7 @@ export class Watches {
   }
 
   /** Refuses the watches for which there is a reason now. */
-  refuseWhere(refusal: (watch: Pick<Watch, "origin" | "request">) => Failure | undefined): void {
+  refuseWhere(refusal: (watch: Pick<Watch, "origin" | "request" | "until">) => Failure | undefined): void {
     for (const watch of [...this.#live, ...this.#behind]) {
       const reason = refusal(watch);
       if (reason === undefined) continue;
@@ -163,7 +170,7 @@ export class Watches {
         return found.previous;
       };
       this.#index.visit(keyText(event.key), (watch) => {
-        if (full.has(watch)) return;
+        if (full.has(watch) || !isWanted(watch.request, event)) return;
         if (watch.page.offer(event, watch.request.previous ? previousOf : undefined)) reached.add(watch);
         else full.add(watch);
       });
@@ -207,8 +214,8 @@ export class Watches {
       return 1;
     }
     const { end, cost } = this.#scan(watch);
-    if (end === "all-seen") page.passed(events.revision);
-    if (end === "full" || !page.isEmpty) this.#answer(watch);
+    if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
+    if (end === "full" || !page.isEmpty || page.revision >= watch.until) this.#answer(watch);
     else if (watch.deadlineMs <= nowMs) this.#answer(watch);
     else if (end === "budget") unfinished.push(watch);
     else this.#goLive(watch);
@@ -216,7 +223,10 @@ export class Watches {
   }
 
   /** Stops only between two revisions, or where the page is full, since only there it can go on later. */
-  #scan({ page, request }: Watch): { readonly end: "all-seen" | "full" | "budget"; readonly cost: number } {
+  #scan({ page, request, until }: Watch): {
+    readonly end: "all-seen" | "full" | "budget";
+    readonly cost: number;
+  } {
     let cost = 1;
     const previousOf = request.previous
       ? (event: KeyEvent): KeyRecord | undefined => {
@@ -226,6 +236,7 @@ export class Watches {
       : undefined;
     let last = page.revision;
     for (const event of this.#deps.state.events.events(page.revision)) {
+      if (event.revision >= until) break;
       if (event.revision !== last && cost > EVENTS_PER_WATCH_MAX) {
         page.passed(event.revision - 1);
         return { end: "budget", cost };
@@ -235,14 +246,17 @@ export class Watches {
       const isInside =
         compareBytes(event.key, request.start) >= 0 &&
         (request.end === undefined || compareBytes(event.key, request.end) < 0);
-      if (isInside && !page.offer(event, previousOf)) return { end: "full", cost };
+      if (isInside && isWanted(request, event) && !page.offer(event, previousOf))
+        return { end: "full", cost };
     }
     return { end: "all-seen", cost };
   }
 
   #previousOf({ key, previousRevision }: KeyEvent): KeyRecord | undefined {
-    if (previousRevision <= this.#deps.state.events.compacted) return undefined;
-    return this.#deps.state.events.at(key, previousRevision).record;
+    const { events, machine } = this.#deps.state;
+    if (previousRevision <= events.compacted || machine.holdings.isBeforeArrival(key, previousRevision))
+      return undefined;
+    return events.at(key, previousRevision).record;
   }
 
   #goLive(watch: Watch): void {
@@ -284,4 +298,8 @@ export class Watches {
     const message = "no leader is known at this node, which may miss changes; try another node";
     replies.refuse(origin, failure("no_leader", "not_applied", message));
   }
+}
+
+function isWanted({ scope }: WatchRequest, { key }: KeyEvent): boolean {
+  return scope === undefined || isInScope(key, scope);
 }

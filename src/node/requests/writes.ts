@@ -1,45 +1,44 @@
-import { assert } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
+import { HOME_STAMP_MS } from "../../base/limits.ts";
 import type { Clock, Random } from "../../base/seams.ts";
 import type { Command, Operation } from "../../kv/command.ts";
-import type { CommandOutcome } from "../../kv/outcome.ts";
 import type { Principal } from "../../kv/principal.ts";
-import type { Value } from "../../paxos/value.ts";
 import { encodeBatch } from "../../wire/command-codec.ts";
 import type { NodeKeys } from "../access/node-keys.ts";
-import type { ClusterClock } from "../cluster-clock.ts";
+import type { GroupClock } from "../cluster-clock.ts";
 import type { Consensus } from "../consensus.ts";
 import type { Space } from "../health/space.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
 import { admissionRefusal } from "./admission.ts";
-import { Compaction, type HistoryWindow } from "./compaction.ts";
+import type { Compaction } from "./compaction.ts";
 import { DuePace } from "./due-pace.ts";
 import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
-import { type Admitted, Proposals, type ProposedBatch, type SettledBatch } from "./proposals.ts";
+import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 
 export interface WritesDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly consensus: Consensus;
   readonly state: State;
-  readonly time: ClusterClock;
+  readonly time: GroupClock;
   readonly replies: Replies;
   readonly space: Pick<Space, "refusal">;
   /** Becomes the first admin of a new cluster. */
   readonly founder: NodeKeys["founder"];
-  readonly history: HistoryWindow;
+  readonly proposals: Proposals;
+  readonly compaction: Compaction;
 }
 
 /**
- * The commands that this node has admitted as the leader of a group, from then until they are answered. What arrives
+ * The commands that this node has admitted as the leader of a group, until they are proposed. What arrives
  * during a turn of the loop is proposed together at its end.
  */
 export class Writes {
   readonly #deps: WritesDeps;
-  readonly #proposals = new Proposals();
+  readonly #proposals: Proposals;
   readonly #duePace = new DuePace();
   readonly #compaction: Compaction;
   readonly #ownRequests: OwnRequests;
@@ -50,18 +49,14 @@ export class Writes {
 
   constructor(deps: WritesDeps) {
     this.#deps = deps;
-    this.#compaction = new Compaction(deps.history, deps.state.machine);
+    this.#compaction = deps.compaction;
+    this.#proposals = deps.proposals;
     this.#ownRequests = new OwnRequests(deps.random);
   }
 
   /** The last change that is surely this old, in cluster time; 0: none is known to be. */
   lastRevisionAt(ageMs: number): number {
     return this.#compaction.lastBefore(this.#deps.time.timeMs - ageMs);
-  }
-
-  /** Whether any command waits for its answer. */
-  get isWaiting(): boolean {
-    return !this.#proposals.isEmpty;
   }
 
   /** Admits a command, or answers why not. */
@@ -93,7 +88,7 @@ export class Writes {
 
   /** The batch that is to be proposed now; undefined when there is none. */
   next(): ProposedBatch | undefined {
-    if (!this.#deps.time.isLeading) return undefined;
+    if (!this.#deps.time.canStamp) return undefined;
     if (this.#founding !== undefined) {
       const founding = this.#founding;
       this.#founding = undefined;
@@ -110,30 +105,6 @@ export class Writes {
     if (proposed.origins.length === 0) this.#duePace.proposed(slot, this.#deps.clock.nowMs());
   }
 
-  /** What this node proposed in a slot whose value is known now, and whether that is it; undefined: nothing. */
-  settle(slot: Slot, value: Value): SettledBatch | undefined {
-    return this.#proposals.settle(slot, value);
-  }
-
-  /** The value was applied: answers those who wait for it. `outcomes`: one for each command. */
-  onApplied(value: Value, settled: SettledBatch | undefined, outcomes: readonly CommandOutcome[]): void {
-    const { state, time, replies } = this.#deps;
-    this.#compaction.note(state.machine);
-    if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
-    if (settled === undefined) return;
-    const { origins } = settled.proposed;
-    if (settled.kind === "lost") {
-      this.#refuse(origins, "lost_leadership", "not_applied", "another leader's value took this slot");
-      return;
-    }
-    assert(origins.length === outcomes.length, "one outcome per command of the slot");
-    for (let index = 0; index < origins.length; index++) {
-      const origin = origins[index];
-      const outcome = outcomes[index];
-      if (origin !== undefined && outcome !== undefined) replies.answer(origin, outcome);
-    }
-  }
-
   /** This node does not lead: refuses all that waits, if it did. */
   stopLeading(): void {
     this.#readyAt = undefined;
@@ -142,19 +113,17 @@ export class Writes {
     this.#duePace.forget();
     this.#founding = undefined;
     const { queued, proposed } = this.#proposals.abandon();
-    this.#refuse(queued, "not_leader", "not_applied", "this node no longer leads; ask the new leader");
-    const message = "this node was deposed before the request was chosen";
-    this.#refuse(proposed, "lost_leadership", "unknown", message);
-  }
-
-  #refuse(
-    origins: readonly (Origin | undefined)[],
-    code: "not_leader" | "lost_leadership",
-    outcome: "not_applied" | "unknown",
-    message: string,
-  ): void {
-    for (const origin of origins)
-      if (origin !== undefined) this.#deps.replies.refuse(origin, failure(code, outcome, message));
+    const { replies } = this.#deps;
+    for (const origin of queued)
+      replies.refuse(
+        origin,
+        failure("not_leader", "not_applied", "this node no longer leads; ask the new leader"),
+      );
+    for (const origin of proposed)
+      replies.refuse(
+        origin,
+        failure("lost_leadership", "unknown", "this node was deposed before the request was chosen"),
+      );
   }
 
   #becomeReady(): void {
@@ -180,9 +149,9 @@ export class Writes {
   /** Has changes forgotten that are older than the window. */
   #compact(): void {
     const { clock, state, time } = this.#deps;
-    const { revision, compacted } = state.machine;
+    const { revision, compacted, holdings } = state.machine;
     const { timeMs } = time;
-    const upTo = this.#compaction.due(clock.nowMs(), { timeMs, revision }, compacted);
+    const upTo = this.#compaction.due(clock.nowMs(), { timeMs, revision }, compacted, holdings.transfers);
     if (upTo === undefined || this.#proposals.isFull) return;
     this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision: upTo }));
   }
@@ -191,8 +160,10 @@ export class Writes {
   #isTimeDue(): boolean {
     const { clock, state, time } = this.#deps;
     if (!this.#duePace.isTime(clock.nowMs(), state.applied)) return false;
+    const { holdings, timeMs: stampedMs, dueMs } = state.machine;
+    if (holdings.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
     // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
-    return state.machine.timeMs === 0 || time.timeMs >= state.machine.dueMs;
+    return stampedMs === 0 || time.timeMs >= dueMs;
   }
 
   #batchOf(admitted: readonly Admitted[]): ProposedBatch | undefined {

@@ -51,7 +51,6 @@ export class State {
   #loaded: Loaded;
   /** Every slot below is in the state on disk. */
   #durable: Slot;
-  /** Below it the log on disk holds what was chosen. */
   #learnedDurable: Slot;
   #isHeld = false;
   #isReplaced = false;
@@ -89,6 +88,11 @@ export class State {
   /** Every slot below is in the state on disk. */
   get durable(): Slot {
     return this.#durable;
+  }
+
+  /** Below it the log on disk holds what was chosen. */
+  get learnedDurable(): Slot {
+    return this.#learnedDurable;
   }
 
   /** Bytes in use on disk. */
@@ -217,7 +221,7 @@ export class State {
     const { watermark, stateHash, meta } = recovered;
     this.hashes.begin(watermark, { hash: stateHash, keys: meta.keyCount });
     const overlay = new Overlay(disk, watermark);
-    const machine = new Machine(overlay, recovered, crypto);
+    const machine = new Machine(overlay, recovered, crypto, this.#group);
     return {
       disk,
       machine,

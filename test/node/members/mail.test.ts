@@ -33,8 +33,8 @@ t.test(
     mail.send([{ to: N3, message: { kind: "fetch", from: slot(1) } }]);
     mail.withdraw({ promised: at, chosen: slot(3) });
     t.same(sent, [
-      ["message", 7, { epoch: at, position: 4 }],
-      ["withdraw", 7, { epoch: at, position: 3 }],
+      ["message", 7, { channel: 0, epoch: at, position: 4 }],
+      ["withdraw", 7, { channel: 0, epoch: at, position: 3 }],
     ]);
   },
 );

@@ -1,5 +1,6 @@
 import t from "tap";
 import { type Failure, failure } from "../../../src/base/errors.ts";
+import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";
 import type { Origin } from "../../../src/node/replies.ts";
 import { MemberChanges } from "../../../src/node/requests/member-changes.ts";
 import type { Membership } from "../../../src/paxos/membership.ts";
@@ -19,6 +20,7 @@ function harness(membership: Membership = THREE) {
   const answers: ReplyBody[] = [];
   const world: { forbidden: Failure | undefined } = { forbidden: undefined };
   const changes = new MemberChanges({
+    groups: { map: EMPTY_MAP },
     identity: { clusterId: new Uint8Array(32), genesis: THREE, node: leader.node },
     clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
     roster: leader.roster,

@@ -2,6 +2,8 @@ import t from "tap";
 import type { Failure } from "../../../src/base/errors.ts";
 import { failure } from "../../../src/base/errors.ts";
 import type { Slot } from "../../../src/base/ids.ts";
+import { GROUP_ZERO } from "../../../src/base/ids.ts";
+import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { Queries, type QueriesDeps } from "../../../src/node/requests/queries.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import type { ReplyBody } from "../../../src/wire/client-messages.ts";
@@ -15,7 +17,12 @@ function world() {
   const principals = { changes: 0 };
   const answers = new Map<string, ReplyBody["kind"]>();
   let refusal: Failure | undefined;
-  const machine = { principals, revision: 1, expiries: { size: 0 } };
+  const machine = {
+    holdings: new Holdings(GROUP_ZERO, undefined),
+    principals,
+    revision: 1,
+    expiries: { size: 0 },
+  };
   const state = { applied: 5 as Slot, machine, events: new EventLog(), reader: { get: () => undefined } };
   const queries = new Queries({
     clock: { nowMs: () => 0, wallMs: () => 0 },

@@ -1,6 +1,7 @@
 import t from "tap";
 import { type Failure, failure } from "../../../src/base/errors.ts";
-import { type Slot, slot } from "../../../src/base/ids.ts";
+import { GROUP_ZERO, type Slot, slot } from "../../../src/base/ids.ts";
+import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { Reads, type ReadsDeps } from "../../../src/node/requests/reads.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import type { Consistency, Freshness } from "../../../src/wire/client-messages.ts";
@@ -36,6 +37,7 @@ class Bench {
         return bench.refusal;
       },
       machine: {
+        holdings: new Holdings(GROUP_ZERO, undefined),
         get revision() {
           return bench.revision;
         },

@@ -1,8 +1,9 @@
 import fc from "fast-check";
 import t from "tap";
-import { nodeId, slot } from "../../../src/base/ids.ts";
+import { GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import type { Principal } from "../../../src/kv/principal.ts";
+import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";
 import { LinkRights } from "../../../src/node/access/link-rights.ts";
 import { Refusals } from "../../../src/node/access/refusals.ts";
 import type { Group } from "../../../src/node/group.ts";
@@ -84,6 +85,8 @@ class Bench {
       changeRefusal: () => "busy",
     };
     const group = {
+      id: GROUP_ZERO,
+      voters: ["n1", "n2", "n3"],
       consensus,
       replies,
       handOver: note("hand-over"),
@@ -132,10 +135,11 @@ class Bench {
       roster,
       peers,
       rights,
-      group,
-      entries: { read: () => undefined },
+      groups: { home: group, map: EMPTY_MAP, isCurrent: true, wake: () => group },
+      relay: { replies, send: note("relay"), onReply: () => undefined, tick: () => undefined },
+      storage: { logReader: () => ({ read: () => undefined }) },
       status: {
-        get measured() {
+        measured() {
           note("status")();
           return {} as NodeStatus;
         },

@@ -1,6 +1,7 @@
 import t from "tap";
 import { prefixEnd } from "../../../src/base/bytes.ts";
-import { NOBODY, nodeId } from "../../../src/base/ids.ts";
+import { GROUP_ZERO, NOBODY, nodeId } from "../../../src/base/ids.ts";
+import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { EVENTS_PER_TURN_MAX, WATCHES_MAX, Watches } from "../../../src/node/requests/watches.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import type { ReplyBody, WatchRequest } from "../../../src/wire/client-messages.ts";
@@ -22,7 +23,7 @@ class Bench {
   constructor(log?: (log: EventLog) => void) {
     log?.(this.log);
     this.hub = new Watches({
-      state: { events: this.log },
+      state: { machine: { holdings: new Holdings(GROUP_ZERO, undefined) }, events: this.log },
       replies: {
         answer: ({ id }, body) => void this.answers.set(id, body),
         refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),

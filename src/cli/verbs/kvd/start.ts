@@ -21,8 +21,10 @@ import { KvdNode } from "../../../node/node.ts";
 import type { NodeDeps, Retire } from "../../../node/node-deps.ts";
 import type { Member } from "../../../paxos/membership.ts";
 import { memberOf } from "../../../paxos/membership-step.ts";
-import { type OpenDeps, openDataDirectory } from "../../../storage/data-directory.ts";
+import { openDataDirectory } from "../../../storage/data-directory.ts";
 import { markFenced, markRetired } from "../../../storage/directory-contents.ts";
+import type { StorageDeps } from "../../../storage/group-directory.ts";
+import { groupPath } from "../../../storage/group-directory.ts";
 import { readMovedMembers } from "../../../storage/moved-file.ts";
 import { writeSecrets } from "../../../storage/secrets-file.ts";
 import type { Storage } from "../../../storage/storage.ts";
@@ -105,7 +107,7 @@ async function start(run: Run): Promise<ExitCode> {
     fatal("a broken invariant", error);
   });
   process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
-  const onStateLost: OpenDeps["onStateLost"] = (reason, remedy) =>
+  const onStateLost: StorageDeps["onStateLost"] = (reason, remedy) =>
     log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason });
   const manager = openSdNotify(run.terminal.environment, process.pid);
   const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
@@ -173,7 +175,7 @@ function newInsider(random: Random): Insider & { readonly key: string } {
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
 }
 
-async function openDirectory(path: string, deps: OpenDeps): Promise<Storage> {
+async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> {
   try {
     return await openDataDirectory(path, { ...deps, openCommitThread });
   } catch (error) {
@@ -315,11 +317,12 @@ function retirement(lastWords: LastWords, directory: string): Retire {
 }
 
 /** Marks the state as wrong and kills the process. After a restart the node votes but serves no clients. */
-function fencing(lastWords: LastWords, directory: string): Fatal {
+function fencing(lastWords: LastWords, directory: string): NodeDeps["fence"] {
   const end = failStop(lastWords);
-  return (reason, cause) => {
-    markFenced(directory, reason);
-    return end(`${reason}: this node is fenced from its next start on; kvadm refetch`, cause);
+  return (reason, group) => {
+    markFenced(groupPath(directory, group), reason);
+    const which = group === GROUP_ZERO ? "" : ` --group ${group}`;
+    return end(`${reason}: this node is fenced from its next start on; kvadm refetch${which}`);
   };
 }
 

@@ -1,60 +1,29 @@
 import { assert, unreachable } from "../base/assert.ts";
 import { type FieldReader, type FieldWriter, LayoutError } from "../base/layout.ts";
-import type { Result } from "../kv/command.ts";
-import type { FieldTypes, StoredType } from "../kv/fields.ts";
-import type { KeyRecord } from "../kv/key-record.ts";
-import type { StepAnswer } from "../kv/operation-parts.ts";
-import { OPERATIONS } from "../kv/operations/all.ts";
+import type { Shape } from "../base/shape.ts";
+import { BOOLEAN, BYTES, listOf, optional, WHOLE } from "../base/shape.ts";
+import type { Result } from "./command.ts";
+import type { FieldTypes, StoredType } from "./fields.ts";
+import type { KeyRecord } from "./key-record.ts";
+import type { StepAnswer } from "./operation-parts.ts";
+import { OPERATIONS } from "./operations/all.ts";
 
 /** Results of executed commands as they lie in the exactly-once rows. Readers throw LayoutError; arrays are views. */
 
-interface RowField<Value> {
-  write(writer: FieldWriter, value: Value): void;
-  read(reader: FieldReader): Value;
-}
+const RECORD = optional({ write: writeKeyRecord, read: readKeyRecord });
 
-const NUMBER: RowField<number> = {
-  write: (writer, value) => void writer.safeInteger(value),
-  read: (reader) => reader.safeInteger(),
-};
-
-const FLAG: RowField<boolean> = {
-  write: (writer, value) => void writer.u8(value ? 1 : 0),
-  read: (reader) => reader.u8() === 1,
-};
-
-const RECORD: RowField<KeyRecord | undefined> = {
-  write: (writer, record) => {
-    FLAG.write(writer, record !== undefined);
-    if (record !== undefined) writeKeyRecord(writer, record);
-  },
-  read: (reader) => (FLAG.read(reader) ? readKeyRecord(reader) : undefined),
-};
-
-const FIELDS: { readonly [Type in StoredType]: RowField<FieldTypes[Type]> } = {
-  count: NUMBER,
-  positive: NUMBER,
-  flag: FLAG,
+const FIELDS: { readonly [Type in StoredType]: Shape<FieldTypes[Type]> } = {
+  count: WHOLE,
+  positive: WHOLE,
+  flag: BOOLEAN,
   record: RECORD,
-  bytesIfAny: {
-    write: (writer, value) => {
-      FLAG.write(writer, value !== undefined);
-      if (value !== undefined) writer.bytes(value);
-    },
-    read: (reader) => (FLAG.read(reader) ? reader.bytes() : undefined),
-  },
-  answers: {
-    write: (writer, answers) => {
-      writer.u32(answers.length);
-      for (const answer of answers) writeAnswer(writer, answer);
-    },
-    read: (reader) => Array.from({ length: reader.u32() }, () => readAnswer(reader)),
-  },
+  bytesIfAny: optional(BYTES),
+  answers: listOf({ write: writeAnswer, read: readAnswer }),
 };
 
 const LAYOUTS = OPERATIONS.map(({ kind, resultType, result }) => {
   const fields = Object.entries(result).map(([name, { type }]) => {
-    return { name, field: FIELDS[type] as RowField<unknown> };
+    return { name, field: FIELDS[type] as Shape<unknown> };
   });
   return { kind, number: resultType - 1, fields };
 });
@@ -104,10 +73,10 @@ function writeAnswer(writer: FieldWriter, answer: StepAnswer): void {
       writer.safeInteger(answer.createRevision).safeInteger(answer.version);
       return RECORD.write(writer, answer.previous);
     case "delete":
-      FLAG.write(writer, answer.deleted);
+      BOOLEAN.write(writer, answer.deleted);
       return RECORD.write(writer, answer.previous);
     case "delete-range":
-      return NUMBER.write(writer, answer.count);
+      return WHOLE.write(writer, answer.count);
     case "get":
       return RECORD.write(writer, answer.record);
     default:
@@ -123,7 +92,7 @@ function readAnswer(reader: FieldReader): StepAnswer {
       return { kind, createRevision, version, previous: RECORD.read(reader) };
     }
     case "delete": {
-      const deleted = FLAG.read(reader);
+      const deleted = BOOLEAN.read(reader);
       return { kind, deleted, previous: RECORD.read(reader) };
     }
     case "delete-range":

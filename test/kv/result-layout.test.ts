@@ -2,7 +2,7 @@ import { deepStrictEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import { FieldReader, FieldWriter, LayoutError } from "../../src/base/layout.ts";
-import { readResult, writeResult } from "../../src/storage/result-rows.ts";
+import { readResult, writeResult } from "../../src/kv/result-layout.ts";
 import { result } from "../wire/arbitraries.ts";
 
 t.test("every result is read as it was written, and a row that ends early is noticed", async () => {

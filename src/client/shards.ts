@@ -1,0 +1,106 @@
+import { KvdError } from "../base/errors.ts";
+import type { GroupId } from "../base/ids.ts";
+import { GROUPS_MAX } from "../base/limits.ts";
+import { encodeShape } from "../base/shape.ts";
+import type { ShardMap } from "../kv/shards/map.ts";
+import type { MapChange } from "../kv/shards/map-change.ts";
+import { changedMap, MAP_CHANGES } from "../kv/shards/map-change.ts";
+import { GROUP_SIZE, spreadPlan } from "../kv/shards/plans.ts";
+import type { Request } from "../wire/client-messages.ts";
+import type { ShardView } from "../wire/shard-codec.ts";
+import { LINEARIZABLE } from "../wire/shard-codec.ts";
+import { type Caller, expectBody } from "./caller.ts";
+import { Deadline } from "./deadline.ts";
+import type { Directory } from "./directory.ts";
+import { bytesOf } from "./key-bytes.ts";
+import type { LinksDeps } from "./links.ts";
+import { misuse, refuseUnfit, wholeNumber } from "./misuse.ts";
+import { Operator } from "./operator.ts";
+import { REQUEST_NAMES } from "./option-names.ts";
+import type { Bytes, RequestOptions } from "./options.ts";
+
+/** Makes the changes that an operator wants of this map. It is called again when the map has changed meanwhile. */
+export type MapPlan = (view: ShardView) => readonly MapChange[];
+
+/** Reads and changes the map of shards. */
+export class Shards {
+  readonly #caller: Caller;
+  readonly #directory: Directory;
+  readonly #deps: Pick<LinksDeps, "clock" | "timers">;
+
+  constructor(caller: Caller, directory: Directory, deps: Pick<LinksDeps, "clock" | "timers">) {
+    this.#caller = caller;
+    this.#directory = directory;
+    this.#deps = deps;
+  }
+
+  /** The present map, and the nodes of the cluster. */
+  async view(options: RequestOptions = {}): Promise<ShardView> {
+    refuseUnfit("option", options, REQUEST_NAMES);
+    const request = (id: number, timeoutMs: number): Request => ({
+      kind: "map",
+      id,
+      timeoutMs,
+      known: 0,
+      consistency: LINEARIZABLE,
+    });
+    this.#directory.learnMap(
+      expectBody(await this.#caller.ask({ kind: "leader" }, request, options), "shards").content,
+    );
+    return this.#directory.shards;
+  }
+
+  /** Changes the map, and returns it as it was right afterwards. The cluster then moves the shards by itself. */
+  async change(plan: MapPlan, options: RequestOptions = {}): Promise<ShardMap> {
+    refuseUnfit("option", options, REQUEST_NAMES);
+    const deadline = new Deadline(
+      { ...options, timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs },
+      this.#deps,
+    );
+    try {
+      for (;;) {
+        const map = await this.#attempt(plan, deadline);
+        if (map !== undefined) return map;
+        deadline.check("the map of shards keeps changing");
+      }
+    } finally {
+      deadline.end();
+    }
+  }
+
+  /** Spreads a prefix evenly over this many groups of three nodes; 0 merges it back into home. */
+  async spread(prefix: Bytes, groups: number, options: RequestOptions = {}): Promise<ShardMap> {
+    if (wholeNumber(groups, "groups") > GROUPS_MAX)
+      throw misuse(`a cluster has at most ${GROUPS_MAX} groups`);
+    const wanted = { prefix: bytesOf(prefix), groups, size: GROUP_SIZE };
+    return this.change(
+      ({ map, nodes }) => spreadPlan(map, { ...wanted, nodes: nodes.map(({ id }) => id) }),
+      options,
+    );
+  }
+
+  /** The administrative requests of one group. */
+  operator(group: GroupId): Operator {
+    return new Operator(this.#caller.in(group), this.#deps.timers);
+  }
+
+  /** Undefined when the map has changed since it was read. */
+  async #attempt(plan: MapPlan, deadline: Deadline): Promise<ShardMap | undefined> {
+    const view = await this.view(deadline.request);
+    const changes = plan(view);
+    const map = changedMap(view.map, changes);
+    if (typeof map === "string") throw misuse(map);
+    const operation = {
+      kind: "change-map",
+      epoch: view.map.epoch,
+      changes: encodeShape(MAP_CHANGES, changes),
+    } as const;
+    try {
+      await this.#caller.change(() => operation, deadline.request);
+      return map;
+    } catch (error) {
+      if (error instanceof KvdError && error.failure.code === "condition_failed") return undefined;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,100 @@
+import { copyBytes } from "../../base/bytes.ts";
+import type { Failure } from "../../base/errors.ts";
+import { failure } from "../../base/errors.ts";
+import { SLOT_KEYS_MAX } from "../../base/limits.ts";
+import { decodeShape, encodeShape } from "../../base/shape.ts";
+import { count, field } from "../fields.ts";
+import { badRequest, invalidRangeReason } from "../invalid-key-reason.ts";
+import { keyText, shownKey } from "../key-text.ts";
+import { MOVE_PART } from "../shards/holdings.ts";
+import { changedMap, MAP_CHANGES } from "../shards/map-change.ts";
+import { MOVE_STEP, MoveSteps } from "../shards/move-step.ts";
+import { PAGE_ROWS_MAX } from "../shards/page.ts";
+import { entryFor, SCOPE } from "../shards/shard.ts";
+import { keysInScope } from "../shards/walk.ts";
+import type { OutcomeOf } from "./operation.ts";
+import { operation } from "./operation.ts";
+
+/** Changes the map in home, if it still has the epoch for which the changes were planned. */
+export const changeMap = operation({
+  kind: "change-map",
+  type: 60,
+  fields: { epoch: count(1, "epoch"), changes: field("bytes", 2, "changes") },
+  result: {},
+  access: () => "admin",
+  apply({ epoch, changes: bytes }, { holdings, expiries, revision }) {
+    const before = holdings.map;
+    if (epoch !== before.epoch) {
+      const message = `the map of shards has changed meanwhile (epoch ${before.epoch}, not ${epoch}); plan again`;
+      return refused(failure("condition_failed", "not_applied", message));
+    }
+    const changes = decodeShape(MAP_CHANGES, copyBytes(bytes));
+    const map = typeof changes === "string" ? changes : changedMap(before, changes);
+    if (typeof map === "string") return refused(badRequest(map));
+    for (const { prefix } of map.prefixes) {
+      if (entryFor(before.prefixes, prefix) !== undefined || !expiries.hasLeasedKey(keyText(prefix)))
+        continue;
+      return refused(
+        badRequest(
+          `keys under ${shownKey(prefix)} belong to leases or locks, which stay in home: put them anew with --ttl, or shard another prefix`,
+        ),
+      );
+    }
+    holdings.setMap(map);
+    return { kind: "result", result: { kind: "change-map", revision } };
+  },
+});
+
+/** One step of a move. It answers with the group's part in its latest move, whether or not the step was due. */
+export const moveStep = operation({
+  kind: "move-step",
+  type: 61,
+  fields: { step: field("bytes", 1, "step") },
+  result: { part: field("bytesIfAny", 60, "part") },
+  access: () => "admin",
+  changedKeysMax: () => PAGE_ROWS_MAX,
+  // The last pages are let through, because requests wait for them.
+  needsSpace({ step: bytes }) {
+    const step = decodeShape(MOVE_STEP, bytes);
+    return typeof step !== "string" && step.kind === "copy" && step.page.next.nextKey !== undefined;
+  },
+  apply({ step: bytes }, draft) {
+    const step = decodeShape(MOVE_STEP, bytes);
+    if (typeof step === "string") return refused(badRequest(`the step of a move is malformed: ${step}`));
+    const { holdings } = draft;
+    const next = new MoveSteps(draft).take(step);
+    if (next !== undefined) holdings.setPart(next);
+    const part = holdings.part && encodeShape(MOVE_PART, holdings.part);
+    return { kind: "result", result: { kind: "move-step", revision: draft.revision, part } };
+  },
+});
+
+/** Deletes the first keys of an interval that lie in some shards, at most `limit`. `nextKey` says where to go on. */
+export const deleteShards = operation({
+  kind: "delete-shards",
+  type: 62,
+  fields: {
+    start: field("bytes", 1, "start"),
+    end: field("bytesIfAny", 2, "end"),
+    limit: field("positive", 4, "limit"),
+    scope: field("bytes", 5, "shards"),
+  },
+  result: { count: count(12, "count"), nextKey: field("bytesIfAny", 62, "next key") },
+  invalidReason: (operation) => invalidRangeReason(operation),
+  access: ({ start, end }) => [{ access: "write", start, end }],
+  changedKeysMax: ({ limit }) => Math.min(limit, SLOT_KEYS_MAX),
+  apply(operation, draft) {
+    const scope = decodeShape(SCOPE, operation.scope);
+    if (typeof scope === "string") return refused(badRequest(`the shards are malformed: ${scope}`));
+    const { keys, nextKey } = keysInScope(draft.range(operation), scope, operation.limit);
+    for (const key of keys) draft.delete(key);
+    return {
+      kind: "result",
+      result: { kind: "delete-shards", revision: draft.revision, count: keys.length, nextKey },
+    };
+  },
+});
+
+function refused(reason: Failure): OutcomeOf<never> {
+  return { kind: "failure", failure: reason };
+}

@@ -1,0 +1,186 @@
+import { concatBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
+import type { Failure } from "../../base/errors.ts";
+import { failure } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { FieldReader } from "../../base/layout.ts";
+import { BOOLEAN, BYTES, encodeShape, listOf, optional, struct, variants, WHOLE } from "../../base/shape.ts";
+import type { KeyInterval } from "../key-record.ts";
+import { locate } from "./location.ts";
+import type { Handoff, Move, ShardMap } from "./map.ts";
+import { EMPTY_MAP, HANDOFF_FIELDS, MOVE, SHARD_MAP } from "./map.ts";
+import type { CopyCursor } from "./page.ts";
+import { COPY_CURSOR } from "./page.ts";
+import type { Scope } from "./shard.ts";
+import { ALL_SHARDS, entryFor, hasPrefix, isInScope, SCOPE, SCOPE_FIELDS, shardBit } from "./shard.ts";
+
+/** A group's part in its latest move. */
+export type MovePart =
+  /** It still serves the shards, and keeps the changes above `pinned` for the taker. */
+  | { readonly kind: "offered"; readonly move: Move; readonly pinned: number }
+  | { readonly kind: "released"; readonly move: Move; readonly pinned: number; readonly releasedAt: number }
+  | { readonly kind: "forgetting"; readonly move: Move; readonly nextKey: Uint8Array }
+  | { readonly kind: "forgotten"; readonly move: Move }
+  /** It collects rows that it does not serve yet. */
+  | { readonly kind: "copying"; readonly move: Move; readonly cursor: CopyCursor }
+  | ({ readonly kind: "adopted"; readonly move: Move } & Handoff);
+
+/** Shards came or left at this revision of the group, which no change of a key shares. */
+export interface Transfer extends Scope {
+  readonly isArrival: boolean;
+  readonly revision: number;
+  /** The revisions that an arrival has left out, to get above those of the giver. */
+  readonly skipped: number;
+}
+
+export const MOVE_PART = variants<MovePart>({
+  offered: { move: MOVE, pinned: WHOLE },
+  released: { move: MOVE, pinned: WHOLE, releasedAt: WHOLE },
+  forgetting: { move: MOVE, nextKey: BYTES },
+  forgotten: { move: MOVE },
+  copying: { move: MOVE, cursor: COPY_CURSOR },
+  adopted: { move: MOVE, ...HANDOFF_FIELDS },
+});
+
+const HELD = listOf(SCOPE);
+const TRANSFERS = listOf(
+  struct<Transfer>({ ...SCOPE_FIELDS, isArrival: BOOLEAN, revision: WHOLE, skipped: WHOLE }),
+);
+const PART = optional(MOVE_PART);
+
+/**
+ * The shards of one group, by its own log. Only this decides what the group serves; the map tells clients where to
+ * ask. It is stored as one field of the machine's meta.
+ */
+export class Holdings {
+  readonly group: GroupId;
+  #map = EMPTY_MAP;
+  #held: readonly Scope[] = [];
+  #transfers: readonly Transfer[] = [];
+  #part: MovePart | undefined;
+  /** The encoded fields before the part. They change much less often than it does. */
+  #head: Uint8Array | undefined;
+  #encoded: Uint8Array | undefined;
+
+  constructor(group: GroupId, encoded: Uint8Array | undefined) {
+    this.group = group;
+    this.#encoded = encoded;
+    if (encoded === undefined) return;
+    const reader = new FieldReader(encoded);
+    this.#map = SHARD_MAP.read(reader);
+    this.#held = HELD.read(reader);
+    this.#transfers = TRANSFERS.read(reader);
+    this.#part = PART.read(reader);
+    reader.finish();
+  }
+
+  /** Undefined until the group has to do with shards. It is a new array after each change. */
+  get encoded(): Uint8Array | undefined {
+    return this.#encoded;
+  }
+
+  /** Empty except in home. */
+  get map(): ShardMap {
+    return this.#map;
+  }
+
+  /** The shards that the group serves. Home lists every sharded prefix, and serves all keys outside of them. */
+  get held(): readonly Scope[] {
+    return this.#held;
+  }
+
+  /** Oldest first. Those that are left out are compacted. */
+  get transfers(): readonly Transfer[] {
+    return this.#transfers;
+  }
+
+  get part(): MovePart | undefined {
+    return this.#part;
+  }
+
+  /** Whether this is home, and it has every key. */
+  get isWhole(): boolean {
+    return this.group === GROUP_ZERO && this.#held.length === 0;
+  }
+
+  /** Changes above this revision must not be compacted. */
+  get pinned(): number {
+    return this.#part !== undefined && "pinned" in this.#part ? this.#part.pinned : Number.POSITIVE_INFINITY;
+  }
+
+  serves(key: Uint8Array): boolean {
+    const held = this.#held.find(({ prefix }) => hasPrefix(key, prefix));
+    return held === undefined ? this.group === GROUP_ZERO : isInScope(key, held);
+  }
+
+  servesAll({ prefix, shards }: Scope): boolean {
+    const held = this.#held.find((one) => hasPrefix(prefix, one.prefix) || hasPrefix(one.prefix, prefix));
+    if (held === undefined) return this.group === GROUP_ZERO;
+    return held.prefix.length === prefix.length && (held.shards & shards) === shards;
+  }
+
+  /** The transfers that concern keys of the interval, or only those of its keys that are in `scope`. */
+  transfersOf(interval: KeyInterval, scope?: Scope): readonly Transfer[] {
+    return this.#transfers.filter((transfer) => {
+      const location = locate([transfer], interval);
+      if (location.kind === "home") return false;
+      if (location.kind === "tag") return (transfer.shards & shardBit(location.shard)) !== 0n;
+      return (
+        scope === undefined ||
+        !equalBytes(scope.prefix, transfer.prefix) ||
+        (scope.shards & transfer.shards) !== 0n
+      );
+    });
+  }
+
+  /** Whether a change of this key happened before it last came here, so that this group may not have that change. */
+  isBeforeArrival(key: Uint8Array, revision: number): boolean {
+    return this.#transfers.some((one) => one.isArrival && one.revision > revision && isInScope(key, one));
+  }
+
+  setMap(map: ShardMap): void {
+    this.#map = map;
+    this.#held = map.prefixes.map(
+      ({ prefix }) => entryFor(this.#held, prefix) ?? { prefix, shards: ALL_SHARDS },
+    );
+    this.#head = undefined;
+    this.#encode();
+  }
+
+  setPart(part: MovePart): void {
+    this.#part = part;
+    this.#encode();
+  }
+
+  /** Begins or ends to serve shards, and forgets the transfers at `compacted` and before. */
+  transfer(transfer: Transfer, compacted: number): void {
+    // The copy keeps no page alive.
+    const prefix = copyBytes(transfer.prefix);
+    const before = entryFor(this.#held, prefix);
+    const had = before?.shards ?? 0n;
+    const shards = transfer.isArrival ? had | transfer.shards : had & ~transfer.shards;
+    const others = this.#held.filter((one) => one !== before);
+    this.#held = shards === 0n && this.group !== GROUP_ZERO ? others : [...others, { prefix, shards }];
+    this.#transfers = [
+      ...this.#transfers.filter(({ revision }) => revision > compacted),
+      { ...transfer, prefix },
+    ];
+    this.#head = undefined;
+    this.#encode();
+  }
+
+  #encode(): void {
+    this.#head ??= concatBytes([
+      encodeShape(SHARD_MAP, this.#map),
+      encodeShape(HELD, this.#held),
+      encodeShape(TRANSFERS, this.#transfers),
+    ]);
+    this.#encoded = concatBytes([this.#head, encodeShape(PART, this.#part)]);
+  }
+}
+
+/** The answer of a group that does not serve the keys of a request. */
+export function movedAway({ group }: Pick<Holdings, "group">): Failure {
+  const message = `group ${group} does not serve these keys, which have moved or are moving; try again, and see kvadm shard ls if it lasts`;
+  return failure("moved", "not_applied", message);
+}

@@ -1,0 +1,78 @@
+import { compareBytes, equalBytes } from "../../base/bytes.ts";
+import type { Failure } from "../../base/errors.ts";
+import { failure } from "../../base/errors.ts";
+import { isWithin } from "../key-access.ts";
+import type { KeyInterval } from "../key-record.ts";
+import { shownKey } from "../key-text.ts";
+import type { Scope } from "./shard.ts";
+import { closingBrace, hasPrefix, shardOf, tagOf } from "./shard.ts";
+
+/** Where the keys of an interval are kept. */
+export type Location =
+  /** No sharded prefix has any of them. */
+  | { readonly kind: "home" }
+  /** They all have one tag. */
+  | { readonly kind: "tag"; readonly prefix: Uint8Array; readonly shard: number }
+  /** They may have any tag of this prefix, and some may lie outside of it. */
+  | { readonly kind: "spread"; readonly prefix: Uint8Array };
+
+type Prefixes = readonly Pick<Scope, "prefix">[];
+
+const HOME: Location = { kind: "home" };
+
+export function locate(prefixes: Prefixes, interval: KeyInterval): Location {
+  const prefix = prefixes.find((one) => overlapsPrefix(interval, one.prefix))?.prefix;
+  if (prefix === undefined) return HOME;
+  if (!hasOneTag(interval, prefix)) return { kind: "spread", prefix };
+  return { kind: "tag", prefix, shard: shardOf(interval.start, prefix) };
+}
+
+/**
+ * The one place of all these keys, or the refusal `cross_shard`. Keys with different tags are refused even while they
+ * lie in one group, or a later move would break the program.
+ */
+export function locateTogether(prefixes: Prefixes, intervals: readonly KeyInterval[]): Location | Failure {
+  const [first] = intervals;
+  if (first === undefined) return HOME;
+  const location = locate(prefixes, first);
+  for (const interval of intervals) {
+    const other = interval === first ? location : locate(prefixes, interval);
+    if (other.kind === "spread")
+      return crossShard(`the range from ${shownKey(interval.start)} spans several tags`, other.prefix);
+    const sharded = location.kind === "home" ? other : location;
+    if (interval === first || sharded.kind === "home") continue;
+    const { prefix } = sharded;
+    const isTogether =
+      hasPrefix(first.start, prefix) &&
+      hasPrefix(interval.start, prefix) &&
+      equalBytes(tagOf(first.start, prefix), tagOf(interval.start, prefix));
+    if (!isTogether)
+      return crossShard(
+        `${shownKey(first.start)} and ${shownKey(interval.start)} do not share a tag`,
+        prefix,
+      );
+  }
+  return location;
+}
+
+export function crossShard(what: string, prefix: Uint8Array): Failure {
+  const rule =
+    "one request takes only keys with the same tag, which is the text in the first {} behind the prefix, or else the first path segment behind it";
+  return failure("cross_shard", "not_applied", `${what}, and ${shownKey(prefix)} is sharded: ${rule}`);
+}
+
+/** Whether the interval can hold a key with this prefix. */
+export function overlapsPrefix({ start, end }: KeyInterval, prefix: Uint8Array): boolean {
+  if (hasPrefix(start, prefix)) return true;
+  return compareBytes(start, prefix) < 0 && (end === undefined || compareBytes(prefix, end) < 0);
+}
+
+/** Only braces fix the tag of a whole range: `users/42/{7}` has the tag 7. */
+function hasOneTag(interval: KeyInterval, prefix: Uint8Array): boolean {
+  const { start, end } = interval;
+  if (!hasPrefix(start, prefix)) return false;
+  const isOneKey = end?.length === start.length + 1 && end.at(-1) === 0 && hasPrefix(end, start);
+  if (isOneKey) return true;
+  const close = closingBrace(start, prefix);
+  return close >= 0 && isWithin(start.subarray(0, close + 1), interval);
+}

@@ -1,0 +1,128 @@
+import type { GroupId, NodeId } from "../../base/ids.ts";
+import { GROUP_ZERO, isNodeId } from "../../base/ids.ts";
+import type { FieldShapes, Shape } from "../../base/shape.ts";
+import { BOOLEAN, checked, listOf, optional, struct, WHOLE } from "../../base/shape.ts";
+import type { Scope, ShardSet } from "./shard.ts";
+import { hasPrefix, SCOPE_FIELDS, SHARD_COUNT, shardBit, shardOf } from "./shard.ts";
+
+/** A group besides home. Its members never change: a new group with other members takes its shards instead. */
+export interface ShardGroup {
+  readonly id: GroupId;
+  /** Ascending. */
+  readonly members: readonly NodeId[];
+  /** Whether an operator chose the members. The group is then replaced only when one of them leaves the cluster. */
+  readonly isPinned: boolean;
+  /** Whether the group is dropped once it has no shards. */
+  readonly isRetired: boolean;
+}
+
+export interface ShardedPrefix {
+  readonly prefix: Uint8Array;
+  /** The group that serves each shard. */
+  readonly owners: readonly GroupId[];
+  /** The group that each shard is to be moved to. */
+  readonly targets: readonly GroupId[];
+}
+
+/** Shards go together, because finding their keys takes a walk over the whole prefix. */
+export interface Move extends Scope {
+  /** The epoch of the map that began the move. It names the move. */
+  readonly epoch: number;
+  readonly from: GroupId;
+  readonly to: GroupId;
+}
+
+/** A shard's changes below `releasedAt` are in the group that gave it, those above `adoptedAt` in the one that took it. */
+export interface Handoff {
+  readonly releasedAt: number;
+  /** Above `releasedAt`, so the revisions of a key keep rising. */
+  readonly adoptedAt: number;
+}
+
+/** Which group serves which keys. Home keeps it, and every node has a copy. */
+export interface ShardMap {
+  /** Rises by one with each change; 0 for a cluster that was never sharded. */
+  readonly epoch: number;
+  readonly nextGroup: GroupId;
+  /** Ascending by id. */
+  readonly groups: readonly ShardGroup[];
+  /** Ascending. None starts with another. */
+  readonly prefixes: readonly ShardedPrefix[];
+  /** The one move that is under way. It ends when the giver has forgotten its rows. */
+  readonly move: Move | undefined;
+  /** The latest moves whose shards have changed their owner, oldest first. */
+  readonly past: readonly (Move & Handoff)[];
+}
+
+export const EMPTY_MAP: ShardMap = {
+  epoch: 0,
+  nextGroup: 1 as GroupId,
+  groups: [],
+  prefixes: [],
+  move: undefined,
+  past: [],
+};
+
+/** The owners of a prefix that is not spread. */
+export const ALL_HOME: readonly GroupId[] = new Array<GroupId>(SHARD_COUNT).fill(GROUP_ZERO);
+
+export function groupOf({ groups }: ShardMap, id: GroupId): ShardGroup | undefined {
+  return groups.find((group) => group.id === id);
+}
+
+/** The group that serves a key. */
+export function ownerOf({ prefixes }: ShardMap, key: Uint8Array): GroupId {
+  const sharded = prefixes.find(({ prefix }) => hasPrefix(key, prefix));
+  return sharded?.owners[shardOf(key, sharded.prefix)] ?? GROUP_ZERO;
+}
+
+/** Turns a group for each shard into the shards of each group. */
+export function shardsByGroup(groups: readonly GroupId[]): ReadonlyMap<GroupId, ShardSet> {
+  const sets = new Map<GroupId, ShardSet>();
+  for (const [shard, group] of groups.entries()) sets.set(group, (sets.get(group) ?? 0n) | shardBit(shard));
+  return sets;
+}
+
+/** Whether the shards of the move under way have their new owner. */
+export function hasSwitched({ move, past }: ShardMap): boolean {
+  return move !== undefined && past.at(-1)?.epoch === move.epoch;
+}
+
+/** Whether a group has shards, is to get some, or takes part in the move. */
+export function isInUse({ prefixes, move }: ShardMap, id: GroupId): boolean {
+  if (move?.from === id || move?.to === id) return true;
+  return prefixes.some(({ owners, targets }) => owners.includes(id) || targets.includes(id));
+}
+
+/** The shards that are not where they should be. */
+export function misplacedCount({ owners, targets }: ShardedPrefix): number {
+  return owners.filter((owner, shard) => owner !== targets[shard]).length;
+}
+
+export const GROUP_ID: Shape<GroupId> = {
+  write: (writer, id) => void writer.u32(id),
+  read: (reader) => reader.u32() as GroupId,
+};
+export const NODE_ID = checked<number, NodeId>(WHOLE, isNodeId, "a node's id");
+export const GROUP_MEMBERS = listOf(NODE_ID);
+export const SHARD_GROUPS = checked(
+  listOf(GROUP_ID),
+  ({ length }) => length === SHARD_COUNT,
+  "the number of shards",
+);
+export const HANDOFF_FIELDS: FieldShapes<Handoff> = { releasedAt: WHOLE, adoptedAt: WHOLE };
+const MOVE_FIELDS: FieldShapes<Move> = { ...SCOPE_FIELDS, epoch: WHOLE, from: GROUP_ID, to: GROUP_ID };
+export const MOVE = struct(MOVE_FIELDS);
+
+export const SHARD_MAP = struct<ShardMap>({
+  epoch: WHOLE,
+  nextGroup: GROUP_ID,
+  groups: listOf(
+    struct<ShardGroup>({ id: GROUP_ID, members: GROUP_MEMBERS, isPinned: BOOLEAN, isRetired: BOOLEAN }),
+  ),
+  prefixes: listOf(
+    struct<ShardedPrefix>({ prefix: SCOPE_FIELDS.prefix, owners: SHARD_GROUPS, targets: SHARD_GROUPS }),
+  ),
+  move: optional(MOVE),
+  past: listOf(struct<Move & Handoff>({ ...MOVE_FIELDS, ...HANDOFF_FIELDS })),
+});

@@ -1,0 +1,115 @@
+import { prefixEnd } from "../../base/bytes.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { PAST_MOVES_MAX } from "../../base/limits.ts";
+import { variants } from "../../base/shape.ts";
+import type { Draft } from "../draft.ts";
+import type { MovePart } from "./holdings.ts";
+import type { Move } from "./map.ts";
+import { MOVE } from "./map.ts";
+import type { CopyPage } from "./page.ts";
+import { COPY_PAGE, firstCursor, PAGE_ROWS_MAX } from "./page.ts";
+import { entryFor, isInScope } from "./shard.ts";
+import { keysInScope } from "./walk.ts";
+
+/** An entry that a move puts into the log of its giver or taker. Each may come late, or twice. */
+export type MoveStep =
+  | { readonly kind: "offer" | "expect" | "release" | "forget"; readonly move: Move }
+  | { readonly kind: "copy"; readonly move: Move; readonly page: CopyPage };
+
+export const MOVE_STEP = variants<MoveStep>({
+  offer: { move: MOVE },
+  expect: { move: MOVE },
+  copy: { move: MOVE, page: COPY_PAGE },
+  release: { move: MOVE },
+  forget: { move: MOVE },
+});
+
+type Part<Kind extends MovePart["kind"]> = Extract<MovePart, { kind: Kind }>;
+
+/** Takes the steps of a move in one group. */
+export class MoveSteps {
+  readonly #draft: Draft;
+
+  constructor(draft: Draft) {
+    this.#draft = draft;
+  }
+
+  /** The group's part after the step; undefined when the step is not due, and has changed nothing. */
+  take(step: MoveStep): MovePart | undefined {
+    const { part } = this.#draft.holdings;
+    if (part === undefined || step.move.epoch > part.move.epoch) return this.#begin(step);
+    if (step.move.epoch < part.move.epoch) return undefined;
+    switch (part.kind) {
+      case "offered":
+        return step.kind === "release" ? this.#release(part) : undefined;
+      case "released":
+        return step.kind === "forget" ? this.#forget(part.move, part.move.prefix) : undefined;
+      case "forgetting":
+        return step.kind === "forget" ? this.#forget(part.move, part.nextKey) : undefined;
+      case "copying":
+        return step.kind === "copy" ? this.#copy(part, step.page) : undefined;
+      default:
+        return undefined;
+    }
+  }
+
+  #begin({ kind, move }: MoveStep): MovePart | undefined {
+    const { holdings, revision } = this.#draft;
+    const { part, group, held } = holdings;
+    if (part !== undefined && part.kind !== "forgotten" && part.kind !== "adopted") return undefined;
+    if (group === GROUP_ZERO && holdings.map.move?.epoch !== move.epoch) return undefined;
+    const own = (entryFor(held, move.prefix)?.shards ?? 0n) & move.shards;
+    if (kind === "offer" && move.from === group && own === move.shards)
+      return { kind: "offered", move, pinned: revision };
+    if (kind === "expect" && move.to === group && own === 0n)
+      return { kind: "copying", move, cursor: firstCursor(move.prefix) };
+    return undefined;
+  }
+
+  #release({ move, pinned }: Part<"offered">): MovePart {
+    return { kind: "released", move, pinned, releasedAt: this.#transfer(move, 0) };
+  }
+
+  #copy({ move, cursor }: Part<"copying">, { rows, results, next, release }: CopyPage): MovePart | undefined {
+    const draft = this.#draft;
+    // A late page would undo later ones.
+    if (next.pages !== cursor.pages + 1 || !rows.every(({ key }) => isInScope(key, move))) return undefined;
+    // The giver has forgotten requests that are over by its time. They must be over here, too.
+    if (release !== undefined && draft.timeMs < release.timeMs) return undefined;
+    if (!draft.inheritResults(results)) return undefined;
+    for (const row of rows) draft.place(row);
+    if (release === undefined) return { kind: "copying", move, cursor: next };
+    return {
+      kind: "adopted",
+      move,
+      releasedAt: release.revision,
+      adoptedAt: this.#transfer(move, release.revision),
+    };
+  }
+
+  #forget(move: Move, start: Uint8Array): MovePart {
+    const draft = this.#draft;
+    const { keys, nextKey } = keysInScope(
+      draft.range({ start, end: prefixEnd(move.prefix) }),
+      move,
+      PAGE_ROWS_MAX,
+    );
+    for (const key of keys) draft.place({ key, record: undefined, expiresMs: undefined });
+    return nextKey === undefined ? { kind: "forgotten", move } : { kind: "forgetting", move, nextKey };
+  }
+
+  /** The shards come or leave at a new revision above `floor`, which is returned. */
+  #transfer({ prefix, shards, to }: Move, floor: number): number {
+    const draft = this.#draft;
+    const { holdings } = draft;
+    const skipped = Math.max(0, floor - draft.revision);
+    const revision = draft.takeRevisionAbove(floor);
+    draft.compact(holdings.transfers.at(-PAST_MOVES_MAX)?.revision ?? 0);
+    holdings.transfer(
+      { prefix, shards, isArrival: to === holdings.group, revision, skipped },
+      draft.compacted,
+    );
+    draft.expiries.resume();
+    return revision;
+  }
+}

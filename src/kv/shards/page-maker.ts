@@ -1,0 +1,133 @@
+import { assert } from "../../base/assert.ts";
+import { prefixEnd } from "../../base/bytes.ts";
+import { touchedKey } from "../event.ts";
+import { encodeExecuted } from "../executed-layout.ts";
+import type { KeyRecord } from "../key-record.ts";
+import { keyText } from "../key-text.ts";
+import type { Machine } from "../machine.ts";
+import { resultBytes } from "../result-memory.ts";
+import type { ExecutedRecord } from "../slot-effects.ts";
+import type { AppliedState } from "../state.ts";
+import type { Move } from "./map.ts";
+import type { CopyCursor, CopyPage, MovedRow, RowPosition } from "./page.ts";
+import { PAGE_ROWS_MAX } from "./page.ts";
+import { isInScope } from "./shard.ts";
+import { walkScope } from "./walk.ts";
+
+/** A page ends after the item that takes it past this size. */
+const PAGE_BYTES = 1024 * 1024;
+/** Changes and results that one page looks at. */
+const ITEMS_SEEN_MAX = 8_000;
+/** A stored result without its values, roughly. */
+const RESULT_BYTES = 256;
+
+/** The state of the giver. It must be at least as new as the state from which the earlier pages were made. */
+export interface Giver {
+  readonly reader: AppliedState;
+  readonly machine: Pick<Machine, "holdings" | "expiries" | "executed" | "revision" | "timeMs">;
+}
+
+/**
+ * Makes one page of a copy. A copy first walks the keys, then follows the changes since it began, and then the
+ * exactly-once table. Each row is sent as it is now, so the taker is exact once a page reaches the end of all three.
+ */
+export class PageMaker {
+  readonly #giver: Giver;
+  readonly #rows = new Map<string, MovedRow>();
+  readonly #results: ExecutedRecord[] = [];
+  #bytes = 0;
+  #seen = 0;
+
+  constructor(giver: Giver) {
+    this.#giver = giver;
+  }
+
+  /** The page after `cursor`; undefined when this group is not giving the shards of that move. */
+  make(epoch: number, cursor: CopyCursor): CopyPage | undefined {
+    const { holdings, timeMs } = this.#giver.machine;
+    const { part } = holdings;
+    if (part?.move.epoch !== epoch || (part.kind !== "offered" && part.kind !== "released")) return undefined;
+    const nextKey = cursor.nextKey && this.#walk(part.move, cursor.nextKey);
+    let { changes, results } = cursor;
+    if (nextKey === undefined) {
+      changes = this.#followChanges(
+        part.move,
+        changes.row > part.pinned ? changes : { row: part.pinned + 1, done: 0 },
+      );
+      results = this.#followResults(results);
+    }
+    const isCaughtUp = nextKey === undefined && !this.#isFull;
+    const rows = [...this.#rows.values()];
+    return {
+      rows,
+      results: encodeExecuted(this.#results),
+      next: {
+        pages: cursor.pages + 1,
+        keys: cursor.keys + rows.length,
+        nextKey,
+        changes,
+        results,
+        isCaughtUp,
+      },
+      release: isCaughtUp && part.kind === "released" ? { revision: part.releasedAt, timeMs } : undefined,
+    };
+  }
+
+  get #isFull(): boolean {
+    return this.#rows.size >= PAGE_ROWS_MAX || this.#bytes >= PAGE_BYTES || this.#seen >= ITEMS_SEEN_MAX;
+  }
+
+  #walk(move: Move, start: Uint8Array): Uint8Array | undefined {
+    return walkScope(this.#giver.reader.range(start, prefixEnd(move.prefix)), move, (key, record) => {
+      if (this.#isFull) return false;
+      this.#add(key, record);
+      return true;
+    });
+  }
+
+  #followChanges(move: Move, from: RowPosition): RowPosition {
+    const { reader, machine } = this.#giver;
+    let row = 0;
+    let done = 0;
+    for (const { events } of reader.eventRows(from.row)) {
+      for (const event of events) {
+        done = event.revision === row ? done + 1 : 0;
+        row = event.revision;
+        if (row < from.row || (row === from.row && done < from.done)) continue;
+        if (this.#isFull) return { row, done };
+        // Large values cost more to pass over.
+        this.#seen += 1 + ((event.record?.value.length ?? 0) >>> 12);
+        const key = touchedKey(event) ?? event.key;
+        if (isInScope(key, move) && !this.#rows.has(keyText(key))) this.#add(key, reader.get(key));
+      }
+    }
+    return { row: machine.revision + 1, done: 0 };
+  }
+
+  /** The table does not say which keys a request had, so all of it goes. A result is true in any group. */
+  #followResults(from: RowPosition): RowPosition {
+    const { executed } = this.#giver.machine;
+    let next = from;
+    for (const { slot, records } of executed.rowsFrom(from.row)) {
+      for (const [done, record] of records.entries()) {
+        if (slot === from.row && done < from.done) continue;
+        if (this.#isFull) return { row: slot, done };
+        this.#seen++;
+        if (!executed.holds(record)) continue;
+        this.#results.push(record);
+        this.#bytes +=
+          RESULT_BYTES + (record.outcome.kind === "result" ? resultBytes(record.outcome.result) : 0);
+      }
+      next = { row: slot + 1, done: 0 };
+    }
+    return next;
+  }
+
+  #add(key: Uint8Array, record: KeyRecord | undefined): void {
+    const text = keyText(key);
+    const expiry = this.#giver.machine.expiries.of(text);
+    assert(expiry?.kind !== "lease", "a sharded key has no lease");
+    this.#rows.set(text, { key, record, expiresMs: expiry?.expiresMs });
+    this.#bytes += key.length + (record?.value.length ?? 0);
+  }
+}

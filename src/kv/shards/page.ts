@@ -1,0 +1,83 @@
+import { BOOLEAN, BYTES, checked, listOf, optional, struct, WHOLE } from "../../base/shape.ts";
+import { invalidKeyReason, invalidValueReason } from "../invalid-key-reason.ts";
+import type { KeyRecord } from "../key-record.ts";
+
+/** Keys in one page. A page is applied in one slot, so this bounds the pause that a move causes. */
+export const PAGE_ROWS_MAX = 1_000;
+
+/** A place in a sequence of rows: the number of a row, and how many of its items are done. */
+export interface RowPosition {
+  readonly row: number;
+  readonly done: number;
+}
+
+/** How far a copy has come. The taker keeps it in its state, so that any leader can go on. */
+export interface CopyCursor {
+  /** The pages taken so far. */
+  readonly pages: number;
+  /** The keys taken so far, with repeats. It is only shown to people. */
+  readonly keys: number;
+  /** The walk over the prefix goes on here; undefined when it has ended. */
+  readonly nextKey: Uint8Array | undefined;
+  /** By revision, in the giver's changes since the copy began. */
+  readonly changes: RowPosition;
+  /** By slot, in the giver's exactly-once table. */
+  readonly results: RowPosition;
+  /** Whether the last page reached the giver's present. */
+  readonly isCaughtUp: boolean;
+}
+
+/** A key as the giver has it. */
+export interface MovedRow {
+  readonly key: Uint8Array;
+  /** Undefined: it was deleted since the copy began. */
+  readonly record: Omit<KeyRecord, "leaseId"> | undefined;
+  /** In cluster time, which all groups share; undefined for a permanent key. */
+  readonly expiresMs: number | undefined;
+}
+
+/** One step of a copy. */
+export interface CopyPage {
+  readonly rows: readonly MovedRow[];
+  /** Encoded records of the exactly-once table. */
+  readonly results: Uint8Array;
+  readonly next: CopyCursor;
+  /** Only the last page has it: the revision of the release, and the giver's time when it made the page. */
+  readonly release: { readonly revision: number; readonly timeMs: number } | undefined;
+}
+
+export function firstCursor(prefix: Uint8Array): CopyCursor {
+  const start = { row: 0, done: 0 };
+  return { pages: 0, keys: 0, nextKey: prefix, changes: start, results: start, isCaughtUp: false };
+}
+
+const KEY = checked(BYTES, (key) => invalidKeyReason(key) === undefined, "a key");
+const VALUE = checked(BYTES, (value) => invalidValueReason(value) === undefined, "a value");
+/** The bound leaves room to count on. */
+const POSITIVE = checked(WHOLE, (number) => number >= 1 && number < 2 ** 52, "a revision");
+const COUNT = checked(WHOLE, (number) => number < 2 ** 52, "a count");
+const POSITION = struct<RowPosition>({ row: COUNT, done: COUNT });
+
+export const COPY_CURSOR = struct<CopyCursor>({
+  pages: COUNT,
+  keys: COUNT,
+  nextKey: optional(KEY),
+  changes: POSITION,
+  results: POSITION,
+  isCaughtUp: BOOLEAN,
+});
+
+const MOVED_ROW = struct<MovedRow>({
+  key: KEY,
+  record: optional(
+    struct({ value: VALUE, createRevision: POSITIVE, modRevision: POSITIVE, version: POSITIVE }),
+  ),
+  expiresMs: optional(WHOLE),
+});
+
+export const COPY_PAGE = struct<CopyPage>({
+  rows: checked(listOf(MOVED_ROW), ({ length }) => length <= PAGE_ROWS_MAX, "the number of keys"),
+  results: BYTES,
+  next: COPY_CURSOR,
+  release: optional(struct({ revision: POSITIVE, timeMs: WHOLE })),
+});

@@ -1,0 +1,123 @@
+import type { GroupId, NodeId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { ShardedPrefix, ShardGroup, ShardMap } from "./map.ts";
+import { ALL_HOME, isInUse } from "./map.ts";
+import type { MapChange } from "./map-change.ts";
+import { entryFor, SHARD_COUNT } from "./shard.ts";
+
+/** Plans of operators, as changes of the map. Each moves as few shards as possible. */
+
+export const GROUP_SIZE = 3;
+
+/** Spreads the shards over `groups`, so that none has more than one shard more than another. */
+export function balanced(current: readonly GroupId[], groups: readonly GroupId[]): readonly GroupId[] {
+  const share = Math.floor(SHARD_COUNT / groups.length);
+  // The remainder stays with the groups that have most, where it costs no move.
+  const room = new Map(
+    largestFirst(current, groups).map((id, rank) => [
+      id,
+      share + (rank < SHARD_COUNT % groups.length ? 1 : 0),
+    ]),
+  );
+  const surplus: { readonly shard: number; readonly from: GroupId }[] = [];
+  for (const [shard, from] of current.entries()) {
+    const left = room.get(from) ?? 0;
+    if (left > 0) room.set(from, left - 1);
+    else surplus.push({ shard, from });
+  }
+  // One giver's shards go to few takers, because each pair costs a walk over the giver's keys.
+  surplus.sort((left, right) => left.from - right.from);
+  const targets = [...current];
+  for (const [id, left] of room) for (const { shard } of surplus.splice(0, left)) targets[shard] = id;
+  return targets;
+}
+
+/** The groups, besides home, over which a prefix is to be spread. */
+export function targetGroups({ targets }: Pick<ShardedPrefix, "targets">): readonly GroupId[] {
+  return [...new Set(targets)].filter((id) => id !== GROUP_ZERO);
+}
+
+export interface Spread {
+  readonly prefix: Uint8Array;
+  /** The number of groups; 0 merges the prefix back into home. */
+  readonly groups: number;
+  /** The nodes that may become members of new groups. */
+  readonly nodes: readonly NodeId[];
+  /** The members of each new group. */
+  readonly size: number;
+}
+
+/** Spreads a prefix evenly. It takes empty groups before it makes new ones, and retires those that it leaves empty. */
+export function spreadPlan(
+  map: ShardMap,
+  { prefix, groups: count, nodes, size }: Spread,
+): readonly MapChange[] {
+  const known = entryFor(map.prefixes, prefix);
+  const owners = known?.owners ?? ALL_HOME;
+  const before = largestFirst(owners, known === undefined ? [] : targetGroups(known));
+  const empty = map.groups.filter(({ id, isRetired }) => !isRetired && !isInUse(map, id)).map(({ id }) => id);
+  const groups = [...before, ...empty].slice(0, count);
+  const placed = map.groups.filter(({ isRetired }) => !isRetired).map(({ members }) => members);
+  const changes: MapChange[] = [];
+  while (groups.length < count) {
+    const members = leastLoaded(placed, nodes).slice(0, size);
+    placed.push(members);
+    groups.push((map.nextGroup + changes.length) as GroupId);
+    changes.push({ kind: "add-group", members, isPinned: false });
+  }
+  changes.push({ kind: "assign", prefix, targets: count === 0 ? ALL_HOME : balanced(owners, groups) });
+  for (const id of before.slice(count)) {
+    if (map.prefixes.every((one) => one === known || !one.targets.includes(id)))
+      changes.push({ kind: "retire-group", id });
+  }
+  return changes;
+}
+
+/** Gives a group's shards to the other groups of their prefix, or to home if there are none, and retires it. */
+export function removalPlan(map: ShardMap, id: GroupId): readonly MapChange[] {
+  return retiring(map, id, (targets) => {
+    const others = targetGroups({ targets }).filter((other) => other !== id);
+    return others.length === 0 ? ALL_HOME : balanced(targets, others);
+  });
+}
+
+/** Gives a group's shards to a new group with other members, and retires it. */
+export function replacementPlan(
+  map: ShardMap,
+  id: GroupId,
+  { members, isPinned }: Pick<ShardGroup, "members" | "isPinned">,
+): readonly MapChange[] {
+  return [
+    { kind: "add-group", members, isPinned },
+    ...retiring(map, id, (targets) => targets.map((target) => (target === id ? map.nextGroup : target))),
+  ];
+}
+
+/** The nodes, those that are members of the fewest groups first. */
+export function leastLoaded(
+  groups: readonly (readonly NodeId[])[],
+  nodes: readonly NodeId[],
+): readonly NodeId[] {
+  return largestFirst(groups.flat(), nodes.toReversed()).toReversed();
+}
+
+function retiring(
+  map: ShardMap,
+  id: GroupId,
+  without: (targets: readonly GroupId[]) => readonly GroupId[],
+): readonly MapChange[] {
+  const affected = map.prefixes.filter(({ targets }) => targets.includes(id));
+  return [
+    ...affected.map(
+      ({ prefix, targets }): MapChange => ({ kind: "assign", prefix, targets: without(targets) }),
+    ),
+    { kind: "retire-group", id },
+  ];
+}
+
+/** Sorts ids by how often they occur in `uses`. */
+function largestFirst<Id>(uses: readonly Id[], ids: readonly Id[]): readonly Id[] {
+  const counts = new Map<Id, number>();
+  for (const id of uses) counts.set(id, (counts.get(id) ?? 0) + 1);
+  return ids.toSorted((left, right) => (counts.get(right) ?? 0) - (counts.get(left) ?? 0));
+}

@@ -1,0 +1,86 @@
+import { present } from "../../base/assert.ts";
+import { equalBytes, fromHex, toHex } from "../../base/bytes.ts";
+import { PREFIX_BYTES_MAX } from "../../base/limits.ts";
+import type { FieldShapes } from "../../base/shape.ts";
+import { BYTES, checked, struct } from "../../base/shape.ts";
+
+/** A sharded prefix always has this many shards. */
+export const SHARD_COUNT = 1024;
+
+/** A set of shards: bit n stands for shard n. */
+export type ShardSet = bigint;
+
+export const ALL_SHARDS: ShardSet = (1n << BigInt(SHARD_COUNT)) - 1n;
+
+/** Some shards of one prefix. */
+export interface Scope {
+  readonly prefix: Uint8Array;
+  readonly shards: ShardSet;
+}
+
+const OPEN = 0x7b;
+const CLOSE = 0x7d;
+const SLASH = 0x2f;
+
+export function shardBit(shard: number): ShardSet {
+  return 1n << BigInt(shard);
+}
+
+/** The shards of a set, ascending. */
+export function shardsIn(shards: ShardSet): readonly number[] {
+  return [...shards.toString(2)].reverse().flatMap((bit, shard) => (bit === "1" ? [shard] : []));
+}
+
+export function hasPrefix(key: Uint8Array, prefix: Uint8Array): boolean {
+  for (let index = 0; index < prefix.length; index++) if (key[index] !== prefix[index]) return false;
+  return true;
+}
+
+/** The index of the brace that closes the first `{` behind the prefix; -1 without one. */
+export function closingBrace(key: Uint8Array, prefix: Uint8Array): number {
+  const open = key.indexOf(OPEN, prefix.length);
+  return open < 0 ? -1 : key.indexOf(CLOSE, open);
+}
+
+/** Keys with one tag stay together. It is the content of the first `{}` behind the prefix, or else the first segment. */
+export function tagOf(key: Uint8Array, prefix: Uint8Array): Uint8Array {
+  const close = closingBrace(key, prefix);
+  if (close >= 0) return key.subarray(key.indexOf(OPEN, prefix.length) + 1, close);
+  // The search skips one byte, so that the prefix `users` does not give every `users/...` the empty tag.
+  const slash = key.indexOf(SLASH, prefix.length + 1);
+  return key.subarray(prefix.length, slash < 0 ? key.length : slash);
+}
+
+/** The 32-bit FNV-1a hash of the key's tag, folded to ten bits. This is part of the data format. */
+export function shardOf(key: Uint8Array, prefix: Uint8Array): number {
+  let hash = 0x811c9dc5;
+  for (const byte of tagOf(key, prefix)) hash = Math.imul(hash ^ byte, 0x01000193);
+  return (hash ^ (hash >>> 10) ^ (hash >>> 20) ^ (hash >>> 30)) & (SHARD_COUNT - 1);
+}
+
+export function isInScope(key: Uint8Array, { prefix, shards }: Scope): boolean {
+  return hasPrefix(key, prefix) && (shards & shardBit(shardOf(key, prefix))) !== 0n;
+}
+
+/** The entry of a list that is about this prefix. */
+export function entryFor<Entry extends Pick<Scope, "prefix">>(
+  entries: readonly Entry[],
+  prefix: Uint8Array,
+): Entry | undefined {
+  return entries.find((entry) => equalBytes(entry.prefix, prefix));
+}
+
+const SET_BYTES = checked(BYTES, ({ length }) => length === SHARD_COUNT / 8, "a set of shards");
+
+export const SCOPE_FIELDS: FieldShapes<Scope> = {
+  prefix: checked(BYTES, ({ length }) => length >= 1 && length <= PREFIX_BYTES_MAX, "a prefix"),
+  shards: {
+    write: (writer, shards) =>
+      void writer.bytes(
+        present(fromHex(shards.toString(16).padStart(SHARD_COUNT / 4, "0")), "a set has 1,024 bits"),
+      ),
+    read: (reader) => BigInt(`0x${toHex(SET_BYTES.read(reader))}`),
+  },
+};
+
+export const SCOPE = struct(SCOPE_FIELDS);

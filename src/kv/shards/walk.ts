@@ -1,0 +1,41 @@
+import type { KeyRecord } from "../key-record.ts";
+import type { Scope } from "./shard.ts";
+import { isInScope } from "./shard.ts";
+
+/** The bounds of one turn's walk: the rows looked at, and their bytes. */
+const SEEN_ROWS_MAX = 4_000;
+const SEEN_BYTES_MAX = 8 * 1024 * 1024;
+
+/**
+ * Offers the rows that are in `scope` to `take`, which returns false to leave one for later. Most rows may belong to
+ * other shards, so the walk is bounded by what it sees. Returns the key at which to go on; undefined at the end.
+ */
+export function walkScope(
+  rows: Iterable<readonly [Uint8Array, KeyRecord]>,
+  scope: Scope,
+  take: (key: Uint8Array, record: KeyRecord) => boolean,
+): Uint8Array | undefined {
+  let seen = 0;
+  let bytes = 0;
+  for (const [key, record] of rows) {
+    if (seen++ === SEEN_ROWS_MAX || bytes > SEEN_BYTES_MAX) return key;
+    if (isInScope(key, scope) && !take(key, record)) return key;
+    bytes += record.value.length;
+  }
+  return undefined;
+}
+
+/** The first keys in `scope`, at most `limit`, and the key at which to go on. */
+export function keysInScope(
+  rows: Iterable<readonly [Uint8Array, KeyRecord]>,
+  scope: Scope,
+  limit: number,
+): { readonly keys: readonly Uint8Array[]; readonly nextKey: Uint8Array | undefined } {
+  const keys: Uint8Array[] = [];
+  const nextKey = walkScope(rows, scope, (key) => {
+    if (keys.length === limit) return false;
+    keys.push(key);
+    return true;
+  });
+  return { keys, nextKey };
+}

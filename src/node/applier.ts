@@ -1,0 +1,92 @@
+import { assert } from "../base/assert.ts";
+import { failure } from "../base/errors.ts";
+import type { Slot } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
+import type { CommandOutcome } from "../kv/outcome.ts";
+import type { ChosenEntry } from "../paxos/effects.ts";
+import type { GroupClock } from "./cluster-clock.ts";
+import type { Replies } from "./replies.ts";
+import type { Compaction } from "./requests/compaction.ts";
+import type { Proposals, SettledBatch } from "./requests/proposals.ts";
+import type { Queries } from "./requests/queries.ts";
+import type { Snapshots } from "./state/snapshots/snapshots.ts";
+import type { State } from "./state/state.ts";
+
+/** Slots applied before the loop gets its turn. */
+const SLOTS_PER_TURN_MAX = 64;
+
+const LOST_SLOT: CommandOutcome = {
+  kind: "failure",
+  failure: failure("lost_leadership", "not_applied", "another leader's value took this slot"),
+};
+
+export interface ApplierDeps {
+  readonly state: State;
+  readonly time: GroupClock;
+  readonly proposals: Proposals;
+  readonly compaction: Compaction;
+  readonly queries: Queries;
+  readonly snapshots: Snapshots;
+  readonly replies: Replies;
+}
+
+/** The last stage of a write: applies the chosen slots of one group, and answers the clients that wait for them. */
+export class Applier {
+  readonly #deps: ApplierDeps;
+
+  constructor(deps: ApplierDeps) {
+    this.#deps = deps;
+  }
+
+  /** Takes newly chosen slots. Unless a client waits, they are applied only after the next write of the log has begun. */
+  add(chosen: readonly ChosenEntry[]): void {
+    const { state, proposals } = this.#deps;
+    state.add(chosen);
+    if (!proposals.isEmpty) this.run();
+  }
+
+  /** Applies what is chosen, slot by slot. True when there is more to do at once. */
+  run(): boolean {
+    const { state, time, proposals, compaction, queries, snapshots } = this.#deps;
+    for (let count = 0; count < SLOTS_PER_TURN_MAX; count++) {
+      const value = state.next();
+      if (value === undefined) return false;
+      const settled = proposals.settle(state.applied, value);
+      const outcomes = state.apply(value, settled?.kind === "mine" ? settled.proposed.batch : undefined);
+      this.#noteState();
+      queries.onApplied();
+      snapshots.onApplied(value.bytes.length);
+      compaction.note(state.machine);
+      if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
+      if (settled !== undefined) this.#answer(settled, outcomes);
+    }
+    return state.isBehind;
+  }
+
+  /** Call when a state from a snapshot is in place. The log holds the slots from its watermark to `chosen`. */
+  onInstalled(chosen: Slot): void {
+    const { state, time, queries, snapshots } = this.#deps;
+    state.endReplacement(chosen);
+    this.#noteState();
+    snapshots.installed();
+    time.onApplied();
+    queries.onInstalled();
+  }
+
+  #answer({ kind, proposed: { origins } }: SettledBatch, outcomes: readonly CommandOutcome[]): void {
+    assert(kind === "lost" || origins.length === outcomes.length, "one outcome per command of the slot");
+    for (let index = 0; index < origins.length; index++) {
+      const origin = origins[index];
+      const outcome = kind === "lost" ? LOST_SLOT : outcomes[index];
+      if (origin !== undefined && outcome !== undefined) this.#deps.replies.answer(origin, outcome);
+    }
+  }
+
+  /** From now on replies tell of the state as it is now. */
+  #noteState(): void {
+    const { replies, state } = this.#deps;
+    const { holdings, revision } = state.machine;
+    if (holdings.group === GROUP_ZERO) replies.head.applied = state.applied;
+    replies.head.revision = revision;
+  }
+}

@@ -1,0 +1,266 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { failure } from "../../base/errors.ts";
+import type { GroupId, NodeId, Slot } from "../../base/ids.ts";
+import { GROUP_ZERO, NOBODY } from "../../base/ids.ts";
+import { HEARTBEAT_MS } from "../../base/limits.ts";
+import { movedAway } from "../../kv/shards/holdings.ts";
+import type { ShardGroup, ShardMap } from "../../kv/shards/map.ts";
+import { groupOf } from "../../kv/shards/map.ts";
+import { preferredLeaders } from "../../kv/shards/placement.ts";
+import type { Member, Membership } from "../../paxos/membership.ts";
+import type { GroupStatus } from "../../wire/client-messages.ts";
+import type { ClusterClock } from "../cluster-clock.ts";
+import type { Group, SharedParts } from "../group.ts";
+import { HostedGroup } from "./hosted-group.ts";
+
+/** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
+const GROUP_TICK_MS = HEARTBEAT_MS + 2;
+
+export const HOME_IS_AWAY = failure(
+  "no_leader",
+  "not_applied",
+  "this node has not heard from home lately, so it serves no shards; try another node, or see kvadm status",
+);
+
+/** The groups at this node: home, and those of which the map makes it a member. */
+export class Groups {
+  readonly home: Group;
+  readonly #time: ClusterClock;
+  readonly #shared: SharedParts;
+  readonly #chosenAtStart: Slot;
+  readonly #hosted = new Map<GroupId, HostedGroup>();
+  /** The groups that got an input in this turn. */
+  readonly #touched = new Set<HostedGroup>();
+  /** The groups that are, or were until lately, awake. */
+  readonly #awake = new Set<HostedGroup>();
+  /** A group that the map has dropped, and the slot of home below which it did so. */
+  #leaving: { readonly group: Group; readonly below: Slot } | undefined;
+  #isRegrouping = false;
+  /** The groups of the map when this node last had exactly its share of them. */
+  #followed: ShardMap["groups"] | undefined;
+  /** The inputs from which the leaders were spread last. */
+  #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
+  #principalChanges = 0;
+  #tickedMs = Number.NEGATIVE_INFINITY;
+  /** No resting group needs anything before this cluster time. */
+  #restUntilMs = 0;
+
+  constructor(home: Group, time: ClusterClock, shared: SharedParts) {
+    this.home = home;
+    this.#time = time;
+    this.#shared = shared;
+    this.#chosenAtStart = home.consensus.view.chosen;
+    for (const id of shared.node.storage.groups) this.#open(id);
+  }
+
+  /** As of the last slot of home that this node has applied. */
+  get map(): ShardMap {
+    return this.home.state.machine.holdings.map;
+  }
+
+  /** Home first. */
+  get all(): readonly Group[] {
+    return [this.home, ...[...this.#hosted.values()].map(({ group }) => group)];
+  }
+
+  /** Whether a group besides home needs ticks. */
+  get isAwake(): boolean {
+    return this.#awake.size > 0;
+  }
+
+  /** Whether a state is being written, made or deleted. */
+  get isWriting(): boolean {
+    return this.#isRegrouping || [...this.all, this.#leaving?.group].some((group) => group?.state.isFlushing);
+  }
+
+  /** Whether this node knows home's principals and time well enough to serve shards. */
+  get isCurrent(): boolean {
+    return this.#time.isCurrent;
+  }
+
+  /** This node, and the members that have a link to it. */
+  get alive(): readonly NodeId[] {
+    return [this.#shared.node.storage.identity.node, ...this.home.mail.linked];
+  }
+
+  get stateBytes(): number {
+    let bytes = this.home.state.bytes;
+    for (const { stateBytes } of this.#hosted.values()) bytes += stateBytes;
+    return bytes;
+  }
+
+  get statuses(): readonly GroupStatus[] {
+    const home = { group: this.home, isResting: false, stateBytes: this.home.state.bytes };
+    return [home, ...this.#hosted.values()].map(statusOf);
+  }
+
+  /** A group besides home that is about to get an input; undefined when it is not here. */
+  touch(id: GroupId): HostedGroup | undefined {
+    const hosted = this.#hosted.get(id);
+    if (hosted === undefined) return undefined;
+    this.#touched.add(hosted);
+    this.#awake.add(hosted);
+    return hosted;
+  }
+
+  /** Any group that is about to get an input. */
+  get(id: GroupId): Group | undefined {
+    return id === GROUP_ZERO ? this.home : this.touch(id)?.group;
+  }
+
+  /** The same, after waking it. */
+  wake(id: GroupId): Group | undefined {
+    if (id === GROUP_ZERO) return this.home;
+    const hosted = this.touch(id);
+    hosted?.wake();
+    return hosted?.group;
+  }
+
+  /** Ticks the groups besides home. */
+  tick(nowMs: number): void {
+    if (this.map.groups !== this.#followed) this.#followMap();
+    if (this.#hosted.size === 0 || nowMs - this.#tickedMs < GROUP_TICK_MS) return;
+    this.#tickedMs = nowMs;
+    this.#spreadLeaders();
+    this.#followRights();
+    for (const hosted of this.#awake) {
+      if (!hosted.isResting) hosted.tick(nowMs);
+      this.#touched.add(hosted);
+      if (!hosted.isResting) continue;
+      this.#awake.delete(hosted);
+      this.#restUntilMs = 0;
+    }
+    if (this.#time.timeMs >= this.#restUntilMs) this.#lookAfterResting();
+  }
+
+  /** Ends the turn of each group that got an input. True when there is more to do at once. */
+  endTurn(): boolean {
+    const hasMore = this.home.endTurn();
+    for (const hosted of this.#touched) if (!hosted.group.endTurn()) this.#touched.delete(hosted);
+    return hasMore || this.#touched.size > 0;
+  }
+
+  #lookAfterResting(): void {
+    const { timeMs } = this.#time;
+    this.#restUntilMs = Number.POSITIVE_INFINITY;
+    for (const hosted of this.#hosted.values()) {
+      if (hosted.isResting) this.#restUntilMs = Math.min(this.#restUntilMs, hosted.lookAfter(timeMs));
+      if (!hosted.isResting) this.#awake.add(hosted);
+    }
+  }
+
+  /** A member that has come or gone wakes the groups: they may lack a leader, or the member their last slots. */
+  #spreadLeaders(): void {
+    const { map, alive } = this;
+    const before = this.#spread;
+    const now = { groups: map.groups, alive: alive.join() };
+    if (before?.groups === now.groups && before.alive === now.alive) return;
+    this.#spread = now;
+    const leaders = preferredLeaders(map, alive);
+    for (const [id, hosted] of this.#hosted) {
+      const preferred = leaders.get(id) ?? NOBODY;
+      if (preferred !== hosted.preferredLeader || before?.alive !== now.alive) this.wake(id);
+      hosted.preferredLeader = preferred;
+    }
+  }
+
+  /** Requests that wait at other groups depend on home's principals, too. */
+  #followRights(): void {
+    const { changes } = this.home.state.machine.principals;
+    if (!this.isCurrent) for (const { group } of this.#hosted.values()) group.queries.refuseAll(HOME_IS_AWAY);
+    else if (changes !== this.#principalChanges) {
+      this.#principalChanges = changes;
+      for (const { group } of this.#hosted.values()) group.queries.refuseForbidden();
+    }
+  }
+
+  /** Adds or removes one group. */
+  #followMap(): void {
+    const { map, home } = this;
+    const { storage } = this.#shared.node;
+    // An older map, met while the log is replayed, would bring back a deleted group without its promises.
+    if (this.#isRegrouping || home.state.isLost || home.state.applied < this.#chosenAtStart) return;
+    const missing = map.groups.find(
+      ({ id, members }) => members.includes(storage.identity.node) && !this.#hosted.has(id),
+    );
+    if (missing !== undefined) return this.#add(missing);
+    if (this.#leaving !== undefined) return this.#remove(this.#leaving.group, this.#leaving.below);
+    const dropped = [...this.#hosted.values()].find(
+      ({ group: { id } }) => id < map.nextGroup && groupOf(map, id) === undefined,
+    );
+    if (dropped === undefined) this.#followed = map.groups;
+    else this.#close(dropped);
+  }
+
+  #add({ id, members }: ShardGroup): void {
+    this.#isRegrouping = true;
+    this.#shared.node.storage.addGroup(id, fixedMembership(members), () => {
+      this.#isRegrouping = false;
+      this.#shared.node.log("info", "group_added", { group: id });
+      this.#open(id);
+    });
+  }
+
+  #open(id: GroupId): void {
+    this.#hosted.set(id, new HostedGroup(id, this.#time, this.#shared));
+    this.#spread &&= { ...this.#spread, groups: [] };
+    this.touch(id);
+  }
+
+  #close(hosted: HostedGroup): void {
+    const { group } = hosted;
+    group.writes.stopLeading();
+    group.queries.refuseAll(movedAway(group.state.machine.holdings));
+    this.#hosted.delete(group.id);
+    this.#touched.delete(hosted);
+    this.#awake.delete(hosted);
+    this.#leaving = { group, below: this.home.state.applied };
+  }
+
+  /** Deletes a group once no restart can bring back a map that has it. */
+  #remove({ id, state }: Group, below: Slot): void {
+    const { node, commits, health } = this.#shared;
+    if (this.home.state.learnedDurable < below || state.isFlushing || commits.holds(id)) return;
+    this.#leaving = undefined;
+    this.#isRegrouping = true;
+    node.storage.removeGroup(id, () => {
+      this.#isRegrouping = false;
+      health.alarms.clearGroup(id);
+      node.log("info", "group_removed", { group: id });
+    });
+  }
+}
+
+/** Links, names and disks are home's business, so only the ids count. Epoch 2 needs no founding. */
+function fixedMembership(ids: readonly NodeId[]): Membership {
+  const members = ids.map(
+    (id): Member => ({
+      id,
+      name: `n${id}`,
+      address: { host: "", port: 0 },
+      role: "voter",
+      incarnation: EMPTY_BYTES,
+    }),
+  );
+  return { epoch: 2, members, nextNodeId: Math.max(...ids) + 1 };
+}
+
+function statusOf({
+  group,
+  isResting,
+  stateBytes,
+}: Pick<HostedGroup, "group" | "isResting" | "stateBytes">): GroupStatus {
+  const { id, requests, state, consensus, replies } = group;
+  const { keyCount, holdings } = state.machine;
+  return {
+    id,
+    leader: replies.head.leader?.name ?? "",
+    resting: isResting,
+    chosen: consensus.view.chosen,
+    applied: state.applied,
+    keys: keyCount,
+    stateBytes,
+    requests,
+    copiedKeys: holdings.part?.kind === "copying" ? holdings.part.cursor.keys : 0,
+  };
+}

@@ -1,0 +1,164 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { GROUPS_MAX } from "../../base/limits.ts";
+import { decodeShape, encodeShape } from "../../base/shape.ts";
+import type { Operation } from "../../kv/command.ts";
+import { MOVE_PART } from "../../kv/shards/holdings.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import { groupOf, hasSwitched, isInUse, misplacedCount } from "../../kv/shards/map.ts";
+import type { MapChange } from "../../kv/shards/map-change.ts";
+import { MAP_CHANGES } from "../../kv/shards/map-change.ts";
+import type { Errand } from "../../kv/shards/move-progress.ts";
+import { MoveProgress } from "../../kv/shards/move-progress.ts";
+import { MOVE_STEP } from "../../kv/shards/move-step.ts";
+import { COPY_PAGE } from "../../kv/shards/page.ts";
+import { placementPlan } from "../../kv/shards/placement.ts";
+import type { ReplyBody, Request } from "../../wire/client-messages.ts";
+import { LINEARIZABLE } from "../../wire/shard-codec.ts";
+import type { SharedParts } from "../group.ts";
+import { OwnRequests } from "../requests/encoded-command.ts";
+import type { Router } from "../requests/router.ts";
+import type { Groups } from "./groups.ts";
+
+/** The first time-out of a request. It is short because clients may wait for the move, and doubles for slow paths. */
+const ATTEMPT_MS = 600;
+const ATTEMPT_MS_MAX = 20_000;
+const RETRY_MS = 20;
+/** How often an idle mover looks for work. */
+const LOOK_MS = 1_000;
+/** An empty group that is retired stays this long, so that watches can read its last changes. */
+const RETIRED_MS = 30_000;
+/** Placement waits until the members have been the same this long: a replacement is an addition and a removal. */
+const STEADY_MS = 10_000;
+/** A move that gets no answer for this long raises an alarm. */
+const STUCK_MS = 30_000;
+
+/**
+ * Runs at home's leader, and brings the shards to where the map wants them: one move at a time, one request at a time.
+ * That is all the pacing, since each page waits for a commit beside the clients' own.
+ */
+export class Mover {
+  readonly #shared: SharedParts;
+  readonly #groups: Groups;
+  readonly #router: Router;
+  readonly #commands: OwnRequests;
+  /** When each retired group was first seen empty. */
+  readonly #emptySince = new Map<GroupId, number>();
+  #progress: MoveProgress | undefined;
+  #awaited: Errand | undefined;
+  #attemptMs = ATTEMPT_MS;
+  /** Nothing is asked before this time, unless the awaited answer comes. */
+  #nextMs = 0;
+  #answeredMs = 0;
+  /** The epoch of the map in which there was nothing to do. */
+  #idleEpoch: number | undefined;
+  #steady = { changes: -1, sinceMs: 0 };
+
+  constructor(groups: Groups, router: Router, shared: SharedParts) {
+    this.#groups = groups;
+    this.#router = router;
+    this.#shared = shared;
+    this.#commands = new OwnRequests(shared.node.random);
+  }
+
+  /** Call at the end of each turn. True when a request was made, which needs another turn. */
+  run(): boolean {
+    const { map, home } = this.#groups;
+    if (map.groups.length === 0) return false;
+    const nowMs = this.#shared.node.clock.nowMs();
+    if (nowMs < this.#nextMs && (this.#idleEpoch ?? map.epoch) === map.epoch) return false;
+    const errand = home.time.isLeading ? this.#nextErrand(map, nowMs) : undefined;
+    if (errand === undefined || this.#idleEpoch !== undefined) this.#noteAnswer(nowMs);
+    this.#idleEpoch = errand === undefined ? map.epoch : undefined;
+    this.#attemptMs =
+      this.#awaited === undefined ? this.#attemptMs : Math.min(2 * this.#attemptMs, ATTEMPT_MS_MAX);
+    this.#awaited = errand;
+    if (errand === undefined) {
+      this.#progress = undefined;
+      // A follower looks often during a move, because it may have to go on with it.
+      this.#nextMs = nowMs + (map.move === undefined ? LOOK_MS : RETRY_MS);
+      return false;
+    }
+    this.#nextMs = nowMs + this.#attemptMs;
+    if (errand.kind !== "change-map" && nowMs - this.#answeredMs > STUCK_MS)
+      this.#shared.health.alarms.raise(
+        "move",
+        `a move of shards waits for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm shard ls`,
+      );
+    this.#router.ask(this.#requestOf(errand, map), (body) => this.#onAnswer(errand, body));
+    return true;
+  }
+
+  #nextErrand(map: ShardMap, nowMs: number): Errand | undefined {
+    const { move } = map;
+    if (move !== undefined) {
+      if (this.#progress?.move.epoch !== move.epoch) this.#progress = new MoveProgress(move);
+      return this.#progress.next(hasSwitched(map));
+    }
+    const changes = this.#drops(map, nowMs);
+    if (map.prefixes.some((prefix) => misplacedCount(prefix) > 0)) changes.push({ kind: "begin-move" });
+    else changes.push(...this.#placement(map, nowMs));
+    return changes.length === 0 ? undefined : { kind: "change-map", changes };
+  }
+
+  #drops(map: ShardMap, nowMs: number): MapChange[] {
+    for (const id of this.#emptySince.keys()) if (groupOf(map, id) === undefined) this.#emptySince.delete(id);
+    for (const { id, isRetired } of map.groups)
+      if (isRetired && !this.#emptySince.has(id) && !isInUse(map, id)) this.#emptySince.set(id, nowMs);
+    return [...this.#emptySince]
+      .filter(([, sinceMs]) => nowMs - sinceMs >= RETIRED_MS)
+      .map(([id]) => ({ kind: "drop-group", id }));
+  }
+
+  #placement(map: ShardMap, nowMs: number): readonly MapChange[] {
+    const { changes, members } = this.#shared.roster;
+    if (changes !== this.#steady.changes) this.#steady = { changes, sinceMs: nowMs };
+    const isSteady =
+      nowMs - this.#steady.sinceMs >= STEADY_MS && members.every(({ role }) => role !== "joining");
+    if (!isSteady || map.groups.length >= GROUPS_MAX) return [];
+    return placementPlan(map, { members: members.map(({ id }) => id), available: this.#groups.alive });
+  }
+
+  #requestOf(errand: Errand, { epoch }: ShardMap): Request {
+    const asked = { id: 0, timeoutMs: this.#attemptMs };
+    if (errand.kind === "read-page")
+      return { ...errand, ...asked, kind: "copy-page", consistency: LINEARIZABLE };
+    const [group, operation]: [GroupId, Operation] =
+      errand.kind === "step"
+        ? [errand.group, { kind: "move-step", step: encodeShape(MOVE_STEP, errand.step) }]
+        : [GROUP_ZERO, { kind: "change-map", epoch, changes: encodeShape(MAP_CHANGES, errand.changes) }];
+    const command = this.#commands.make(operation, this.#groups.home.time.timeMs).bytes;
+    return { ...asked, kind: "mutate", group, command, forwarded: false };
+  }
+
+  #onAnswer(errand: Errand, body: ReplyBody): void {
+    if (errand !== this.#awaited) return;
+    const nowMs = this.#shared.node.clock.nowMs();
+    // A request that ran out of time stays awaited, so that the next one gets more.
+    if (body.kind === "failure" && nowMs >= this.#nextMs) return;
+    this.#awaited = undefined;
+    const isUseful = this.#learn(errand, body);
+    this.#nextMs = isUseful ? 0 : nowMs + RETRY_MS;
+    if (isUseful) this.#noteAnswer(nowMs);
+  }
+
+  /** False when the answer takes the move no further. */
+  #learn(errand: Errand, body: ReplyBody): boolean {
+    if (body.kind === "shards") {
+      const page = decodeShape(COPY_PAGE, body.content);
+      if (typeof page !== "string") this.#progress?.onPage(page);
+      return typeof page !== "string";
+    }
+    if (body.kind !== "result") return false;
+    if (errand.kind !== "step" || body.result.kind !== "move-step") return true;
+    const part = decodeShape(MOVE_PART, body.result.part ?? EMPTY_BYTES);
+    return typeof part !== "string" && this.#progress?.onPart(errand.group, part) === true;
+  }
+
+  #noteAnswer(nowMs: number): void {
+    this.#answeredMs = nowMs;
+    this.#attemptMs = Math.max(ATTEMPT_MS, 0.9 * this.#attemptMs);
+    this.#shared.health.alarms.clear("move");
+  }
+}

@@ -1,0 +1,81 @@
+import type { NodeId } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
+import type { Clock } from "../base/seams.ts";
+import type { LinkId } from "../transport/service.ts";
+import { payloadKind } from "../wire/payload.ts";
+import { decodePeer } from "../wire/peer-codec.ts";
+import { decodeRest } from "../wire/shard-codec.ts";
+import { decodeSnapshotMessage } from "../wire/snapshot-codec.ts";
+import type { SharedParts } from "./group.ts";
+import type { Groups } from "./groups/groups.ts";
+import type { Health } from "./health/health.ts";
+import type { Members } from "./members/members.ts";
+import type { Router } from "./requests/router.ts";
+
+/** A heartbeat of home or its acknowledgement: the only payloads that leave a node at rest. */
+export type Beat = "heartbeat" | "heartbeat-ack";
+
+/** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
+export class Inbox {
+  readonly #groups: Groups;
+  readonly #router: Router;
+  readonly #members: Members;
+  readonly #health: Health;
+  readonly #clock: Clock;
+
+  constructor(groups: Groups, router: Router, { members, health, node }: SharedParts) {
+    this.#groups = groups;
+    this.#router = router;
+    this.#members = members;
+    this.#health = health;
+    this.#clock = node.clock;
+  }
+
+  take(link: LinkId, payload: Uint8Array): Beat | undefined {
+    const { peers } = this.#members;
+    // Once the log names the disks of the members, nothing counts that another disk says.
+    peers.followRoster();
+    const kind = payloadKind(payload);
+    if (kind === "request") return void this.#router.onRequest(link, payload);
+    if (kind === "reply") return void this.#router.onReply(link, payload);
+    if (kind === undefined) return this.#drop("payload_unknown");
+    const from = peers.memberOf(link);
+    if (from === undefined) return this.#drop("peer_message_from_stranger");
+    if (kind === "peer") return this.#onPeerMessage(from, payload);
+    const decoded = kind === "rest" ? decodeRest(payload) : decodeSnapshotMessage(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    if ("message" in decoded)
+      this.#groups.wake(decoded.group)?.snapshots.onMessage(from, decoded.message, this.#clock.nowMs());
+    else this.#groups.touch(decoded.group)?.onRest(decoded);
+    return undefined;
+  }
+
+  #onPeerMessage(from: NodeId, payload: Uint8Array): Beat | undefined {
+    const decoded = decodePeer(payload);
+    if (typeof decoded === "string") return this.#drop("peer_message_malformed");
+    const { peers, founding, disks } = this.#members;
+    const { message } = decoded;
+    if (!peers.hears(from, message)) return this.#drop("peer_message_from_newcomer");
+    const isHome = decoded.group === GROUP_ZERO;
+    const hosted = this.#groups.touch(decoded.group);
+    const group = isHome ? this.#groups.home : hosted?.group;
+    // Members learn at different times that a group was added or dropped.
+    if (group === undefined) return this.#drop("peer_message_of_unknown_group");
+    hosted?.onMessage(from, message);
+    group.hear(from, decoded);
+    if (message.kind === "accept") {
+      // An acceptor may always be silent. Promises and heartbeats need next to no room.
+      if (this.#health.space.isExhausted) return this.#drop("accept_without_space");
+      if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
+    }
+    if (isHome) disks.witness(from, message);
+    group.step({ kind: "received", from, message });
+    return isHome && (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
+      ? message.kind
+      : undefined;
+  }
+
+  #drop(counter: string): undefined {
+    this.#health.counters.add(counter);
+  }
+}

@@ -1,0 +1,47 @@
+import { ELECTION_TIMEOUT_MS_MIN } from "../base/limits.ts";
+import type { Commit } from "./commit-queue.ts";
+import { logWrites } from "./commit-queue.ts";
+import type { SharedParts } from "./group.ts";
+import type { Groups } from "./groups/groups.ts";
+
+/** A quarter of the shortest election time-out: from here on a leader's own writes are slow. */
+const SLOW_COMMIT_MS = ELECTION_TIMEOUT_MS_MIN / 4;
+
+/** Writes the commits of the log, one at a time for all groups, and tells each group when its writes are on disk. */
+export class LogWriter {
+  readonly #groups: Groups;
+  readonly #shared: SharedParts;
+  readonly #scheduleTurn: () => void;
+
+  constructor(groups: Groups, shared: SharedParts, scheduleTurn: () => void) {
+    this.#groups = groups;
+    this.#shared = shared;
+    this.#scheduleTurn = scheduleTurn;
+  }
+
+  /** Begins the next commit, if one is due and none is under way. */
+  begin(): void {
+    const commit = this.#shared.commits.begin();
+    if (commit === undefined) return;
+    const { clock, storage } = this.#shared.node;
+    const startMs = clock.nowMs();
+    storage.writeLog(logWrites(commit), () => this.#onCommitted(commit, clock.nowMs() - startMs));
+  }
+
+  /** A commit is on disk: that is an input of each group that wrote, and what waited for it may follow. */
+  #onCommitted(commit: Commit, elapsedMs: number): void {
+    const { health, commits, members } = this.#shared;
+    health.measures.committed(elapsedMs);
+    health.counters.add("log_commits");
+    health.counters.add("log_commit_ms", elapsedMs);
+    if (elapsedMs > SLOW_COMMIT_MS) health.counters.add("log_commits_slow");
+    commits.end();
+    for (const [group, { writeSequence, writes }] of commit.groups)
+      this.#groups.get(group)?.onDurable(writeSequence, writes);
+    for (const peer of commit.peers) members.disks.onRemembered(peer);
+    for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.mail.send(envelopes);
+    // Nothing leaves because a member was remembered: it has to say hello once more.
+    if (commit.groups.size + commit.messages.length > 0) this.#scheduleTurn();
+    this.begin();
+  }
+}

@@ -1,0 +1,140 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { failure } from "../../base/errors.ts";
+import type { GroupId, NodeId } from "../../base/ids.ts";
+import { GROUP_ZERO, NOBODY, slot } from "../../base/ids.ts";
+import { WATCH_WAIT_MS_MAX } from "../../base/limits.ts";
+import { groupOf } from "../../kv/shards/map.ts";
+import type { LinkId } from "../../transport/service.ts";
+import { encodeRequest } from "../../wire/client-codec.ts";
+import type { Reply, Request } from "../../wire/client-messages.ts";
+import type { SharedParts } from "../group.ts";
+import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
+import type { Origin } from "../replies.ts";
+import { Replies } from "../replies.ts";
+
+/** Requests that wait for another node's answer; beyond it the node refuses with `overloaded`. */
+const RELAYED_MAX = 65_536;
+/** A member that owes an answer and has given none for this long is not the first choice any more. */
+const SILENCE_MS = 400;
+/** Above the ids of the writes that are forwarded in home. */
+const FIRST_ID = 2 ** 32;
+
+interface Relayed {
+  readonly origin: Origin;
+  readonly request: Request;
+  readonly group: GroupId;
+  readonly to: NodeId;
+  readonly link: LinkId;
+  /** When the answer is due at the earliest: a watch is answered late on purpose. */
+  readonly dueMs: number;
+  readonly deadlineMs: number;
+}
+
+/**
+ * Sends requests for a group besides home on to the member that can answer them, so that any node serves any key. Their
+ * rights were checked here.
+ */
+export class Relay {
+  /** Answers for groups that are not here. */
+  readonly replies: Replies;
+  readonly #shared: SharedParts;
+  readonly #groups: Groups;
+  readonly #byId = new Map<number, Relayed>();
+  /** The leader of each group, by its last answer. */
+  readonly #leaders = new Map<GroupId, NodeId>();
+  readonly #heardMs = new Map<NodeId, number>();
+  /** When each node was last found silent or unable to answer. */
+  readonly #failedMs = new Map<NodeId, number>();
+  #nextId = FIRST_ID;
+
+  constructor(groups: Groups, shared: SharedParts) {
+    this.#groups = groups;
+    this.#shared = shared;
+    this.replies = new Replies(shared.replying, { applied: slot(0), revision: 0, leader: undefined });
+  }
+
+  /** `leader` is given by a member of the group, which knows it. */
+  send(origin: Origin, request: Request, leader?: NodeId): void {
+    const { node, members, transport } = this.#shared;
+    const { group = GROUP_ZERO } = request;
+    const to = leader ?? this.#memberOf(group);
+    const link = members.peers.linkTo(to);
+    if (link === undefined) {
+      const message = `this node reaches no leader of group ${group}; try again`;
+      return this.replies.refuse(origin, failure("no_leader", "not_applied", message));
+    }
+    const id = this.#nextId++;
+    if (this.#byId.size >= RELAYED_MAX || !transport.sendMessage(link, encodeRequest({ ...request, id }))) {
+      const message = `too much waits on the way to group ${group}; try again later`;
+      return this.replies.refuse(origin, failure("overloaded", "not_applied", message));
+    }
+    const nowMs = node.clock.nowMs();
+    const dueMs = nowMs + (request.kind === "watch" ? request.waitMs : 0);
+    const deadlineMs =
+      nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : SILENCE_MS, 2 * WATCH_WAIT_MS_MAX);
+    // Only a read has to be kept, to check its rights again.
+    const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
+    this.#byId.set(id, { origin, request: kept, group, to, link, dueMs, deadlineMs });
+  }
+
+  /** Passes an answer on; one that comes from elsewhere, or too late, is ignored. */
+  onReply(link: LinkId, reply: Reply): void {
+    const relayed = this.#byId.get(reply.id);
+    if (relayed?.link !== link) return;
+    const { node, roster, rights } = this.#shared;
+    const { origin, request, group, to } = relayed;
+    const nowMs = node.clock.nowMs();
+    const leader = reply.leader && roster.idNamed(reply.leader.name);
+    this.#byId.delete(reply.id);
+    this.#heardMs.set(to, nowMs);
+    if (leader === undefined) this.#doubt(relayed, nowMs);
+    else this.#leaders.set(group, leader);
+    const refusal =
+      request.kind === "mutate"
+        ? undefined
+        : this.#groups.isCurrent
+          ? rights.refusal(origin.link, request)
+          : HOME_IS_AWAY;
+    if (refusal === undefined) this.replies.passOn(origin, reply);
+    else this.replies.refuse(origin, refusal);
+  }
+
+  /** Gives up what no answer will come to. */
+  tick(nowMs: number): void {
+    for (const [id, relayed] of this.#byId) {
+      const { origin, group, to, link, dueMs, deadlineMs } = relayed;
+      const isSilent = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0) >= SILENCE_MS;
+      const isReplaced = isSilent && (this.#leaders.get(group) ?? to) !== to;
+      if (isSilent) this.#doubt(relayed, nowMs);
+      if (nowMs < deadlineMs && !isReplaced && this.#shared.members.peers.linkTo(to) === link) continue;
+      this.#byId.delete(id);
+      this.replies.refuse(
+        origin,
+        failure(
+          "timeout",
+          "unknown",
+          `the member of group ${group} that this was sent on to has not answered`,
+        ),
+      );
+    }
+  }
+
+  #doubt({ group, to }: Relayed, nowMs: number): void {
+    this.#failedMs.set(to, nowMs);
+    if (this.#leaders.get(group) === to) this.#leaders.delete(group);
+  }
+
+  /** NOBODY when none is reachable. A member that has not opened the group yet asks no other, so nothing goes in a circle. */
+  #memberOf(group: GroupId): NodeId {
+    const { node, members } = this.#shared;
+    const all = groupOf(this.#groups.map, group)?.members ?? [];
+    if (all.includes(node.storage.identity.node)) return NOBODY;
+    const linked = all.filter((id) => members.peers.linkTo(id) !== undefined);
+    const failedMs = (id: NodeId): number => this.#failedMs.get(id) ?? 0;
+    return (
+      linked.find((id) => id === this.#leaders.get(group)) ??
+      linked.sort((left, right) => failedMs(left) - failedMs(right))[0] ??
+      NOBODY
+    );
+  }
+}

@@ -1,0 +1,81 @@
+import { equalBytes } from "../../base/bytes.ts";
+import type { Failure } from "../../base/errors.ts";
+import { compacted } from "../../base/errors.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { EventReader } from "../../kv/event.ts";
+import { keyAccess } from "../../kv/key-access.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import { type Holdings, movedAway } from "../../kv/shards/holdings.ts";
+import { crossShard, locate } from "../../kv/shards/location.ts";
+import { ALL_SHARDS, entryFor, shardBit } from "../../kv/shards/shard.ts";
+import type { WatchRequest } from "../../wire/client-messages.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+/** Which reads a group may answer, given its shards. Ask right before the state is read. */
+
+/** Why this group does not answer a read. */
+export function readRefusal(holdings: Holdings, request: ReadRequest): Failure | undefined {
+  const interval = holdings.isWhole && request.scope === undefined ? undefined : keysRead(request);
+  if (interval === undefined) return undefined;
+  const { scope } = request;
+  const location = locate(scope === undefined ? holdings.held : [scope], interval);
+  if (location.kind === "spread" && "revision" in request)
+    return crossShard("a range at a past revision spans several tags", location.prefix);
+  const isServed =
+    scope !== undefined && location.kind === "spread"
+      ? holdings.servesAll(scope)
+      : location.kind !== "spread" && holdings.serves(interval.start);
+  return isServed ? undefined : movedAway(holdings);
+}
+
+/** The changes as a read of the past sees them: those from before its keys came here count as compacted. */
+export function changesSinceArrival(
+  holdings: Holdings,
+  request: ReadRequest,
+  events: EventReader,
+): EventReader {
+  const interval = keysRead(request);
+  const arrival = interval && holdings.transfersOf(interval).findLast(({ isArrival }) => isArrival);
+  if (arrival === undefined) return events;
+  return {
+    get revision() {
+      return events.revision;
+    },
+    get compacted() {
+      return Math.max(events.compacted, arrival.revision - 1);
+    },
+    events: (from) => events.events(from),
+    at: (key, revision, effort) => events.at(key, revision, effort),
+    newest: (key) => events.newest(key),
+  };
+}
+
+/**
+ * The revision below which this group has all changes that a watch asks for: that at which the first of its shards
+ * leaves, or infinity. A refusal when it did not have all of them at the first revision.
+ */
+export function watchEnd(holdings: Holdings, request: WatchRequest): number | Failure {
+  const later = holdings
+    .transfersOf(request, request.scope)
+    .filter(({ revision, isArrival }) => revision >= request.from + (isArrival ? 1 : 0));
+  const [first] = later;
+  if (first === undefined) return readRefusal(holdings, request) ?? Number.POSITIVE_INFINITY;
+  const { prefix } = request.scope ?? first;
+  // Shards of different prefixes do not compare. That happens when a merged prefix overlaps a later one.
+  const foreign = later.findLast((one) => !equalBytes(one.prefix, prefix));
+  const location = locate([{ prefix }], request);
+  const wanted = location.kind === "tag" ? shardBit(location.shard) : request.scope?.shards;
+  if (wanted === undefined) return movedAway(holdings);
+  if (foreign !== undefined) return compacted(request.from, foreign.revision + 1);
+  const now = entryFor(holdings.held, prefix)?.shards ?? (holdings.group === GROUP_ZERO ? ALL_SHARDS : 0n);
+  const then = later.reduceRight(
+    (held, { isArrival, shards }) => (isArrival ? held & ~shards : held | shards),
+    now,
+  );
+  return (then & wanted) === wanted && first.revision > request.from ? first.revision : movedAway(holdings);
+}
+
+function keysRead(request: ReadRequest): KeyInterval | undefined {
+  if ("key" in request) return keyAccess("read", request.key);
+  return "start" in request ? request : undefined;
+}

@@ -1,0 +1,159 @@
+import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { assert, present } from "../base/assert.ts";
+import type { GroupId } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
+import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import { AbsentState } from "./absent-state.ts";
+import { fenceOf, liftFence } from "./directory-contents.ts";
+import type { GroupState } from "./group-state.ts";
+import type { HangGuard } from "./hang-guard.ts";
+import type { OpenCommitThread } from "./large-commits.ts";
+import { failStop } from "./lmdb-environment.ts";
+import { LmdbSnapshots } from "./lmdb-snapshots.ts";
+import type { OpenedLog } from "./log-directory.ts";
+import { GROUPS_DIRECTORY } from "./schema.ts";
+import type { FoundSnapshots } from "./snapshot-directory.ts";
+import { openSnapshots } from "./snapshot-directory.ts";
+import type { StateDirectoryDeps } from "./state-directory.ts";
+import { removeUnusableState, StateDirectory, syncPath } from "./state-directory.ts";
+import type { StateStorage } from "./storage.ts";
+import type { OnStateLost, StateSource } from "./usable-state.ts";
+import { openUsableState } from "./usable-state.ts";
+
+export interface StorageDeps {
+  readonly crypto: Crypto;
+  readonly timers: Timers;
+  readonly fatal: Fatal;
+  /** Absent: all rows of the state are written from this thread. */
+  readonly openCommitThread?: OpenCommitThread;
+  readonly onStateLost?: OnStateLost;
+}
+
+export interface GroupDirectoryDeps extends StorageDeps {
+  /** The data directory. */
+  readonly root: string;
+  readonly log: OpenedLog;
+  /** Watches the commits of snapshots, and of states that are built from them. */
+  readonly guard: HangGuard;
+}
+
+type PlacedDeps = GroupDirectoryDeps & StateDirectoryDeps;
+
+interface FoundFiles extends Pick<StateSource, "stateNumber" | "genesis"> {
+  /** Undefined when the state is lost or must not be used, so that another member has to provide one. */
+  readonly state: StateDirectory | undefined;
+  /** Why an existing state must not be used. */
+  readonly fence: string | undefined;
+  readonly snapshots: FoundSnapshots;
+}
+
+/** The directory with a group's states and snapshots. Home's is the data directory itself. */
+export function groupPath(root: string, group: GroupId): string {
+  return group === GROUP_ZERO ? root : join(root, GROUPS_DIRECTORY, String(group));
+}
+
+/** The state and the snapshots of one group. Each group has its own, so that a snapshot replaces only that state. */
+export class GroupDirectory {
+  readonly snapshots: LmdbSnapshots;
+  readonly #deps: PlacedDeps;
+  readonly #absent: AbsentState;
+  readonly #firstNumber: number;
+  #state: StateDirectory | undefined;
+  /** Resolves when the previous state is deleted. */
+  #removal: Promise<void> = Promise.resolve();
+
+  private constructor(deps: PlacedDeps, found: FoundFiles) {
+    this.#deps = deps;
+    this.#state = found.state;
+    this.#firstNumber = found.state?.number ?? found.stateNumber;
+    this.#absent = new AbsentState(found.genesis, found.fence);
+    const state = (): GroupState => present(this.#state, "I18: a snapshot is of a state that is there").state;
+    const { clusterId } = deps.log.identity;
+    this.snapshots = new LmdbSnapshots(
+      { ...deps, clusterId, stateNumber: this.#firstNumber, state },
+      found.snapshots,
+    );
+  }
+
+  /** Opens the files, and rebuilds the state if it has to and can. */
+  static async open(
+    group: GroupId,
+    shared: GroupDirectoryDeps,
+    { log, stateNumber }: Pick<StateSource, "log" | "stateNumber">,
+  ): Promise<GroupDirectory> {
+    const path = makeGroupPath(shared.root, group);
+    const { identity, identityBody } = shared.log;
+    const deps = { ...shared, dataDirectory: path, identity: identityBody };
+    // Only home changes its members.
+    const genesis = group === GROUP_ZERO ? identity.genesis : log.membership.membership;
+    const fence = fenceOf(path);
+    const found = await openSnapshots(path, deps, { clusterId: identity.clusterId, learned: log.learned });
+    const snapshots = fence === undefined ? found : await withoutOwnSnapshot(found);
+    try {
+      const source = { group, log, stateNumber, genesis, latest: snapshots.latest };
+      const state = fence === undefined ? await openUsableState(deps, source) : undefined;
+      return new GroupDirectory(deps, { state, fence, snapshots, stateNumber, genesis });
+    } catch (error) {
+      for (const one of [snapshots.latest, snapshots.receiving]) await one?.close();
+      throw error;
+    }
+  }
+
+  get state(): StateStorage {
+    return this.#state?.state ?? this.#absent;
+  }
+
+  /** Opens a state that was built from a snapshot. Resolves to the function to call once the log points to it. */
+  prepareInstall(number: number): Promise<() => void> {
+    assert(this.#state?.state.isFlushing !== true, "I19: nothing is flushed while a state is installed");
+    return this.snapshots
+      .built(number)
+      .take()
+      .then((environment) => {
+        const state = StateDirectory.adopt(number, this.#deps, environment);
+        return () => this.#replace(state);
+      });
+  }
+
+  async close(): Promise<void> {
+    await this.snapshots.close();
+    await this.#removal;
+    await this.#state?.close();
+  }
+
+  #replace(state: StateDirectory): void {
+    const { dataDirectory, fatal } = this.#deps;
+    const before = this.#state;
+    this.#state = state;
+    this.snapshots.onInstalled();
+    liftFence(dataDirectory);
+    const removed = before?.remove() ?? removeUnusableState(dataDirectory, this.#firstNumber);
+    this.#removal = removed.catch((error: unknown) => failStop("state", fatal, error));
+  }
+}
+
+/** Makes the directory of a group if it is missing, and returns its path. */
+export function makeGroupPath(root: string, group: GroupId): string {
+  const path = groupPath(root, group);
+  if (existsSync(path)) return path;
+  mkdirSync(path, { recursive: true, mode: 0o700 });
+  syncPath(dirname(path));
+  syncPath(root);
+  return path;
+}
+
+/** Removes the directories of groups without a log. A crash leaves one while a group is added or removed. */
+export function removeOtherGroups(root: string, groups: readonly GroupId[]): void {
+  const parent = join(root, GROUPS_DIRECTORY);
+  for (const name of existsSync(parent) ? readdirSync(parent) : []) {
+    if (/^[0-9]+$/.test(name) && !groups.includes(Number(name) as GroupId))
+      rmSync(join(parent, name), { recursive: true, force: true });
+  }
+}
+
+/** Removes the snapshot that was made from a state that must not be used, so that no other member gets it. */
+async function withoutOwnSnapshot(found: FoundSnapshots): Promise<FoundSnapshots> {
+  await found.latest?.remove();
+  return { ...found, latest: undefined };
+}
