@@ -6,6 +6,7 @@ import { build } from "rolldown";
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const PAGES = {
   view: { packages: ["preact"], styles: ["page"] },
+  console: { packages: ["preact", "diff"], styles: ["page", "cluster", "keys"] },
 };
 
 const read = (path) => readFileSync(path, "utf8");

@@ -17,6 +17,8 @@ export interface Credentials {
   /** Whether the request came over TLS. Otherwise its token may have leaked. */
   readonly encrypted: boolean;
   readonly remoteAddress: string;
+  /** Whether the route has the access `status`. */
+  readonly isForStatus?: boolean;
 }
 
 export type Admission =

@@ -36,7 +36,7 @@ interface Admitted {
 
 /**
  * Authenticates requests by token, against the local node's table of principals, which is at most a second
- * old. If no leader confirms the table, every request is refused.
+ * old. If no leader confirms the table, every request for data is refused.
  */
 export class Authenticator {
   readonly #deps: AuthenticatorDeps;
@@ -56,7 +56,7 @@ export class Authenticator {
     if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
     const token = parseToken(bearerOf(authorization) ?? "");
     if (token === undefined) return refused(401, NEEDED);
-    await this.#becomeFresh();
+    if (credentials.isForStatus !== true) await this.#becomeFresh();
     const { id } = token;
     const verifier = verifierOf(token);
     const table = this.#deps.table();
@@ -145,7 +145,9 @@ function isGood({ verifier, former }: StoredPrincipal, presented: Uint8Array, ti
   return former !== undefined && timeMs < former.untilMs && equalVerifiers(former.verifier, presented);
 }
 
-function bearerOf(authorization: NonNullable<IncomingHttpHeaders["authorization"]>): string | undefined {
+export function bearerOf(
+  authorization: NonNullable<IncomingHttpHeaders["authorization"]>,
+): string | undefined {
   return /^Bearer +(\S+) *$/i.exec(authorization)?.[1];
 }
 

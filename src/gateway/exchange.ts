@@ -95,6 +95,7 @@ function contextOf(input: Input, deps: ExchangeDeps, change: FencedOptions): Con
   principal.whenRevoked(end, gone.signal);
   return {
     client: principal.rights === undefined ? deps.client : deps.client.limitedTo(principal.rights),
+    rights: principal.rights,
     timers: deps.timers,
     timing,
     // A change goes on when its caller is gone: ending it would only leave its outcome in doubt.

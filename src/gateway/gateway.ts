@@ -10,6 +10,7 @@ import { formatEndpoint } from "../client/endpoint-text.ts";
 import type { Authenticate, Principal } from "./access.ts";
 import { ANYBODY } from "./access.ts";
 import { refuseConnection } from "./connection-refusal.ts";
+import { type ConsoleSource, consoleRoutes } from "./console-routes.ts";
 import { addDocsPage } from "./docs-page.ts";
 import { ConditionalError, clusterHeaders, exchange, send } from "./exchange.ts";
 import { refuseForeignHost } from "./foreign-host.ts";
@@ -45,6 +46,8 @@ export interface GatewayDeps {
   readonly random: Random;
   readonly crypto: Pick<Crypto, "sha256">;
   readonly authenticate: Authenticate;
+  /** Without it there is no console. */
+  readonly consoleSource?: ConsoleSource;
   /** Called with an error that is a fault in the gateway itself. */
   readonly onFault: (error: unknown) => void;
 }
@@ -64,6 +67,7 @@ export class Gateway {
     if (options.loopDelays !== undefined) metrics.watchProcess(options.loopDelays);
     const processMetrics = () => metrics.text();
     const routes = [...allRoutes({ ...options, processMetrics }), documentRoute(options)];
+    if (deps.consoleSource !== undefined) routes.push(...consoleRoutes(options, deps.consoleSource));
     this.#app = fastify({
       serverFactory: (onRequest) => boundedServer(onRequest, options),
       exposeHeadRoutes: false,
@@ -88,7 +92,8 @@ export class Gateway {
     this.#app.addHook(
       "onResponse",
       async ({ method, routeOptions: { url } }, { statusCode, elapsedTime }) => {
-        if (url === undefined || url.startsWith("/v1/watch")) return;
+        // A watch waits for changes, and a survey for dead members. Their times would distort the latencies.
+        if (url === undefined || url === "/v1/watch" || url === "/console/cluster") return;
         metrics.answered({ method, path: url, status: statusCode, elapsedMs: elapsedTime });
       },
     );
@@ -156,6 +161,7 @@ export class Gateway {
       headers: request.headers,
       encrypted: request.protocol === "https",
       remoteAddress: request.ip,
+      isForStatus: route.access === "status",
     });
     if (admission.kind === "refused") {
       const challenge = admission.status === 401 ? { headers: { "WWW-Authenticate": "Bearer" } } : {};

@@ -3,6 +3,7 @@ import type { Timers } from "../base/seams.ts";
 import type { Client } from "../client/client.ts";
 import type { FencedOptions, ReadLevel, ReadOptions, RequestOptions } from "../client/options.ts";
 import type { KeyAccess } from "../kv/key-access.ts";
+import type { Rights } from "../kv/rights.ts";
 import type { Parameter, Parameters } from "./parameters.ts";
 
 export type Method = "GET" | "HEAD" | "PUT" | "PATCH" | "POST" | "DELETE";
@@ -36,8 +37,11 @@ export interface Route {
   readonly method: Method | "GET, HEAD";
   /** `*` is the rest of the path, `:name` one segment of it. */
   readonly path: string;
-  /** `none` needs no principal. */
-  readonly access: "none" | "read" | "write";
+  /**
+   * `none` needs no principal. `status` exposes no keys or values and must work in an outage, so it admits every
+   * principal that this node knows, as a status request over UDP does.
+   */
+  readonly access: "none" | "status" | "read" | "write";
   readonly parameters: readonly Parameter[];
   readonly bodyBytesMax: number;
   /** Whether the route checks `Kvd-Fence`. All others refuse the header. */
@@ -72,6 +76,8 @@ export interface Plan {
 /** Everything that a plan needs to be carried out. */
 export interface Context {
   readonly client: Client;
+  /** Undefined where no token is needed. */
+  readonly rights: Rights | undefined;
   readonly timers: Timers;
   readonly timing: RequestOptions;
   /**

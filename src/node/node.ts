@@ -161,6 +161,11 @@ export class KvdNode {
     return this.#groups.all;
   }
 
+  /** The status with latencies and figures. Its counts go on changing, so copy what you keep. */
+  measuredStatus(): NodeStatus {
+    return this.#status.measured;
+  }
+
   /** Has this leader change the members, by one step from the present ones. Returns why it cannot, if so. */
   changeMembership(next: (current: Membership) => Membership): ChangeRefusal | undefined {
     const membership = next(this.#roster.membership);

@@ -16,7 +16,7 @@ export function openBrowser(): Promise<Browser> {
   const disabled = ["gpu", "quic", "background-networking", "component-update", "sync"];
   const args = [
     "--no-first-run",
-    "--host-resolver-rules=MAP * ~NOTFOUND",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
     ...disabled.map((what) => `--disable-${what}`),
   ];
   return chromium.launch({ executablePath: CHROMIUM, args });

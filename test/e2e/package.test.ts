@@ -69,6 +69,8 @@ t.test("the npm package works in an empty folder, without a registry", { timeout
     run(process.execPath, [resolve("node_modules/typescript/bin/tsc"), "-p", "."]);
     const up = run(join(bin, "kvadm"), ["dev", "up", "-n", "1", "--dir", "nodes"]);
     try {
+      const script = await fetch(`${/KVD_URL=(\S+)/.exec(up)?.[1]}/console/page.js`);
+      t.match(await script.text(), /This page contains preact/, "the console");
       const [, endpoints = ""] = /KVD_ENDPOINTS=(\S+)/.exec(up) ?? [];
       t.equal(
         run(process.execPath, ["program.js"], { KVD_ENDPOINTS: endpoints }),

@@ -52,6 +52,19 @@ t.test("a valid token gets its principal's rights", async (t) => {
     });
 });
 
+t.test("without a leader, a known token still opens the status, but no data", async (t) => {
+  const { enter, ask, world, authenticator } = bench();
+  const token = enter("ada");
+  Object.assign(world, { ageMs: undefined, reachable: false });
+  const askStatus = (text: string) => {
+    const headers = { authorization: `Bearer ${text}` };
+    return authenticator.authenticate({ headers, encrypted: true, remoteAddress: "::1", isForStatus: true });
+  };
+  t.match(await askStatus(token), { kind: "admitted" });
+  t.match(await askStatus(formatToken(newToken("ada"))), { kind: "refused", status: 401 });
+  await t.rejects(ask(`Bearer ${token}`), /cannot check tokens/);
+});
+
 t.test("a missing or invalid token is refused without revealing anything", async (t) => {
   const { enter, ask, stored } = bench();
   const token = enter("ada");

@@ -14,6 +14,8 @@ export interface Ban {
 
 /** The folders that touch the machine. All others get time and randomness through seams. */
 const MACHINE = ["io", "dev", "cli"];
+/** The console runs in a browser, and polls with its timers. */
+const BROWSER = "console";
 /** The pure folders: every event is an input, so no microtask may hide an order. */
 const PURE = ["base", "paxos", "kv", "transport"];
 
@@ -24,13 +26,13 @@ export const BANS: readonly Ban[] = [
     name: "a timer of Node's own",
     pattern: /\bsetTimeout\b|\bAbortSignal\s*\.\s*timeout\b/g,
     instead: "take io/system-timers.ts: Node runs what is further away than 24.8 days at once",
-    allowedIn: ["io"],
+    allowedIn: ["io", BROWSER],
   },
   {
     name: "a global timer",
     pattern: /\b(?:set|clear)(?:Timeout|Interval|Immediate)\b|\bqueueMicrotask\b/g,
     instead: "take Timers",
-    allowedIn: MACHINE,
+    allowedIn: [...MACHINE, BROWSER],
   },
   { name: "Math.random", pattern: /\bMath\s*\.\s*random\b/g, instead: "take a Random", allowedIn: MACHINE },
   {

@@ -82,8 +82,8 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   },
   gateway: {
     folders: ["base", "kv", "client"],
-    // The format of a token, and the keys derived from it.
-    files: ["src/io/principal-token.ts"],
+    // The format of a token, and the keys derived from it; the types of the console's answers.
+    files: ["src/io/principal-token.ts", "src/console/reports.ts"],
     outside: [
       "fastify",
       "node:events",
@@ -101,6 +101,12 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   view: {
     folders: ["base"],
     exceptions: { "src/view/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
+  },
+  console: {
+    folders: ["base"],
+    files: ["src/view/page/size.ts"],
+    outside: ["diff"],
+    exceptions: { "src/console/page/": { folders: [], outside: ["preact", "preact/hooks"] } },
   },
   dev: {
     folders: ["base", "client", "io"],
@@ -128,6 +134,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "dev",
       "gateway",
     ],
+    files: ["src/console/reports.ts"],
     outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "pino", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {

@@ -10,6 +10,8 @@ import { SystemRandom } from "../../io/system-random.ts";
 import { SystemTimers } from "../../io/system-timers.ts";
 import type { PrincipalTable } from "../../kv/principal.ts";
 import type { Log } from "../../node/log.ts";
+import type { NodeStatus } from "../../wire/client-messages.ts";
+import { ConsoleService } from "../console/console-service.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 import type { HttpConfig } from "../settings/http-config.ts";
@@ -31,6 +33,8 @@ export interface HttpServiceOptions {
   readonly loopDelays: Histogram;
   /** The principals known to the node in this process. */
   readonly principals: () => PrincipalTable;
+  /** Its status, with measures. */
+  readonly status: () => NodeStatus;
   /** The token with which the gateway authenticates to its node. Undefined for a plain node. */
   readonly key: string | undefined;
 }
@@ -53,6 +57,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
   const confirm = () => client.principals({ endpoint: address, timeoutMs: CONFIRM_MS });
   const authenticator =
     config.auth === "off" ? undefined : new Authenticator({ table: principals, confirm, timers });
+  const consoleService = new ConsoleService(options, timers);
   const gateway = new Gateway(
     {
       version: VERSION,
@@ -69,6 +74,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
       random: new SystemRandom(),
       crypto: new SystemCrypto(),
       authenticate: authenticator?.authenticate ?? admitWithoutToken,
+      consoleSource: consoleService,
       onFault: (error) => log("error", "http_fault", { detail: detailOf(error) }),
     },
   );
@@ -79,12 +85,14 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
     client.close();
     throw bindProblem(config.listen, error);
   }
+  consoleService.start();
   const watching = config.tls && watchCertificate(config.tls, { gateway, timers, log });
   return {
     close: async () => {
       watching?.cancel();
       authenticator?.close();
       await gateway.close();
+      consoleService.close();
       client.close();
     },
   };

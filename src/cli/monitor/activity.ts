@@ -109,7 +109,8 @@ function nodeActivity({ name, status }: Surveyed, { before, leader, newest }: Be
 const WRITES = ["mutate"];
 const READS = ["get", "range", "leases", "history"];
 
-function ratesOf(before: NodeStatus, status: NodeStatus): Rates | undefined {
+/** The rates between two statuses of one node. Undefined across a restart, or without measures. */
+export function ratesOf(before: NodeStatus, status: NodeStatus): Rates | undefined {
   if (before.measures === undefined || status.measures === undefined) return undefined;
   const { measures: earlier } = before;
   const { measures: later } = status;

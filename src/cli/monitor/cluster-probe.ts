@@ -25,15 +25,18 @@ export async function probeCluster(client: Client, timeoutMs: number): Promise<C
   const measured = await Promise.allSettled(measuring);
   await pause(MEASURING_MS);
   const members = await surveyAgain(client, before);
+  return { members, findings: worstFirst([...findingsOf(before, members), ...unmeasured(measured)]) };
+}
+
+/** Everything that two successive surveys show, worst first. */
+export function findingsOf(before: readonly Surveyed[], members: readonly Surveyed[]): readonly Finding[] {
   const answered = answeredOf(members);
-  const findings = [
+  return worstFirst([
     ...diagnose(members),
     ...answered.flatMap(nodeFindings),
     ...clusterFindings(answered),
     ...pathFindings(before, members),
-    ...unmeasured(measured),
-  ];
-  return { members, findings: worstFirst(findings) };
+  ]);
 }
 
 function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonly Finding[] {

@@ -28,7 +28,11 @@ const CLOCK_STEP_MS = 1;
 /** Asks every member for its status. Ascending by name; rejects when no node answers at all. */
 export async function surveyMembers(client: Client, timeoutMs: number): Promise<readonly Surveyed[]> {
   await client.ping(undefined, { timeoutMs });
-  const nodeTimeoutMs = Math.min(timeoutMs, NODE_TIMEOUT_MS);
+  return askMembers(client, Math.min(timeoutMs, NODE_TIMEOUT_MS));
+}
+
+/** Like `surveyMembers`, for a client that already knows the members. Never rejects. */
+export async function askMembers(client: Client, nodeTimeoutMs: number): Promise<readonly Surveyed[]> {
   const surveyed = client.members.map(({ name, host, port }) =>
     ask(client, name, { host, port }, nodeTimeoutMs),
   );

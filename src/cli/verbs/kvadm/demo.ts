@@ -55,6 +55,8 @@ export KVD_URL=${cluster.urls()[0]}
 Put these lines into a second terminal${where} and try:
   ${kvcli} put greeting hello && ${kvcli} get greeting
 
+The console shows the cluster in a browser: ${cluster.urls()[0]}/
+
 The leader dies, and another node takes over; then the dead one comes back:
   ${kvadm} dev kill $(${kvadm} leader -o value) --dir ${cluster.dir}
   ${kvadm} dev restart --dir ${cluster.dir}

@@ -119,6 +119,7 @@ async function up(run: Run): Promise<Result> {
       `export KVD_ENDPOINTS=${cluster.endpoints().join(",")}\n`,
       `export KVD_URL=${cluster.urls()[0]}\n`,
       cluster.keyFile === undefined ? "" : `export KVD_KEY_FILE=${cluster.keyFile}\n`,
+      { note: `# the console: ${cluster.urls()[0]}/\n` },
     ],
   };
 }

@@ -116,11 +116,11 @@ async function start(run: Run): Promise<ExitCode> {
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
-  // Only requests call this, and none arrives before the node is created in this turn.
-  const principals = () => node.principals();
+  // Only requests and timers call these, and none comes before the node is created in this turn.
+  const ofNode = { principals: () => node.principals(), status: () => node.measuredStatus() };
   const insider = newInsider(random);
   const key = keys && insider.key;
-  const http = await openHttp(httpConfig, { storage, network, log, principals, key, loop });
+  const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
   if (config.trace !== undefined)
     trace = new NodeTrace(config.trace, storage.identity, { clock, crypto, log });
   const onSecret = config.keyLog === undefined ? undefined : keyLogger(config.keyLog);
@@ -238,7 +238,7 @@ function reachable({ host, port }: Address): Address {
   return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
 }
 
-interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "key"> {
+interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "status" | "key"> {
   readonly storage: Storage;
   readonly network: UdpNetwork;
   readonly loop: LoopDelays;

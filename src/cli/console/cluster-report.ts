@@ -1,0 +1,72 @@
+import type { Address } from "../../base/seams.ts";
+import type { ClusterReport, MemberReport } from "../../console/reports.ts";
+import type { NodeStatus } from "../../wire/client-messages.ts";
+import { activityOf, type NodeActivity } from "../monitor/activity.ts";
+import { findingsOf } from "../monitor/cluster-probe.ts";
+import { answeredOf, type Finding, worstFirst } from "../monitor/findings.ts";
+import { formatBytes } from "../monitor/status-table.ts";
+import { memberNamed, type Surveyed, votersOf } from "../monitor/survey.ts";
+import { showDuration } from "../syntax/duration.ts";
+import type { SurveyPair } from "./shared-survey.ts";
+
+const NO_TOKEN: Finding = {
+  severity: "warning",
+  subject: "console",
+  evidence: "the cluster is encrypted, and this node takes no token with which to ask the other members",
+  consequence: "the console shows only this node and its paths",
+  remedy: "set http.auth: token and restart this node, or use kvadm status",
+};
+
+/** Combines the figures of `kvadm top` and the findings of `kvadm doctor`. */
+export function clusterReport({ earlier, later }: SurveyPair): ClusterReport {
+  const { leader, ledMs, outage, keys, revisions, nodes } = activityOf(earlier, later);
+  const voters = votersOf(later);
+  const spareVoters = answeredOf(voters).length - (Math.floor(voters.length / 2) + 1);
+  return {
+    leader,
+    ledFor: ledMs === undefined ? undefined : showDuration(Math.ceil(ledMs / 1_000) * 1_000),
+    outage,
+    spareVoters: spareVoters < 0 ? undefined : spareVoters,
+    keys,
+    revisionsPerSecond: revisions,
+    members: nodes.map((node) => memberReport(memberNamed(later, node.name), node)),
+    findings: findingsOf(earlier, later),
+  };
+}
+
+/** The report of a node that cannot ask the others. It draws no conclusions about them. */
+export function loneReport(status: NodeStatus, address: Address): ClusterReport {
+  const { name, endpoint, leader, keys } = status;
+  const alone = [{ name, endpoint, address, status }];
+  const own = findingsOf(alone, alone).filter(({ subject }) => subject === name);
+  const report = clusterReport({ earlier: alone, later: alone });
+  return {
+    ...report,
+    leader: leader?.name,
+    outage: leader === undefined ? `${name} knows of no leader` : undefined,
+    spareVoters: undefined,
+    keys,
+    findings: worstFirst([NO_TOKEN, ...own]),
+  };
+}
+
+function memberReport(
+  { name, endpoint, status }: Surveyed,
+  { role, lag, rates }: NodeActivity,
+): MemberReport {
+  return {
+    name,
+    endpoint,
+    role,
+    figures: status && {
+      lagSlots: lag,
+      writesPerSecond: rates?.writes,
+      readsPerSecond: rates?.reads,
+      writeP99Ms: rates?.writeTimes.p99Ms,
+      syncP99Ms: rates?.syncTimes.p99Ms,
+      stored: formatBytes(status.logBytes + status.stateBytes),
+      version: status.version,
+    },
+    paths: (status?.peers ?? []).map(({ name: to, up, rttMs, loss }) => ({ to, up, rttMs, loss })),
+  };
+}

@@ -1,0 +1,109 @@
+import type { VNode } from "preact";
+import { useEffect, useMemo } from "preact/hooks";
+import { escaped } from "../bytes-text.ts";
+import { counted, timeOfDay } from "../figures.ts";
+import type { ClusterReport } from "../reports.ts";
+import { ChangesView } from "./changes-view.tsx";
+import { ClusterView } from "./cluster-view.tsx";
+import { KeysView } from "./keys-view.tsx";
+import { Notice } from "./notice.tsx";
+import { linkTo, type Place, usePlace, VIEWS } from "./place.ts";
+import { type Polled, usePoll } from "./polling.ts";
+import { switchTheme } from "./theme.ts";
+import { useViewer } from "./viewer.ts";
+
+const POLL_MS = 500;
+const SHORTCUTS: Readonly<Record<Place["view"], Readonly<Record<string, string>>>> = {
+  cluster: { p: "plots", "← →": "move in time" },
+  keys: { "/": "search", "↑ ↓ ← →": "move", r: "reload", n: "new", e: "edit", d: "delete" },
+  changes: { "/": "prefix", p: "pause" },
+};
+
+interface Health {
+  readonly tone: string;
+  readonly text: string;
+}
+
+/** The frame around the views. It shows the cluster's health in all of them. */
+export function App(): VNode {
+  const { api, node, version, root, signOut } = useViewer();
+  const { view, at } = usePlace();
+  const cluster = usePoll(() => api.cluster(), POLL_MS);
+  const { value: report, problem } = cluster;
+  const health = healthOf(cluster);
+  const answeredAt = useMemo(() => timeOfDay(), [report]);
+  useEffect(() => {
+    document.title = `${health.text} · ${node} · kvd`;
+    if (problem?.code === "unauthenticated") signOut(problem.detail);
+  }, [health.text, problem]);
+  // These views do not depend on the report, and are not drawn again for each.
+  const keys = useMemo(() => <KeysView selected={at} />, [at]);
+  const changes = useMemo(() => <ChangesView key={escaped(at ?? root)} prefix={at ?? root} />, [at]);
+  return (
+    <>
+      <Header view={view} health={health} />
+      <main class={problem === undefined ? "stack" : "stack stale"}>
+        <Notice text={problem && `No update since ${answeredAt}: ${problem.detail}`} />
+        {{ cluster: report && <ClusterView report={report} />, keys, changes }[view]}
+      </main>
+      <footer class="muted">
+        <span class="grow">
+          kvd {version} at {node} · <a href="docs">HTTP interface</a>
+        </span>
+        {Object.entries({ "1 2 3": "views", ...SHORTCUTS[view], t: "theme" }).map(([key, effect]) => (
+          <span key={key} class="wide-only">
+            <kbd>{key}</kbd> {effect}
+          </span>
+        ))}
+      </footer>
+    </>
+  );
+}
+
+function Header({ view, health }: { readonly view: Place["view"]; readonly health: Health }): VNode {
+  const { node, principal, mayWrite, signOut } = useViewer();
+  return (
+    <header>
+      <span class="brand">
+        kvd <span class="muted">{node}</span>
+      </span>
+      <nav aria-label="Views">
+        {VIEWS.map((name, index) => (
+          <a
+            key={name}
+            href={linkTo(name)}
+            aria-current={name === view && "page"}
+            aria-keyshortcuts={`${index + 1}`}
+          >
+            {name}
+          </a>
+        ))}
+      </nav>
+      <span role="status" class={`pill health ${health.tone}`}>
+        {health.text}
+      </span>
+      {principal !== undefined && (
+        <>
+          <span class="muted wide-only">{mayWrite ? principal : `${principal} (read-only)`}</span>
+          <button type="button" onClick={() => signOut()}>
+            Sign out
+          </button>
+        </>
+      )}
+      <button type="button" aria-label="Switch the theme" aria-keyshortcuts="t" onClick={switchTheme}>
+        ◐
+      </button>
+    </header>
+  );
+}
+
+function healthOf({ value: report, problem }: Polled<ClusterReport>): Health {
+  if (problem !== undefined) return { tone: "critical", text: "No contact" };
+  if (report === undefined) return { tone: "plain", text: "Connecting" };
+  if (report.outage !== undefined) return { tone: "critical", text: "Unavailable" };
+  const alarms = report.findings.filter(({ severity }) => severity !== "advice");
+  const [worst] = alarms;
+  return worst === undefined
+    ? { tone: "good", text: "Healthy" }
+    : { tone: worst.severity, text: counted(alarms.length, "alarm") };
+}

@@ -1,0 +1,15 @@
+import type { VNode } from "preact";
+import type { Change } from "../api.ts";
+
+const TONES = { created: "good", changed: "advice", deleted: "critical" } as const;
+
+export type Kind = keyof typeof TONES;
+
+export function kindOf({ value, isCreation }: Change): Kind {
+  if (value === undefined) return "deleted";
+  return isCreation ? "created" : "changed";
+}
+
+export function ChangeKind({ kind }: { readonly kind: Kind }): VNode {
+  return <span class={`pill kind ${TONES[kind]}`}>{kind}</span>;
+}

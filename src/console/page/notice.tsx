@@ -1,0 +1,10 @@
+import type { VNode } from "preact";
+
+/** Announces a problem, if there is one. */
+export function Notice({ text }: { readonly text: string | undefined }): VNode | null {
+  return text === undefined ? null : (
+    <p class="notice critical" role="alert">
+      {text}
+    </p>
+  );
+}

@@ -1,0 +1,46 @@
+import { useEffect, useState } from "preact/hooks";
+import { type Problem, problemOf } from "../api.ts";
+
+/** The last answer, and the problem if the requests since then have failed. */
+export interface Polled<Value> {
+  readonly value?: Value | undefined;
+  readonly problem?: Problem;
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
+
+/** Loads once per period, one request at a time, and at once when `trigger` changes. A hidden tab asks nothing. */
+export function usePoll<Value>(
+  load: (last: Value | undefined) => Promise<Value>,
+  periodMs: number,
+  trigger?: unknown,
+): Polled<Value> {
+  const [polled, setPolled] = useState<Polled<Value>>({});
+  useEffect(() => {
+    let isOver = false;
+    const poll = async (): Promise<void> => {
+      for (let last: Polled<Value> = {}; !isOver; await untilVisible()) {
+        const period = sleep(periodMs);
+        try {
+          last = { value: await load(last.value) };
+        } catch (error) {
+          last = { value: last.value, problem: problemOf(error) };
+        }
+        if (!isOver) setPolled(last);
+        await period;
+      }
+    };
+    void poll();
+    return () => {
+      isOver = true;
+    };
+  }, [trigger]);
+  return polled;
+}
+
+async function untilVisible(): Promise<void> {
+  if (document.hidden)
+    await new Promise((resolve) => document.addEventListener("visibilitychange", resolve, { once: true }));
+}

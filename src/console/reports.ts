@@ -1,0 +1,81 @@
+/** The node that serves the page, and what the viewer may do. */
+export interface SessionReport {
+  readonly node: string;
+  readonly version: string;
+  /** Undefined where no token is needed. */
+  readonly principal: string | undefined;
+  readonly mayWrite: boolean;
+  /** The viewer may touch only keys with this prefix. */
+  readonly prefixHex: string;
+}
+
+/** The cluster at one moment. Its figures are undefined while there is no leader. */
+export interface ClusterReport {
+  readonly leader: string | undefined;
+  /** How long it has led, such as `2m5s`. */
+  readonly ledFor: string | undefined;
+  /** The reason the cluster is unavailable, if it is. */
+  readonly outage: string | undefined;
+  /** How many more voters may fail before the majority is lost. */
+  readonly spareVoters: number | undefined;
+  readonly keys: number | undefined;
+  readonly revisionsPerSecond: number | undefined;
+  readonly members: readonly MemberReport[];
+  /** The worst first. */
+  readonly findings: readonly FindingReport[];
+}
+
+export interface MemberReport {
+  readonly name: string;
+  readonly endpoint: string;
+  /** As in `kvadm status`. */
+  readonly role: string;
+  /** Undefined if it did not answer. */
+  readonly figures: MemberFigures | undefined;
+  /** From this member to each of the others. */
+  readonly paths: readonly PathReport[];
+}
+
+export interface MemberFigures {
+  readonly lagSlots: number | undefined;
+  readonly writesPerSecond: number | undefined;
+  readonly readsPerSecond: number | undefined;
+  readonly writeP99Ms: number | undefined;
+  readonly syncP99Ms: number | undefined;
+  /** The size of log and state, such as `1.5M`. */
+  readonly stored: string;
+  readonly version: string;
+}
+
+export interface PathReport {
+  readonly to: string;
+  readonly up: boolean;
+  readonly rttMs: number;
+  /** 0..1 */
+  readonly loss: number;
+}
+
+/** A finding of `kvadm doctor`. */
+export type FindingReport = Readonly<
+  Record<"severity" | "subject" | "evidence" | "consequence" | "remedy", string>
+>;
+
+/** Counts are per second. */
+export type Series =
+  | "revisions"
+  | "writes"
+  | "reads"
+  | "failures"
+  | "processorPercent"
+  | `${"write" | "read" | "sync"}P${50 | 99}Ms`;
+
+/** One node's samples, oldest first, in columns of equal length. */
+export interface HistoryReport {
+  /** The node's wall clock when it answered. */
+  readonly wallMs: number;
+  /** How long before that each sample was taken, by the monotonic clock. */
+  readonly agesMs: readonly number[];
+  readonly leaders: readonly (string | null)[];
+  /** Null where there was nothing to measure. */
+  readonly series: Readonly<Record<Series, readonly (number | null)[]>>;
+}

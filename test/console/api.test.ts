@@ -1,0 +1,111 @@
+import t from "tap";
+import type { Client } from "../../src/client/client.ts";
+import { Api, type Pages, problemOf, type Watched, type Write } from "../../src/console/api.ts";
+import { escaped, unescaped } from "../../src/console/bytes-text.ts";
+import { withSharedCluster } from "../e2e/shared-cluster.ts";
+
+const ROOT = unescaped("");
+const CONFLICT = { code: "condition_failed", outcome: "not_applied" };
+
+const withApi = (use: (api: Api, client: Client) => Promise<void>) =>
+  withSharedCluster((cluster, client) => use(new Api(cluster.urls()[0]!, undefined), client));
+
+async function all<Item>(pages: Pages<Item>): Promise<(readonly Item[])[]> {
+  const found = [];
+  for await (const page of pages) found.push(page);
+  return found;
+}
+
+t.test("the tree skips the contents of a folder, and a search finds keys on any page", (t) =>
+  withApi(async (api, client) => {
+    const many = Array.from({ length: 1_100 }, (_, index) => `big/${index}`);
+    const keys = ["a", "a/", "a/Zed", ...many, "big0", "zed", "\\xff/x"];
+    await Promise.all(keys.map((key) => client.put(unescaped(key), "")));
+    const level = async (prefix: string) =>
+      (await all(api.children(unescaped(prefix)))).map((page) => page.map(({ key }) => escaped(key)));
+    t.strictSame(await level(""), [
+      ["a", "a/", "big/"],
+      ["big0", "zed", "\\xff/"],
+    ]);
+    t.strictSame(await level("a/"), [["a/", "a/Zed"]]);
+    t.strictSame((await level("big/")).flat(), many.toSorted());
+    const found = async (root: string, text: string) =>
+      (await all(api.search(unescaped(root), text))).flat().map(escaped);
+    t.strictSame(await found("", "zed"), ["zed", "a/Zed"]);
+    t.strictSame(await found("", "/x"), ["\\xff/x"]);
+    t.strictSame(await found("a/", "zed"), ["a/Zed"]);
+  }),
+);
+
+t.test("keys that are awkward in an address are written and read byte for byte", (t) =>
+  withApi(async (api) => {
+    for (const name of ["a/../b", "a/history", "a", "?#% +", "\\xff\\x00"]) {
+      const key = unescaped(name);
+      t.equal(await api.get(key), undefined, name);
+      await api.write({ kind: "put", key, seen: undefined, value: key, ttl: "" }, crypto.randomUUID());
+      t.strictSame((await api.get(key))?.value, key);
+      t.strictSame(
+        (await all(api.history(key))).flat().map(({ value }) => value),
+        [key],
+      );
+    }
+    await t.rejects(all(api.history(unescaped(".."))), /kvcli history/);
+  }),
+);
+
+t.test("a write applies once, keeps the expiry, and fails if the preview is out of date", (t) =>
+  withApi(async (api, client) => {
+    const key = unescaped("f/a");
+    await client.put(key, "1", { ttlMs: 3_600_000 });
+    const seen = (await api.get(key))!;
+    const put: Write = { kind: "put", key, seen, value: unescaped("2"), ttl: "" };
+    for (const id of ["twice", "twice"]) await api.write(put, id);
+    t.match(await api.get(key, seen), { version: 2, value: put.value, ttlMs: Number });
+    await client.put("f/b", "1");
+    const outdated: Write[] = [
+      put,
+      { ...put, seen: undefined },
+      { kind: "delete", key, seen },
+      { kind: "delete-folder", key: unescaped("f/"), keys: [key] },
+    ];
+    for (const write of outdated)
+      t.match(await api.write(write, crypto.randomUUID()).catch(problemOf), CONFLICT);
+  }),
+);
+
+t.test("a watch continues from its cursor, or says that it cannot", (t) =>
+  withApi(async (api, client) => {
+    const firstOf = async (cursor: string | undefined): Promise<Watched | undefined> => {
+      const stop = new AbortController();
+      try {
+        for await (const watched of api.watch(ROOT, cursor, stop.signal))
+          if (watched.cursor !== cursor) return watched;
+        return undefined;
+      } finally {
+        stop.abort();
+      }
+    };
+    await client.put("a", "old");
+    const { cursor } = (await firstOf(undefined))!;
+    const value = "é: \u2028\n\n".repeat(20_000);
+    await client.put("a", value);
+    const { changes } = (await firstOf(cursor))!;
+    const texts = changes.flatMap((change) =>
+      [change.previous, change.value].map((bytes) => new TextDecoder().decode(bytes)),
+    );
+    t.strictSame(texts, ["old", value]);
+    await client.put("a", "");
+    await client.compact((await client.put("a", "")).revision);
+    t.match(await firstOf(cursor).catch(problemOf), { code: "compacted", retryable: false });
+  }),
+);
+
+t.test("a plain cluster reports all members without a token", (t) =>
+  withApi(async (api) => {
+    t.match(await api.session(), { node: "n1", mayWrite: true });
+    t.strictSame(
+      (await api.cluster()).members.map(({ name }) => name),
+      ["n1", "n2", "n3"],
+    );
+  }),
+);

@@ -1,0 +1,166 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { openClient } from "../../src/client/open.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
+import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
+import type { Role } from "../../src/kv/principal.ts";
+import { CHROMIUM, NO_CHROMIUM, openBrowser } from "./browser.ts";
+
+const MARKUP = "<img src=x onerror=alert(1)>";
+
+t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CHROMIUM }, async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), "kvd-console-"));
+  const cluster = await DevCluster.up({ dir, isEncrypted: true });
+  const client = await openClient(cluster.access);
+  t.teardown(async () => {
+    client.close();
+    await cluster.down();
+    rmSync(dir, { recursive: true });
+  });
+  await client.put(`app/${MARKUP}`, MARKUP);
+  await client.put("secret", "1");
+  const url = cluster.urls()[2]!;
+
+  const browser = await openBrowser();
+  t.teardown(() => browser.close());
+  const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
+  const complaints: string[] = [];
+  page.on("pageerror", ({ message }) => complaints.push(message));
+  page.on("console", (message) => /^Failed to load/.test(message.text()) || complaints.push(message.text()));
+  page.on("request", (request) => request.url().startsWith(url) || complaints.push(request.url()));
+  const see = (selector: string, hasText: string | RegExp) =>
+    page.locator(selector, { hasText }).first().waitFor();
+  const click = (name: string) => page.getByRole("button", { name, exact: true }).press("Enter");
+  const press = async (...keys: readonly string[]) => {
+    for (const key of keys) await page.keyboard.press(key);
+  };
+  const stored = async (key: string) => {
+    const { record } = await client.get(key);
+    return record && new TextDecoder().decode(record.value);
+  };
+  const isTidy = async (view: string) => {
+    const found = await page.evaluate("[document.documentElement.scrollWidth, document.images.length]");
+    t.strictSame(found, [390, 0], `${view}: it fits a phone, and markup stays text`);
+  };
+  const enter = async (token: string) => {
+    await page.getByLabel("Token").fill(token);
+    await press("Enter");
+  };
+  const signIn = async (id: string, role: Role, prefix: string) => {
+    const token = newToken(id);
+    await client.createPrincipal(id, { role, prefix, verifier: verifierOf(token) });
+    await client.principals({ endpoint: cluster.addresses()[2]! });
+    await enter(formatToken(token));
+    await see("header", "Sign out");
+  };
+
+  // Without a valid token there is only the form.
+  for (const report of ["session", "cluster", "history"])
+    t.equal((await fetch(`${url}/console/${report}`, { method: "HEAD" })).status, 401, report);
+  await page.goto(`${url}/#keys`);
+  await enter(formatToken(newToken("nobody")));
+  await see("[role=alert]", "the token is not valid");
+
+  // A reader sees its own prefix, and cannot write.
+  await signIn("reader", "read-only", "app/");
+  await see(".entry", MARKUP);
+  t.strictSame(await page.locator(".entry").allInnerTexts(), [MARKUP]);
+  await press("/", "ArrowDown", "Enter");
+  await see(".value", MARKUP);
+  await see(".history ins", MARKUP);
+  await isTidy("a key");
+  t.equal(await page.locator("button", { hasText: /New key|Edit|Delete|Restore/ }).count(), 0);
+  const put =
+    "fetch('v1/kv/app/a', { method: 'PUT', headers: { authorization: 'Bearer ' + sessionStorage.token } })";
+  t.equal(await page.evaluate(`${put}.then(({ status }) => status)`), 403);
+  await client.revokePrincipal("reader");
+  await see(".sign-in", "revoked");
+  t.equal(await page.evaluate("sessionStorage.length"), 0, "a revoked token is forgotten");
+
+  // A writer creates a key by keyboard, after a preview.
+  await signIn("writer", "read-write", "");
+  await press("2");
+  await see(".entry", "secret");
+  await press("n");
+  await page.keyboard.insertText("app/colour");
+  await press("Tab");
+  await page.keyboard.insertText("green\nleaf");
+  await press("Tab", "Tab", "Enter");
+  await see("dialog ins", "green");
+  t.equal(await stored("app/colour"), undefined, "a preview writes nothing");
+  await press("Tab", "Enter");
+  await see(".value", "green");
+  t.equal(await stored("app/colour"), "green\nleaf");
+
+  // A change behind the preview is not overwritten.
+  await press("e");
+  await page.locator("textarea").fill("blue");
+  await click("Review");
+  await see("dialog del", "green");
+  await client.put("app/colour", "red");
+  await click("Replace the value");
+  await see("dialog [role=alert]", "Nothing was written");
+  await click("Back");
+  await click("Review");
+  await see("dialog .warning", "overwrite");
+
+  // A write whose answer is lost can be repeated.
+  await page.route("**/v1/txn", (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await click("Replace the value");
+  await see("dialog [role=alert]", "may have been applied");
+  await click("Replace the value");
+  await page.locator("dialog").waitFor({ state: "detached" });
+  await see(".history .difference", /red\s+blue/);
+  t.equal((await client.get("app/colour")).record?.version, 3);
+
+  // An old value comes back.
+  await page.locator(".history .entry", { hasText: "created" }).press("Enter");
+  await click("Restore this value");
+  await click("Replace the value");
+  await page.locator("dialog").waitFor({ state: "detached" });
+  t.equal(await stored("app/colour"), "green\nleaf");
+
+  // A folder is deleted, and a search no longer finds its keys.
+  await press("2");
+  await click("Delete app/");
+  await see("dialog .value", MARKUP);
+  await click("Delete 2 keys");
+  await page.locator(".folder").waitFor({ state: "detached" });
+  await page.getByLabel("Search keys").fill("R");
+  await see("[aria-label=Matches]", /^secret$/);
+
+  // The stream misses nothing in a pause, and keeps a bounded number of rows.
+  await press("Tab", "3");
+  await see(".pill", "Live");
+  await press("p");
+  await Promise.all(Array.from({ length: 210 }, (_, index) => client.put(`many/${index}`, "")));
+  await client.put(MARKUP.repeat(9), MARKUP.repeat(9));
+  await press("p");
+  await see("main", "211 changes, the last 200 shown");
+  await see(".changes li", MARKUP);
+  await isTidy("the changes");
+
+  // The page follows the loss of the leader, of the majority, and of its own node.
+  await press("1");
+  await see(".plot", /Processor.*used \d/);
+  await client.operator.handOver("n1");
+  await see("h1", "n1 leads");
+  await cluster.kill("n1");
+  await see("h1", /n[23] leads/);
+  await see("[aria-label=Alarms] li", /n1: no answer.*systemctl status kvd/);
+  await isTidy("the cluster");
+  await cluster.kill("n2");
+  await see("[aria-label=Alarms] li", /no majority.*kvadm recover/s);
+  await press("t");
+  await page.reload();
+  await see("h1", "unavailable");
+  t.equal(await page.evaluate("getComputedStyle(document.body).colorScheme"), "dark", "the theme stays");
+  await cluster.kill("n3");
+  await see("[role=alert]", "No update since");
+
+  t.strictSame(complaints, []);
+  await t.rejects(page.evaluate("document.body.innerHTML = 'text'"), /TrustedHTML/);
+  await t.rejects(page.evaluate("fetch('data:,')"), /Failed to fetch/);
+});
