@@ -69,6 +69,8 @@ export interface NodeState {
   readonly status: "running" | "paused" | "silent" | "down";
   /** Absent before the first step of a process. */
   readonly replica?: ReplicaState;
+  /** The state of a process of a model, which has no replica. */
+  readonly variables?: Readonly<Record<string, string>>;
 }
 
 /** `docs/TRACE.md` explains the fields under `view`. */

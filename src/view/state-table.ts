@@ -36,10 +36,19 @@ const FIELDS: Readonly<Record<string, Field>> = {
   epoch: ofReplica(({ epoch }) => epoch),
 };
 
+/** The variables of a model's processes, or else the fields of replicas. */
+function fieldsOf(timeline: Timeline, index: number): readonly (readonly [string, Field])[] {
+  const names = timeline.nodes.flatMap((_, lane) =>
+    Object.keys(timeline.stateAt(lane, index)?.variables ?? {}),
+  );
+  if (names.length === 0) return Object.entries(FIELDS);
+  return [...new Set(names)].map((name) => [name, (state) => state?.variables?.[name] ?? NONE]);
+}
+
 /** The state of every node after a moment, and what the moment changed. */
 export function stateTable(timeline: Timeline, index: number): readonly StateRow[] {
   const { at } = timeline.moment(index);
-  return Object.entries(FIELDS).map(([name, field]) => ({
+  return fieldsOf(timeline, index).map(([name, field]) => ({
     name,
     cells: timeline.nodes.map((_, lane) => {
       const text = field(timeline.stateAt(lane, index), at);

@@ -61,12 +61,18 @@ function failedText(report: BlameReport, failure: LabFailure): string {
   ].join("\n");
 }
 
-function conclusion({ decisiveMs, isInterrupted }: BlameReport, replay: string): string {
+function conclusion({ outcome, samples, decisiveMs, isInterrupted }: BlameReport, replay: string): string {
   if (isInterrupted) return "Interrupted before the decisive moment was found.";
+  if (outcome.events === 0)
+    return `The trial of founding fails before the run begins, so there is no earlier time.\nSee the failure: ${replay}`;
   if (decisiveMs === undefined)
     return `Every branch fails, even from 0 ms: no moment of the run is to blame.\nSee the failure: ${replay}`;
+  const isDoomed = samples.some(
+    ({ atMs, trials, same, other }) => atMs === decisiveMs && same + other === trials,
+  );
   return (
     `The failure became inevitable between ${decisiveMs} and ${decisiveMs + 1} ms: no later branch escaped it.\n` +
+    (isDoomed ? "The last branches that escaped broke other rules, so the cause may lie earlier.\n" : "") +
     `See that moment: ${replay} --from ${Math.max(0, decisiveMs - CONTEXT_MS)} --to ${decisiveMs + CONTEXT_MS}`
   );
 }

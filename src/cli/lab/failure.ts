@@ -6,6 +6,8 @@ import type { SeedOutcome } from "./seed.ts";
 /** A failing seed, as it is reported. */
 export interface LabFailure {
   readonly seed: number;
+  /** The name of the lesson that runs in place of kvd, if any. */
+  readonly lesson?: string | undefined;
   readonly violated: string;
   /** The kinds of fault that this run had; after shrinking, those that the failure needs. */
   readonly faults: readonly Fault[];
@@ -17,21 +19,22 @@ export interface LabFailure {
 
 /** Undefined when the seed passed. */
 export function failureOf(outcome: SeedOutcome, isShrunk: boolean): LabFailure | undefined {
-  const { seed, without, faults, failure } = outcome;
+  const { seed, lesson, without, faults, failure } = outcome;
   if (failure === undefined) return undefined;
   const left = faults.length === 0 ? ALL_FAULTS : without.join(",");
   const flags = without.length === 0 ? "" : ` --without ${left}`;
-  return { seed, faults, isShrunk, replay: `kvlab replay ${seed}${flags}`, ...failure };
+  const scenario = lesson === undefined ? "" : ` --scenario ${lesson}`;
+  return { seed, lesson, faults, isShrunk, replay: `kvlab replay ${seed}${scenario}${flags}`, ...failure };
 }
 
 /** The report of a failure, with the revision and the command that reproduce it. */
 export function failureText(failure: LabFailure): string {
-  const { seed, violated, faults, isShrunk, replay, report } = failure;
+  const { seed, lesson, violated, faults, isShrunk, replay, report } = failure;
   const kinds = faults.length === 0 ? "none" : faults.join(", ");
   return [
     `FAILED  seed ${seed}: ${violated}`,
     `source  ${sourceRevision()}`,
-    `${isShrunk ? "needs " : "faults"}  ${kinds}`,
+    ...(lesson === undefined ? [`${isShrunk ? "needs " : "faults"}  ${kinds}`] : []),
     `replay  ${replay}`,
     "",
     ...report.split("\n").map((line) => `  ${line}`),

@@ -21,6 +21,8 @@ export interface LabRunPlan {
   readonly jobs: number;
   readonly without: readonly Fault[];
   readonly shrinks: boolean;
+  /** The name of the lesson that runs in place of kvd, if any. */
+  readonly lesson?: string | undefined;
 }
 
 /** Only the worker affects the outcomes. */
@@ -67,13 +69,13 @@ export class LabRun {
 
   /** Resolves when all seeds are done or at `interrupt`, after ending all threads. */
   async execute(interrupt: Promise<"interrupted">): Promise<void> {
-    const { seeds, minutes, jobs, without } = this.plan;
+    const { seeds, minutes, jobs, without, lesson } = this.plan;
     const outcomes = outcomesInOrder(
       {
         first: seeds.first,
         last: minutes === undefined ? seeds.last : SEED_MAX,
         ahead: AHEAD_PER_JOB * jobs,
-        run: (seed) => this.#run({ seed, without }, false),
+        run: (seed) => this.#run({ seed, without, lesson }, false),
         isOver: () => minutes !== undefined && this.fraction >= 1,
       },
       interrupt,

@@ -12,6 +12,8 @@ export const UNFINISHED = "a seed comes to its end";
 export interface SeedTask {
   readonly seed: number;
   readonly without: readonly Fault[];
+  /** The name of the lesson that runs in place of kvd, if any. */
+  readonly lesson?: string | undefined;
   readonly branch?: Branch;
 }
 

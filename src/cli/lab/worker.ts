@@ -1,7 +1,10 @@
 import { parentPort } from "node:worker_threads";
+import { lessonNamed } from "./lesson-option.ts";
+import { runLessonSeed } from "./lesson-seed.ts";
 import { runSeed, type SeedTask } from "./seed.ts";
 
 /** The thread of a worker pool that runs seeds: one task in, one outcome out. */
 parentPort?.on("message", (task: SeedTask) => {
-  void runSeed(task).then((outcome) => parentPort?.postMessage(outcome));
+  if (task.lesson === undefined) void runSeed(task).then((outcome) => parentPort?.postMessage(outcome));
+  else parentPort?.postMessage(runLessonSeed(lessonNamed(task.lesson), task.seed).outcome);
 });

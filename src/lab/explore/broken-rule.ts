@@ -26,3 +26,13 @@ export function brokenRuleOf(error: unknown): BrokenRule {
   }
   throw error;
 }
+
+/** Runs `action`, and returns the rule that it breaks, if any. */
+export function ruleBrokenBy(action: () => void): BrokenRule | undefined {
+  try {
+    action();
+    return undefined;
+  } catch (error) {
+    return brokenRuleOf(error);
+  }
+}

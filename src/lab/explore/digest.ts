@@ -1,9 +1,9 @@
 /**
- * 128 bits of a text, as eight UTF-16 units, from four lanes of 32 bits that are mixed with each other. This
+ * 128 bits of a text, as four lanes of 32 bits that are mixed with each other. This
  * is no cryptography: with a million texts the chance that any two of them share a digest is about 10^-27.
  * Source: the finalizer is MurmurHash3's, Appleby 2011.
  */
-export function digest128(text: string): string {
+export function digestLanes(text: string): readonly number[] {
   let one = 0x243f6a88;
   let two = 0x85a308d3;
   let three = 0x13198a2e;
@@ -15,8 +15,12 @@ export function digest128(text: string): string {
     three = (turned(Math.imul(three ^ unit, 0xc2b2ae3d), 17) + four) | 0;
     four = (turned(Math.imul(four ^ unit, 0x27d4eb2f), 16) + one) | 0;
   }
-  const lanes = [one ^ three, two ^ four, three, four].map((lane) => finished(lane ^ text.length));
-  return String.fromCharCode(...lanes.flatMap((lane) => [lane >>> 16, lane & 0xffff]));
+  return [one ^ three, two ^ four, three, four].map((lane) => finished(lane ^ text.length));
+}
+
+/** The same 128 bits as eight UTF-16 units. */
+export function digest128(text: string): string {
+  return String.fromCharCode(...digestLanes(text).flatMap((lane) => [lane >>> 16, lane & 0xffff]));
 }
 
 /** One 32-bit hash of small integers. */

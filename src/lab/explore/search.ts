@@ -1,5 +1,6 @@
 import { nodeId } from "../../base/ids.ts";
 import type { Membership } from "../../paxos/membership.ts";
+import { type Bounds, breadthFirst, type Searched, type Slices, searchToEnd } from "./breadth-first.ts";
 import { type BrokenRule, brokenRuleOf } from "./broken-rule.ts";
 import { type CounterExample, retrace, type SearchStep } from "./counter-example.ts";
 import { FactTable } from "./fact.ts";
@@ -13,12 +14,8 @@ import type { Scenario } from "./scenario.ts";
 import { Symmetry } from "./symmetry.ts";
 import { TupleTable } from "./tuple-table.ts";
 
-export interface SearchOptions extends Pick<MemberRunDeps, "core" | "crypto"> {
+export interface SearchOptions extends Bounds, Pick<MemberRunDeps, "core" | "crypto"> {
   readonly scenario: Scenario;
-  /** The search stops at this many states. */
-  readonly statesMax: number;
-  /** The search stops at this many steps from the beginning. */
-  readonly depthMax: number;
   /** Whether only one of the states is searched that differ by nothing but their members' names. */
   readonly isReduced: boolean;
   /**
@@ -28,23 +25,7 @@ export interface SearchOptions extends Pick<MemberRunDeps, "core" | "crypto"> {
   readonly isThorough: boolean;
 }
 
-export interface Progress {
-  readonly states: number;
-  /** How many steps the state that is being looked at is from the beginning. */
-  readonly depth: number;
-}
-
-export type SearchEnd =
-  | { readonly kind: "exhausted" }
-  /** At least one state lies deeper. */
-  | { readonly kind: "depth-reached" }
-  | { readonly kind: "states-reached" }
-  /** The caller ended the search. */
-  | { readonly kind: "interrupted" }
-  | { readonly kind: "broken"; readonly counterExample: CounterExample };
-
-export interface SearchResult extends Progress {
-  readonly end: SearchEnd;
+export interface SearchResult extends Searched<CounterExample> {
   readonly transitions: number;
   readonly memberStates: number;
   readonly messages: number;
@@ -53,9 +34,6 @@ export interface SearchResult extends Progress {
   /** How many events were not followed because they lead past the scenario's bounds. */
   readonly beyond: number;
 }
-
-/** How many states are looked at in one slice, which takes some tens of milliseconds. */
-const SLICE_STATES = 2_048;
 
 /**
  * Searches the states of a group breadth first. A group's state is the tuple of its members' states. Each of
@@ -103,18 +81,11 @@ export class Search {
 
   /** Searches to the end. To be called once. */
   run(): SearchResult {
-    const slices = this.slices();
-    for (;;) {
-      const slice = slices.next(false);
-      if (slice.done === true) return slice.value;
-    }
+    return searchToEnd(this.slices());
   }
 
-  /**
-   * Searches slice by slice: each `next` runs one, and `next(true)` ends the search early. To be called once.
-   */
-  *slices(): Generator<Progress, SearchResult, boolean> {
-    const { statesMax, depthMax } = this.#options;
+  /** Searches slice by slice. To be called once. */
+  *slices(): Slices<SearchResult> {
     const group = this.#next.map((_, index) => this.table.first(nodeId(index + 1)));
     const prelude = new Prelude(group, {
       moves: this.#moves,
@@ -123,28 +94,15 @@ export class Search {
     const broken = prelude.play(this.#options.scenario.prelude ?? []);
     this.#prelude = prelude.steps;
     if (broken !== undefined) {
-      return this.#result(0, { kind: "broken", counterExample: { broken, steps: this.#prelude } });
+      const counterExample = { broken, steps: this.#prelude };
+      return this.#result({ end: { kind: "broken", counterExample }, depth: 0, states: 0 });
     }
     this.#addIfNew(group, -1);
-    let depth = 0;
-    let levelEnd = 1;
-    for (let index = 0; index < this.groups.size; index++) {
-      if (index === levelEnd) {
-        depth++;
-        levelEnd = this.groups.size;
-        if (depth >= depthMax) return this.#result(depth, { kind: "depth-reached" });
-      }
-      if (index % SLICE_STATES === 0) {
-        const isInterrupted = yield { states: this.groups.size, depth };
-        if (isInterrupted) return this.#result(depth, { kind: "interrupted" });
-      }
+    const expand = (index: number): CounterExample | undefined => {
       this.groups.read(index, group);
-      if (this.#isBrokenBehind(index, group)) {
-        return this.#result(depth + 1, { kind: "broken", counterExample: this.#counterExample(index) });
-      }
-      if (this.groups.size >= statesMax) return this.#result(depth, { kind: "states-reached" });
-    }
-    return this.#result(depth, { kind: "exhausted" });
+      return this.#isBrokenBehind(index, group) ? this.#counterExample(index) : undefined;
+    };
+    return this.#result(yield* breadthFirst({ size: () => this.groups.size, expand }, this.#options));
   }
 
   /** Adds the groups that one step leads to. Returns true when one of them, or a step, breaks a rule. */
@@ -205,11 +163,9 @@ export class Search {
     return { ...found, steps: [...this.#prelude, ...found.steps] };
   }
 
-  #result(depth: number, end: SearchEnd): SearchResult {
+  #result(searched: Searched<CounterExample>): SearchResult {
     return {
-      end,
-      depth,
-      states: this.groups.size,
+      ...searched,
       transitions: this.#transitions,
       memberStates: this.table.size,
       messages: this.#messages.size,

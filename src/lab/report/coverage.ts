@@ -61,6 +61,11 @@ export function coverageOf(counts: ReadonlyMap<string, number>): readonly Covera
     const all = [...new Set([...names, ...found.sort()])];
     return { title, covered: all.map((name) => ({ name, count: counts.get(`${prefix}${name}`) ?? 0 })) };
   });
+  return [...groups, eventsOf(counts)];
+}
+
+/** The counts that belong to no other group. */
+export function eventsOf(counts: ReadonlyMap<string, number>): CoverageGroup {
   const others = [...counts].filter(([key]) => !GROUPS.some(({ prefix }) => key.startsWith(prefix))).sort();
-  return [...groups, { title: "events", covered: others.map(([name, count]) => ({ name, count })) }];
+  return { title: "events", covered: others.map(([name, count]) => ({ name, count })) };
 }

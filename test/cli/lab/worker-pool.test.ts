@@ -43,3 +43,10 @@ t.test("a thread that hangs is given up", async (t) => {
   await t.rejects(pool.run(-1), { message: "takes longer than 6 s" });
   t.equal(await pool.run(4), 8);
 });
+
+t.test("closing the pool does not fail the tasks under way", async (t) => {
+  const pool = open(t as Tap);
+  const hanging = pool.run(-1);
+  await pool.close();
+  t.equal(await Promise.race([hanging, "unanswered"]), "unanswered");
+});

@@ -67,7 +67,8 @@ async function investigate(
   const { seed, without, failure, virtualMs } = outcome;
   const samples: Sample[] = [];
   let decisiveMs: number | undefined;
-  if (failure === undefined) return { outcome, samples, decisiveMs, isInterrupted: false };
+  if (failure === undefined || outcome.events === 0)
+    return { outcome, samples, decisiveMs, isInterrupted: false };
   const module = new URL("../worker.js", import.meta.url);
   const pool = new WorkerPool<SeedTask, SeedOutcome>({ module, threads, taskMsMax: SEED_MS_MAX });
   const progress = new ProgressLine(run.terminal, () => performance.now());

@@ -1,3 +1,6 @@
+import type { Lesson } from "../../../lab/lessons/lesson.ts";
+import { storyOf } from "../../../lab/lessons/lesson-story.ts";
+import { storyExecution, storyText } from "../../../lab/model/story.ts";
 import { Transcript, type TranscriptOptions } from "../../../lab/report/transcript.ts";
 import { WindowLines } from "../../../lab/report/window.ts";
 import type { TraceLine } from "../../../node/trace/trace-line.ts";
@@ -6,10 +9,12 @@ import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { formatOf, printResult } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import type { Text } from "../../program/result.ts";
+import type { Result, Text } from "../../program/result.ts";
 import { onSignals } from "../../program/signals.ts";
 import { failureOf, failureText } from "../failure.ts";
 import { labRecorder } from "../lab-recorder.ts";
+import { LESSON_OPTION, lessonOf } from "../lesson-option.ts";
+import { runLessonSeed } from "../lesson-seed.ts";
 import { SEED_POSITIONAL, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
 import { runSeed, type SeedOutcome, titleOf } from "../seed.ts";
@@ -27,6 +32,7 @@ export const labReplayCommand: Command = {
   options: {
     ...TRANSCRIPT_OPTIONS,
     ...WITHOUT_OPTION,
+    ...LESSON_OPTION,
     ...htmlOption("the run"),
     trace: { type: "string", describe: "write every step to this file, as docs/TRACE.md describes" },
   },
@@ -35,8 +41,12 @@ export const labReplayCommand: Command = {
     ["$0 replay 17 --from 2000 --to 2500 | less -S", "half a second of it"],
     ["$0 replay 17 --html run.html", "all of it, to step through in a browser"],
     ["$0 replay 17 --trace run.jsonl", "everything, for other programs"],
+    ["$0 replay 17 --scenario ping-pong", "every step of a small protocol"],
   ],
-  run: replay,
+  run(run) {
+    const lesson = lessonOf(run);
+    return lesson === undefined ? replay(run) : replayLesson(run, lesson);
+  },
 };
 
 async function replay(run: Run): Promise<ExitCode> {
@@ -86,6 +96,28 @@ async function replay(run: Run): Promise<ExitCode> {
   });
   await page?.write(titleOf(outcome));
   return outcome.failure === undefined ? EXIT_CODES.done : EXIT_CODES.negative;
+}
+
+async function replayLesson(run: Run, lesson: Lesson): Promise<Result> {
+  const seed = seedOf(run);
+  const widthFor = widthOf(run);
+  const page = await PageFile.wanted(run);
+  const { events, answered, broken, outcome } = runLessonSeed(lesson, seed);
+  const story = storyOf(lesson, events);
+  await page?.writeExecution(storyExecution(story, `seed ${seed} of ${lesson.name}`, broken));
+  const verdict =
+    broken === undefined
+      ? `nothing was broken in ${events.length} steps, ${answered} operations`
+      : `BROKEN ${broken.message}`;
+  return {
+    kind: "lab_replay",
+    json: jsonOf(outcome),
+    text: [
+      page === undefined ? `${storyText(story, widthFor(Object.keys(story.processes).length))}\n` : "",
+      `seed ${seed}: ${verdict}\n`,
+    ],
+    status: broken === undefined ? EXIT_CODES.done : EXIT_CODES.negative,
+  };
 }
 
 function transcriptText(options: TranscriptOptions, lines: readonly TraceLine[]): Text {

@@ -1,4 +1,4 @@
-import { type CoverageGroup, coverageOf } from "../../../lab/report/coverage.ts";
+import { type CoverageGroup, coverageOf, eventsOf } from "../../../lab/report/coverage.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
@@ -6,6 +6,7 @@ import { namedFormat, printForPeople, printResult } from "../../program/output.t
 import { untilInterrupted } from "../../program/signals.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
+import { LESSON_OPTION, lessonOf } from "../lesson-option.ts";
 import { JOBS_OPTION, jobsOf, parseSeedRange, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { LabRun, type LabRunPlan } from "../run.ts";
 import { coverageText, progressText, summaryText } from "../summary.ts";
@@ -24,6 +25,7 @@ export const labRunCommand: Command = {
     minutes: { type: "string", describe: "run seeds from FIRST on for this long" },
     ...JOBS_OPTION,
     ...WITHOUT_OPTION,
+    ...LESSON_OPTION,
     shrink: {
       type: "boolean",
       default: true,
@@ -34,6 +36,7 @@ export const labRunCommand: Command = {
     ["$0 run --seeds 1..2000", "the report says what occurred how often, and what never did"],
     ["$0 run --seeds 5000 --minutes 60", "for an hour, from seed 5000 on"],
     ["$0 run --seeds 17 --without damage,pause", "one world with fewer misfortunes"],
+    ["$0 run --scenario ping-pong", "a small protocol to learn from"],
   ],
   run,
 };
@@ -56,7 +59,8 @@ async function run(run: Run): Promise<ExitCode> {
   });
   const isInterrupted = await untilInterrupted((interrupt) => labRun.execute(interrupt));
   progress.clear();
-  const coverage = coverageOf(labRun.tally.counts);
+  const { counts } = labRun.tally;
+  const coverage = plan.lesson === undefined ? coverageOf(counts) : [eventsOf(counts)];
   printResult(run, {
     kind: "lab_run",
     json: { ...jsonOf(labRun, coverage), interrupted: isInterrupted },
@@ -69,12 +73,14 @@ async function run(run: Run): Promise<ExitCode> {
 
 function planOf(run: Run): LabRunPlan {
   const { args } = run;
+  const lesson = lessonOf(run)?.name;
   return {
     seeds: parseSeedRange(args.optionalText("seeds") ?? SEEDS),
     minutes: args.integer("minutes", 1, MINUTES_MAX),
     jobs: jobsOf(run),
     without: withoutOf(run),
-    shrinks: args.flag("shrink"),
+    shrinks: args.flag("shrink") && lesson === undefined,
+    lesson,
   };
 }
 

@@ -4,20 +4,12 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/program/program.ts";
 import { parseTraceLine } from "../../../../src/node/trace/trace-line.ts";
 import { REPOSITORY } from "../../../tidy/source-files.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { kvlab } from "./kvlab.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvlab-replay-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
-
-async function kvlab(...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(KVLAB, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
 
 t.test("a stretch of a seed is shown in columns, and all of it goes to the file", async (t) => {
   const file = join(dir, "trace.jsonl");

@@ -2,12 +2,7 @@ import t from "tap";
 import { KVLAB } from "../../../../src/cli/kvlab.ts";
 import { runProgram } from "../../../../src/cli/program/program.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
-
-async function kvlab(...argv: string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(KVLAB, argv, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
-}
+import { kvlab } from "./kvlab.ts";
 
 t.test("a clean run ends with its totals and with what occurred", async (t) => {
   const { status, stdout, stderr } = await kvlab("run", "--seeds", "7..8", "--jobs", "2", "-o", "json");

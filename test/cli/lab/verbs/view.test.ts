@@ -2,10 +2,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { KVLAB } from "../../../../src/cli/kvlab.ts";
-import { runProgram } from "../../../../src/cli/program/program.ts";
 import { incident, timelineIn } from "../../../view/executions.ts";
-import { FakeTerminal } from "../../fake-terminal.ts";
+import { kvlab } from "./kvlab.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvlab-view-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
@@ -15,12 +13,6 @@ t.beforeEach(() => rmSync(PAGE, { force: true }));
 function file(name: string, text: string): string {
   writeFileSync(join(dir, name), text);
   return join(dir, name);
-}
-
-async function kvlab(...words: readonly string[]) {
-  const terminal = new FakeTerminal();
-  const status = await runProgram(KVLAB, words, terminal);
-  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
 }
 
 const HEADER = {

@@ -1,0 +1,33 @@
+/** A message is plain data. */
+export interface AnyMessage {
+  readonly kind: string;
+}
+
+export type Send<Message> = (to: string, message: Message) => void;
+
+/** The action of each running timer, by its name. A timer may fire at any time, again and again. */
+export type Timers = Readonly<Record<string, () => void>>;
+
+/**
+ * A participant of a protocol. Its public fields are its whole state. They hold plain data, which a handler
+ * replaces rather than changes, because the lab makes shallow copies of a process.
+ */
+export interface Process<Message = AnyMessage> {
+  receive(message: Message, send: Send<Message>, from: string): void;
+  timers?(send: Send<Message>): Timers;
+}
+
+/** The processes of a protocol, by name. */
+export type Processes = Readonly<Record<string, Process>>;
+
+/** A small protocol to learn from. Each has a page in `examples/`. */
+export interface Lesson<All extends Processes = Processes> {
+  readonly name: string;
+  readonly about: string;
+  /** A run is complete when the client has this many answers. */
+  readonly requests: number;
+  start(): All;
+  answered(processes: All): number;
+  /** Checks the invariant with `demandRule`. */
+  check(processes: All): void;
+}

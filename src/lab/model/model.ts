@@ -1,0 +1,28 @@
+import type { Story } from "./story.ts";
+
+/**
+ * A system whose states can be searched. All methods are deterministic. `apply` and `check` report a broken
+ * invariant with `demandRule` or with a failed `assert`; any other error is a mistake in the model.
+ */
+export interface Model<State, Move> {
+  /** Returns a new state on each call. */
+  initial(): State;
+  /** The moves that are possible next. A move is plain data, because it is applied to other copies of the state. */
+  moves(state: State): readonly Move[];
+  /** Changes the state in place. */
+  apply(state: State, move: Move): void;
+  /** States with equal keys are searched only once, so the key must cover all that the other methods read. */
+  key(state: State): string;
+  /** Checks the invariants. */
+  check(state: State): void;
+  /** Only saves time. Without it the search rebuilds a state from `initial`, so real state machines can serve. */
+  copy?(state: State): State;
+}
+
+/** A model that `kvlab explore --scenario NAME` can search. */
+export interface ModelScenario<State = unknown, Move = unknown> extends Model<State, Move> {
+  readonly name: string;
+  readonly about: string;
+  /** Describes a sequence of moves from the initial state. Applying the last move may break a rule. */
+  describe(moves: readonly Move[]): Story;
+}

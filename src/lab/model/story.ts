@@ -1,0 +1,81 @@
+import type { Cause, Execution, Lane, Moment } from "../../view/execution.ts";
+import type { BrokenRule } from "../explore/broken-rule.ts";
+import { stepColumns } from "../explore/step-columns.ts";
+
+/** The state of one process, by the names of its variables. */
+export type Variables = Readonly<Record<string, string>>;
+
+/** A sequence of steps, described for people. It becomes a transcript, or a page of the debugger. */
+export interface Story {
+  /** The initial state of each process, by its name. */
+  readonly processes: Readonly<Record<string, Variables>>;
+  readonly steps: readonly StoryStep[];
+}
+
+export interface StoryStep {
+  readonly process: string;
+  /** A word to filter by, such as the kind of the message. */
+  readonly kind: string;
+  readonly title: string;
+  readonly effects: readonly string[];
+  /** The state of the process afterwards. */
+  readonly variables: Variables;
+  /** The message that ends here. `sentIn` is an index of `steps`. */
+  readonly message?: { readonly sentIn: number; readonly isLost: boolean };
+}
+
+/** The story with a column for each process, `columns` characters wide. */
+export function storyText({ processes, steps }: Story, columns: number): string {
+  const names = Object.keys(processes);
+  const cells = steps.map(({ process, title, effects }) => ({
+    column: names.indexOf(process),
+    lines: [title, ...effects.map((effect) => `  ${effect}`)],
+  }));
+  return stepColumns(names, cells, columns);
+}
+
+const PLAIN = { effects: [], marks: [], isRoutine: false, slots: [], keys: [], causes: [] } as const;
+
+/** The story for the debugger: a moment for the start of each process, for each step, and for the broken rule. */
+export function storyExecution(story: Story, title: string, broken: BrokenRule | undefined): Execution {
+  const names = Object.keys(story.processes);
+  const moments = names.map(
+    (_, lane): Moment => ({ ...PLAIN, at: 0, lane, kind: "start", title: "starts", state: lane }),
+  );
+  for (const step of story.steps) moments.push(momentOf(step, names, moments));
+  if (broken !== undefined) {
+    const causes = [{ moment: moments.length - 1, reason: "broke the rule" }];
+    const place = { at: story.steps.length, lane: names.length };
+    moments.push({
+      ...PLAIN,
+      ...place,
+      kind: "violation",
+      title: broken.message,
+      marks: ["violation"],
+      causes,
+    });
+  }
+  const states = [...Object.values(story.processes), ...story.steps.map(({ variables }) => variables)];
+  return {
+    title,
+    unit: "step",
+    notes: [],
+    lanes: [...names.map((name): Lane => ({ name, kind: "node" })), { name: "world", kind: "world" }],
+    moments,
+    states: states.map((variables) => ({ status: "running", variables })),
+  };
+}
+
+function momentOf(step: StoryStep, names: readonly string[], earlier: readonly Moment[]): Moment {
+  const { kind, title, effects, message } = step;
+  const lane = names.indexOf(step.process);
+  const arrow = message && { from: names.length + message.sentIn, ballot: "", isLost: message.isLost };
+  const previous = earlier.findLastIndex((moment) => moment.lane === lane && moment.arrow?.isLost !== true);
+  const cause: Cause =
+    arrow === undefined
+      ? { moment: previous, reason: "was its previous step" }
+      : { moment: arrow.from, reason: "sent the message" };
+  const at = earlier.length - names.length + 1;
+  const marks = arrow?.isLost === true ? (["loss"] as const) : [];
+  return { ...PLAIN, at, lane, kind, title, effects, marks, arrow, causes: [cause], state: earlier.length };
+}
