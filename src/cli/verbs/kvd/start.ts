@@ -31,6 +31,7 @@ import type { Storage } from "../../../storage/storage.ts";
 import { Endpoint } from "../../../transport/endpoint.ts";
 import { openCommitThread } from "../../daemon/commit-thread.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
+import { allowHeapGrowth } from "../../daemon/heap-growth.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
 import { isJournalStream } from "../../daemon/journal.ts";
 import { keyLogger } from "../../daemon/key-log.ts";
@@ -150,6 +151,7 @@ async function start(run: Run): Promise<ExitCode> {
   );
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
+  allowHeapGrowth();
   node.start();
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
