@@ -11,6 +11,11 @@ export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);
 }
 
+/** Like a failed `assert`. Hot code calls it in an `if`, so that a message with values is built only when needed. */
+export function broken(message: string): never {
+  throw new AssertionError(message);
+}
+
 /** Closes a `switch` over a union, so that a new member without a case fails to compile. */
 export function unreachable(value: never): never {
   throw new AssertionError(`unreachable: ${JSON.stringify(value)}`);

@@ -1,4 +1,4 @@
-import { assert } from "./assert.ts";
+import { assert, broken } from "./assert.ts";
 
 declare const brand: unique symbol;
 type Branded<Name extends string> = number & { readonly [brand]: Name };
@@ -38,7 +38,7 @@ export function isNodeId(value: number): value is NodeId {
 }
 
 export function slot(value: number): Slot {
-  assert(isSlot(value), `slot ${value} is not a safe integer >= 0`);
+  if (!isSlot(value)) broken(`slot ${value} is not a safe integer >= 0`);
   return value as Slot;
 }
 

@@ -1,4 +1,4 @@
-import { assert } from "../base/assert.ts";
+import { broken } from "../base/assert.ts";
 import { type Ballot, type GroupId, isBallot, type Slot } from "../base/ids.ts";
 import { getSafeInteger, putSafeInteger, putU32 } from "../base/layout.ts";
 import { LOG_ROW_BYTES_MAX } from "../base/limits.ts";
@@ -47,7 +47,7 @@ export function entryRowCount(valueBytes: number): number {
 export function cutEntry(crypto: Crypto, group: GroupId, entry: LogEntry, rows: EntryRow[]): number {
   const { bytes } = entry.value;
   const count = entryRowCount(bytes.length);
-  assert(count <= CHUNKS_MAX + 1, `an entry of ${bytes.length} bytes is too long for the log`);
+  if (count > CHUNKS_MAX + 1) broken(`an entry of ${bytes.length} bytes is too long for the log`);
   const memory = newBytes(bytes.length + HEAD_VALUE_OFFSET + (count - 1) * RECORD_HEADER_BYTES);
   const headBytes = Math.min(bytes.length, HEAD_VALUE_BYTES_MAX);
   const head = memory.subarray(0, HEAD_VALUE_OFFSET + headBytes);

@@ -1,4 +1,4 @@
-import { assert } from "../base/assert.ts";
+import { broken } from "../base/assert.ts";
 import { countDeletes, decodeEvents } from "../kv/event-layout.ts";
 import { keyText } from "../kv/key-text.ts";
 import type { Row } from "../kv/slot-effects.ts";
@@ -89,7 +89,7 @@ export class EventTrim {
   #countChanges({ revision, part }: EventRow): void {
     const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
     // These rows are appended, and LMDB would silently leave out one that is not in order.
-    assert(isAbove, `I18: changes of revision ${revision} after those of ${this.#revision}`);
+    if (!isAbove) broken(`I18: changes of revision ${revision} after those of ${this.#revision}`);
     this.#revision = revision;
     this.#part = part;
     this.#eventRows++;

@@ -70,8 +70,8 @@ export class GroupState implements StateStorage, WalkedState {
   readonly recovered: RecoveredState;
   readonly #deps: GroupStateDeps;
   readonly #group: GroupId;
-  /** The LMDB snapshot that reads use during a flush, because they must not see the slice before `done`. */
-  #snapshot: ReadTransaction | undefined;
+  /** The LMDB snapshot that reads use. It moves at the end of a flush, so they see no slice before `done`. */
+  #snapshot: ReadTransaction;
   #flush: Flush | undefined;
   /** The mark of the state as readers see it. The next slice begins at its watermark. */
   #mark: StateMark;
@@ -82,6 +82,7 @@ export class GroupState implements StateStorage, WalkedState {
     this.#deps = deps;
     this.#group = group;
     this.#mark = mark;
+    this.#snapshot = deps.environment.pin("meta", groupKey(group));
     this.recovered = {
       watermark: mark.watermark,
       meta: mark.machine,
@@ -197,15 +198,13 @@ export class GroupState implements StateStorage, WalkedState {
     const mark = { watermark, machine, digest, stateHash, membership, counts: trim.counts };
     const body = encodeStateMark(mark);
     const value = this.#seal(RECORD_TYPE.stateMeta, key, body);
-    const snapshot = this.#reading(() => environment.pin("meta", key));
-    this.#snapshot = snapshot;
     guard.begin();
     growing.add([{ table: "meta", key, value }]);
     growing.commit().then(
       () => {
         guard.end();
-        environment.unpin(snapshot);
-        this.#snapshot = undefined;
+        environment.unpin(this.#snapshot);
+        this.#snapshot = this.#reading(() => environment.pin("meta", key));
         this.#flush = undefined;
         this.#mark = mark;
         this.writer?.onFlushed(this.#operations(flush));

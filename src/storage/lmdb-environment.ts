@@ -1,6 +1,7 @@
 import * as lmdb from "lmdb";
 import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
 import { present } from "../base/assert.ts";
+import { newBytes } from "../base/new-bytes.ts";
 import type { Fatal } from "../base/seams.ts";
 import { DataDirectoryError } from "./data-directory-error.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
@@ -12,6 +13,9 @@ import { GROUPS_DIRECTORY } from "./schema.ts";
  * - With `overlappingSync: false` a batch's promise resolves after the fdatasync of its pages and the
  *   synchronous write of the meta page, so the batch is durable then. With the default setting a device that
  *   detaches may lose it. An environment must never change between the two.
+ * - lmdb hands a batch to its thread in the next turn of the event loop, unless `eventTurnBatching` is off and
+ *   a further instruction passes `txnStartThreshold`.
+ * - A read without a transaction starts a timer, which wakes the process a millisecond later.
  * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
  * - A failed commit may leave the environment unusable, so nothing is ever tried again.
  * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
@@ -25,6 +29,7 @@ const PAGE_BYTES = 4096;
 let mapSize: number | undefined;
 const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
 const TABLES_MAX = 16;
+const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
 
 /** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
 export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE_BYTES}; keys and values binary; named tables`;
@@ -48,8 +53,8 @@ export interface RowOperation {
   readonly value: Uint8Array | undefined;
   /**
    * The key is above all keys of the table. LMDB then fills its pages. Without this flag each page would be
-   * left without its last row, which for large rows is half of the page. LMDB silently leaves the row out
-   * when its key is not the highest.
+   * left without its last row, which for large rows is half of the page. LMDB leaves the row out when its
+   * key is not the highest, and `commit` then rejects.
    */
   readonly isLast?: boolean;
 }
@@ -74,11 +79,21 @@ export interface RangeBounds {
 type Table = Database<Uint8Array, Uint8Array>;
 export type ReadTransaction = ReturnType<Table["useReadTransaction"]>;
 
+/** The types of lmdb leave out these options. */
+interface FastReads {
+  getBinaryFast(
+    key: Uint8Array,
+    options: { transaction: ReadTransaction | undefined },
+  ): Uint8Array | undefined;
+}
+
 /** An LMDB environment with its tables. Reads throw the errors of lmdb; the caller decides what they mean. */
 export class LmdbEnvironment {
   readonly options: EnvironmentOptions;
   readonly #root: RootDatabase<Uint8Array, Uint8Array>;
   readonly #tables = new Map<string, Table>();
+  /** lmdb may return the same transaction for several pins. */
+  readonly #pinned: ReadTransaction[] = [];
 
   /** Throws when the environment or a table cannot be opened. */
   constructor(options: EnvironmentOptions) {
@@ -89,6 +104,7 @@ export class LmdbEnvironment {
       path: options.path,
       noSubdir: false,
       overlappingSync: false,
+      ...START_AT_ONCE,
       encoding: "binary",
       keyEncoding: "binary",
       pageSize: PAGE_BYTES,
@@ -112,7 +128,12 @@ export class LmdbEnvironment {
 
   /** The value, in new memory, as of `transaction` or else of the latest commit. */
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
-    return this.#table(table).get(key, transaction === undefined ? {} : { transaction });
+    // lmdb reuses this memory, and overrides its `length`.
+    const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
+    if (shared === undefined) return undefined;
+    const value = newBytes(shared.length);
+    value.set(new Uint8Array(shared.buffer, shared.byteOffset, shared.length));
+    return value;
   }
 
   /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
@@ -126,14 +147,20 @@ export class LmdbEnvironment {
     yield* this.#table(table).getKeys({ ...bounds });
   }
 
+  /** The highest key of the table; undefined when it is empty. */
+  lastKey(table: string): Uint8Array | undefined {
+    const [key] = this.#table(table).getKeys({ reverse: true, limit: 1 });
+    return key;
+  }
+
   /** Number of rows in [start, end), counted by walking them. */
   count(table: string, bounds: RangeBounds): number {
     return this.#table(table).getKeysCount({ ...bounds });
   }
 
   /**
-   * Takes a snapshot of the environment as it is now, which later commits do not change. End it soon, by
-   * `unpin`.
+   * Takes a snapshot of the environment as it is now, which later commits do not change. LMDB cannot reuse
+   * the pages that those commits free until `unpin` or `close` ends it.
    */
   pin(table: string, key: Uint8Array): ReadTransaction {
     // The transaction that this turn's reads use may hold an older snapshot.
@@ -141,11 +168,13 @@ export class LmdbEnvironment {
     const transaction = this.#root.useReadTransaction();
     // LMDB takes the snapshot only at the first read.
     this.get(table, key, transaction);
+    this.#pinned.push(transaction);
     return transaction;
   }
 
   /** Ends the snapshot. From here on reads without one see the latest commit. */
   unpin(transaction: ReadTransaction): void {
+    this.#pinned.splice(this.#pinned.indexOf(transaction), 1);
     transaction.done();
     this.#root.resetReadTxn();
   }
@@ -155,14 +184,18 @@ export class LmdbEnvironment {
    * used.
    */
   commit(operations: Iterable<RowOperation>): Promise<unknown> {
-    // The promises of the single puts resolve earlier, so only that of the batch counts.
-    return this.#root.batch(() => this.#write(operations));
+    const appends: Promise<boolean>[] = [];
+    // The promises of other puts resolve before the commit, so that of the batch counts.
+    const durable = this.#root.batch(() => this.#write(operations, appends));
+    // This empty batch starts the thread now. Only the outcome of the first one matters.
+    this.#root.batch(ignore).catch(ignore);
+    return appends.length === 0 ? durable : Promise.all([durable, ...appends]).then(refuseDropped);
   }
 
   /** Like `commit`, but blocks the thread until the commit is durable, and throws when it fails. */
   commitNow(operations: Iterable<RowOperation>): void {
     // The callback must return nothing: for a promise, lmdb would commit later.
-    this.#root.transactionSync(() => this.#write(operations));
+    this.#root.transactionSync(() => this.#write(operations, []));
   }
 
   /** Number of rows in the table, from LMDB's own statistics. */
@@ -184,6 +217,7 @@ export class LmdbEnvironment {
   }
 
   async close(): Promise<void> {
+    for (const transaction of this.#pinned.splice(0)) transaction.done();
     await this.#root.close();
     // lmdb keeps every database that it ever opened, by the name of its directory, and the memory that
     // belongs to it.
@@ -191,10 +225,10 @@ export class LmdbEnvironment {
     for (const [name, database] of OPENED) if (own.has(database)) OPENED.delete(name);
   }
 
-  #write(operations: Iterable<RowOperation>): void {
+  #write(operations: Iterable<RowOperation>, appends: Promise<boolean>[]): void {
     for (const { table, key, value, isLast } of operations) {
       if (value === undefined) this.#table(table).remove(key);
-      else if (isLast === true) this.#table(table).put(key, value, APPEND);
+      else if (isLast === true) appends.push(this.#table(table).put(key, value, APPEND));
       else this.#table(table).put(key, value);
     }
   }
@@ -203,6 +237,13 @@ export class LmdbEnvironment {
     return present(this.#tables.get(name), "a table is opened with its environment");
   }
 }
+
+function refuseDropped(written: readonly boolean[]): void {
+  if (written.includes(false))
+    throw new Error("a row could not be appended, because the keys of its table are out of order");
+}
+
+function ignore(): void {}
 
 /**
  * Makes an environment with empty tables and opens it. Makes it without a sync, because each table would wait

@@ -20,6 +20,7 @@ import { peerKey } from "./schema.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 import { createStateDirectory } from "./state-directory.ts";
 import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./storage.ts";
+import { TableEnd } from "./table-end.ts";
 
 /**
  * After this long without a commit truncated rows are removed. Otherwise they would stay on disk until the
@@ -62,7 +63,8 @@ export class LmdbStorage implements Storage {
     this.#parts = parts;
 
     this.#peers = log.peers;
-    this.#groupDeps = { environment: log.environment, crypto, fatal };
+    const entries = new TableEnd(log.environment, "entries");
+    this.#groupDeps = { environment: log.environment, entries, crypto, fatal };
     this.#guard = new HangGuard(parts.timers, fatal, "log");
 
     for (const [group, found] of log.groups) {

@@ -12,6 +12,7 @@ import { membershipOperation } from "./membership-record.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
 import { entryKey, groupKey, readSlot } from "./schema.ts";
 import { encodeSummary } from "./summary-record.ts";
+import type { TableEnd } from "./table-end.ts";
 
 /**
  * Under load truncated rows are removed in bulk, at least this many slots at once. LMDB does that several
@@ -24,6 +25,8 @@ const GARBAGE_ROWS_MAX = 1000;
 
 export interface LogGroupDeps {
   readonly environment: LmdbEnvironment;
+  /** Shared by all groups of the environment. */
+  readonly entries: TableEnd;
   readonly crypto: Crypto;
   readonly fatal: Fatal;
 }
@@ -140,7 +143,7 @@ export class LogGroup implements LogReader {
     }
     const rows: EntryRow[] = [];
     const checksum = cutEntry(this.#deps.crypto, this.#group, entry, rows);
-    for (const { key, value } of rows) operations.push({ table: "entries", key, value });
+    for (const { key, value } of rows) operations.push(this.#deps.entries.put(key, value));
     this.#planLeftovers(slot, rows.length, operations);
     this.#damaged.delete(slot);
     if (slot < this.#summary.learned) return;

@@ -1,4 +1,4 @@
-import { assert } from "../base/assert.ts";
+import { assert, broken } from "../base/assert.ts";
 import { BALLOT_ZERO, type Ballot, offsetSlot, type Slot, slot } from "../base/ids.ts";
 import type { LogEntry } from "../paxos/log-reader.ts";
 import type { GoverningMembership } from "../paxos/membership.ts";
@@ -23,16 +23,17 @@ export class LogSummary {
   }
 
   onEntry(entry: LogEntry): void {
-    assert(entry.slot >= this.firstKept, `I16: slot ${entry.slot} is below the first kept ${this.firstKept}`);
+    if (entry.slot < this.firstKept)
+      broken(`I16: slot ${entry.slot} is below the first kept ${this.firstKept}`);
     if (entry.ballot > this.acceptedMax) this.acceptedMax = entry.ballot;
     if (entry.slot >= this.end) this.end = offsetSlot(entry.slot, 1);
   }
 
   /** `holds` tells whether the log holds a sound entry of the slot, this batch included. */
   onLearned(watermark: Slot, digest: number, holds: (slot: Slot) => boolean): void {
-    assert(watermark >= this.learned, `I15: learned would fall from ${this.learned} to ${watermark}`);
+    if (watermark < this.learned) broken(`I15: learned would fall from ${this.learned} to ${watermark}`);
     for (let at = this.learned; at < watermark; at = offsetSlot(at, 1)) {
-      assert(holds(at), `I16: slot ${at} is learned but not in the log`);
+      if (!holds(at)) broken(`I16: slot ${at} is learned but not in the log`);
     }
     this.learned = watermark;
     this.digest = digest;
@@ -71,10 +72,8 @@ export class LogSummary {
    */
   assertMembership(): void {
     const since = this.membership?.since ?? 1;
-    assert(
-      since <= this.learned,
-      `I11: the membership since ${since} is ahead of the learned ${this.learned}`,
-    );
+    if (since > this.learned)
+      broken(`I11: the membership since ${since} is ahead of the learned ${this.learned}`);
   }
 
   /**
@@ -83,10 +82,8 @@ export class LogSummary {
    */
   assertAccepted(entry: LogEntry): void {
     if (entry.chosen) return;
-    assert(
-      entry.ballot <= this.promised,
-      `I6: slot ${entry.slot} is accepted at ${entry.ballot} above the promise ${this.promised}`,
-    );
+    if (entry.ballot > this.promised)
+      broken(`I6: slot ${entry.slot} is accepted at ${entry.ballot} above the promise ${this.promised}`);
   }
 
   copy(): LogSummary {

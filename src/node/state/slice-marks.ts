@@ -1,4 +1,4 @@
-import { assert } from "../../base/assert.ts";
+import { assert, broken } from "../../base/assert.ts";
 import { offsetSlot, type Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { ChainDigest } from "../../paxos/digest.ts";
@@ -54,7 +54,7 @@ export class SliceMarks {
 
   #digestAt(watermark: Slot): number {
     const digest = this.#digests[watermark - this.#from];
-    assert(digest !== undefined, `I2: the digest at ${watermark} is known`);
+    if (digest === undefined) broken(`I2: the digest at ${watermark} is known`);
     return digest;
   }
 

@@ -1,4 +1,4 @@
-import { assert, present } from "../../base/assert.ts";
+import { broken, present } from "../../base/assert.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { SlotEffects } from "../../kv/slot-effects.ts";
@@ -36,7 +36,7 @@ export class StateHashes {
   /** The next slot is applied. */
   add(effects: SlotEffects): void {
     const previous = this.at(effects.slot);
-    assert(previous !== undefined, `I18: the hash at ${effects.slot} is known`);
+    if (previous === undefined) broken(`I18: the hash at ${effects.slot} is known`);
     this.#hashes.push(this.#hash.extend(previous.hash, effects));
     this.#keys.push(effects.meta.keyCount);
   }
