@@ -163,7 +163,7 @@ export class KvdNode {
 
   /** The status with latencies and figures. Its counts go on changing, so copy what you keep. */
   measuredStatus(): NodeStatus {
-    return this.#status.measured;
+    return this.#status.measured(this.#groups.home);
   }
 
   /** Has this leader change the members, by one step from the present ones. Returns why it cannot, if so. */
