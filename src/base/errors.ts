@@ -125,3 +125,8 @@ export class KvdError extends Error {
     this.requestId = requestId;
   }
 }
+
+/** Whether a request has failed with this code. */
+export function hasCode(error: unknown, code: ErrorCode): boolean {
+  return error instanceof KvdError && error.failure.code === code;
+}

@@ -51,6 +51,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
+import { Ranges } from "./ranges.ts";
 import type {
   Answered,
   Claim,
@@ -77,6 +78,7 @@ import type {
   TxnReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
+import { SpreadDelete } from "./spread/spread-delete.ts";
 import { atKey, nodeAt, type Target } from "./target.ts";
 import { modifyReply, timedModify } from "./timed-modify.ts";
 import type { TxnRequest } from "./txn.ts";
@@ -84,9 +86,6 @@ import { txnOperation } from "./txn.ts";
 import type { Watch } from "./watch.ts";
 import { Watches } from "./watches.ts";
 import { Writer } from "./writer.ts";
-
-const PAGE_KEYS = 1_000;
-const PAGE_BYTES = 1024 * 1024;
 
 /** The rights of a restricted view, and the parts that it shares with its parent client. */
 interface Limits {
@@ -115,6 +114,7 @@ export class Client {
   readonly #locks: Locks;
   readonly #leases: Leases;
   readonly #watches: Watches;
+  readonly #ranges: Ranges;
   /** Administrative requests. */
   readonly operator: Operator;
   /** The map of shards. */
@@ -134,8 +134,11 @@ export class Client {
     this.#caller = new Caller({ dispatcher, writer, clock, options, rights: limits?.rights });
     this.operator = new Operator(this.#caller, deps.timers);
     this.shards = new Shards(this.#caller, dispatcher.directory, deps);
+    this.#ranges = new Ranges({ ...deps, caller: this.#caller, dispatcher });
     this.#watches = new Watches({
-      ask: async ({ request, ...poll }) => expectBody(await this.#ask(REPLICA, request, poll), "events"),
+      ask: async ({ request, routing, ...poll }) =>
+        expectBody(await this.#ask({ ...REPLICA, ...routing }, request, poll), "events"),
+      map: () => dispatcher.directory.shards.map,
       timers: deps.timers,
       token: () => this.#dispatcher.token,
       timeoutMs: this.#caller.timeoutMs,
@@ -200,6 +203,11 @@ export class Client {
       nowMs: () => this.#clock.nowMs(),
       timeoutMs: this.#caller.timeoutMs,
       step: (make, stepOptions) => this.#change(make, stepOptions),
+      spread: (how) =>
+        new SpreadDelete(
+          { ...this.#deps, caller: this.#caller, shards: this.shards, ranges: this.#ranges },
+          how,
+        ),
     });
   }
 
@@ -316,22 +324,8 @@ export class Client {
   }
 
   /** Reads one page of a range. Pages are consistent with each other only if `revision` is given. */
-  async range(options: RangeOptions = {}): Promise<RangePage> {
-    const consistency = consistencyOf(options, READ_NAMES.range);
-    const asked = { ...intervalOf(options), ...revisionOf(options) };
-    const request = (id: number, timeoutMs: number): Request => ({
-      kind: "range",
-      id,
-      timeoutMs,
-      ...asked,
-      limit: options.limit ?? PAGE_KEYS,
-      bytesMax: options.bytesMax ?? PAGE_BYTES,
-      keysOnly: options.keysOnly ?? false,
-      consistency: consistency(this.#dispatcher.token),
-    });
-    const reply = await this.#ask(readTarget(options), request, options);
-    const { items, more } = expectBody(reply, "range");
-    return { items, more, ...answeredAs(reply, options) };
+  range(options: RangeOptions = {}): Promise<RangePage> {
+    return this.#ranges.page(options);
   }
 
   /** Iterates over all keys of a range. `limit` and `bytesMax` apply to each page. */

@@ -36,6 +36,11 @@ export class Deadline {
     return { signal, timeoutMs: Math.max(1, this.#endMs - this.#clock.nowMs()) };
   }
 
+  /** The same for one of many requests at once. Node warns of a leak when they all listen to one signal. */
+  get concurrentRequest(): RequestOptions {
+    return { ...this.request, signal: AbortSignal.any([this.signal]) };
+  }
+
   /** Throws after a timeout or abort. `what` describes the wait. */
   check(what: string): void {
     if (!this.#over.signal.aborted) return;

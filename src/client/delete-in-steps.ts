@@ -1,4 +1,4 @@
-import { KvdError } from "../base/errors.ts";
+import { hasCode, KvdError } from "../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { OperationOf, Result } from "../kv/command.ts";
 import type { Extent } from "../kv/operation-parts.ts";
@@ -6,8 +6,9 @@ import { fenced } from "./fence.ts";
 import { intervalOf } from "./key-bytes.ts";
 import { misuse, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { DELETE_RANGE_NAMES } from "./option-names.ts";
-import type { ChangeOptions, DeleteRangeOptions } from "./options.ts";
+import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "./options.ts";
 import type { Answered, DeleteRangeReply } from "./replies.ts";
+import type { SpreadDelete } from "./spread/spread-delete.ts";
 
 type StepReply = Extract<Result, { kind: "delete-range" }> & Answered;
 
@@ -15,6 +16,8 @@ export interface DeleteSteps {
   readonly nowMs: () => number;
   /** The default timeout for all steps together. */
   readonly timeoutMs: number;
+  /** Takes over when the range spans several groups. */
+  readonly spread: (options: RequestOptions) => SpreadDelete;
   /** Sends one step as a separate request. */
   readonly step: (make: () => OperationOf<"delete-range">, options: ChangeOptions) => Promise<StepReply>;
 }
@@ -22,7 +25,7 @@ export interface DeleteSteps {
 /** Deletes an interval by as many requests as it takes; each of them is executed once. */
 export async function deleteInSteps(
   options: DeleteRangeOptions,
-  { nowMs, timeoutMs, step }: DeleteSteps,
+  { nowMs, timeoutMs, step, spread }: DeleteSteps,
 ): Promise<DeleteRangeReply> {
   refuseUnfit("option", options, DELETE_RANGE_NAMES);
   const { expectedCount, requestId, identity } = options;
@@ -49,8 +52,19 @@ export async function deleteInSteps(
       () => fenced({ kind: "delete-range", ...interval, extent }, options),
       stepOptions,
     ).catch((error: unknown) => {
-      throw count === 0 ? error : afterSteps(error, count);
+      // A fence or a request id belongs to one group.
+      if (hasCode(error, "cross_shard") && !isNamed && options.fence === undefined) return undefined;
+      throw afterSteps(error, count);
     });
+    if (reply === undefined) {
+      const rest = spread(stepOptions);
+      const last = await rest
+        .run(interval, limit - count, expectedCount !== undefined)
+        .catch((error: unknown) => {
+          throw afterSteps(error, count + rest.count);
+        });
+      return { ...last, count: count + last.count };
+    }
     count += reply.count;
     const { revision, more, servedBy } = reply;
     if (!more || count >= limit || isNamed) {
@@ -75,7 +89,7 @@ function limitOf({ expectedCount, limit, requestId, identity }: DeleteRangeOptio
 
 /** Earlier steps have deleted keys, so the outcome must not be `not_applied`. */
 function afterSteps(error: unknown, count: number): unknown {
-  if (!(error instanceof KvdError)) return error;
+  if (count === 0 || !(error instanceof KvdError)) return error;
   const { failure } = error;
   const message = `${count} keys are deleted, and then: ${failure.message}; delete again to continue`;
   return new KvdError({ ...failure, outcome: "unknown", message });

@@ -18,6 +18,7 @@ import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
 import type { LinksDeps, LinksHandler } from "./links.ts";
 import { Links } from "./links.ts";
+import { MOVED_RETRY_MS } from "./spread/sections.ts";
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
 export const OUTSTANDING_MAX = 65_536;
@@ -32,8 +33,7 @@ const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_TIMEOUT_MS = 500;
 const REDIRECTS_MAX = 2;
-/** A request for a moving shard is repeated this often, and at once when the map has changed. */
-const MOVED_RETRY_MS = 25;
+
 /** Replica reads in one sweep from which a link to every member pays. */
 const SPREAD_READS_MIN = 4;
 
@@ -249,6 +249,8 @@ export class Dispatcher implements LinksHandler {
   #onFailure(call: Call, refusal: Failure, node: KnownNode): void {
     if (refusal.outcome === "unknown") call.isDoubtful = true;
     const isMoved = refusal.code === "moved";
+    const nowMs = this.#deps.clock.nowMs();
+    if (isMoved) this.#fetchMap(nowMs);
     if (
       !refusal.retryable ||
       (isMoved && typeof call.target.group !== "function") ||
@@ -257,14 +259,9 @@ export class Dispatcher implements LinksHandler {
       this.#fail(call, verdict(call, refusal));
       return;
     }
-    const nowMs = this.#deps.clock.nowMs();
     call.lastFailure = refusal;
     call.avoid = node;
-    if (isMoved) {
-      this.#backOff(call, nowMs + MOVED_RETRY_MS);
-      this.#fetchMap(nowMs);
-      return;
-    }
+    if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
     // A group that no node reaches may have been replaced.
     if (call.group !== GROUP_ZERO && call.retries > 0) this.#fetchMap(nowMs);
     const leader = this.directory.leaderOf(call.group);

@@ -3,7 +3,7 @@ import type { Consistency, EventItem, Request } from "../wire/client-messages.ts
 import { wholeNumber } from "./misuse.ts";
 import type { HistoryOptions } from "./options.ts";
 import type { KeyChange } from "./replies.ts";
-import { changeOf } from "./watch.ts";
+import { changeOf } from "./watch-poll.ts";
 
 /** The key whose history is read, and the consistency of the read. */
 export interface HistoryQuestion {

@@ -73,6 +73,7 @@ const WATCH: Names<WatchOptions> = {
   ...INTERVAL,
   key: true,
   from: true,
+  cursor: true,
   consistency: true,
   ...REQUEST,
   previous: "flag",

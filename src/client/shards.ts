@@ -1,8 +1,9 @@
-import { KvdError } from "../base/errors.ts";
+import { hasCode } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { GROUPS_MAX } from "../base/limits.ts";
 import { encodeShape } from "../base/shape.ts";
 import type { ShardMap } from "../kv/shards/map.ts";
+import { misplacedCount } from "../kv/shards/map.ts";
 import type { MapChange } from "../kv/shards/map-change.ts";
 import { changedMap, MAP_CHANGES } from "../kv/shards/map-change.ts";
 import { GROUP_SIZE, spreadPlan } from "../kv/shards/plans.ts";
@@ -18,6 +19,9 @@ import { misuse, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { Operator } from "./operator.ts";
 import { REQUEST_NAMES } from "./option-names.ts";
 import type { Bytes, RequestOptions } from "./options.ts";
+import { pause } from "./pause.ts";
+
+const LOOK_MS = 100;
 
 /** Makes the changes that an operator wants of this map. It is called again when the map has changed meanwhile. */
 export type MapPlan = (view: ShardView) => readonly MapChange[];
@@ -79,6 +83,15 @@ export class Shards {
     );
   }
 
+  /** Resolves when every shard is where it should be. Only `signal` limits the wait; `timeoutMs` is for each look. */
+  async settled(options: RequestOptions = {}): Promise<ShardMap> {
+    for (;;) {
+      const { map } = await this.view(options);
+      if (map.move === undefined && map.prefixes.every((prefix) => misplacedCount(prefix) === 0)) return map;
+      await pause(this.#deps.timers, LOOK_MS, options.signal);
+    }
+  }
+
   /** The administrative requests of one group. */
   operator(group: GroupId): Operator {
     return new Operator(this.#caller.in(group), this.#deps.timers);
@@ -99,7 +112,7 @@ export class Shards {
       await this.#caller.change(() => operation, deadline.request);
       return map;
     } catch (error) {
-      if (error instanceof KvdError && error.failure.code === "condition_failed") return undefined;
+      if (hasCode(error, "condition_failed")) return undefined;
       throw error;
     }
   }

@@ -1,43 +1,10 @@
-import { type Failure, KvdError } from "../base/errors.ts";
-import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../base/limits.ts";
-import type { Timers } from "../base/seams.ts";
-import type { KeyInterval } from "../kv/key-record.ts";
-import type { Consistency, EventItem, ReplyBody, Request } from "../wire/client-messages.ts";
-import type { KeyChange, WatchEvent } from "./replies.ts";
-
-/** How long a node waits for a change before it reports progress. */
-const WAIT_MS = 5_000;
-/** The pause before a failed poll is retried. */
-const PAUSE_MS = 250;
-
-export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
-
-/** One long-poll request of a watch. */
-export interface Poll {
-  readonly request: (id: number, timeoutMs: number) => Request;
-  /** Includes `waitMs`. */
-  readonly timeoutMs: number;
-  /** For how long the node may wait before it answers. */
-  readonly waitMs: number;
-  readonly signal: AbortSignal;
-}
-
-export interface WatchDeps {
-  /** One page, from whichever node can give it; rejects with a KvdError. */
-  readonly ask: (poll: Poll) => Promise<WatchPage>;
-  readonly timers: Timers;
-  /** How the current revision is read for a watch that starts now. */
-  readonly consistency: () => Consistency;
-}
-
-export interface WatchPlan extends KeyInterval {
-  /** The first revision to report; 0 means the next one. */
-  readonly from: number;
-  readonly previous: boolean;
-  readonly progress: boolean;
-  /** The timeout of the first reply. After that, the watch retries indefinitely. */
-  readonly timeoutMs: number;
-}
+import { type Failure, hasCode, KvdError } from "../base/errors.ts";
+import { keyText, textBytes } from "../kv/key-text.ts";
+import { pause } from "./pause.ts";
+import type { WatchEvent } from "./replies.ts";
+import { SpreadWatch } from "./spread/spread-watch.ts";
+import type { WatchDeps, WatchPlan } from "./watch-poll.ts";
+import { eventsOf, PAUSE_MS, pollRequest, WAIT_MS } from "./watch-poll.ts";
 
 type Phase =
   | { readonly kind: "open" }
@@ -64,6 +31,10 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #first: Promise<readonly WatchEvent[]>;
   #from: number;
   #skip = 0;
+  /** Takes over when home answers that it does not have all of the keys. */
+  #spread: SpreadWatch | undefined;
+  /** The reported changes of revisions that are not complete. They come again if the keys are divided meanwhile. */
+  readonly #partial = new Map<string, number>();
 
   /** `onEnd` is called once, when it has ended for whatever reason. */
   constructor(plan: WatchPlan, deps: WatchDeps, onEnd: () => void) {
@@ -71,10 +42,23 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#deps = deps;
     this.#onEnd = onEnd;
     this.#from = plan.from;
-    this.#first = this.#ask(0, plan.timeoutMs);
+    this.#first = plan.position === undefined ? this.#ask(0, plan.timeoutMs) : this.#beginSpread().first();
     this.started = this.#first.then(([event]) => this.#startOf(event));
     // The iteration reports the same error.
     this.started.catch(() => undefined);
+  }
+
+  /**
+   * Where to go on after the last whole revision that was reported: pass it as the option `cursor`. Undefined unless the
+   * watch spans several tags of a sharded prefix; then revisions do not say where it stands. Read it after `started`.
+   */
+  get cursor(): string | undefined {
+    return this.#spread?.cursor;
+  }
+
+  /** The first revision of this key that the watch will report. Call it after `started`, and before the iteration. */
+  async firstRevisionOf(key: Uint8Array): Promise<number> {
+    return this.#spread?.nextRevisionOf(key) ?? this.started;
   }
 
   /** Stops polling and ends the iteration. Idempotent. */
@@ -92,7 +76,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
       for (let page = await this.#firstPage(); page !== undefined; page = await this.#nextPage()) {
         for (const event of page) {
           if (this.#hasEnded()) return;
-          if (event.kind !== "progress" || this.#plan.progress) yield event;
+          this.#spread?.pass(event);
+          if (event.kind === "progress" ? this.#plan.progress : this.#isNew(event)) yield event;
         }
       }
     } finally {
@@ -114,39 +99,51 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#first = Promise.resolve([]);
     while (!this.#hasEnded()) {
       try {
-        return await this.#ask(WAIT_MS, WAIT_MS + this.#plan.timeoutMs);
+        return await (this.#spread?.next() ?? this.#ask(WAIT_MS, WAIT_MS + this.#plan.timeoutMs));
       } catch (error) {
         if (this.#hasEnded()) return undefined;
         if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
-        await this.#pause();
+        await pause(this.#deps.timers, PAUSE_MS, this.#stop.signal);
       }
     }
     return undefined;
   }
 
   async #ask(waitMs: number, timeoutMs: number): Promise<readonly WatchEvent[]> {
-    const { start, end, previous } = this.#plan;
-    const page = { limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX, waitMs };
-    const [from, skip] = [this.#from, this.#skip];
-    const request = (id: number, leftMs: number): Request => {
-      const consistency = this.#deps.consistency();
-      return {
-        kind: "watch",
-        id,
-        timeoutMs: leftMs,
-        start,
-        end,
-        from,
-        skip,
-        previous,
-        ...page,
-        consistency,
-      };
-    };
-    const reply = await this.#deps.ask({ request, timeoutMs, waitMs, signal: this.#stop.signal });
-    this.#from = reply.next;
-    this.#skip = reply.skip;
-    return eventsOf(reply.events, reply.next);
+    const { start, end } = this.#plan;
+    const request = pollRequest(this.#plan, this.#deps, {
+      start,
+      end,
+      from: this.#from,
+      skip: this.#skip,
+      waitMs,
+    });
+    try {
+      const reply = await this.#deps.ask({ request, timeoutMs, waitMs, signal: this.#stop.signal });
+      this.#from = reply.next;
+      this.#skip = reply.skip;
+      return eventsOf(reply.events, reply.next);
+    } catch (error) {
+      if (!hasCode(error, "moved")) throw error;
+      return this.#beginSpread().first();
+    }
+  }
+
+  #beginSpread(): SpreadWatch {
+    this.#spread = new SpreadWatch(this.#plan, this.#deps, { from: this.#from, signal: this.#stop.signal });
+    return this.#spread;
+  }
+
+  #isNew({ key, revision, endsRevision }: Exclude<WatchEvent, { kind: "progress" }>): boolean {
+    if (endsRevision && this.#partial.size === 0) return true;
+    const text = keyText(key);
+    const isNew = this.#partial.get(text) !== revision;
+    if (!endsRevision) this.#partial.set(text, revision);
+    else
+      for (const [other, at] of this.#partial)
+        if ((this.#spread?.nextRevisionOf(textBytes(other)) ?? revision + 1) > at)
+          this.#partial.delete(other);
+    return isNew;
   }
 
   /** The requested revision, or else the one after the store's revision at the start. */
@@ -161,37 +158,10 @@ export class Watch implements AsyncIterable<WatchEvent> {
     return this.#phase.kind === "closed";
   }
 
-  #pause(): Promise<void> {
-    const { signal } = this.#stop;
-    return new Promise((resolve) => {
-      const end = (): void => {
-        timer.cancel();
-        signal.removeEventListener("abort", end);
-        resolve();
-      };
-      const timer = this.#deps.timers.after(PAUSE_MS, end);
-      signal.addEventListener("abort", end);
-    });
-  }
-
   #end(phase: Phase): void {
     if (this.#phase.kind !== "open") return;
     this.#phase = phase;
     this.#stop.abort();
     this.#onEnd();
   }
-}
-
-/** An empty page becomes a progress event. */
-function eventsOf(items: readonly EventItem[], next: number): readonly WatchEvent[] {
-  if (items.length === 0) return [{ kind: "progress", revision: next - 1 }];
-  return items.map((item, index) => {
-    const endsRevision = (items[index + 1]?.revision ?? next) > item.revision;
-    return { ...changeOf(item), previous: item.previous, endsRevision };
-  });
-}
-
-export function changeOf({ key, revision, previousRevision, record }: EventItem): KeyChange {
-  if (record === undefined) return { kind: "delete", key, revision, previousRevision };
-  return { kind: "put", key, revision, previousRevision, record };
 }

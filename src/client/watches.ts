@@ -1,6 +1,5 @@
 import { type Failure, failure, KvdError } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
-import type { Timers } from "../base/seams.ts";
 import { invalidKeyReason, invalidRangeReason } from "../kv/invalid-key-reason.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { consistencyOf } from "./freshness.ts";
@@ -8,12 +7,11 @@ import { bytesOf, intervalOf, keyAfter } from "./key-bytes.ts";
 import { misuse, positiveRevision } from "./misuse.ts";
 import { READ_NAMES } from "./option-names.ts";
 import type { WatchOptions } from "./options.ts";
-import { type Poll, Watch, type WatchPage } from "./watch.ts";
+import { parseCursor } from "./spread/watch-cursor.ts";
+import { Watch } from "./watch.ts";
+import type { WatchDeps } from "./watch-poll.ts";
 
-export interface WatchesDeps {
-  /** One page, from whichever node can give it; rejects with a KvdError. */
-  readonly ask: (poll: Poll) => Promise<WatchPage>;
-  readonly timers: Timers;
+export interface WatchesDeps extends Omit<WatchDeps, "consistency"> {
   /** The highest applied slot that this client has seen. */
   readonly token: () => Slot;
   /** The default timeout of a watch's first reply. */
@@ -32,17 +30,20 @@ export class Watches {
   /** Throws a KvdError for invalid options. */
   begin(options: WatchOptions): Watch {
     const consistency = consistencyOf(options, READ_NAMES.watch);
-    const { signal, from } = options;
+    const { signal, from, cursor } = options;
+    if (from !== undefined && cursor !== undefined)
+      throw misuse("from and cursor exclude each other; name one");
     const interval = watchedInterval(options);
     const plan = {
       ...interval,
       from: from === undefined ? 0 : positiveRevision(from),
+      ...(cursor === undefined ? {} : { position: parseCursor(String(cursor).trim(), interval) }),
       previous: options.previous ?? false,
       progress: options.progress ?? false,
       timeoutMs: options.timeoutMs ?? this.#deps.timeoutMs,
     };
-    const { ask, timers } = this.#deps;
-    const deps = { ask, timers, consistency: () => consistency(this.#deps.token()) };
+    const { ask, timers, map } = this.#deps;
+    const deps = { ask, timers, map, consistency: () => consistency(this.#deps.token()) };
     const close = (): void => watch.close();
     const watch = new Watch(plan, deps, () => {
       this.#open.delete(watch);

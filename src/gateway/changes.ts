@@ -2,7 +2,7 @@ import type { KeyChange, WatchEvent } from "../client/replies.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import { headOf, itemOf } from "./keys.ts";
 import { octetsField } from "./octets.ts";
-import { COUNT, object, octets, orNull } from "./schemas.ts";
+import { COUNT, object, octets, orNull, TEXT } from "./schemas.ts";
 
 /** A change of a key, as history and watch report it. */
 export const CHANGE = object({
@@ -13,6 +13,7 @@ export const CHANGE = object({
   previous_revision: COUNT,
   "create_revision?": COUNT,
   "version?": COUNT,
+  "cursor?": TEXT,
   "lease?": orNull(COUNT),
 });
 

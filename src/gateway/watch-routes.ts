@@ -1,6 +1,6 @@
 import { keyAfter } from "../client/key-bytes.ts";
 import type { WatchOptions } from "../client/options.ts";
-import type { WatchEvent } from "../client/replies.ts";
+import type { Watch } from "../client/watch.ts";
 import { CHANGE, type Change, watchedFields } from "./changes.ts";
 import { TIMEOUT } from "./common-parameters.ts";
 import { badRequest } from "./http-error.ts";
@@ -36,6 +36,11 @@ export const WATCH_ROUTE: Route = {
       max: Number.MAX_SAFE_INTEGER,
       describe: "the first revision to report; by default the next one",
     },
+    {
+      name: "cursor",
+      kind: "text",
+      describe: "goes on from this cursor; a sharded prefix needs it instead of from",
+    },
     { name: "prev", kind: "flag", describe: "also returns the previous record" },
     {
       name: "wait",
@@ -51,9 +56,9 @@ export const WATCH_ROUTE: Route = {
     headers: { "Last-Event-ID": "resumes after this event" },
     replies: {
       200: {
-        describe: "the changes; next is the revision at which the next poll begins",
+        describe: "the changes; next is the revision at which the next poll begins, unless there is a cursor",
         content: {
-          "application/json": object({ events: list(CHANGE), next: COUNT }),
+          "application/json": object({ events: list(CHANGE), next: COUNT, "cursor?": TEXT }),
           [LINES_TYPE]: CHANGE,
           [EVENTS_TYPE]: TEXT,
         },
@@ -68,6 +73,8 @@ export const WATCH_ROUTE: Route = {
 interface Start {
   readonly from: number | undefined;
   readonly skip: number;
+  /** Takes the place of both under a sharded prefix. */
+  readonly cursor?: string | undefined;
 }
 
 interface Wanted {
@@ -94,6 +101,7 @@ function planWatch(input: Input): Plan {
         start: first,
         ...(end === undefined ? {} : { end }),
         ...(start.from === undefined ? {} : { from: start.from }),
+        ...(start.cursor === undefined ? {} : { cursor: start.cursor }),
         ...(context.change.timeoutMs === undefined ? {} : { timeoutMs: context.change.timeoutMs }),
         previous: withPrevious,
         progress: true,
@@ -116,11 +124,12 @@ function watchedInterval({ query }: Input): {
   return { start: checkedKey(key, ""), end: keyAfter(key) };
 }
 
-/** `42` is the last event of revision 42, `42.3` the third of several. */
+/** `42` is the last event of revision 42, `42.3` the third of several. Under a sharded prefix the id is a cursor. */
 function startOf({ query, headers }: Input): Start {
   const from = query.integer("from", 1, Number.MAX_SAFE_INTEGER);
   const last = headers["last-event-id"];
-  if (last === undefined) return { from, skip: 0 };
+  if (last === undefined) return { from, skip: 0, cursor: query.text("cursor") };
+  if (`${last}`.startsWith("c")) return { from: undefined, skip: 0, cursor: `${last}` };
   const parts = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(`${last}`);
   if (parts === null) throw badRequest(`Last-Event-ID: ${last}: this is not the id of a watch event`);
   const revision = Number(parts[1]);
@@ -157,11 +166,13 @@ async function polled(
   let skip = start.skip;
   let over = timers.after(waitMs, () => watch.close());
   let lingers = false;
+  let whole = 0;
   for await (const event of watch) {
     if (event.kind !== "progress" && skip > 0) skip -= 1;
     else if (event.kind !== "progress") changes.push(event);
     if (event.kind !== "progress" && !event.endsRevision) continue;
     next = event.revision + 1;
+    whole = changes.length;
     if (changes.length >= POLL_CHANGES_MAX) break;
     if (changes.length === 0 || lingers) continue;
     // Changes that are there already come at once, so one answer can have all of them.
@@ -171,8 +182,12 @@ async function polled(
   }
   over.cancel();
   // Only whole revisions, since the next poll begins at one.
-  const events = changes.filter(({ revision }) => revision < next);
-  const value = { events: events.map((change) => watchedFields(change, withPrevious)), next };
+  const events = changes.slice(0, whole);
+  const value = {
+    events: events.map((change) => watchedFields(change, withPrevious)),
+    next,
+    cursor: watch.cursor,
+  };
   return { status: 200, headers: NO_STORE, body: { kind: "json", value } };
 }
 
@@ -193,7 +208,7 @@ async function streamed(context: Context, wanted: Wanted, { form, isResumed }: S
   return { status: 200, headers: NO_STORE, body: { kind: "stream", type, chunks } };
 }
 
-async function* eventsOf(watch: AsyncIterable<WatchEvent>, { start, withPrevious }: Wanted) {
+async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
   // How many changes of the present revision the reader was told, now or before it reconnected.
   let told = 0;
   let skip = start.skip;
@@ -202,11 +217,11 @@ async function* eventsOf(watch: AsyncIterable<WatchEvent>, { start, withPrevious
       if (event.kind === "progress") {
         // With the id of this event the reader would go back.
         if (skip > 0) continue;
-        yield `event: progress\nid: ${event.revision}\ndata: ${JSON.stringify({ revision: event.revision })}\n\n`;
+        yield `event: progress\nid: ${watch.cursor ?? event.revision}\ndata: ${JSON.stringify({ revision: event.revision })}\n\n`;
         continue;
       }
       told += 1;
-      const id = event.endsRevision ? `${event.revision}` : `${event.revision}.${told}`;
+      const id = watch.cursor ?? (event.endsRevision ? `${event.revision}` : `${event.revision}.${told}`);
       if (event.endsRevision) told = 0;
       if (skip > 0) skip -= 1;
       else
@@ -217,13 +232,13 @@ async function* eventsOf(watch: AsyncIterable<WatchEvent>, { start, withPrevious
   }
 }
 
-async function* linesOf(watch: AsyncIterable<WatchEvent>, { start, withPrevious }: Wanted) {
+async function* linesOf(watch: Watch, { start, withPrevious }: Wanted) {
   let skip = start.skip;
   try {
     for await (const event of watch) {
       if (event.kind !== "progress" && skip > 0) skip -= 1;
       else
-        yield `${JSON.stringify(event.kind === "progress" ? event : watchedFields(event, withPrevious))}\n`;
+        yield `${JSON.stringify({ ...(event.kind === "progress" ? event : watchedFields(event, withPrevious)), cursor: watch.cursor })}\n`;
     }
   } catch (error) {
     yield `${JSON.stringify({ error: problemOf(error, "", false).body })}\n`;

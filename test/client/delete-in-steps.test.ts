@@ -13,6 +13,9 @@ function store(keys: number, failsAt = Number.POSITIVE_INFINITY) {
   let left = keys;
   const run = (options: DeleteRangeOptions) =>
     deleteInSteps(options, {
+      spread: () => {
+        throw new Error("nothing is sharded here");
+      },
       nowMs: () => nowMs,
       timeoutMs: 1_000,
       step: async (make, stepOptions) => {

@@ -1,7 +1,9 @@
 import { getEventListeners } from "node:events";
 import t from "tap";
 import { compacted, failure, KvdError } from "../../src/base/errors.ts";
-import { type Poll, Watch, type WatchPage, type WatchPlan } from "../../src/client/watch.ts";
+import { Watch } from "../../src/client/watch.ts";
+import type { Poll, WatchPage, WatchPlan } from "../../src/client/watch-poll.ts";
+import { EMPTY_MAP } from "../../src/kv/shards/map.ts";
 import type { WatchRequest } from "../../src/wire/client-messages.ts";
 import { text } from "../kv/test-state.ts";
 
@@ -43,6 +45,7 @@ function begin(plan: Partial<WatchPlan> = {}) {
     { start: text("a"), end: text("b"), from: 0, previous: false, progress: false, timeoutMs: 700, ...plan },
     {
       ask,
+      map: () => EMPTY_MAP,
       timers: { after, every: after, soon: setImmediate },
       consistency: () => ({ level: "linearizable" }),
     },

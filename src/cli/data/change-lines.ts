@@ -11,14 +11,16 @@ import { jsonRecord } from "./record-text.ts";
 const VALUE_CHARACTERS_MIN = 20;
 
 /** One event of a watch, on a line of its own. */
-export function eventResult(run: Run, event: WatchEvent): Result {
-  if (event.kind !== "progress") return changeResult(run, event, event.previous);
+export function eventResult(run: Run, event: WatchEvent, cursor?: string): Result {
+  if (event.kind !== "progress") return changeResult(run, event, event.previous, cursor);
   const { revision } = event;
+  if (cursor !== undefined)
+    return { kind: "progress", json: { revision, cursor }, text: `progress  cursor=${cursor}\n`, value: "" };
   return { kind: "progress", json: { revision }, text: `progress  rev=${revision}\n`, value: "" };
 }
 
 /** One change of a key, on a line of its own. In the `value` format a delete prints nothing. */
-export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord): Result {
+export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, cursor?: string): Result {
   return {
     kind: "change",
     json: () => ({
@@ -28,6 +30,7 @@ export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord):
       previous_revision: change.previousRevision,
       ...(change.kind === "put" ? jsonRecord(change.record) : {}),
       ...(previous === undefined ? {} : { previous: jsonRecord(previous) }),
+      ...(cursor === undefined ? {} : { cursor }),
     }),
     text: () => `${changeLine(change, previous, columnsOf(run.terminal))}\n`,
     value: change.kind === "put" ? [change.record.value, "\n"] : "",

@@ -47,7 +47,11 @@ function invalidExtentReason({ kind, keys }: Extent): Failure | undefined {
 function countFailure(found: RangeKeys, expected: number): Failure | undefined {
   if (found.end === "bytes") return tooLargeRange();
   const count = found.keys.length;
-  if (count === expected) return undefined;
+  return count === expected ? undefined : wrongCount(count, expected);
+}
+
+/** The refusal of a range that holds another number of keys than the caller has confirmed. */
+export function wrongCount(count: number, expected: number): Failure {
   const counted = count > SLOT_KEYS_MAX ? `more than ${SLOT_KEYS_MAX}` : `${count}`;
   return conditionFailed({ kind: "count", count }, `the range holds ${counted} keys, not ${expected}`);
 }

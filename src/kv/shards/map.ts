@@ -76,9 +76,15 @@ export function ownerOf({ prefixes }: ShardMap, key: Uint8Array): GroupId {
   return sharded?.owners[shardOf(key, sharded.prefix)] ?? GROUP_ZERO;
 }
 
+/** Clients ask for every page, and the lists of a map never change. */
+const SHARDS_BY_GROUP = new WeakMap<readonly GroupId[], ReadonlyMap<GroupId, ShardSet>>();
+
 /** Turns a group for each shard into the shards of each group. */
 export function shardsByGroup(groups: readonly GroupId[]): ReadonlyMap<GroupId, ShardSet> {
+  const known = SHARDS_BY_GROUP.get(groups);
+  if (known !== undefined) return known;
   const sets = new Map<GroupId, ShardSet>();
+  SHARDS_BY_GROUP.set(groups, sets);
   for (const [shard, group] of groups.entries()) sets.set(group, (sets.get(group) ?? 0n) | shardBit(shard));
   return sets;
 }

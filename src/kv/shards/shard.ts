@@ -28,7 +28,10 @@ export function shardBit(shard: number): ShardSet {
 
 /** The shards of a set, ascending. */
 export function shardsIn(shards: ShardSet): readonly number[] {
-  return [...shards.toString(2)].reverse().flatMap((bit, shard) => (bit === "1" ? [shard] : []));
+  const bits = shards.toString(2);
+  const found: number[] = [];
+  for (let at = bits.indexOf("1"); at >= 0; at = bits.indexOf("1", at + 1)) found.push(bits.length - 1 - at);
+  return found.reverse();
 }
 
 export function hasPrefix(key: Uint8Array, prefix: Uint8Array): boolean {

@@ -19,8 +19,8 @@ export function readRefusal(holdings: Holdings, request: ReadRequest): Failure |
   if (interval === undefined) return undefined;
   const { scope } = request;
   const location = locate(scope === undefined ? holdings.held : [scope], interval);
-  if (location.kind === "spread" && "revision" in request)
-    return crossShard("a range at a past revision spans several tags", location.prefix);
+  if (location.kind === "spread" && ("revision" in request || request.consistency.minRevision !== undefined))
+    return crossShard("a range that names a revision spans several tags", location.prefix);
   const isServed =
     scope !== undefined && location.kind === "spread"
       ? holdings.servesAll(scope)

@@ -29,6 +29,7 @@ export const watchCommand: Command = {
     ...KEY_OPTIONS,
     prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
     from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
+    cursor: { type: "string", describe: "go on from this cursor, which -o json prints for a sharded prefix" },
     prev: { type: "boolean", describe: "also print the previous record" },
     now: { type: "boolean", describe: "print the current keys as puts first, then the changes" },
     once: { type: "boolean", describe: "exit after the first revision with a matching change" },
@@ -62,9 +63,10 @@ async function watch(run: Run): Promise<ExitCode> {
   const options = watchOptionsOf(run);
   const until = (signal: AbortSignal): Promise<void> =>
     withClient(run, async (client) => {
-      void tellAhead(run, client, { from: options.from, signal });
-      const next = beginsNow(run.args) ? await tellPresent(run, client, { options, signal }) : {};
-      const watch = client.watch({ ...options, ...next, signal });
+      void tellAhead(run, client, { options, signal });
+      const watch = beginsNow(run.args)
+        ? await watchAfterPresent(run, client, { options, signal })
+        : client.watch({ ...options, signal });
       const timer = closeInTime(watch, namedTimeoutOf(run));
       await follow(run, watch, signal).finally(() => timer?.cancel());
     });
@@ -90,11 +92,15 @@ function watchOptionsOf(run: Run): WatchOptions {
     throw usageError("name a key, or --prefix P; --prefix '' is every key");
   const from = args.integer("from", 1, Number.MAX_SAFE_INTEGER);
   if (from !== undefined && args.flag("now")) throw usageError("--now and --from exclude each other");
+  const cursor = args.optionalText("cursor");
+  if (cursor !== undefined && (from !== undefined || args.flag("now")))
+    throw usageError("--cursor excludes --from and --now");
   if (args.has("write") && key === undefined) throw usageError("--write needs one key, and not a prefix");
   return {
     ...(key === undefined ? {} : { key: keyOf(args, key) }),
     ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
     ...(from === undefined ? {} : { from }),
+    ...(cursor === undefined ? {} : { cursor }),
     previous: args.flag("prev"),
     progress: args.flag("progress"),
     timeoutMs: timeoutOf(run),
@@ -111,39 +117,40 @@ interface Present {
   readonly signal: AbortSignal;
 }
 
-/** Reports the current keys, and returns the revision from which the watch continues without gaps or duplicates. */
-async function tellPresent(
-  run: Run,
-  client: Client,
-  { options, signal }: Present,
-): Promise<{ from: number }> {
+/** Reports the current keys, and returns a watch that continues without gaps or duplicates. */
+async function watchAfterPresent(run: Run, client: Client, { options, signal }: Present): Promise<Watch> {
   const tell = async ({ key, record }: RangeItem): Promise<void> => {
     const revision = record.modRevision;
     const change = { kind: "put", key, revision, previousRevision: 0, record } as const;
-    await tellChange(run, { ...change, previous: undefined, endsRevision: true }, signal);
+    await tellChange(run, { ...change, previous: undefined, endsRevision: true }, { signal });
   };
   const { key, prefix = "" } = options;
   const how = { timeoutMs: timeoutOf(run), signal };
   if (key !== undefined) {
     const { record, revision } = await client.get(key, how);
     if (record !== undefined) await tell({ key: bytesOf(key), record });
-    return { from: revision + 1 };
+    return client.watch({ ...options, from: revision + 1, signal });
   }
-  const { revision } = await client.range({ limit: 1, keysOnly: true, ...how });
-  const past = revision === 0 ? {} : { revision };
-  for await (const item of client.scan({ prefix, ...past, ...how })) await tell(item);
-  return { from: revision + 1 };
+  const watch = client.watch({ ...options, signal });
+  const revision = (await watch.started) - 1;
+  // Groups share no revision to read at. A key that has changed since the watch began is left to the watch.
+  const past = revision === 0 || watch.cursor !== undefined ? {} : { revision };
+  for await (const item of client.scan({ prefix, ...past, ...how }))
+    if (item.record.modRevision < (await watch.firstRevisionOf(item.key))) await tell(item);
+  return watch;
 }
 
 /** Warns about a future start revision, which is probably a mistake. */
 async function tellAhead(
   run: Run,
   client: Client,
-  { from, signal }: { readonly from: number | undefined; readonly signal: AbortSignal },
+  { options: { from, key, prefix = "" }, signal }: Present,
 ): Promise<void> {
   if (from === undefined || run.args.flag("quiet")) return;
   try {
-    const { revision } = await client.range({ limit: 1, keysOnly: true, signal });
+    const { revision } = await (key === undefined
+      ? client.range({ prefix, limit: 1, keysOnly: true, signal })
+      : client.get(key, { signal }));
     if (from > revision + 1)
       run.terminal.err(`kvcli: waiting for revision ${from}; the store is at ${revision}\n`);
   } catch (error) {
@@ -160,8 +167,14 @@ function closeInTime(watch: Watch, timeoutMs: number | undefined): Timer | undef
 }
 
 async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void> {
+  let before = await watch.started.then(
+    () => watch.cursor,
+    () => undefined,
+  );
   for await (const event of watch) {
-    await tellChange(run, event, signal);
+    const { cursor } = watch;
+    await tellChange(run, event, { signal, cursor, before });
+    before = cursor;
     if (event.kind !== "progress" && event.endsRevision && run.args.flag("once")) return;
   }
   if (signal.aborted || !run.args.flag("once")) return;
@@ -171,26 +184,34 @@ async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void
   });
 }
 
-async function tellChange(run: Run, event: WatchEvent, signal: AbortSignal): Promise<void> {
+interface Telling {
+  readonly signal: AbortSignal;
+  /** The cursors after and before the event, if the watch has any. */
+  readonly cursor?: string | undefined;
+  readonly before?: string | undefined;
+}
+
+async function tellChange(run: Run, event: WatchEvent, telling: Telling): Promise<void> {
   const command = run.args.optionalText("exec");
   const file = run.args.optionalPath("write");
   if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
-  if (command === undefined || event.kind === "progress") printResult(run, eventResult(run, event));
-  else await execute(run, command, { change: event, signal });
+  if (command === undefined || event.kind === "progress")
+    printResult(run, eventResult(run, event, telling.cursor));
+  else await execute(run, command, { ...telling, change: event });
   // A slow reader slows the watch down instead of filling memory.
   await run.terminal.flushed();
 }
 
-interface Told {
+interface Told extends Telling {
   readonly change: ToldChange;
-  readonly signal: AbortSignal;
 }
 
-async function execute(run: Run, command: string, { change, signal }: Told): Promise<void> {
+async function execute(run: Run, command: string, { change, signal, before }: Told): Promise<void> {
   const end = await runForChange(command, change, run.terminal);
   // A command ended by Ctrl-C has not failed.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
-  const message = `the command ${endText(end)} at revision ${change.revision}; resume with --from ${change.revision}`;
+  const resume = before === undefined ? `--from ${change.revision}` : `--cursor ${before}`;
+  const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
   const details = { revision: change.revision };
   throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command_failed", details });
 }

@@ -1,0 +1,168 @@
+import { compareBytes } from "../base/bytes.ts";
+import { hasCode } from "../base/errors.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
+import { RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../base/limits.ts";
+import type { Clock, Timers } from "../base/seams.ts";
+import type { KeyInterval } from "../kv/key-record.ts";
+import { RangePage as PageBuilder } from "../kv/read-range.ts";
+import { locate } from "../kv/shards/location.ts";
+import type { RangeItem, Reply, Request } from "../wire/client-messages.ts";
+import { type Caller, expectBody } from "./caller.ts";
+import { Deadline } from "./deadline.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+import { answeredAs, consistencyOf, readTarget } from "./freshness.ts";
+import { intervalOf, keyAfter } from "./key-bytes.ts";
+import { revisionOf } from "./misuse.ts";
+import { READ_NAMES } from "./option-names.ts";
+import type { RangeOptions, RequestOptions } from "./options.ts";
+import { pause } from "./pause.ts";
+import type { Answered, FreshAnswer, RangePage } from "./replies.ts";
+import type { Share } from "./spread/sections.ts";
+import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "./spread/sections.ts";
+
+const PAGE_KEYS = 1_000;
+const PAGE_BYTES = 1024 * 1024;
+/** Each group is asked for more than its share of a page, because a page ends where the first group's part does. */
+const SHARE_MARGIN = 1.25;
+const SHARE_KEYS_MIN = 8;
+
+export interface RangesDeps {
+  readonly caller: Caller;
+  readonly dispatcher: Pick<Dispatcher, "token" | "directory">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+interface PageSize {
+  readonly limit: number;
+  readonly bytesMax: number;
+}
+
+/** Reads from one group. */
+type ReadShare = (share: Share, size: PageSize, how: RequestOptions) => Promise<Reply>;
+
+/** All keys of an interval below `nextKey`, ascending; undefined: up to its end. */
+interface Stretch {
+  readonly items: readonly RangeItem[];
+  readonly nextKey: Uint8Array | undefined;
+  readonly replies: readonly Reply[];
+}
+
+/** Reads pages of ranges, and merges those of several groups in the order of keys. */
+export class Ranges {
+  readonly #deps: RangesDeps;
+
+  constructor(deps: RangesDeps) {
+    this.#deps = deps;
+  }
+
+  async page(options: RangeOptions): Promise<RangePage> {
+    const { caller, dispatcher, clock } = this.#deps;
+    const consistency = consistencyOf(options, READ_NAMES.range);
+    const interval = intervalOf(options);
+    const fixed = { ...revisionOf(options), keysOnly: options.keysOnly ?? false };
+    const read: ReadShare = ({ start, end, ...routing }, size, how) => {
+      const request = (id: number, timeoutMs: number): Request => ({
+        kind: "range",
+        id,
+        timeoutMs,
+        start,
+        end,
+        ...size,
+        ...fixed,
+        consistency: consistency(dispatcher.token),
+      });
+      return caller.ask({ ...readTarget(options), ...routing }, request, how);
+    };
+    const size = { limit: options.limit ?? PAGE_KEYS, bytesMax: options.bytesMax ?? PAGE_BYTES };
+    const endMs = clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
+    const { map } = dispatcher.directory.shards;
+    const location = locate(map.prefixes, interval);
+    // Home says whether a range is sharded, and refuses a revision that would not mean the same in all of it.
+    const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
+    if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
+      try {
+        const reply = await read({ ...interval, group: GROUP_ZERO }, size, options);
+        const { items, more } = expectBody(reply, "range");
+        return { items, more, ...answeredAs(reply, options) };
+      } catch (error) {
+        if (!hasCode(error, "moved")) throw error;
+      }
+    }
+    const deadline = new Deadline({ ...options, timeoutMs: Math.ceil(endMs - clock.nowMs()) }, this.#deps);
+    return this.#merged(options, size, { read, deadline }).finally(() => deadline.end());
+  }
+
+  async #merged(
+    options: RangeOptions,
+    size: PageSize,
+    how: { readonly read: ReadShare; readonly deadline: Deadline },
+  ): Promise<RangePage> {
+    const { start: first, end } = intervalOf(options);
+    const limit = Math.min(size.limit, RANGE_PAGE_KEYS_MAX);
+    const bytesMax = Math.min(size.bytesMax, RANGE_PAGE_BYTES_MAX);
+    const bounds = new PageBuilder({ limit, bytesMax, keysOnly: false });
+    const items: RangeItem[] = [];
+    const answers: (Answered & FreshAnswer)[] = [];
+    for (let start: Uint8Array | undefined = first; start !== undefined; ) {
+      const stretch: Stretch | undefined = await this.#stretch(
+        { start, end },
+        { limit: limit - items.length + 1, bytesMax },
+        how,
+      );
+      if (stretch === undefined) continue;
+      for (const reply of stretch.replies) answers.push(answeredAs(reply, options));
+      for (const item of stretch.items) {
+        if (!bounds.offer(item.key, item.record)) return { items, more: true, ...answers.reduce(together) };
+        items.push(item);
+      }
+      start = stretch.nextKey;
+    }
+    return { items, more: false, ...answers.reduce(together) };
+  }
+
+  /** Asks all groups of the interval's first section. Undefined when the map was old, or a shard is moving. */
+  async #stretch(
+    interval: KeyInterval,
+    { limit, bytesMax }: PageSize,
+    { read, deadline }: { readonly read: ReadShare; readonly deadline: Deadline },
+  ): Promise<Stretch | undefined> {
+    const { map } = this.#deps.dispatcher.directory.shards;
+    const [section = interval, following] = sectionsOf(map.prefixes, interval);
+    const shares = sharesOf(map, section);
+    const part = SHARE_MARGIN / shares.length;
+    const size = { limit: Math.ceil(limit * part) + SHARE_KEYS_MIN, bytesMax: Math.ceil(bytesMax * part) };
+    try {
+      const replies = await Promise.all(shares.map((share) => read(share, size, deadline.concurrentRequest)));
+      const pages = replies.map((reply) => expectBody(reply, "range"));
+      const [horizon] = pages
+        .filter(({ more }) => more)
+        .map(({ items, nextKey }) => nextKey ?? keyAfter(items.at(-1)?.key ?? section.start))
+        .sort(compareBytes);
+      const items = pages
+        .flatMap((page) => page.items)
+        .filter(({ key }) => horizon === undefined || compareBytes(key, horizon) < 0);
+      return {
+        items: items.sort((left, right) => compareBytes(left.key, right.key)),
+        nextKey: horizon ?? following?.start,
+        replies,
+      };
+    } catch (error) {
+      deadline.check("the groups of this range have not all answered");
+      if (!hasCode(error, "moved")) throw error;
+      await pause(this.#deps.timers, MOVED_RETRY_MS, deadline.signal);
+      return undefined;
+    }
+  }
+}
+
+/** A merged page is as fresh as its oldest part. It has the revision of its first part, which is home's if it begins there. */
+function together(first: Answered & FreshAnswer, other: FreshAnswer): Answered & FreshAnswer {
+  if (other.level === "linearizable") return first;
+  if (first.level === "linearizable") return { ...first, level: other.level, stalenessMs: other.stalenessMs };
+  const [left, right] = [first.stalenessMs, other.stalenessMs];
+  return {
+    ...first,
+    stalenessMs: left === undefined || right === undefined ? undefined : Math.max(left, right),
+  };
+}

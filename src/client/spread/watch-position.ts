@@ -1,0 +1,124 @@
+import { compareBytes, equalBytes, toHex } from "../../base/bytes.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { locate } from "../../kv/shards/location.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import type { ShardSet } from "../../kv/shards/shard.ts";
+import { ALL_SHARDS, isInScope } from "../../kv/shards/shard.ts";
+import type { Section, Share } from "./sections.ts";
+import { sectionsOf, sharesOf } from "./sections.ts";
+
+/**
+ * Where a watch over shards stands. A shard's revisions rise across its moves, so one revision says both which changes
+ * were reported and, with the map's past moves, which group has the next ones.
+ */
+export type WatchPosition = readonly Mark[];
+
+/** All changes of these keys below `from` were reported. 0: the watch begins with their next change. */
+export interface Mark extends Section {
+  readonly from: number;
+}
+
+/** Keys that one request can watch together. Some of them may be further than `from`. */
+export interface Lane extends Share {
+  readonly from: number;
+}
+
+/** The same position, cut as the map requires, with the group that has the next changes of each part. */
+export function placedMarks(map: ShardMap, position: WatchPosition): readonly Lane[] {
+  return position.flatMap(({ from, ...section }) => {
+    const isWhole =
+      section.scope === undefined ||
+      section.scope.shards === ALL_SHARDS ||
+      locate([section.scope], section).kind === "tag";
+    // A prefix that was merged is still sharded for a watch that has not passed its last move.
+    const prefixes = isWhole
+      ? [...map.past.filter(({ adoptedAt }) => from > 0 && adoptedAt >= from), ...map.prefixes]
+      : undefined;
+    return (prefixes === undefined ? [section] : sectionsOf(prefixes, section)).flatMap((one) =>
+      follow(map, { ...one, from }, 0),
+    );
+  });
+}
+
+/** Joins the marks that one request can serve: those of a group between which no shards have arrived there. */
+export function lanesOf(map: ShardMap, marks: readonly Lane[]): ReadonlyMap<string, Lane> {
+  const arrivals = ({ group, from }: Lane): number =>
+    from === 0
+      ? -1
+      : (map.past.findLast(({ to, adoptedAt }) => to === group && adoptedAt < from)?.epoch ?? 0);
+  const lanes = joined(marks, (mark) => `${mark.group} ${mark.scope === undefined ? "" : arrivals(mark)}`);
+  return new Map(
+    lanes.map((lane) => [
+      `${lane.group} ${lane.from} ${lane.scope?.shards.toString(32)} ${toHex(lane.start)}-${lane.end && toHex(lane.end)}`,
+      lane,
+    ]),
+  );
+}
+
+/** The position after a lane has reported its changes below `next`. */
+export function advanced(position: WatchPosition, lane: Section, next: number): WatchPosition {
+  const marks = position.flatMap((mark): readonly Mark[] => {
+    const { scope } = mark;
+    if (mark.from >= next || !equalBytes(mark.start, lane.start)) return [mark];
+    if (scope === undefined || lane.scope === undefined) return [{ ...mark, from: next }];
+    return [
+      { ...mark, from: next, scope: { ...scope, shards: scope.shards & lane.scope.shards } },
+      { ...mark, scope: { ...scope, shards: scope.shards & ~lane.scope.shards } },
+    ].filter((part) => part.scope.shards !== 0n);
+  });
+  return joined(marks, ({ from }) => `${from}`);
+}
+
+/** The first revision of a key that has not been reported. */
+export function nextRevisionOf(position: WatchPosition, key: Uint8Array): number {
+  const mark = position.find(
+    ({ start, end, scope }) =>
+      compareBytes(start, key) <= 0 &&
+      (end === undefined || compareBytes(key, end) < 0) &&
+      (scope === undefined || isInScope(key, scope)),
+  );
+  return mark?.from ?? Number.POSITIVE_INFINITY;
+}
+
+/** Follows the shards of a mark through the past moves, from the one at `index` on. */
+function follow(map: ShardMap, mark: Mark, index: number): readonly Lane[] {
+  const { from, scope } = mark;
+  const at =
+    scope === undefined || from === 0
+      ? -1
+      : map.past.findIndex(
+          (move, place) =>
+            place >= index &&
+            move.adoptedAt >= from &&
+            (move.shards & scope.shards) !== 0n &&
+            equalBytes(move.prefix, scope.prefix),
+        );
+  const move = map.past[at];
+  if (scope === undefined || move === undefined)
+    return sharesOf(map, mark).map((share) => ({ ...share, from }));
+  const only = (shards: ShardSet): Mark => ({ ...mark, scope: { ...scope, shards } });
+  const moved = only(scope.shards & move.shards);
+  return [
+    ...(from < move.releasedAt
+      ? [{ ...moved, group: move.from }]
+      : follow(map, { ...moved, from: move.adoptedAt + 1 }, at + 1)),
+    ...follow(map, only(scope.shards & ~move.shards), at + 1),
+  ];
+}
+
+/** Unites the shards of the marks of one section that have the same label, at the lowest of their revisions. */
+function joined<One extends Mark>(marks: readonly One[], labelOf: (mark: One) => string): readonly One[] {
+  const byLabel = new Map<string, One>();
+  for (const mark of marks) {
+    const label = `${labelOf(mark)} ${keyText(mark.start)}`;
+    const other = byLabel.get(label);
+    if (other?.scope === undefined || mark.scope === undefined) byLabel.set(label, mark);
+    else
+      byLabel.set(label, {
+        ...mark,
+        from: Math.min(mark.from, other.from),
+        scope: { ...mark.scope, shards: mark.scope.shards | other.scope.shards },
+      });
+  }
+  return [...byLabel.values()];
+}

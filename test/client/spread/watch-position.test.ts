@@ -1,0 +1,96 @@
+import { deepStrictEqual } from "node:assert";
+import fc from "fast-check";
+import t from "tap";
+import type { GroupId } from "../../../src/base/ids.ts";
+import { GROUP_ZERO } from "../../../src/base/ids.ts";
+import { sectionsOf } from "../../../src/client/spread/sections.ts";
+import { formatCursor, parseCursor } from "../../../src/client/spread/watch-cursor.ts";
+import type { WatchPosition } from "../../../src/client/spread/watch-position.ts";
+import { advanced, lanesOf, nextRevisionOf, placedMarks } from "../../../src/client/spread/watch-position.ts";
+import type { ShardMap } from "../../../src/kv/shards/map.ts";
+import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";
+import { ALL_SHARDS, isInScope, shardBit } from "../../../src/kv/shards/shard.ts";
+import { text } from "../../kv/test-state.ts";
+
+const prefix = text("u/");
+const EVERYTHING = { start: text(""), end: undefined };
+const UNDER = { start: prefix, end: text("u0") };
+const LOW = shardBit(512) - 1n;
+const ONE = 1 as GroupId;
+
+/** The lower half of the shards left home at revision 10, and came back at revision 51 of home. */
+const THERE_AND_BACK: ShardMap = {
+  ...EMPTY_MAP,
+  past: [
+    { prefix, shards: LOW, epoch: 2, from: GROUP_ZERO, to: ONE, releasedAt: 10, adoptedAt: 11 },
+    { prefix, shards: LOW, epoch: 6, from: ONE, to: GROUP_ZERO, releasedAt: 50, adoptedAt: 51 },
+  ],
+};
+
+function lanesAt(from: number) {
+  const lanes = lanesOf(THERE_AND_BACK, placedMarks(THERE_AND_BACK, [{ ...UNDER, from }]));
+  return [...lanes.values()].map((lane) => [lane.group, lane.from, lane.scope?.shards]);
+}
+
+t.test("a revision leads to the group that has a shard's next change", async (t) => {
+  const high = ALL_SHARDS & ~LOW;
+  t.strictSame(lanesAt(9), [[0, 9, ALL_SHARDS]]);
+  t.strictSame(lanesAt(10), [
+    [1, 12, LOW],
+    [0, 10, high],
+  ]);
+  t.strictSame(lanesAt(49), [
+    [1, 49, LOW],
+    [0, 49, high],
+  ]);
+  t.strictSame(
+    lanesAt(50),
+    [
+      [0, 52, LOW],
+      [0, 50, high],
+    ],
+    "home did not have the lower half at 50",
+  );
+  t.strictSame(lanesAt(52), [[0, 52, undefined]], "after the merge it is an ordinary watch");
+});
+
+t.test("a lane advances only its own keys, and a cursor keeps every key's revision", async () => {
+  const keys = ["a", "u", "z", ...Array.from({ length: 40 }, (_, index) => `u/${index}`)].map(text);
+  const step = fc.record({ shards: fc.bigInt(1n, ALL_SHARDS), next: fc.integer({ min: 1, max: 6 }) });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 6 }), (steps) => {
+      let position: WatchPosition = sectionsOf([{ prefix }], EVERYTHING).map((section) => ({
+        ...section,
+        from: 2,
+      }));
+      for (const { shards, next } of steps)
+        position = advanced(position, { ...UNDER, scope: { prefix, shards } }, next);
+      const parsed = parseCursor(formatCursor(position), EVERYTHING);
+      for (const key of keys) {
+        const expected = Math.max(
+          2,
+          ...steps.filter(({ shards }) => isInScope(key, { prefix, shards })).map(({ next }) => next),
+        );
+        deepStrictEqual([nextRevisionOf(position, key), nextRevisionOf(parsed, key)], [expected, expected]);
+      }
+    }),
+    { numRuns: 30 },
+  );
+});
+
+t.test("a damaged cursor, or one of other keys, is refused", async (t) => {
+  const cursor = "c752f.752f.e8-5.e8-7";
+  t.equal(formatCursor(parseCursor(cursor, UNDER)), cursor);
+  for (const bad of [
+    "",
+    "42",
+    "c",
+    cursor.slice(0, -5),
+    `${cursor}.1-1`,
+    `${cursor}_${cursor}`,
+    "c752f.752f.sg-0",
+    "c752f.61.sg-1",
+  ])
+    t.throws(() => parseCursor(bad, UNDER), /no cursor of a watch/, bad);
+  t.throws(() => parseCursor(cursor, EVERYTHING), /no cursor of a watch/);
+});
