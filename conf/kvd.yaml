@@ -41,6 +41,16 @@ security: auto
 # Text; by default nothing is written.
 # key_log: /var/lib/kvd/main/links.secrets
 
+# The recorder keeps the node's last minutes in memory, without values, for `kvadm trace capture`.
+# recorder:
+  # The most memory that it takes.
+  # A size from 4MiB to 256MiB, or off; by default 16MiB.
+  # memory: 16MiB
+
+  # How it names keys.
+  # hashed or plain; by default hashed.
+  # keys: hashed
+
 # How much history is kept for watches and past reads. Changes beyond either limit are discarded.
 # The leader's settings apply, so use the same on all nodes.
 # history:

@@ -1,6 +1,6 @@
 // Puts what the compiler has written to .build/ into build/, which programs may be running from: each file that changed is
 // replaced as a whole, and what has lost its source goes.
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -16,10 +16,21 @@ const files = (folder) =>
         .map((entry) => join(entry.parentPath, entry.name))
     : [];
 
+/**
+ * In the protocol each `#name` becomes the plain property `_name`, once the compiler has checked its privacy. The
+ * recorder can then copy a replica's whole state, and no class has to list its fields (node/trace/checkpoint.ts).
+ */
+function contentOf(path) {
+  const content = readFileSync(path);
+  const isProtocol = dirname(path) === join(FRESH, "src/paxos") && path.endsWith(".js");
+  return isProtocol ? Buffer.from(content.toString().replace(/#(?=[A-Za-z_])/g, "_")) : content;
+}
+
 function place(from, to) {
-  if (existsSync(to) && readFileSync(to).equals(readFileSync(from))) return;
+  const content = contentOf(from);
+  if (existsSync(to) && readFileSync(to).equals(content)) return;
   mkdirSync(dirname(to), { recursive: true });
-  copyFileSync(from, `${to}.new`);
+  writeFileSync(`${to}.new`, content);
   renameSync(`${to}.new`, to);
 }
 

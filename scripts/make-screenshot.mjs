@@ -1,46 +1,40 @@
-// Follows the walk-through of docs/DEBUGGER.md with real nodes, and writes docs/debugger.png. Needs a build and Chromium.
+// Follows the walk-through of docs/TROUBLESHOOTING.md with real nodes, and writes docs/debugger.png. Needs a build and Chromium.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { openBrowser } from "../build/test/e2e/browser.js";
 
 process.chdir(fileURLToPath(new URL("..", import.meta.url)));
 const browser = await openBrowser();
 const dir = mkdtempSync(join(tmpdir(), "kvd-screenshot-"));
+const capture = join(dir, "pause.capture");
 const run = (program, ...words) => execFileSync(`bin/${program}`, words, { encoding: "utf8" }).trim();
 const dev = (...words) => run("kvadm", "dev", ...words, "--dir", dir);
 
-async function pauseLeader() {
+function pauseLeader() {
   try {
-    process.env.KVD_ENDPOINTS = JSON.parse(dev("up", "--trace", "-o", "json")).endpoints.join(",");
+    process.env.KVD_ENDPOINTS = JSON.parse(dev("up", "-o", "json")).endpoints.join(",");
     run("kvcli", "put", "colour", "green");
     const leader = run("kvadm", "leader", "-o", "value");
     dev("pause", leader);
-    await sleep(2000);
-    dev("resume", leader);
     run("kvcli", "put", "colour", "blue");
+    dev("resume", leader);
+    run("kvadm", "trace", "capture", "--reveal", "colour", capture);
   } finally {
     dev("down");
   }
 }
 
 try {
-  await pauseLeader();
+  pauseLeader();
   const html = join(dir, "pause.html");
-  run(
-    "kvlab",
-    "view",
-    ...["n1", "n2", "n3"].map((node) => join(dir, "traces", `${node}.jsonl`)),
-    "--html",
-    html,
-  );
+  run("kvlab", "view", capture, "--html", html);
   const page = await browser.newPage({ viewport: { width: 1440, height: 1000 } });
   await page.goto(pathToFileURL(html).href);
   await page.getByRole("navigation").waitFor();
-  for (const key of ["e", "e", "w"]) await page.keyboard.press(key);
+  for (const key of ["End", "E", "w"]) await page.keyboard.press(key);
   console.log(await page.getByLabel("Causes").innerText());
   await page.screenshot({ path: "docs/debugger.png" });
 } finally {

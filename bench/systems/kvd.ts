@@ -15,6 +15,8 @@ export interface KvdOptions {
   readonly isEncrypted?: boolean;
   /** Node's options, for the servers and the generator. */
   readonly nodeFlags?: readonly string[];
+  /** Further flags of `kvd start`. */
+  readonly settings?: readonly string[];
   /** A script to run instead of bin/kvd. */
   readonly program?: string;
 }
@@ -56,6 +58,7 @@ export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> 
           options.program ?? join(checkout, "bin/kvd"),
           ...["start", "--data-dir", dir, "--listen", endpoint, "--http-listen", new URL(url).host],
           ...["--security", keyFile === undefined ? "plain" : "encrypted"],
+          ...(options.settings ?? []),
         ),
       ),
     generator: node(

@@ -24,6 +24,7 @@ import { refetchCommand } from "./verbs/kvadm/refetch.ts";
 import { snapshotCommand } from "./verbs/kvadm/snapshot.ts";
 import { statusCommand } from "./verbs/kvadm/status.ts";
 import { topCommand } from "./verbs/kvadm/top.ts";
+import { traceCommand } from "./verbs/kvadm/trace.ts";
 
 /** The program for operators. */
 export const KVADM: Program = {
@@ -38,6 +39,7 @@ export const KVADM: Program = {
     isReadyCommand,
     doctorCommand,
     bundleCommand,
+    traceCommand,
     leaderCommand,
     isLeaderCommand,
     failoverCommand,

@@ -6,6 +6,7 @@ import { present } from "../../src/base/assert.ts";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
+import { KVLAB } from "../../src/cli/kvlab.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
@@ -74,6 +75,11 @@ t.test(
         () => true,
       );
     await until("n3 ends", isGone);
+    await until("its process is gone", async () => cluster.list()[2]?.pid === undefined);
+    const recording = await runAt(cluster, KVLAB, ["trace", join(dir, "n3", "fault-at-start.capture")]);
+    t.match(recording.stdout, /■ fatal/, "it has left its recording");
+    const bundle = await kvadm("bundle", join(dir, "bundle.tar.gz"), "--data-dir", dir, "-o", "json");
+    t.match(bundle.stdout, /"faults\/[^"]*n3-fault-at-start.capture"/, "a bundle takes it along");
 
     await cluster.restart("n3");
     const status = await client.status(address);

@@ -39,6 +39,7 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
       t.equal(await codeOf(web.get("other")), "forbidden");
       t.equal(await codeOf(web.range({})), "forbidden");
       t.equal(await codeOf(web.operator.members()), "forbidden");
+      t.equal(await codeOf(web.operator.recording(web.members[0]!, 0)), "forbidden");
       t.match(await cluster.kvadm("cluster", "rotate-key"), { status: 0 });
       t.match(await cluster.kvadm("member", "rotate-key", "n1"), { status: 0 });
       const watching = codeOf(web.watch({ prefix: "app/", from: 1_000 })[Symbol.asyncIterator]().next());

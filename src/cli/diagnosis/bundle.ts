@@ -1,6 +1,11 @@
-import { closeSync, fstatSync, openSync, readdirSync, readSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { formatBallot, slot } from "../../base/ids.ts";
 import type { Client } from "../../client/client.ts";
+import type { Capture } from "../../node/trace/capture.ts";
+import { encodeCapture, readCapture } from "../capture/capture-file.ts";
+import { FAULT_FILES } from "../capture/fault-file.ts";
+import { gatherCapture } from "../capture/gather.ts";
 import { type ClusterProbe, probeCluster } from "../monitor/cluster-probe.ts";
 import { type Answered, answeredOf, doctorText } from "../monitor/findings.ts";
 import { jsonMember } from "../monitor/member-json.ts";
@@ -13,10 +18,15 @@ const SLOTS = 200;
 /** Only this much of the end of a file is included. */
 const TAIL_BYTES = 1024 * 1024;
 const CONFIG_DIRECTORY = "/etc/kvd";
+/** The package has a data directory for each node in here. */
+const DATA_DIRECTORIES = "/var/lib/kvd";
+const CAPTURE_MS = 10 * 60_000;
+
+type Content = string | Uint8Array;
 
 /** A bundle's files by name, and the items that could not be collected. */
 export interface Bundle {
-  readonly files: ReadonlyMap<string, string>;
+  readonly files: ReadonlyMap<string, Content>;
   readonly missing: readonly string[];
 }
 
@@ -25,7 +35,7 @@ export interface BundleOptions {
   readonly configs: readonly string[];
   /** Files that a daemon's log went to. */
   readonly logs: readonly string[];
-  /** A directory on the disk to describe. */
+  /** A directory on the disk to describe, which may hold recordings of faults. */
   readonly directory: string;
   readonly timeoutMs: number;
   /** Runs `use` with a client. Rejects if no member answers. */
@@ -34,11 +44,12 @@ export interface BundleOptions {
 
 /** Collects a bundle and lists whatever is unavailable. It contains no user data. */
 export async function gatherBundle(options: BundleOptions): Promise<Bundle> {
-  const files = new Map<string, string>();
+  const files = new Map<string, Content>();
   const missing: string[] = [];
-  const add = async (name: string, make: () => string | Promise<string>): Promise<void> => {
+  const add: Add = async (name, make) => {
     try {
-      files.set(name, withoutSecrets(await make()));
+      const content = await make();
+      files.set(name, typeof content === "string" ? withoutSecrets(content) : content);
     } catch (error) {
       missing.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
     }
@@ -51,16 +62,23 @@ export async function gatherBundle(options: BundleOptions): Promise<Bundle> {
     await add(`config/${nameFor(path)}`, () => withoutSecretSettings(tailOf(path)));
   for (const path of options.logs)
     await add(`log/${nameFor(path)}`, () => withoutSecretSettings(tailOf(path)));
+  for (const path of faultFiles(options.directory))
+    await add(`faults/${nameFor(path)}`, async () => shareable(await readCapture(path)));
   return { files, missing };
 }
 
-type Add = (name: string, make: () => string | Promise<string>) => Promise<void>;
+type Add = (name: string, make: () => Content | Promise<Content>) => Promise<void>;
 
 async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): Promise<void> {
   const looking = withClient(async (client) => {
     const examination = await probeCluster(client, timeoutMs);
     const answered = answeredOf(examination.members);
     for (const member of answered) await add(`slots/${member.name}.txt`, () => slotsOf(client, member));
+    await add("cluster.capture", async () =>
+      shareable(
+        await gatherCapture(client, examination.members, { lastMs: CAPTURE_MS, group: 0, timeoutMs }),
+      ),
+    );
     return examination;
   });
   const examined = (show: (examination: ClusterProbe) => string) => async () => show(await looking);
@@ -87,6 +105,29 @@ async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): P
       if (status === undefined) throw new Error("no answer");
       return nodeMetrics(status);
     });
+  }
+}
+
+function shareable(capture: Capture): Uint8Array {
+  const plain = capture.parts.find(({ head }) => head.keys === "plain");
+  if (plain !== undefined)
+    throw new Error(`${plain.head.node} records plain keys, and a bundle holds no keys`);
+  return encodeCapture(capture);
+}
+
+/** The recordings that nodes have left in this directory, in those right below it, and in the package's. */
+function faultFiles(directory: string): readonly string[] {
+  const directories = new Set([resolve(directory), ...entriesOf(directory), ...entriesOf(DATA_DIRECTORIES)]);
+  return [...directories]
+    .flatMap((one) => Object.values(FAULT_FILES).map((name) => join(one, name)))
+    .filter(existsSync);
+}
+
+function entriesOf(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory).map((name) => resolve(directory, name));
+  } catch {
+    return [];
   }
 }
 

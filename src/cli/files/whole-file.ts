@@ -30,6 +30,17 @@ export class WholeFile {
     return new WholeFile(path, mayReplace, part);
   }
 
+  /** Writes a file whose content is at hand. */
+  static async save(path: string, bytes: Uint8Array, mayReplace: boolean): Promise<void> {
+    const file = await WholeFile.create(path, mayReplace);
+    try {
+      await file.write(bytes);
+      await file.finish();
+    } finally {
+      await file.abandon();
+    }
+  }
+
   async write(bytes: Uint8Array): Promise<void> {
     await local(this.#path, () => this.#part.writeFile(bytes));
   }

@@ -1,13 +1,20 @@
+import type { Capture } from "../../node/trace/capture.ts";
 import type { HeaderLine } from "../../node/trace/trace-line.ts";
+import { isCapture, readCapture } from "../capture/capture-file.ts";
+import { groupOf, withGroup } from "../capture/capture-options.ts";
 import type { Run } from "../program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
 import { formatOf } from "../program/output.ts";
 import { usageError } from "../program/program-error.ts";
+import { captureSources } from "./capture-sources.ts";
 import { mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
 import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
 
 export const TRACE_FILES = {
-  files: { type: "string", describe: "as kvd start --trace or kvlab replay --trace wrote them" },
+  files: {
+    type: "string",
+    describe: "as kvadm trace capture, kvd start --trace or kvlab replay --trace wrote them",
+  },
 } as const;
 
 /**
@@ -29,15 +36,24 @@ export async function readTraces(
   };
   const twice = files.find((path, index) => files.indexOf(path) !== index);
   if (twice !== undefined) throw usageError(`'${twice}' is named twice`);
-  const readers = files.map((path) => new TraceReader(path, complain));
-  const headers = await Promise.all(readers.map((reader) => reader.open()));
+  const readers: TraceReader[] = [];
+  const captures: Capture[] = [];
+  let group = groupOf(run);
+  for (const path of files) {
+    if (await isCapture(path)) captures.push(withGroup(await readCapture(path), group));
+    else readers.push(new TraceReader(path, complain));
+    group ??= captures[0]?.group;
+  }
+  const sources = [...readers, ...captureSources(captures)];
+  const headers = await Promise.all(sources.map((source) => source.open()));
   const startMs = Math.min(...headers.map(({ at }) => at));
   const isReal = headers.some(({ wallMs }) => wallMs !== undefined);
   onLine(jointHeader(headers, membersOf(headers), isReal ? startMs : undefined));
-  for await (const line of mergedLines(readers)) {
+  for await (const line of mergedLines(sources)) {
     const at = Math.round((line.at - startMs) * 1000) / 1000;
     if (at > toMs) break;
-    if (at >= fromMs) onLine(restartOf({ ...line, at }));
+    if (at >= fromMs && (line.type !== "step" || line.group === (group ?? 0)))
+      onLine(restartOf({ ...line, at }));
   }
   for (const reader of readers) reader.close();
   return isDamaged ? EXIT_CODES.local : EXIT_CODES.done;

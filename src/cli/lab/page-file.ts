@@ -57,14 +57,7 @@ export class PageFile {
 
   /** Replaces the file, and says so on stderr. */
   async writeExecution(execution: Execution): Promise<Execution> {
-    const html = Buffer.from(pageHtml(execution));
-    const file = await WholeFile.create(this.#path, true);
-    try {
-      await file.write(html);
-      await file.finish();
-    } finally {
-      await file.abandon();
-    }
+    await WholeFile.save(this.#path, Buffer.from(pageHtml(execution)), true);
     for (const note of execution.notes) this.say(note);
     this.say(`wrote ${execution.moments.length} moments; open ${pathToFileURL(this.#path)}`);
     return execution;

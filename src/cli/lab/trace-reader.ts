@@ -9,6 +9,8 @@ import { ProgramError } from "../program/program-error.ts";
 /** A line whose `at` is in the time that all traces share, in ms. */
 export type PlacedLine = Exclude<TraceLine, { readonly type: "clock" }>;
 
+export type LineSource = Pick<TraceReader, "open" | "next">;
+
 /**
  * Reads one trace file line by line. It reports unreadable lines to `complain` and skips them. It silently
  * skips lines of unknown types, which a later version may write, and the unfinished last line of a killed
@@ -105,7 +107,7 @@ export class TraceReader {
 }
 
 /** Merges the lines of all readers by time. The earlier reader wins a tie. */
-export async function* mergedLines(readers: readonly TraceReader[]): AsyncGenerator<PlacedLine> {
+export async function* mergedLines(readers: readonly LineSource[]): AsyncGenerator<PlacedLine> {
   const heads = await Promise.all(readers.map((reader) => reader.next()));
   for (;;) {
     let earliest: number | undefined;

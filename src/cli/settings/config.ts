@@ -13,6 +13,7 @@ import { isLoopback } from "../../client/links.ts";
 import type { SpaceLimits } from "../../node/health/space.ts";
 import { HISTORY_WINDOW, type HistoryWindow } from "../../node/requests/compaction.ts";
 import { SNAPSHOT_PERIOD, type SnapshotPeriod } from "../../node/state/snapshots/snapshot-maker.ts";
+import type { RecorderSettings } from "../../node/trace/recorder.ts";
 import { LOG_TAIL, type LogTailBounds } from "../../paxos/log-tail.ts";
 import { LOG_FORMATS, LOG_LEVELS } from "../daemon/log-lines.ts";
 import { readYaml } from "../files/yaml-file.ts";
@@ -32,6 +33,8 @@ export interface Config {
   readonly log_level: (typeof LOG_LEVELS)[number];
   readonly log_format: (typeof LOG_FORMATS)[number];
   readonly trace: string | undefined;
+  /** Undefined when the recorder is turned off. */
+  readonly recorder: RecorderSettings | undefined;
   readonly keyLog: string | undefined;
   readonly history: HistoryWindow;
   readonly tail: LogTailBounds;
@@ -106,6 +109,11 @@ const SETTINGS = {
   log_format: choice(LOG_FORMATS).default("text"),
   trace: pathOrOff("a file, or off, is needed"),
   key_log: pathOrOff("a file, or off, is needed"),
+  "recorder.memory": setting("a size from 4MiB to 256MiB, or off, is needed", (text) => {
+    if (isOff(text)) return "off";
+    return isBetween(sizeBytes(text), 4 * 2 ** 20, 256 * 2 ** 20) ? text : undefined;
+  }).default("16MiB"),
+  "recorder.keys": choice(["hashed", "plain"]).default("hashed"),
   "history.age": setting("a duration from 1s to 87600h is needed", (text) =>
     isBetween(durationMs(text), 1000, TTL_MS_MAX) ? text : undefined,
   ).default("1h"),
@@ -228,6 +236,7 @@ function givenBy(key: Key, { flags, environment }: ConfigSources): Given | undef
 }
 
 function toConfig(checked: Checked): Config {
+  const recorderBytes = sizeBytes(checked["recorder.memory"]);
   return {
     name: checked.name,
     data_dir: checked.data_dir,
@@ -236,6 +245,8 @@ function toConfig(checked: Checked): Config {
     log_level: checked.log_level,
     log_format: checked.log_format,
     trace: checked.trace,
+    recorder:
+      recorderBytes === undefined ? undefined : { bytes: recorderBytes, keys: checked["recorder.keys"] },
     keyLog: checked.key_log,
     history: {
       ageMs: durationMs(checked["history.age"]) ?? HISTORY_WINDOW.ageMs,

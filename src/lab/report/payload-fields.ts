@@ -1,10 +1,10 @@
+import { commandFields, printableKey } from "../../node/trace/command-fields.ts";
 import type { JsonObject } from "../../node/trace/trace-line.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
 import type { Reply, Request } from "../../wire/client-messages.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { payloadKind } from "../../wire/payload.ts";
 import { payloadName } from "../world/payload-names.ts";
-import { commandFields, printableKey } from "./commands.ts";
 import { operationText, shortWord } from "./value-text.ts";
 
 /** Describes a payload for a trace. Undefined for a message of the protocol, which the steps record. */

@@ -35,3 +35,8 @@ export function part(record: JsonObject, field: string): JsonObject {
 function isObject(value: Json): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
+
+/** The content of recorded bytes; undefined when the trace has only their length. */
+export function contentOf({ base64 }: JsonObject): Uint8Array | undefined {
+  return typeof base64 === "string" ? new Uint8Array(Buffer.from(base64, "base64")) : undefined;
+}

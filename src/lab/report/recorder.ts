@@ -1,10 +1,10 @@
 import type { Crypto } from "../../base/seams.ts";
+import { commandFields, commandsIn } from "../../node/trace/command-fields.ts";
 import type { Step } from "../../node/trace/step.ts";
 import { StepTrace } from "../../node/trace/step-trace.ts";
 import { type StepLine, TRACE_VERSION, type TraceLine } from "../../node/trace/trace-line.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import type { TraceEvent } from "../trace.ts";
-import { commandFields, commandsIn } from "./commands.ts";
 import { withLeaseLeft } from "./lease-left.ts";
 import { payloadFields } from "./payload-fields.ts";
 

@@ -1,7 +1,7 @@
 import type { Operation } from "../../kv/command.ts";
+import { commandsIn, printableKey } from "../../node/trace/command-fields.ts";
 import type { JsonObject } from "../../node/trace/trace-line.ts";
-import { commandsIn, contentOf, printableKey } from "./commands.ts";
-import { fieldText, part } from "./record-fields.ts";
+import { contentOf, fieldText, part } from "./record-fields.ts";
 
 const COMMANDS_SHOWN_MAX = 2;
 const KEY_CHARACTERS_MAX = 24;

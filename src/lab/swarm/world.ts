@@ -1,7 +1,9 @@
 import { present } from "../../base/assert.ts";
 import type { Crypto } from "../../base/seams.ts";
+import type { NodeRecorder } from "../../node/trace/node-recorder.ts";
 import type { Step } from "../../node/trace/step.ts";
 import type { Membership } from "../../paxos/membership.ts";
+import type { Identity } from "../../storage/storage.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import { CallLog } from "../oracles/call-log.ts";
@@ -54,6 +56,8 @@ export interface SwarmWorldOptions {
 
 export interface WorldObserver extends TraceObserver {
   readonly onStep: (atMs: number, node: string, step: Step) => void;
+  /** Gives each process a recorder. `nowMs` reads virtual time. */
+  readonly openRecorder?: (identity: Identity, nowMs: () => number) => NodeRecorder;
 }
 
 /** The cluster, clients, faults and oracles of one seed, wired together in virtual time. */
@@ -174,6 +178,8 @@ export class SwarmWorld {
           this.cluster.onDeath(index);
           this.deliveries.onDeath(address);
         },
+        openRecorder: (identity) =>
+          this.#options.observer?.openRecorder?.(identity, () => this.scheduler.nowMs),
         onStep: (name, step) => {
           this.#options.observer?.onStep(this.scheduler.nowMs, name, step);
           this.cluster.onStep(index, step);

@@ -95,7 +95,7 @@ export class Causes {
         return entry.written.toReversed().flatMap((write) => this.#cause(write, "began the write"));
       case "propose": {
         const batched = texts(step.input, "requests").flatMap((id) =>
-          this.#cause(requests.get(id), "asked for it"),
+          this.#cause(requests.get(id) ?? this.#requestElsewhere(id), "asked for it"),
         );
         return batched.length > 0 ? batched : this.#cause(rose, "made it leader");
       }
@@ -114,6 +114,11 @@ export class Causes {
       default:
         return asked;
     }
+  }
+
+  /** A capture has a forwarded request only at the node that the client asked. */
+  #requestElsewhere(id: string): Entry | undefined {
+    return [...this.#memories.values()].find(({ requests }) => requests.has(id))?.requests.get(id);
   }
 
   #ofTick(entry: Entry, step: StepLine): readonly Cause[] {
@@ -187,7 +192,11 @@ export class Causes {
     if (payload["kind"] === "request")
       return ids.flatMap((id) => this.#cause(memory.requests.get(id), "is passed on"));
     const request = this.requestOf(entry);
-    const trigger = inTurnOf(entry, memory.decided) ?? inTurnOf(entry, memory.received);
+    // Time passes within the turn of a real node, so a capture says which replies waited for the protocol.
+    const hasWaited = payload["isDecided"] === true && (memory.decided?.at ?? 0) > (request ?? entry).at;
+    const trigger = hasWaited
+      ? memory.decided
+      : (inTurnOf(entry, memory.decided) ?? inTurnOf(entry, memory.received));
     return [
       ...this.#cause(trigger === request ? undefined : trigger, "allowed the answer"),
       ...this.#cause(request, "asked for it"),

@@ -52,11 +52,13 @@ export class Recording {
     const recorded = entriesOf([...this.#lines.slice(oldest), ...this.#lines.slice(0, oldest)], nameOf);
     const isReal = this.wallMs !== undefined;
     const entries = isReal ? withSilences(aligned(recorded)) : recorded;
-    const traced = new Set(entries.flatMap(({ who, line }) => (line.type === "step" ? [who] : [])));
-    const lanes = lanesOf(new Set([...members.values(), ...traced]), entries);
-    const isObserved = ({ to, message }: Departure): boolean =>
+    const tracedFromMs = new Map<string, number>();
+    for (const { who, line, at } of entries)
+      if (line.type === "step" && !tracedFromMs.has(who)) tracedFromMs.set(who, at);
+    const lanes = lanesOf(new Set([...members.values(), ...tracedFromMs.keys()]), entries);
+    const isObserved = ({ to, message, left }: Departure): boolean =>
       to !== undefined &&
-      (!isReal || traced.has(to)) &&
+      (!isReal || left.at >= (tracedFromMs.get(to) ?? Number.POSITIVE_INFINITY)) &&
       // The explorer usually answers pre-votes itself.
       !(about.unit === "step" && message["kind"] === "pre-vote");
     return { ...about, lanes, ...momentsOf(entries, { lanes, nameOf, isObserved }) };

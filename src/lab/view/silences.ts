@@ -18,7 +18,7 @@ export function withSilences(entries: readonly Entry[]): readonly Entry[] {
   return entries.flatMap((entry) => {
     const { at, who, line, departures } = entry;
     if (line.type === "event") {
-      if (statusAfter(line) !== undefined) limitsMs.delete(who);
+      if (statusAfter(line) !== undefined || line.kind === "rests") limitsMs.delete(who);
     } else if (departures.length > 0 || limitsMs.has(who)) {
       limitsMs.set(who, line.view["role"] === "leader" ? LEADER_SILENCE_MS : SILENCE_MS);
     }

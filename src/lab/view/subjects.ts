@@ -1,7 +1,7 @@
+import { commandFields, commandsIn } from "../../node/trace/command-fields.ts";
 import type { JsonObject, StepLine } from "../../node/trace/trace-line.ts";
 import type { Moment } from "../../view/execution.ts";
-import { commandFields, commandsIn, contentOf } from "../report/commands.ts";
-import { fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";
+import { contentOf, fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Entry } from "./entries.ts";
 
 type Subject = Pick<Moment, "slots" | "keys">;

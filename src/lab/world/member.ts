@@ -5,12 +5,14 @@ import type { Address, Crypto, DiskSpace, Network } from "../../base/seams.ts";
 import { isLoopback } from "../../client/links.ts";
 import { KvdNode } from "../../node/node.ts";
 import type { NodeOptions } from "../../node/node-deps.ts";
+import type { NodeRecorder } from "../../node/trace/node-recorder.ts";
 import type { Step } from "../../node/trace/step.ts";
 import type { ChangeRefusal } from "../../paxos/change-refusal.ts";
 import type { MemberRole, Membership, Member as PaxosMember } from "../../paxos/membership.ts";
 import { memberOf } from "../../paxos/membership-step.ts";
 import { MemoryDisk } from "../../storage/memory-disk.ts";
 import type { MemoryStorage } from "../../storage/memory-storage.ts";
+import type { Identity } from "../../storage/storage.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import type { NodeStatus } from "../../wire/client-messages.ts";
 import { LAB_WINDOW } from "../oracles/forgetting.ts";
@@ -51,6 +53,7 @@ export interface MemberDeps {
    * disk.
    */
   readonly onStep: (node: string, step: Step) => void;
+  readonly openRecorder?: (identity: Identity) => NodeRecorder | undefined;
   /** Called when a process that had opened its disk is gone, with what it left there. */
   readonly onCrash: (node: string, disk: MemoryDisk) => void;
   /** Called with an error that no event of the scheduler can throw. */
@@ -273,6 +276,7 @@ export class Member {
         isSameHost: isLoopback,
         disk: () => ROOMY,
         onStep: (step) => this.#onStep(step),
+        recorder: this.#deps.openRecorder?.(storage.identity),
         retire: (_why, reason) => this.#retire(reason),
         fence: (reason: string) => {
           throw new Violation("I18 all make one state", `${this.name}: ${reason}`);

@@ -47,6 +47,8 @@ t.test(
       "disk.quota": "default",
       trace: "default",
       key_log: "default",
+      "recorder.memory": "default",
+      "recorder.keys": "default",
       "history.age": "default",
       "history.revisions": "default",
       "tail.slots": "default",

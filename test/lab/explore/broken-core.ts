@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { openCore } from "../../../src/cli/lab/open-core.ts";
-import type { OpenCore } from "../../../src/lab/explore/core.ts";
+import { type OpenCore, withoutPrivacy } from "../../../src/lab/explore/core.ts";
 
 const BUILD = fileURLToPath(new URL("../../../src/", import.meta.url));
 
@@ -26,7 +26,7 @@ export async function brokenCore(...faults: readonly Fault[]): Promise<OpenCore>
       });
     for (const { file, sound, broken } of faults) {
       const path = join(copy, "paxos", file);
-      const parts = readFileSync(path, "utf8").split(sound);
+      const parts = readFileSync(path, "utf8").split(withoutPrivacy(sound));
       assert.equal(parts.length, 2, `${file} holds once: ${sound}`);
       writeFileSync(path, parts.join(broken));
     }

@@ -2,7 +2,6 @@ import t from "tap";
 import { nodeId } from "../../../src/base/ids.ts";
 import { openCore } from "../../../src/cli/lab/open-core.ts";
 import { describeGraph } from "../../../src/lab/explore/object-graph.ts";
-import { Replica } from "../../../src/paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../../../src/wire/membership-codec.ts";
 import { crypto, FRESH_LOG } from "../../paxos/fixtures.ts";
 
@@ -48,7 +47,6 @@ t.test("a class that hides its state cannot be described", async (t) => {
     }
   }
   t.throws(() => describeGraph({ secret: new Secret() }), { message: "Secret hides its state" });
-  t.throws(() => describeGraph(new Replica(options, deps, FRESH_LOG, 0)), { name: "AssertionError" });
 });
 
 /** Every number, text and flag that can be reached, as a way to change it and a way back. */

@@ -4,6 +4,7 @@ import { storyExecution, storyText } from "../../../lab/model/story.ts";
 import { Transcript, type TranscriptOptions } from "../../../lab/report/transcript.ts";
 import { WindowLines } from "../../../lab/report/window.ts";
 import type { TraceLine } from "../../../node/trace/trace-line.ts";
+import { GROUP_OPTION } from "../../capture/capture-options.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
@@ -11,6 +12,7 @@ import { formatOf, printResult } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
 import type { Result, Text } from "../../program/result.ts";
 import { onSignals } from "../../program/signals.ts";
+import { namesFile, replayCapture } from "../capture-replay.ts";
 import { failureOf, failureText } from "../failure.ts";
 import { labRecorder } from "../lab-recorder.ts";
 import { LESSON_OPTION, lessonOf } from "../lesson-option.ts";
@@ -27,12 +29,13 @@ const LAST_STRETCH_MS = 1000;
 /** `kvlab replay SEED`: one seed again, as a transcript. */
 export const labReplayCommand: Command = {
   usage: "replay <seed>",
-  describe: "run one seed again and show what happened, a column for each node",
+  describe: "run one seed again and show what happened, a column for each node; or verify a capture",
   positionals: SEED_POSITIONAL,
   options: {
     ...TRANSCRIPT_OPTIONS,
     ...WITHOUT_OPTION,
     ...LESSON_OPTION,
+    ...GROUP_OPTION,
     ...htmlOption("the run"),
     trace: { type: "string", describe: "write every step to this file, as docs/TRACE.md describes" },
   },
@@ -42,8 +45,11 @@ export const labReplayCommand: Command = {
     ["$0 replay 17 --html run.html", "all of it, to step through in a browser"],
     ["$0 replay 17 --trace run.jsonl", "everything, for other programs"],
     ["$0 replay 17 --scenario ping-pong", "every step of a small protocol"],
+    ["$0 replay incident.capture", "do the recorded inputs of real nodes give the same results again?"],
   ],
   run(run) {
+    if (namesFile(run.args.text("seed"))) return replayCapture(run, run.args.text("seed"));
+    if (run.args.has("group")) throw usageError("--group is for a capture, not for a seed");
     const lesson = lessonOf(run);
     return lesson === undefined ? replay(run) : replayLesson(run, lesson);
   },

@@ -1,4 +1,5 @@
 import { Transcript } from "../../../lab/report/transcript.ts";
+import { GROUP_OPTION } from "../../capture/capture-options.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { printResult } from "../../program/output.ts";
@@ -12,7 +13,7 @@ export const labTraceCommand: Command = {
   usage: "trace <files..>",
   describe: "show recorded traces, those of a whole cluster side by side by their wall clocks",
   positionals: TRACE_FILES,
-  options: TRANSCRIPT_OPTIONS,
+  options: { ...TRANSCRIPT_OPTIONS, ...GROUP_OPTION },
   examples: [
     ["$0 trace n1.jsonl n2.jsonl n3.jsonl | less -S", "a column for each node"],
     ["$0 trace n1.jsonl --from 5000 --to 6000", "the sixth second since the earliest trace began"],

@@ -1,4 +1,5 @@
 import { basename } from "node:path";
+import { GROUP_OPTION } from "../../capture/capture-options.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { usageError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
@@ -13,8 +14,13 @@ export const labViewCommand: Command = {
   usage: "view <files..>",
   describe: "make a debugger for the browser out of recorded traces: one HTML file",
   positionals: TRACE_FILES,
-  options: { html: { type: "string", describe: `the file to write [${DEFAULT_PAGE}]` }, ...STRETCH_OPTIONS },
+  options: {
+    html: { type: "string", describe: `the file to write [${DEFAULT_PAGE}]` },
+    ...STRETCH_OPTIONS,
+    ...GROUP_OPTION,
+  },
   examples: [
+    ["$0 view incident.capture", "a file from kvadm trace capture"],
     ["$0 view n1.jsonl n2.jsonl n3.jsonl", "a lane for each node"],
     ["$0 view *.jsonl --from 60000 --to 120000 --html late.html", "only the second minute"],
   ],

@@ -29,7 +29,10 @@ export const bundleCommand: Command = {
       array: true,
       describe: "a log file to include, for a node that does not log to the journal; may be repeated",
     },
-    "data-dir": { type: "string", describe: "describe the disk that holds this directory [.]" },
+    "data-dir": {
+      type: "string",
+      describe: "describe the disk that holds this directory, and include its recordings of faults [.]",
+    },
     force: { type: "boolean", describe: "overwrite an existing file" },
   },
   examples: [
@@ -72,9 +75,9 @@ async function bundle(run: Run): Promise<Result | ExitCode> {
 
 function filesOf(root: string, gathered: Bundle, now: Date): readonly TarFile[] {
   const files = [["README.txt", readme(gathered, now)] as const, ...gathered.files];
-  return files.map(([name, text]) => ({
+  return files.map(([name, content]) => ({
     name: `${root}/${name}`,
-    content: new Uint8Array(Buffer.from(text)),
+    content: new Uint8Array(Buffer.from(content)),
   }));
 }
 
@@ -83,6 +86,8 @@ const CONTENTS: readonly (readonly [prefix: string, what: string])[] = [
   ["doctor", "problems, their consequences and remedies"],
   ["metrics/", "the same figures in the format of /metrics"],
   ["slots/", "the last slots of each log: ballot, size, kinds of operations"],
+  ["cluster", "the last minutes of all members, step by step, for kvlab view; keys are hashed"],
+  ["faults/", "the same of nodes on this host that ended over a fault"],
   ["host", "the host that the bundle was made on"],
   ["environment", "environment variables that affect kvd"],
   ["journal", "the last lines of the journal of kvd on this host"],

@@ -12,6 +12,7 @@ import type { Result } from "../../program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { formatTable } from "../../terminal/table.ts";
+import { checkHistoryCommand } from "./check-history.ts";
 
 /** The default time to wait for lagging members. */
 const TIMEOUT_MS = 30_000;
@@ -25,6 +26,7 @@ export const checkCommand: Command = {
     ["$0 check", "a line for each member: slot, hash, keys, verdict"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
   ],
+  commands: [checkHistoryCommand],
   run: check,
 };
 

@@ -38,7 +38,7 @@ import { keyLogger } from "../../daemon/key-log.ts";
 import { openLog } from "../../daemon/log-lines.ts";
 import { LogOutput } from "../../daemon/log-output.ts";
 import { machineFigures } from "../../daemon/machine-figures.ts";
-import { NodeTrace } from "../../daemon/node-trace.ts";
+import { NodeRecords } from "../../daemon/node-records.ts";
 import { ServiceReport } from "../../daemon/service-report.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../program/exit-codes.ts";
@@ -96,15 +96,14 @@ async function start(run: Run): Promise<ExitCode> {
   const timers = new SystemTimers();
   const loop = new LoopDelays(timers, clock);
   const lastWords = openLastWords(run, config, { clock, timers });
-  const { log } = lastWords;
+  const { log, records } = lastWords;
   const fatal = failStop(lastWords);
   const hangups = ignoreRotation(log);
   logWarnings(log);
   const random = new SystemRandom();
   const crypto = new SystemCrypto();
-  let trace: NodeTrace | undefined;
   process.once("uncaughtException", (error) => {
-    trace?.flushNow();
+    records.flushTrace();
     fatal("a broken invariant", error);
   });
   process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
@@ -122,8 +121,6 @@ async function start(run: Run): Promise<ExitCode> {
   const insider = newInsider(random);
   const key = keys && insider.key;
   const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
-  if (config.trace !== undefined)
-    trace = new NodeTrace(config.trace, storage.identity, { clock, crypto, log });
   const onSecret = config.keyLog === undefined ? undefined : keyLogger(config.keyLog);
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
@@ -136,7 +133,7 @@ async function start(run: Run): Promise<ExitCode> {
       timers: loop,
       random,
       crypto,
-      log: trace?.log ?? log,
+      ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
       disk: () => diskSpace(config.data_dir),
       machine: machineFigures(network, loop),
@@ -144,7 +141,6 @@ async function start(run: Run): Promise<ExitCode> {
       insider,
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
       principalsFile: keys && principalsFile(config.data_dir, log),
-      onStep: trace?.onStep,
       retire: retirement(lastWords, config.data_dir),
       fence: fencing(lastWords, config.data_dir),
     },
@@ -160,7 +156,7 @@ async function start(run: Run): Promise<ExitCode> {
   report?.stopping();
   await http?.close();
   await node.stop();
-  await trace?.close();
+  await records.close();
   log("info", "stopped", {});
   lastWords.output.handOver();
   // All work is done, and a native storage thread must not delay the exit.
@@ -271,10 +267,11 @@ function logWarnings(log: Log): void {
   process.on("warning", ({ name, message }) => log("warning", "runtime_warning", { name, message }));
 }
 
-/** The log and its output, which must be flushed before the process ends. */
+/** The log, its output and the records, which must be flushed before the process ends. */
 interface LastWords {
   readonly log: Log;
   readonly output: LogOutput;
+  readonly records: NodeRecords;
 }
 
 function openLastWords(
@@ -290,7 +287,7 @@ function openLastWords(
     write: (line) => output.write(line),
     wallMs: () => clock.wallMs(),
   });
-  return { log, output };
+  return { log, output, records: new NodeRecords(config) };
 }
 
 /**
@@ -300,6 +297,7 @@ function openLastWords(
 function failStop(lastWords: LastWords): Fatal {
   return (reason, cause) => {
     logFatal(lastWords, reason, cause);
+    lastWords.records.onFault(reason);
     process.kill(process.pid, "SIGKILL");
     process.abort();
   };

@@ -41,6 +41,7 @@ t.test("a bundle has what helps, and nothing that users keep or that opens a doo
     "metrics/n1.txt",
     "slots/n1.txt",
     "host.txt",
+    "cluster.capture",
   ];
   for (const name of wanted) t.ok(archive.includes(`/${name}`), name);
   t.ok(/kvd_applied_slot \d+/.test(archive), "what was gathered is there");

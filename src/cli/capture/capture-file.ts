@@ -1,0 +1,74 @@
+import { open, stat } from "node:fs/promises";
+import { crc32 } from "node:zlib";
+import { type ByTape, CAPTURE_VERSION, type Capture, type Part } from "../../node/trace/capture.ts";
+import { readBytes } from "../files/text-file.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError } from "../program/program-error.ts";
+
+const MAGIC = "kvd capture ";
+const FIRST_LINE = `${MAGIC}${CAPTURE_VERSION}\n`;
+const CHECKSUM_BYTES = 4;
+
+/** A capture with the lengths of its blocks in their place. */
+interface Contents extends Omit<Capture, "parts"> {
+  readonly parts: readonly (Omit<Part, "blocks"> & { readonly blocks: ByTape<number> })[];
+}
+
+/** A line that names the format, a line of JSON, all blocks, and the CRC-32 of everything before it. */
+export function encodeCapture(capture: Capture): Uint8Array {
+  const blocks = capture.parts.flatMap(({ blocks }) => [...blocks.protocol, ...blocks.requests]);
+  const parts = capture.parts.map((part) => ({
+    ...part,
+    blocks: mapBlocks(part.blocks, ({ length }) => length),
+  }));
+  const head = Buffer.from(`${FIRST_LINE}${JSON.stringify({ ...capture, parts } satisfies Contents)}\n`);
+  const file = Buffer.concat([head, ...blocks, new Uint8Array(CHECKSUM_BYTES)]);
+  file.writeUInt32LE(crc32(file.subarray(0, -CHECKSUM_BYTES)), file.length - CHECKSUM_BYTES);
+  return file;
+}
+
+/** Rejects with a program error unless the file is a whole capture. */
+export async function readCapture(path: string): Promise<Capture> {
+  const { buffer, byteOffset, length } = await readBytes(path);
+  const file = Buffer.from(buffer, byteOffset, length);
+  const flaw = flawOf(file);
+  if (flaw !== undefined)
+    throw new ProgramError(`'${path}' ${flaw}`, { exitCode: EXIT_CODES.local, code: "capture" });
+  let at = file.indexOf("\n", FIRST_LINE.length) + 1;
+  const contents: Contents = JSON.parse(file.toString("utf8", FIRST_LINE.length, at));
+  const take = (bytes: number): Uint8Array => {
+    at += bytes;
+    return file.subarray(at - bytes, at);
+  };
+  return {
+    ...contents,
+    parts: contents.parts.map((part) => ({ ...part, blocks: mapBlocks(part.blocks, take) })),
+  };
+}
+
+/** Whether the path names a file that begins like a capture. A pipe is left unread. */
+export async function isCapture(path: string): Promise<boolean> {
+  try {
+    if (!(await stat(path)).isFile()) return false;
+    const file = await open(path);
+    const { buffer } = await file
+      .read(Buffer.alloc(MAGIC.length), 0, MAGIC.length, 0)
+      .finally(() => file.close());
+    return buffer.toString() === MAGIC;
+  } catch {
+    return false;
+  }
+}
+
+function flawOf(file: Buffer): string | undefined {
+  const start = file.toString("latin1", 0, FIRST_LINE.length);
+  if (!start.startsWith(MAGIC)) return "is no capture; kvadm trace capture FILE makes one";
+  if (start !== FIRST_LINE) return "has another format; read it with the version of kvd that made it";
+  const isWhole =
+    crc32(file.subarray(0, -CHECKSUM_BYTES)) === file.readUInt32LE(file.length - CHECKSUM_BYTES);
+  return isWhole ? undefined : "is incomplete or damaged; copy or capture it again";
+}
+
+function mapBlocks<From, To>({ protocol, requests }: ByTape<From>, map: (block: From) => To): ByTape<To> {
+  return { protocol: protocol.map(map), requests: requests.map(map) };
+}

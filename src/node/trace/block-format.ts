@@ -1,0 +1,67 @@
+/**
+ * A block is a series of records of plain data. Successive records differ little, so each value is written
+ * relative to the last one at the same place, and a field's name only where the order of fields changes.
+ * A block refers to nothing outside itself. Each value begins with one of these bytes.
+ */
+export const TAG = {
+  undefined: 0,
+  false: 1,
+  true: 2,
+  uint32: 3,
+  float64: 4,
+  /** Length and UTF-8 follow. The text gets the next number. */
+  newText: 5,
+  knownText: 6,
+  bytes: 7,
+  /** Only the length of the bytes follows, and the CRC-32 of their first FINGERPRINT_BYTES. */
+  omittedBytes: 8,
+  emptyList: 9,
+  list: 10,
+  object: 11,
+  /** Closes a list or an object. */
+  end: 12,
+  /** A text follows: the name of the next field. */
+  name: 13,
+  /** From here to `unchangedMax`: so many values in a row, from one on, are unchanged. */
+  unchanged: 16,
+  unchangedMax: 47,
+  /** All higher bytes: the last number at this place, plus the byte, minus this. */
+  deltaZero: 152,
+} as const;
+
+export const DELTA_MAX = 103;
+
+/** A batch begins with its time stamp and the id of its first request, which tell it from other batches. */
+export const FINGERPRINT_BYTES = 48;
+
+/** Stands for every empty list, so that one can count as unchanged. */
+export const EMPTY_LIST: readonly never[] = Object.freeze([]);
+
+/** What writer and reader remember of one path into the records. The items of a list share its place. */
+export class Place {
+  readonly name: string;
+  /** The last number, text, boolean, undefined or EMPTY_LIST here. */
+  last: unknown;
+  /** The first field of the last object here. */
+  first: Place | undefined;
+  /** The field that came after this one last time. */
+  next: Place | undefined;
+  #fields: Map<string, Place> | undefined;
+
+  constructor(name = "") {
+    this.name = name;
+  }
+
+  /** The place of a field, which from now on is expected after `before`, or first. */
+  expect(name: string, before: Place | undefined): Place {
+    this.#fields ??= new Map();
+    let field = this.#fields.get(name);
+    if (field === undefined) {
+      field = new Place(name);
+      this.#fields.set(name, field);
+    }
+    if (before === undefined) this.first = field;
+    else before.next = field;
+    return field;
+  }
+}

@@ -1,0 +1,79 @@
+import { BlockReader, type StandIn } from "./block-reader.ts";
+import type { TapeName, TapeRecords } from "./records.ts";
+
+/** Raised with every change after which an older reader would misread a recording. */
+export const CAPTURE_VERSION = 1;
+
+/** The pages that a recorder serves: its head and its index as JSON, and then a block on each. */
+export const PAGE = { head: 0, index: 1, firstBlock: 2 } as const;
+
+/** Describes the process that records. */
+export interface RecorderHead {
+  readonly version: number;
+  /** Program and version. */
+  readonly writer: string;
+  readonly node: string;
+  readonly startCount: number;
+  /** Names of the members by their numbers. */
+  readonly members: Readonly<Record<string, string>>;
+  readonly keys: "hashed" | "plain";
+  readonly groups: readonly number[];
+  /** Its monotonic clock and its wall clock at one moment. */
+  readonly nowMs: number;
+  readonly wallMs: number;
+}
+
+export interface BlockEntry {
+  readonly page: number;
+  /** The time of its first record, on the node's monotonic clock. */
+  readonly fromMs: number;
+  /** The groups that have a checkpoint in it. */
+  readonly checkpoints: readonly number[];
+}
+
+/** Something for each tape, oldest first. */
+export type ByTape<Item> = Readonly<Record<TapeName, readonly Item[]>>;
+
+/** The recording of one process. */
+export interface Part {
+  readonly head: RecorderHead;
+  /** The time of the capture at which the node's clock showed `head.nowMs`. */
+  readonly readAtMs: number;
+  /** The largest error of `readAtMs`; absent if that is only the node's own wall clock. */
+  readonly errorMs?: number | undefined;
+  readonly blocks: ByTape<Uint8Array>;
+}
+
+/** The recordings of some nodes. Its times are ms since 1970 on the clock of whoever made it. */
+export interface Capture {
+  /** The time and the group to show. The blocks may hold more. */
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly group: number;
+  /** The keys that the operator has disclosed, by their hashes. */
+  readonly keys: Readonly<Record<string, string>>;
+  readonly parts: readonly Part[];
+  readonly missing: readonly { readonly node: string; readonly reason: string }[];
+}
+
+/** Converts a time on the node's monotonic clock to the time of the capture. */
+export function captureTime({ head, readAtMs }: Pick<Part, "head" | "readAtMs">, nowMs: number): number {
+  return readAtMs + (nowMs - head.nowMs);
+}
+
+/** The name of a recorded key: the key itself if it was disclosed. */
+export function disclosed({ keys }: Capture, key: string): string {
+  return (Object.hasOwn(keys, key) ? keys[key] : undefined) ?? key;
+}
+
+/** As a trace shows long bytes. */
+const described: StandIn = (length, crc32) => ({ length, crc32: crc32.toString(16).padStart(8, "0") });
+
+export function* recordsOf<Name extends TapeName>(
+  part: Part,
+  tape: Name,
+  standIn = described,
+): Generator<TapeRecords[Name]> {
+  for (const block of part.blocks[tape])
+    yield* new BlockReader(block, standIn).records() as Generator<TapeRecords[Name]>;
+}
