@@ -12,6 +12,7 @@ import { configCommand } from "./verbs/kvadm/config.ts";
 import { contextCommand } from "./verbs/kvadm/context.ts";
 import { devCommand } from "./verbs/kvadm/dev.ts";
 import { failoverCommand } from "./verbs/kvadm/failover.ts";
+import { groupCommand } from "./verbs/kvadm/group.ts";
 import { doctorCommand, healthCommand, isHealthyCommand, isReadyCommand } from "./verbs/kvadm/health.ts";
 import { inspectCommand } from "./verbs/kvadm/inspect.ts";
 import { keyCommand } from "./verbs/kvadm/key.ts";
@@ -21,6 +22,7 @@ import { memberCommand } from "./verbs/kvadm/member.ts";
 import { netCommand } from "./verbs/kvadm/net.ts";
 import { recoverCommand } from "./verbs/kvadm/recover.ts";
 import { refetchCommand } from "./verbs/kvadm/refetch.ts";
+import { shardCommand } from "./verbs/kvadm/shard.ts";
 import { snapshotCommand } from "./verbs/kvadm/snapshot.ts";
 import { statusCommand } from "./verbs/kvadm/status.ts";
 import { topCommand } from "./verbs/kvadm/top.ts";
@@ -45,6 +47,8 @@ export const KVADM: Program = {
     failoverCommand,
     clusterCommand,
     memberCommand,
+    shardCommand,
+    groupCommand,
     contextCommand,
     keyCommand,
     snapshotCommand,

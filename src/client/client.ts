@@ -380,10 +380,7 @@ export class Client {
   }
 
   async status(endpoint: Address, options: RequestOptions = {}): Promise<NodeStatus> {
-    refuseUnfit("option", options, REQUEST_NAMES);
-    const target = nodeAt(endpoint);
-    const reply = await this.#ask(target, (id) => ({ kind: "status", id }), options);
-    return expectBody(reply, "status").status;
+    return this.operator.status(endpoint, options);
   }
 
   /** Waits for an exclusive lock. Waiters are served in order of arrival. */

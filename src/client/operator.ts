@@ -1,6 +1,6 @@
 import type { Slot } from "../base/ids.ts";
 import type { Address, Timers } from "../base/seams.ts";
-import type { HashAnswer, KeyChange, LogPage, Request } from "../wire/client-messages.ts";
+import type { HashAnswer, KeyChange, LogPage, NodeStatus, Request } from "../wire/client-messages.ts";
 import type { MemberStep, MembersView } from "../wire/member-messages.ts";
 import { type Caller, expectBody } from "./caller.ts";
 import { type Names, refuseUnfit } from "./misuse.ts";
@@ -42,6 +42,24 @@ export class Operator {
     return expectBody(await this.#caller.ask(nodeAt(address), request, options), "handed-over").to;
   }
 
+  /** A node's status, with the role, slots and state that it has in this operator's group. */
+  async status(address: Address, options: RequestOptions = {}): Promise<NodeStatus> {
+    refuseUnfit("option", options, REQUEST_NAMES);
+    const request = (id: number): Request => ({ kind: "status", id });
+    return expectBody(await this.#caller.ask(nodeAt(address), request, options), "status").status;
+  }
+
+  /** Returns a slot above every change that the group has acknowledged so far. The node must be a member of it. */
+  async watermarkAt(address: Address, options: RequestOptions = {}): Promise<Slot> {
+    refuseUnfit("option", options, REQUEST_NAMES);
+    // Every group answers this read, whichever keys it has.
+    const request = (id: number, timeoutMs: number): Request => {
+      return { kind: "principals", id, timeoutMs, consistency: { level: "linearizable" } };
+    };
+    await this.#caller.ask(nodeAt(address), request, options);
+    return (await this.status(address, options)).applied;
+  }
+
   /** Makes a node probe every member, so that its status soon has current path figures. */
   async measurePaths(address: Address, options: RequestOptions = {}): Promise<void> {
     refuseUnfit("option", options, REQUEST_NAMES);
@@ -49,7 +67,7 @@ export class Operator {
     expectBody(await this.#caller.ask(nodeAt(address), request, options), "pong");
   }
 
-  /** Returns a slot above every change acknowledged so far. Needs a quorum. */
+  /** Returns a slot above every change that home has acknowledged so far. Needs a quorum. */
   async watermark(options: RequestOptions = {}): Promise<Slot> {
     refuseUnfit("option", options, REQUEST_NAMES);
     const consistency = { level: "linearizable" } as const;

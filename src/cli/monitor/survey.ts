@@ -46,7 +46,10 @@ export function compareNames(left: string, right: string): number {
 }
 
 /** Repeats a survey, asking only the members that answered before. */
-export function surveyAgain(client: Client, before: readonly Surveyed[]): Promise<readonly Surveyed[]> {
+export function surveyAgain(
+  client: Pick<Client, "status">,
+  before: readonly Surveyed[],
+): Promise<readonly Surveyed[]> {
   return Promise.all(
     before.map((member) =>
       member.status === undefined ? member : ask(client, member.name, member.address, NODE_TIMEOUT_MS),
@@ -54,7 +57,12 @@ export function surveyAgain(client: Client, before: readonly Surveyed[]): Promis
   );
 }
 
-async function ask(client: Client, name: string, address: Address, timeoutMs: number): Promise<Surveyed> {
+async function ask(
+  client: Pick<Client, "status">,
+  name: string,
+  address: Address,
+  timeoutMs: number,
+): Promise<Surveyed> {
   const sentMs = performance.now();
   const status = await client.status(address, { timeoutMs }).catch(() => undefined);
   const clock = clockReading(status, performance.now() - sentMs, Date.now());
@@ -74,7 +82,10 @@ function clockReading(
 }
 
 /** Throws a usage error if there is no such member. */
-export function memberNamed(members: readonly Surveyed[], name: string): Surveyed {
+export function memberNamed<Member extends Pick<Surveyed, "name">>(
+  members: readonly Member[],
+  name: string,
+): Member {
   const found = members.find((member) => member.name === name);
   if (found !== undefined) return found;
   throw usageError(`no member is called '${name}': there are ${members.map((one) => one.name).join(", ")}`);

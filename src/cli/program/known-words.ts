@@ -1,7 +1,7 @@
 /** Arguments and options that name keys or key prefixes. */
 const KEY_ARGUMENTS = ["key", "keys", "prefix", "start", "end"];
 const KEY_OPTIONS = ["prefix", "range", "after"];
-const NODE_ARGUMENTS = ["node"];
+const NODE_ARGUMENTS = ["node", "nodes"];
 const NODE_OPTIONS = ["to"];
 
 /** The kinds of names that completion can fetch from a cluster. */

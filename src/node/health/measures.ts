@@ -1,3 +1,4 @@
+import { GROUPS_MAX } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
 import { bucketOf } from "../../base/time-buckets.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
@@ -69,6 +70,8 @@ export class Measures {
       ["leaders_lately", this.#recentLeaders(nowMs).length],
       ...(this.#lastLeaderMs === undefined ? [] : [["leader_age_ms", nowMs - this.#lastLeaderMs] as const]),
       ["founded", isFounded ? 1 : 0],
+      // A node without this figure is too old for shards.
+      ["groups_max", GROUPS_MAX],
       ["snapshot_slot", watermark],
       ["snapshot_bytes", bytes],
       ...diskFigures(space),

@@ -1,13 +1,23 @@
 import { KvdError } from "../../../base/errors.ts";
-import { type Slot, slot } from "../../../base/ids.ts";
-import type { Client } from "../../../client/client.ts";
+import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../base/ids.ts";
+import type { Operator } from "../../../client/operator.ts";
 import { pause } from "../../../io/system-timers.ts";
 import { formatStateHash } from "../../../kv/state-hash.ts";
 import type { HashAnswer } from "../../../wire/client-messages.ts";
+import {
+  type AskedGroup,
+  askGroup,
+  groupCell,
+  groupName,
+  groupsInUse,
+  isSharded,
+  surveyGroups,
+} from "../../monitor/group-survey.ts";
 import { type Comparison, compareStates } from "../../monitor/state-comparison.ts";
 import { type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { print } from "../../program/output.ts";
 import type { Result } from "../../program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
@@ -21,7 +31,8 @@ const POLL_MS = 50;
 /** `kvadm check`: verifies that all members derived the same state from the log. */
 export const checkCommand: Command = {
   usage: "check",
-  describe: "compare the hash of every member's state at one slot; exit status 1 when two differ",
+  describe:
+    "compare the hash of every member's state at one slot, in each group; exit status 1 when two differ",
   examples: [
     ["$0 check", "a line for each member: slot, hash, keys, verdict"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
@@ -36,26 +47,47 @@ interface Asked {
   readonly answer: HashAnswer | undefined;
 }
 
-async function check(run: Run): Promise<Result> {
-  const asked = await withClient(run, async (client) => {
+/** The answers of one group's members, compared. */
+interface Checked extends Comparison {
+  readonly id: GroupId;
+  readonly asked: readonly Asked[];
+}
+
+function check(run: Run): Promise<Result> {
+  return withClient(run, async (client) => {
     const members = await surveyMembers(client, timeoutOf(run));
-    return settle(run, client, members);
+    const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
+    const home = await compare(run, { id: GROUP_ZERO, operator: client.operator, members }, endMs);
+    const survey = await surveyGroups(client, members);
+    const others: Checked[] = [];
+    for (const group of survey === undefined ? [] : groupsInUse(survey))
+      others.push(await compare(run, await askGroup(client, group, members), endMs));
+    if (survey !== undefined || !isSharded(members)) return resultOf(home, others);
+    print(run, {
+      note: "kvadm: only home was checked, because the other groups do not answer while it has no leader\n",
+    });
+    return resultOf({ ...home, isComplete: false }, []);
   });
+}
+
+async function compare(run: Run, group: AskedGroup, endMs: number): Promise<Checked> {
+  const asked = await settle(run, group, endMs);
   const hashed = asked.map(({ member: { name }, answer }) => ({ name, hash: answer?.state?.hash }));
-  const comparison = compareStates(hashed);
-  const whenEqual = comparison.isComplete ? EXIT_CODES.done : EXIT_CODES.unhealthy;
-  return { ...resultOf(asked, comparison), status: comparison.differs ? EXIT_CODES.negative : whenEqual };
+  return { ...compareStates(hashed), id: group.id, asked };
 }
 
 /**
  * Polls every member for its hash at the highest applied slot, until all have answered or time runs out. On a busy
  * cluster a member may already have forgotten that slot; the check then moves to a later one.
  */
-async function settle(run: Run, client: Client, members: readonly Surveyed[]): Promise<readonly Asked[]> {
-  const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
+async function settle(
+  run: Run,
+  { id, operator, members }: AskedGroup,
+  endMs: number,
+): Promise<readonly Asked[]> {
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const ask = (at: Slot): Promise<readonly Asked[]> =>
-    Promise.all(members.map((member) => askOne(run, client, { member, at })));
+    Promise.all(members.map((member) => askOne(run, operator, { member, at })));
   let at = newest(await ask(slot(0)));
   for (;;) {
     const asked = await ask(at);
@@ -68,7 +100,7 @@ async function settle(run: Run, client: Client, members: readonly Surveyed[]): P
     if (isForgotten) at = newest(asked);
     progress.show(
       undefined,
-      `waiting for ${waiting.map(({ member }) => member.name).join(", ")} at slot ${at}`,
+      `waiting for ${waiting.map(({ member }) => member.name).join(", ")} at slot ${at} of ${groupName(id)}`,
     );
     await pause(POLL_MS);
   }
@@ -80,14 +112,14 @@ function newest(asked: readonly Asked[]): Slot {
 
 async function askOne(
   run: Run,
-  client: Client,
+  operator: Operator,
   { member, at }: { readonly member: Surveyed; readonly at: Slot },
 ): Promise<Asked> {
   if (member.status === undefined) return { member, answer: undefined };
   const limits = { timeoutMs: timeoutOf(run) };
   return {
     member,
-    answer: await client.operator.stateHash(member.address, at, limits).catch(noAnswer),
+    answer: await operator.stateHash(member.address, at, limits).catch(noAnswer),
   };
 }
 
@@ -96,26 +128,42 @@ function noAnswer(error: unknown): undefined {
   if (error instanceof KvdError && error.failure.code === "forbidden") throw error;
 }
 
-function resultOf(asked: readonly Asked[], { verdicts, differs, isComplete }: Comparison): Result {
-  const rows = asked.map(({ member: { name }, answer }) => ({
+function rowsOf({ asked, verdicts }: Checked) {
+  return asked.map(({ member: { name }, answer }) => ({
     node: name,
     slot: answer === undefined ? null : Number(answer.state === undefined ? answer.watermark : answer.at),
     hash: answer?.state === undefined ? null : formatStateHash(answer.state.hash),
     keys: answer?.state?.keys ?? null,
     verdict: verdictText(answer, verdicts.get(name) ?? "unknown"),
   }));
-  const cells = rows.map((row) => [
+}
+
+function cellsOf(checked: Checked): readonly (readonly string[])[] {
+  return rowsOf(checked).map((row) => [
     row.node,
     `${row.slot ?? "-"}`,
     row.hash ?? "-",
     `${row.keys ?? "-"}`,
     row.verdict.replace("_", " "),
   ]);
-  return {
-    kind: "check",
-    json: { equal: isComplete && !differs, differs, members: rows },
-    text: formatTable(["NODE", "SLOT", "HASH", "KEYS", "VERDICT"], cells),
-  };
+}
+
+function jsonVerdict(groups: readonly Checked[]): { readonly equal: boolean; readonly differs: boolean } {
+  const differs = groups.some((group) => group.differs);
+  return { equal: !differs && groups.every(({ isComplete }) => isComplete), differs };
+}
+
+function resultOf(home: Checked, others: readonly Checked[]): Result {
+  const all = [home, ...others];
+  const verdict = jsonVerdict(all);
+  const unlessDifferent = verdict.equal ? EXIT_CODES.done : EXIT_CODES.unhealthy;
+  const result = { kind: "check", status: verdict.differs ? EXIT_CODES.negative : unlessDifferent };
+  const json = { ...verdict, members: rowsOf(home) };
+  const header = ["NODE", "SLOT", "HASH", "KEYS", "VERDICT"];
+  if (others.length === 0) return { ...result, json, text: formatTable(header, cellsOf(home)) };
+  const groups = all.map((one) => ({ group: one.id, ...jsonVerdict([one]), members: rowsOf(one) }));
+  const cells = all.flatMap((one) => cellsOf(one).map((row) => [groupCell(one.id), ...row]));
+  return { ...result, json: { ...json, groups }, text: formatTable(["GROUP", ...header], cells) };
 }
 
 /** A member without a hash is either silent or behind. */

@@ -1,0 +1,107 @@
+import { KvdError } from "../../base/errors.ts";
+import type { Client } from "../../client/client.ts";
+import { pause } from "../../io/system-timers.ts";
+import { hasSwitched, type Move, misplacedCount, type ShardMap, shardsByGroup } from "../../kv/shards/map.ts";
+import { shardsIn } from "../../kv/shards/shard.ts";
+import { type GroupSurvey, groupName, groupSurvey } from "../monitor/group-survey.ts";
+import { surveyMembers } from "../monitor/survey.ts";
+import type { Run } from "../program/command.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { print } from "../program/output.ts";
+import { ProgramError } from "../program/program-error.ts";
+import type { Json } from "../program/result.ts";
+import { namedTimeoutOf } from "../session/session.ts";
+import { jsonBytes } from "../syntax/key-text.ts";
+import { ProgressLine } from "../terminal/progress-line.ts";
+import { showScope, showShards } from "./shard-text.ts";
+
+const POLL_MS = 200;
+/** The time-out of each poll. */
+const ASK_MS = 5_000;
+
+type DueMove = Omit<Move, "epoch">;
+
+/** The moves that bring every shard to its target. */
+export function dueMoves({ prefixes }: ShardMap): readonly DueMove[] {
+  return prefixes.flatMap(({ prefix, owners, targets }) => {
+    const takers = [...shardsByGroup(targets)];
+    return [...shardsByGroup(owners)]
+      .flatMap(([from, owned]) =>
+        takers.map(([to, wanted]) => ({ prefix, shards: owned & wanted, from, to })),
+      )
+      .filter(({ shards, from, to }) => shards !== 0n && from !== to);
+  });
+}
+
+/** `256 shards of users/ from home to group 1`. */
+export function showMove(move: DueMove): string {
+  return `${showScope(move)} from ${groupName(move.from)} to ${groupName(move.to)}`;
+}
+
+export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
+  return {
+    ...jsonBytes("prefix", prefix),
+    from,
+    to,
+    count: shardsIn(shards).length,
+    shards: showShards(shards),
+  };
+}
+
+/** Says where the move under way stands; undefined without one. */
+export function moveProgress({ map, groups }: GroupSurvey): string | undefined {
+  const { move } = map;
+  if (move === undefined) return undefined;
+  const copied = groups.find(({ id }) => id === move.to)?.best?.copiedKeys ?? 0;
+  return `moving ${showMove(move)}: ${hasSwitched(map) ? "deleting the old copy" : `${copied} keys copied`}`;
+}
+
+/** Waits until every shard is in its place. `--timeout` and Ctrl-C end only the wait. */
+export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<void> {
+  const endMs = performance.now() + (namedTimeoutOf(run) ?? Number.POSITIVE_INFINITY);
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  let told: string | undefined;
+  try {
+    for (; performance.now() < endMs; await pause(POLL_MS)) {
+      const survey = await look(client);
+      if (survey !== undefined && survey.map.move === undefined && misplaced(survey.map) === 0) return;
+      const obstacle = obstacleOf(survey);
+      if (obstacle !== undefined && obstacle !== told) {
+        progress.clear();
+        print(run, { note: `kvadm: ${obstacle}; the move waits for it\n` });
+      }
+      told = obstacle;
+      if (survey === undefined || run.args.flag("quiet")) continue;
+      progress.show(1 - misplaced(survey.map) / Math.max(1, misplaced(start)), moveProgress(survey) ?? "");
+    }
+  } finally {
+    progress.clear();
+  }
+  const message =
+    "the map is changed, but the shards are still moving; kvadm shard ls shows how far they are";
+  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "timeout" });
+}
+
+/** Undefined while home does not answer. */
+async function look(client: Client): Promise<GroupSurvey | undefined> {
+  try {
+    const members = await surveyMembers(client, ASK_MS);
+    return groupSurvey(await client.shards.view({ timeoutMs: ASK_MS }), members);
+  } catch (error) {
+    if (error instanceof KvdError && error.failure.retryable) return undefined;
+    throw error;
+  }
+}
+
+function obstacleOf(survey: GroupSurvey | undefined): string | undefined {
+  if (survey === undefined) return "home does not answer";
+  const { move } = survey.map;
+  const down = survey.groups.find(
+    ({ id, hasMajority }) => !hasMajority && (id === move?.from || id === move?.to),
+  );
+  return down && `${groupName(down.id)} has no majority`;
+}
+
+function misplaced({ prefixes }: ShardMap): number {
+  return prefixes.reduce((sum, prefix) => sum + misplacedCount(prefix), 0);
+}
