@@ -8,8 +8,8 @@ export interface Span {
 
 /** A run of samples in which a node keeps its role and ballot. */
 export interface Band extends Span {
-  /** A role, or the status of a process that does not run. */
-  readonly look: "leader" | "candidate" | "follower" | "leaderless" | Exclude<NodeState["status"], "running">;
+  /** A role, or the status of a process that has no role. */
+  readonly look: "leader" | "candidate" | "follower" | "leaderless" | NodeState["status"];
   readonly ballot: string;
   /** The parts in which it holds the leader's lease. */
   readonly leases: Span[];
@@ -41,8 +41,8 @@ export function bandsOf(samples: readonly Sample[]): readonly Band[] {
   return bands;
 }
 
-function lookOf({ status, replica }: NodeState): Band["look"] {
-  if (status !== "running") return status;
+function lookOf({ status, replica, variables }: NodeState): Band["look"] {
+  if (status !== "running" || variables !== undefined) return status;
   if (replica?.role === "leader" || replica?.role === "candidate") return replica.role;
   return replica?.leader ? "follower" : "leaderless";
 }

@@ -31,7 +31,7 @@ export async function writeBlamePage(page: PageFile, report: BlameReport): Promi
 function markerOf({ samples }: BlameReport, at: number): TraceLine {
   const detail = [
     "the next ms makes the failure inevitable",
-    "branches that still fail:",
+    "branches that break the same rule (#) or another (+):",
     ...samples.map((sample) => `${barOf(sample)} from ${sample.atMs} ms`),
   ].join("\n");
   return { type: "event", at, who: "lab", kind: MARKER, detail };

@@ -75,7 +75,10 @@ function Why({ session }: SessionProps): VNode | null {
 function States({ session: { timeline, cursor } }: SessionProps): VNode {
   return (
     <section class="states" aria-label="State">
-      <table style={{ "--nodes": timeline.nodes.length }}>
+      <table
+        class={timeline.execution.states[0]?.variables && "variables"}
+        style={{ "--nodes": timeline.nodes.length }}
+      >
         <thead>
           <tr>
             <th>State</th>
