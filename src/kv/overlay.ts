@@ -40,6 +40,12 @@ export class Overlay implements AppliedState {
     return this.#bytes;
   }
 
+  /** The memory of the oldest generation once it is sealed; else 0. */
+  get sealedBytes(): number {
+    const [oldest] = this.#generations;
+    return oldest === undefined || oldest === this.#open ? 0 : oldest.bytes;
+  }
+
   /** Applied and not yet flushed. */
   get slots(): number {
     return this.#next - this.#watermark;

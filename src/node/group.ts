@@ -23,6 +23,7 @@ import { Compaction } from "./requests/compaction.ts";
 import { Proposals } from "./requests/proposals.ts";
 import { Queries } from "./requests/queries.ts";
 import { Writes } from "./requests/writes.ts";
+import { flushTurn } from "./state/flusher.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
 
@@ -64,6 +65,7 @@ export class Group {
   readonly mail: Mail;
   /** The reads and writes that this node has taken for the group. */
   requests = 0;
+  readonly #self: NodeId;
   readonly #clock: Clock;
   readonly #commits: CommitQueue;
   readonly #roster: Roster;
@@ -106,6 +108,7 @@ export class Group {
     this.time = time;
     this.replies = replies;
     this.mail = mail;
+    this.#self = self;
     this.#clock = clock;
     this.#commits = commits;
     this.#roster = roster;
@@ -199,7 +202,8 @@ export class Group {
     this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
-    this.state.flush(nowMs, this.#onFlushed);
+    const turn = flushTurn(this.#members.members, this.#self, this.consensus.view.leader);
+    this.state.flush(nowMs, this.#onFlushed, turn);
   }
 
   /** Gives leadership up, to `to` or to the best follower. */

@@ -167,10 +167,10 @@ export class State {
   }
 
   /** Begins to write what is due to the state on disk. `done` is told when every slot below a watermark is there. */
-  flush(nowMs: number, done: (watermark: Slot) => void): void {
+  flush(nowMs: number, done: (watermark: Slot) => void, turn = 0): void {
     if (this.#isReplaced || this.#isHeld) return;
     const { disk, flusher, marks } = this.#loaded;
-    const slice = flusher.next(nowMs, this.#learnedDurable);
+    const slice = flusher.next(nowMs, this.#learnedDurable, turn);
     if (slice === undefined) return;
     const { watermark } = slice;
     const stateHash = present(this.hashes.at(watermark), "I18: the hash at the end of a slice is known").hash;

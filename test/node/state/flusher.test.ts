@@ -1,11 +1,11 @@
 import t from "tap";
-import { type Slot, slot } from "../../../src/base/ids.ts";
+import { nodeId, type Slot, slot } from "../../../src/base/ids.ts";
 import { SLICE_BYTES_MAX } from "../../../src/base/limits.ts";
 import { Overlay } from "../../../src/kv/overlay.ts";
 import type { StateSlice } from "../../../src/kv/slice.ts";
 import type { AppliedState } from "../../../src/kv/state.ts";
 import { FRESH_META } from "../../../src/kv/state.ts";
-import { Flusher } from "../../../src/node/state/flusher.ts";
+import { Flusher, flushTurn } from "../../../src/node/state/flusher.ts";
 
 const META = FRESH_META;
 
@@ -40,17 +40,42 @@ t.test("effects wait a while, so that a row overwritten meanwhile is written onc
   t.equal(slices.length, 1);
 });
 
-t.test("a full slice does not wait", async (t) => {
-  const { poll, slices, overlay } = harness();
+function put(overlay: Overlay, revision: number, valueBytes: number): void {
   const record = {
-    value: new Uint8Array(SLICE_BYTES_MAX),
+    value: new Uint8Array(valueBytes),
     createRevision: 1,
-    modRevision: 1,
-    version: 1,
+    modRevision: revision,
+    version: revision,
     leaseId: 0,
   };
-  const events = [{ key: Uint8Array.of(1), revision: 1, record, previousRevision: 0 }];
-  overlay.add({ slot: slot(1), rows: [{ table: "events", revision: 1, part: 0, events }], meta: META });
+  const events = [{ key: Uint8Array.of(1), revision, record, previousRevision: revision - 1 }];
+  overlay.add({ slot: slot(revision), rows: [{ table: "events", revision, part: 0, events }], meta: META });
+}
+
+t.test("members take turns, and the leader is last", async (t) => {
+  const members = [1, 4, 7].map((id) => ({ id: nodeId(id) }));
+  t.same(
+    members.map(({ id }) => flushTurn(members, id, nodeId(4))),
+    [0, 1, 0.5],
+  );
+  t.equal(flushTurn(members.slice(0, 1), nodeId(1), nodeId(1)), 0);
+});
+
+t.test("a large slice waits for the member's turn, unless newer effects pile up", async (t) => {
+  const { flusher, overlay } = harness();
+  const next = (nowMs: number) => flusher.next(nowMs, slot(9), 0.5)?.watermark;
+  put(overlay, 1, SLICE_BYTES_MAX);
+  t.strictSame([next(0), next(399), next(400)], [undefined, undefined, 2]);
+  flusher.flushed(slot(2));
+  put(overlay, 2, SLICE_BYTES_MAX);
+  t.equal(next(500), undefined);
+  put(overlay, 3, SLICE_BYTES_MAX / 2);
+  t.equal(next(501), 3);
+});
+
+t.test("a full slice does not wait", async (t) => {
+  const { poll, slices, overlay } = harness();
+  put(overlay, 1, SLICE_BYTES_MAX);
   poll(0, slot(2));
   t.equal(slices[0]?.watermark, 2);
 });
