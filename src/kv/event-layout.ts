@@ -18,11 +18,15 @@ const CHANGE_BYTES = 21;
 const RECORD_BYTES = 28;
 const REVISION_BYTES = 8;
 
+/** The length of one change in its row. */
+export function changeBytes({ key, record }: KeyEvent): number {
+  return CHANGE_BYTES + key.length + (record === undefined ? 0 : RECORD_BYTES + record.value.length);
+}
+
 /** The length of the row that holds these changes. */
 export function eventRowBytes(events: readonly KeyEvent[]): number {
   let bytes = ROW_HEADER_BYTES + COUNTS_BYTES;
-  for (const { key, record } of events)
-    bytes += CHANGE_BYTES + key.length + (record === undefined ? 0 : RECORD_BYTES + record.value.length);
+  for (const event of events) bytes += changeBytes(event);
   return bytes;
 }
 

@@ -1,9 +1,7 @@
 import { EVENT_ROW_BYTES_MAX } from "../base/limits.ts";
 import type { KeyEvent } from "./event.ts";
+import { changeBytes } from "./event-layout.ts";
 import type { EventRow } from "./state.ts";
-
-/** The bytes of a change in its row, without its key and value. */
-const EVENT_BYTES = 50;
 
 /** Cuts the changes of one slot into rows of at most EVENT_ROW_BYTES_MAX. A larger change gets a row of its own. */
 export function cutEvents(events: readonly KeyEvent[]): EventRow[] {
@@ -11,7 +9,7 @@ export function cutEvents(events: readonly KeyEvent[]): EventRow[] {
   let from = 0;
   let bytes = 0;
   for (let index = 0; index < events.length; index++) {
-    const eventBytes = diskBytes(events[index] as KeyEvent);
+    const eventBytes = changeBytes(events[index] as KeyEvent);
     if (index > from && bytes + eventBytes > EVENT_ROW_BYTES_MAX) {
       rows.push(rowOf(events.slice(from, index), rows.length));
       from = index;
@@ -21,10 +19,6 @@ export function cutEvents(events: readonly KeyEvent[]): EventRow[] {
   }
   if (from < events.length) rows.push(rowOf(from === 0 ? events : events.slice(from), rows.length));
   return rows;
-}
-
-function diskBytes({ key, record }: KeyEvent): number {
-  return EVENT_BYTES + key.length + (record?.value.length ?? 0);
 }
 
 function rowOf(events: readonly KeyEvent[], part: number): EventRow {
