@@ -4,7 +4,7 @@
 //   npm run test:long               only the long ones
 //   npm test -- --all               both
 import { availableParallelism, constants } from "node:os";
-import { chosenFiles, estimate, jobsOf, saveSeconds } from "./test-runner/plan.mjs";
+import { chosenFiles, estimate, jobsOf, saveSeconds, sharesClusters } from "./test-runner/plan.mjs";
 import { TestProcess } from "./test-runner/test-process.mjs";
 
 /** More than the cores, because tests of real clusters mostly wait. */
@@ -43,7 +43,7 @@ async function lane() {
       tests.end();
     }
     // This also ends the clusters that the files of the job shared.
-    if (job.length > 1) tests.end();
+    if (job.some(sharesClusters)) tests.end();
   }
   tests.end();
 }

@@ -28,17 +28,31 @@ export function chosenFiles(words) {
   return all.filter((path) => words.some((word) => path.includes(word)));
 }
 
-/** A job is one file, or all files that share clusters. The longest go first, so that none is left at the end. */
+export const sharesClusters = (file) =>
+  /^import .*\/shared-cluster\.js"/m.test(readFileSync(new URL(file, TESTS), "utf8"));
+
+/**
+ * Files with the same name here run in one process. They share clusters, or code that would otherwise be loaded and
+ * optimised in every process, which takes longer than most tests.
+ */
+function jobNameOf(file) {
+  if (sharesClusters(file)) return "shared clusters";
+  if (LONG.test(file) || file.startsWith("cli/verbs/")) return file;
+  return file.startsWith("cli/lab/") ? "lab" : file.split("/")[0];
+}
+
+/** The files of each job. The longest jobs go first, so that none is left at the end. */
 export function jobsOf(files) {
-  const sharing = files.filter((file) =>
-    /^import .*\/shared-cluster\.js"/m.test(readFileSync(new URL(file, TESTS), "utf8")),
-  );
-  const single = files.filter((file) => !sharing.includes(file)).map((file) => [file]);
-  return [sharing, ...single].sort((left, right) => secondsOf(right) - secondsOf(left));
+  const jobs = new Map();
+  for (const file of files) {
+    const name = jobNameOf(file);
+    jobs.set(name, [...(jobs.get(name) ?? []), file]);
+  }
+  return [...jobs.values()].sort((left, right) => secondsOf(right) - secondsOf(left));
 }
 
 export function estimate(files, lanes) {
-  const seconds = Math.max(secondsOf(files) / lanes, ...files.map(secondsOfFile));
+  const seconds = Math.max(secondsOf(files) / lanes, ...jobsOf(files).map(secondsOf));
   return seconds <= 60 ? "less than a minute" : `about ${Math.ceil(seconds / 60)} minutes`;
 }
 
