@@ -13,7 +13,7 @@ export async function until<Found>(
   for (;;) {
     const found = await look();
     if (found !== undefined && found !== false) return found;
-    if (performance.now() > untilMs) throw new Error(`in vain: ${what}`);
+    if (performance.now() > untilMs) throw new Error(`timed out: ${what}`);
     await sleep(POLL_MS);
   }
 }

@@ -107,7 +107,7 @@ export class PhaseTwo {
   propose(value: Value, nowMs: number): Slot {
     const { log, acceptor, outbox, others } = this.#deps;
     const slot = this.#next;
-    assert(slot < log.learned + IN_FLIGHT_SLOTS_MAX, "I40: at most so many slots in flight");
+    assert(slot < log.learned + IN_FLIGHT_SLOTS_MAX, "I40: the slots in flight are bounded");
     assert(slot >= log.learned, "I5: nothing is proposed in a slot known to be chosen");
     assert(!this.#isBarred, "I10: nothing is proposed above an unapplied membership entry");
     this.#isBarred = value.kind === "membership";

@@ -55,7 +55,7 @@ t.test("an event never delays a tick", async (t) => {
   t.same(runTo(165), [150, 160]);
 });
 
-t.test("it ticks with a regular event, and by itself once that stays away", async (t) => {
+t.test("it ticks with a regular event, and on its own timer once that event stops", async (t) => {
   const { ticker, runTo } = started();
   runTo(105);
   ticker.follow(75);

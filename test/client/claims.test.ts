@@ -73,7 +73,7 @@ t.test("a repeated claim with the same lease keeps its place", async (t) => {
   t.equal(claimed[1]?.token, claimed[0]?.token);
 });
 
-t.test("a place that was taken over is not given up by the one who had it before", async (t) => {
+t.test("an earlier claim does not release a place that a later one took over", async (t) => {
   const bench = new LockBench();
   const { claim, claimed } = claims(bench);
   await claim(FIRST);

@@ -98,7 +98,7 @@ t.test("a process that was paused past its time holds nothing, whatever is answe
   t.equal(held.lost.aborted, true);
 });
 
-t.test("one that is not held any more is not told of as lost", async (t) => {
+t.test("a lease that is no longer held is not reported as lost", async (t) => {
   const { held, runTo, timers } = world();
   held.stop();
   t.equal(timers.size, 0);

@@ -21,7 +21,7 @@ t.test("a live leader that is slow to answer is probed, not given up", async (t)
   const asked = nodes.flatMap((node) => node.received).filter(({ kind }) => kind === "get");
   t.equal(asked.length, 1, "and the read is not sent elsewhere");
   nodes[0].intercept = () => undefined;
-  t.ok((await world.resolve(read)).record, "until its patience ends");
+  t.ok((await world.resolve(read)).record, "until its time-out");
   client.close();
 });
 

@@ -60,7 +60,7 @@ t.test("a release wakes only the next waiter", async (t) => {
   t.equal(bench.lists - before, 1);
 });
 
-t.test("when one who waits gives up, the one behind waits for the one before", async (t) => {
+t.test("when a waiter gives up, its successor waits for its predecessor", async (t) => {
   const bench = new LockBench();
   const first = await bench.locks().lock("job");
   const giveUp = new AbortController();

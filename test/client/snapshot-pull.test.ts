@@ -45,7 +45,7 @@ t.test("no more chunks are asked for than are soon taken", async (t) => {
   t.ok(asked("chunk").length <= CHUNKS_ASKED_MAX);
   await world.resolve(chunks.return());
   await world.run(1000);
-  t.ok(asked("chunk").length <= CHUNKS_ASKED_MAX, "whoever leaves asks for no more");
+  t.ok(asked("chunk").length <= CHUNKS_ASKED_MAX, "a closed reader asks for no more");
   client.close();
 });
 

@@ -24,7 +24,7 @@ function gather(events: AsyncIterable<WatchEvent>) {
   return gathered;
 }
 
-t.test("a watch goes on elsewhere when its node is lost, and tells everything once", async (t) => {
+t.test("a watch moves to another node when its node is lost, and reports each change once", async (t) => {
   const { world, nodes } = threeNodes();
   const client = world.client();
   const writer = world.client();

@@ -38,7 +38,7 @@ t.test("a change that never left has no request id, one that did has", async (t)
 });
 
 // In a new cluster, a client that first met a node with a wrong clock had all its changes refused.
-t.test("a deadline that rested on a wrong idea of cluster time is fixed anew, once", async (t) => {
+t.test("a deadline based on a wrong cluster time is recomputed, once", async (t) => {
   const { writer } = writerAt(1_000);
   const tooFar = failure("deadline_too_far", "not_applied", "");
   const mutation = writer.begin(PUT, 500, {});

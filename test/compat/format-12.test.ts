@@ -14,7 +14,7 @@ const PATIENCE = { timeoutMs: 60_000 };
 const addressOf = (index: number) => ({ host: `127.12.0.${index}`, port: 7412 });
 
 t.test(
-  "a majority of a cluster that the first release made goes on with all it held, and the third joins it",
+  "a majority of a cluster from the first release keeps all its data, and the third member rejoins",
   async (t) => {
     await withDirectory(async (directory) => {
       execFileSync("tar", ["xzf", ARCHIVE, "-C", directory]);

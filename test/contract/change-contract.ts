@@ -110,7 +110,7 @@ export function changeContract(t: Test, make: MakeStorage): void {
     await subject.dispose();
   });
 
-  t.test("a slice may take a tombstone away with its change, and write it anew", async (t) => {
+  t.test("a slice may remove a tombstone with its change, and write it again", async (t) => {
     const subject = await make(t);
     const first = await subject.open();
     await learn(first, 10);

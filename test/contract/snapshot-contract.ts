@@ -277,7 +277,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await source.dispose();
   });
 
-  t.test("a damaged chunk is not given away, and the snapshot is no more", async (t) => {
+  t.test("a damaged chunk is not served, and its snapshot is dropped", async (t) => {
     const { source, storage, manifest } = await snapshotAt(t, make, 50, 3000);
     await storage.close();
     await source.damageChunk(GROUP_ZERO, 1);

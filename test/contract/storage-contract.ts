@@ -36,7 +36,7 @@ export function storageContract(t: Test, make: MakeStorage): void {
 }
 
 function identityContract(t: Test, make: MakeStorage): void {
-  t.test("a fresh storage knows who it is and holds nothing", async (t) => {
+  t.test("a new storage has its identity and no data", async (t) => {
     const subject = await make(t);
     const storage = await subject.open();
     t.same(plain(storage.identity), plain({ ...IDENTITY, startCount: 1 }));

@@ -145,7 +145,7 @@ export class Bench {
   ): Promise<void> {
     const endMs = performance.now() + patienceMs;
     while (!(await holds())) {
-      if (performance.now() > endMs) throw new Deviation(`in vain: ${what}`);
+      if (performance.now() > endMs) throw new Deviation(`timed out: ${what}`);
       await sleep(POLL_MS);
     }
   }

@@ -25,7 +25,7 @@ async function loneNode(cluster: DevCluster, which: "leader" | "follower"): Prom
 }
 
 t.test(
-  "without a majority a node shows old data only to those who allow it",
+  "without a majority a node serves only reads that allow stale data",
   { timeout: 300_000 },
   async (t) => {
     await withCluster(async (cluster, client) => {

@@ -11,7 +11,7 @@ import { withCluster } from "./with-cluster.ts";
 const PATIENT = { timeoutMs: 60_000 };
 
 t.test(
-  "a holder that was paused past its lease cannot write when it goes on",
+  "a holder that was paused past its lease cannot write when it resumes",
   { timeout: 300_000 },
   async (t) => {
     await withCluster(async (cluster, client) => {
@@ -67,7 +67,7 @@ async function goThrough(client: Client, lock: Lock): Promise<"done" | "overlap"
 }
 
 t.test(
-  "ten who want one lock never have it at the same time, when the leader is killed",
+  "ten contenders never hold a lock together, even when the leader is killed",
   { timeout: 300_000 },
   async (t) => {
     await withCluster(async (cluster, client) => {
@@ -95,7 +95,7 @@ t.test(
       };
       await Promise.all(Array.from({ length: CONTENDERS }, contend));
       t.equal(tokens.length, CONTENDERS * ROUNDS);
-      t.notOk(outcomes.includes("overlap"), "nobody met another inside");
+      t.notOk(outcomes.includes("overlap"), "no two holders overlapped");
       t.strictSame(
         tokens,
         [...tokens].sort((left, right) => left - right),

@@ -31,45 +31,41 @@ function loseState({ dir }: DevNode): void {
 
 const essence = ({ applied, revision, keys, digest }: NodeStatus) => ({ applied, revision, keys, digest });
 
-t.test(
-  "a node whose state is lost for good starts, fetches another's, and is its equal",
-  { timeout: 300_000 },
-  async (t) => {
-    await withDirectory(async (directory) => {
-      const startArguments = ["--tail-slots", "20"];
-      const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: 3, startArguments });
-      const client = await openClient({ endpoints: cluster.addresses() });
-      try {
-        await writeUntilCut(client, cluster.addresses());
-        const leader = await servingLeader(cluster);
-        const index = cluster.list().findIndex(({ id }) => id !== leader);
-        const [node, address] = [cluster.list()[index], cluster.addresses()[index]];
-        if (node === undefined || address === undefined) throw new Error("there is no follower");
-        await cluster.kill(node.id);
-        loseState(node);
-        await client.put("while it was away", "1");
-        cluster.start(node.id);
-        const statusOf = (at: Address) => client.status(at, { timeoutMs: 2000 }).catch(() => undefined);
-        const equal = await until("it has caught up", async () => {
-          const [mine, ...others] = await Promise.all([address, ...cluster.addresses()].map(statusOf));
-          const isEqual = others.every((other) => other !== undefined && other.applied === mine?.applied);
-          return isEqual && mine !== undefined && mine.revision > 0 ? [mine, ...others] : undefined;
-        });
-        const [mine, ...others] = equal.flatMap((status) => (status === undefined ? [] : [status]));
-        if (mine === undefined) throw new Error("it has no status");
-        for (const other of others) t.same(essence(mine), essence(other), other.name);
-        t.same(mine.alarms, [], "the alarm is over");
-        const caller = await NodeCaller.open(address);
-        const records = await caller.allRecords(slot(0), WAIT_MS_MAX);
-        caller.close();
-        t.equal(records.size, KEYS + 1);
-        const text = readFileSync(node.log, "utf8");
-        t.match(text, /state_lost .*data\.mdb is missing/);
-        t.match(text, /the state is lost: this node votes/);
-      } finally {
-        client.close();
-        await cluster.down();
-      }
-    });
-  },
-);
+t.test("a node with a lost state starts, and fetches an equal one", { timeout: 300_000 }, async (t) => {
+  await withDirectory(async (directory) => {
+    const startArguments = ["--tail-slots", "20"];
+    const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: 3, startArguments });
+    const client = await openClient({ endpoints: cluster.addresses() });
+    try {
+      await writeUntilCut(client, cluster.addresses());
+      const leader = await servingLeader(cluster);
+      const index = cluster.list().findIndex(({ id }) => id !== leader);
+      const [node, address] = [cluster.list()[index], cluster.addresses()[index]];
+      if (node === undefined || address === undefined) throw new Error("there is no follower");
+      await cluster.kill(node.id);
+      loseState(node);
+      await client.put("while it was away", "1");
+      cluster.start(node.id);
+      const statusOf = (at: Address) => client.status(at, { timeoutMs: 2000 }).catch(() => undefined);
+      const equal = await until("it has caught up", async () => {
+        const [mine, ...others] = await Promise.all([address, ...cluster.addresses()].map(statusOf));
+        const isEqual = others.every((other) => other !== undefined && other.applied === mine?.applied);
+        return isEqual && mine !== undefined && mine.revision > 0 ? [mine, ...others] : undefined;
+      });
+      const [mine, ...others] = equal.flatMap((status) => (status === undefined ? [] : [status]));
+      if (mine === undefined) throw new Error("it has no status");
+      for (const other of others) t.same(essence(mine), essence(other), other.name);
+      t.same(mine.alarms, [], "the alarm is over");
+      const caller = await NodeCaller.open(address);
+      const records = await caller.allRecords(slot(0), WAIT_MS_MAX);
+      caller.close();
+      t.equal(records.size, KEYS + 1);
+      const text = readFileSync(node.log, "utf8");
+      t.match(text, /state_lost .*data\.mdb is missing/);
+      t.match(text, /the state is lost: this node votes/);
+    } finally {
+      client.close();
+      await cluster.down();
+    }
+  });
+});

@@ -113,7 +113,7 @@ t.test("the prompt works at a terminal", { skip, timeout: 300_000 }, async (t) =
       t.match(await enter("connect 7400"), /'7400' is not HOST:PORT/);
     });
 
-    await t.test("a question is asked, and its answer is no command", async (t) => {
+    await t.test("the answer to a question is not run as a command", async (t) => {
       terminal.type("del --prefix q\r");
       await terminal.until(/delete 1 key \(q\)\? \[y\/N\] $/);
       terminal.type("y\r");

@@ -127,7 +127,7 @@ t.test(
           t.ok(value >= count, `writer ${writer}: ${value}, of which ${count} were acknowledged`);
           t.ok(value <= (load.asked.get(writer) ?? 0), "and nothing that was never asked for");
         }
-        t.ok((await client.get("short", PATIENCE)).record, "what ends by itself is still there");
+        t.ok((await client.get("short", PATIENCE)).record, "the expiring data is still there");
         await fresh.join("n2");
         await fresh.join("n3");
         await until("three vote", async () => {

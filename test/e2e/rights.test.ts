@@ -54,7 +54,7 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
   });
 });
 
-t.test("a node that is fenced still knows the admin, who has it fetch the others' state", async (t) => {
+t.test("a fenced node still admits the admin, who can make it refetch the state", async (t) => {
   await withDirectory(async (directory) => {
     const cluster = await EncryptedCluster.up(directory);
     const { keyFile, endpoints } = cluster;

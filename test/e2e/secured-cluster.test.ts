@@ -6,7 +6,7 @@ import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 t.test(
-  "a plain cluster gets keys, and goes on encrypted with all that it had",
+  "a plain cluster gets keys, and keeps its data when it restarts encrypted",
   { timeout: 300_000 },
   async (t) => {
     await withDirectory(async (directory) => {

@@ -67,7 +67,7 @@ t.test(
         await client.put("c", "1");
         const keys: string[] = [];
         for await (const { key } of client.scan({ prefix: "" })) keys.push(Buffer.from(key).toString());
-        t.same(keys, ["c", "kept"], "what was refused was not applied, what was deleted is gone");
+        t.same(keys, ["c", "kept"], "refused writes were not applied, and deleted keys are gone");
       });
     });
   },

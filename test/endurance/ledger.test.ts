@@ -35,7 +35,7 @@ t.test("a key is not checked if its last change has an unknown outcome", async (
   t.equal(ledger.changes, 1, "what follows does not count either");
 });
 
-t.test("deleting what is not there is no change", async (t) => {
+t.test("deleting an absent key changes nothing", async (t) => {
   const ledger = new Ledger();
   ledger.delete("a");
   t.equal(ledger.changes, 0);

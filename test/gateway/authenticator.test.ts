@@ -89,7 +89,7 @@ t.test("a missing or invalid token is refused without revealing anything", async
   t.same(revoked, wrong);
 });
 
-t.test("a token over plain HTTP is refused, good or not, and told why", async (t) => {
+t.test("any token over plain HTTP is refused with the reason", async (t) => {
   const { enter, ask } = bench();
   const credentials = (authorization: string, encrypted: boolean): Credentials => ({
     headers: { authorization },

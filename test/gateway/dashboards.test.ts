@@ -30,7 +30,7 @@ const rules = alerts.groups.flatMap((group) => group.rules);
 const namesIn = (expression: string): readonly string[] =>
   expression.match(/\b(?:kvd|process|nodejs)_[a-z_0-9]+/g) ?? [];
 
-t.test("alerts and panels ask for what is really told", async (t) => {
+t.test("alerts and panels use only metrics that exist", async (t) => {
   const { ask } = simulatedGateway(t);
   const metrics = new ProcessMetrics();
   metrics.watchProcess(createHistogram());

@@ -65,7 +65,7 @@ t.test("a figure that only rises is a counter, and ends in _total; times are sec
     "kvd_log_slow_commits_total 0",
   ])
     t.ok(text.split("\n").includes(line), line);
-  t.notMatch(text, /kvd_peer_rtt_seconds\{peer="n3"\}/, "what is not known is not told");
+  t.notMatch(text, /kvd_peer_rtt_seconds\{peer="n3"\}/, "unknown figures are omitted");
 });
 
 t.test("events are counted from zero on", async (t) => {
@@ -87,7 +87,7 @@ t.test("events are counted from zero on", async (t) => {
     t.ok(text.includes(`kvd_events_total{event="${event.replaceAll("-", "_")}"} 0\n`), event);
 });
 
-t.test("the process tells of its memory, descriptors and event loop", async (t) => {
+t.test("the process reports its memory, descriptors and event loop", async (t) => {
   const metrics = new ProcessMetrics();
   metrics.watchProcess(createHistogram());
   const text = await metrics.text();

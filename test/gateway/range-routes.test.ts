@@ -106,7 +106,7 @@ t.test("a streamed range is complete, and hides its pages", async (t) => {
   t.equal((await ask("GET /v1/kv?prefix=none", { headers })).text, "");
 });
 
-t.test("lines that cannot go on end with the reason, not as if they were all", async (t) => {
+t.test("a failed stream ends with the reason, and does not look complete", async (t) => {
   const { ask, nodes } = simulatedGateway(t);
   await filled(ask, 1_500);
   let ranges = 0;

@@ -51,7 +51,7 @@ t.test("a poll answers with what there is, and where the next one begins", async
   await put;
 });
 
-t.test("events carry ids by which a reader goes on without a gap or a repeat", async (t) => {
+t.test("event ids let a reader resume without a gap or a repeat", async (t) => {
   const simulated = simulatedGateway(t);
   await filled(simulated.ask);
   const text = await streamed(simulated, "/v1/watch?prefix=&from=1", SSE);

@@ -14,7 +14,7 @@ const IN_CLEAR = "no-secret-at-all";
 const ADDRESSES = { n1: "10.77.0.1", n2: "10.77.0.2", n3: "10.77.0.3" };
 
 t.test(
-  "three hosts find each other by name, and a wire between them tells no secret",
+  "three hosts find each other by name, and their traffic reveals no secret",
   {
     skip: noHostNetworkReason(),
     timeout: 300_000,

@@ -33,7 +33,7 @@ t.test("a token comes back from its text, and no other text is one", async (t) =
   for (const other of others) t.equal(parseToken(other), undefined, JSON.stringify(other));
 });
 
-t.test("a verifier is fixed for ever, and belongs to one id and one secret", async (t) => {
+t.test("a verifier is stable, and depends on both id and secret", async (t) => {
   const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
   t.equal(hex(verifierOf(ZEROS)), "32fcb31effeb131c1bcd2d35e281d960e15b25bcde92ea17aa52a83ac5bc689f");
   t.notSame(verifierOf({ ...ZEROS, id: "zoe" }), verifierOf(ZEROS));

@@ -11,7 +11,7 @@ const ROUTES6 = `fd000000000000000000000000000000 40 ${NOWHERE} 00 ${NOWHERE} 00
 ${NOWHERE} 00 ${NOWHERE} 00 fd000000000000000000000000000001 00000400 00000002 00000000 00000003     eth0
 `;
 
-t.test("the most specific route tells the interface", async (t) => {
+t.test("the most specific route selects the interface", async (t) => {
   const routes = readRoutes(ROUTES);
   t.equal(routeTo("10.20.3.4", routes)?.interface, "store0");
   t.equal(routeTo("192.168.1.7", routes)?.bits, 24);

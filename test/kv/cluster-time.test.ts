@@ -2,15 +2,18 @@ import t from "tap";
 import type { Ballot } from "../../src/base/ids.ts";
 import { ClusterTimeEstimate, LeaderClock } from "../../src/kv/cluster-time.ts";
 
-t.test("a leader's clock goes on from cluster time, drawn to the wall by at most 1 %", async (t) => {
-  const behind = new LeaderClock(1_000_000, 0, 5_000_000);
-  t.equal(behind.stamp(10_000, 5_010_000), 1_010_100);
-  const ahead = new LeaderClock(1_000_000, 0, 0);
-  t.equal(ahead.stamp(10_000, 10_000), 1_009_900);
-  const near = new LeaderClock(1_000_000, 0, 1_000_050);
-  t.equal(near.stamp(10_000, 1_010_050), 1_010_050, "what is within reach is reached");
-  t.equal(near.stamp(20_000, 1_020_050), 1_020_050);
-});
+t.test(
+  "a leader's clock continues from cluster time, and is steered to the wall clock by at most 1 %",
+  async (t) => {
+    const behind = new LeaderClock(1_000_000, 0, 5_000_000);
+    t.equal(behind.stamp(10_000, 5_010_000), 1_010_100);
+    const ahead = new LeaderClock(1_000_000, 0, 0);
+    t.equal(ahead.stamp(10_000, 10_000), 1_009_900);
+    const near = new LeaderClock(1_000_000, 0, 1_000_050);
+    t.equal(near.stamp(10_000, 1_010_050), 1_010_050, "what is within reach is reached");
+    t.equal(near.stamp(20_000, 1_020_050), 1_020_050);
+  },
+);
 
 t.test("a wall clock that jumps moves no stamp", async (t) => {
   const clock = new LeaderClock(1_000_000, 0, 1_000_000);
@@ -40,7 +43,7 @@ t.test("cluster time begins at the wall", async (t) => {
 
 const ballot = (round: number): Ballot => (round * 1024 + 1) as Ballot;
 
-t.test("an estimate goes on from what was heard last, not from what was only late", async (t) => {
+t.test("an estimate continues from the newest time heard, and ignores delayed ones", async (t) => {
   const estimate = new ClusterTimeEstimate(1000, 0);
   t.equal(estimate.at(500, 0), 1500);
   estimate.hear(2000, ballot(1), 600);
@@ -56,12 +59,12 @@ t.test("a successor's clock counts, though its predecessor's was ahead", async (
   estimate.hear(1900, ballot(2), 100);
   t.equal(estimate.at(200, 0), 2000);
   estimate.hear(2500, ballot(1), 200);
-  t.equal(estimate.at(200, 0), 2000, "an outlived leader's heartbeat is too late");
+  t.equal(estimate.at(200, 0), 2000, "a stale leader's heartbeat is too late");
 });
 
 t.test("a new leader continues from the time that it heard from the last leader that stamped", async (t) => {
   const estimate = new ClusterTimeEstimate(1000, 0);
-  t.equal(estimate.successionMs(50), 1050, "a restart knows the stamps alone");
+  t.equal(estimate.successionMs(50), 1050, "a restart knows only the stamps");
   estimate.onApplied(1500, 100);
   t.equal(estimate.successionMs(150), 1550);
   estimate.hear(1700, ballot(1), 200);

@@ -64,7 +64,7 @@ t.test("a stale leader's stamp, recovered after its successor's, does not move t
   t.match(
     apply(90, 2),
     { timeMs: 100, stampBallot: ballot(2, nodeId(1)) },
-    "a successor that is behind reigns",
+    "a successor's earlier time prevails",
   );
   t.match(apply(250, 1), { timeMs: 100, stampBallot: ballot(2, nodeId(1)) });
   t.match(apply(110, 2), { timeMs: 110 });

@@ -11,7 +11,7 @@ const ADA: Principal = {
 
 t.test("only what was changed becomes a row, once, as it stands last", async (t) => {
   const principals = new Principals([{ id: "ada", principal: ADA }]);
-  t.same(principals.takeRows(), [], "what was recovered is no change");
+  t.same(principals.takeRows(), [], "recovered rows are not changes");
   principals.set("zoe", ADA);
   principals.set("zoe", undefined);
   principals.set("ada", { ...ADA, role: "read-only" });

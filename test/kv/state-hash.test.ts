@@ -111,15 +111,12 @@ t.test("a difference stays", async (t) => {
   }
 });
 
-t.test(
-  "rows that each node drops when it suits it, and rows that others tell of, do not count",
-  async (t) => {
-    const none = of(0, slotOf());
-    t.equal(of(0, slotOf({ table: "executed", slot: slot(1), records: undefined })), none);
-    t.equal(of(0, slotOf({ table: "keys", key: bytes("colour"), record: RECORD })), none);
-    t.equal(of(0, slotOf({ table: "tombstones", key: bytes("colour"), revision: 2 })), none);
-  },
-);
+t.test("rows that nodes drop at their own pace, and derived rows, are not hashed", async (t) => {
+  const none = of(0, slotOf());
+  t.equal(of(0, slotOf({ table: "executed", slot: slot(1), records: undefined })), none);
+  t.equal(of(0, slotOf({ table: "keys", key: bytes("colour"), record: RECORD })), none);
+  t.equal(of(0, slotOf({ table: "tombstones", key: bytes("colour"), revision: 2 })), none);
+});
 
 t.test("a hash is shown with as many digits as it can have", async (t) => {
   t.equal(formatStateHash(0), "00000000000000");

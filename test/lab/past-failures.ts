@@ -5,7 +5,7 @@ export interface PastFailure {
 }
 
 export const PAST_FAILURES: readonly PastFailure[] = [
-  { seed: 1564, found: "a late stamp of an outlived leader moved cluster time: keys and leases ended early" },
+  { seed: 1564, found: "a late stamp of a stale leader moved cluster time: keys and leases ended early" },
   {
     seed: 137,
     found: "of several slots that no log held any more, only the one asked for last was remembered",
@@ -21,7 +21,7 @@ export const PAST_FAILURES: readonly PastFailure[] = [
   },
   {
     seed: 461,
-    found: "clients that knew but one node waited in vain at those that had left or never joined",
+    found: "clients that knew only one node hung if it had left or never joined",
   },
   { seed: 695, found: "the simulated storage could not be closed while a snapshot was being written" },
   { seed: 972, found: "a link that the other end had given up was kept, beside the one that it had opened" },

@@ -109,7 +109,7 @@ t.test("a snapshot is needed only for a slot that no log has", async (t) => {
   t.equal(needed(), undefined, "it came after all");
 });
 
-t.test("a member that has it and is gone is not waited for for ever", async (t) => {
+t.test("the wait for a vanished member that has the slot is bounded", async (t) => {
   const bench = new Bench();
   tell(bench, 2, 500);
   tell(bench, 3, 500);

@@ -91,7 +91,7 @@ t.test("a pre-vote is refused while a leader was heard lately, or this node has 
   t.equal(granted(), true);
 });
 
-t.test("a pre-vote is refused to who is too far behind, or behind the truncation", async (t) => {
+t.test("a pre-vote is refused to a node that is too far behind, or behind the truncation", async (t) => {
   const learned = CANDIDATE_LAG_SLOTS_MAX + 10;
   const bench = new Bench({ recovered: { learned: s(learned), end: s(learned) } });
   bench.nowMs += ELECTION_TIMEOUT_MS_MIN;
@@ -102,7 +102,7 @@ t.test("a pre-vote is refused to who is too far behind, or behind the truncation
   t.equal(messagesOf(truncated.receive(3, preVote(49)), "pre-vote-reply")[0]?.granted, false);
 });
 
-t.test("after a pause the time-out starts anew", async (t) => {
+t.test("the time-out restarts after a pause", async (t) => {
   const bench = new Bench();
   bench.run(200);
   bench.nowMs += 5000;

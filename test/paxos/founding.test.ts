@@ -72,7 +72,7 @@ t.test("a new group of which a member is missing has no leader, and then founds 
   t.equal(cluster.leader?.propose(batch("x").bytes), true, "from then on a majority is enough");
 });
 
-t.test("a group that has served goes on without any one of its founders, whenever that goes", async (t) => {
+t.test("a group that has served survives the loss of any founder, at any time", async (t) => {
   const failures: number[] = [];
   for (let seed = 1; seed <= 150; seed++) {
     const cluster = group(3, seed);
@@ -126,7 +126,7 @@ t.test("crashes at any time of the founding end in one founding", async (t) => {
   t.same(failures, []);
 });
 
-t.test("two of three with empty disks do not begin anew while the third is away", async (t) => {
+t.test("two of three with empty disks found no new cluster while the third is away", async (t) => {
   const cluster = group();
   const third = cluster.node(3);
   for (const id of [1, 2]) cluster.node(id).start();
@@ -135,7 +135,7 @@ t.test("two of three with empty disks do not begin anew while the third is away"
   t.equal(third.image.learned, 1);
 });
 
-t.test("a log that an older version began goes on with a majority, as it is", async (t) => {
+t.test("a log from an older version continues unchanged with a majority", async (t) => {
   const membership = { since: s(1), membership: NEW };
   const old = new Bench({ recovered: { membership, learned: s(2), end: s(2) } });
   t.equal(old.replica.isFounded, true);

@@ -16,7 +16,7 @@ t.test("the hand-over is sent once the target is ready, and repeated until it ac
   t.equal(handOver.isUnderWay, true);
 });
 
-t.test("a target that does not catch up costs its chance, and the leader goes on", async (t) => {
+t.test("a hand-over to a target that does not catch up is abandoned", async (t) => {
   const handOver = new HandOver();
   handOver.begin(n(2), 0);
   handOver.advance(false, ELECTION_TIMEOUT_MS_MAX);

@@ -28,7 +28,7 @@ t.test("a lease runs from the sending of the latest round that a quorum has gran
   t.equal(lease.untilMs, 1050 + reliedOnMs(LEASE_MS), "a late answer takes nothing away");
 });
 
-t.test("with another setting the lease begins anew, and with none it ends", async (t) => {
+t.test("a new setting restarts the lease, and turning it off ends it", async (t) => {
   const lease = new LeaderLease(n(1), new QuorumSystem(membershipOf(3)));
   lease.onRound(1, LEASE_MS, 1000);
   lease.onGranted(n(2), 1);

@@ -87,7 +87,7 @@ t.test("slots in flight are chosen first, and nothing new is proposed meanwhile"
   t.same(acceptsOf(reign.accept(2, 2)), ["3 membership"]);
 });
 
-t.test("a change that finds no room within its time is given up, and writes go on", async (t) => {
+t.test("a change that cannot start in time is abandoned, and writes resume", async (t) => {
   const reign = new Reign(membershipOf(3));
   reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
   reign.change(TWO);
@@ -163,7 +163,7 @@ t.test("a change is settled when a majority of the new members has it on disk, a
     "n3 is still told",
   );
   reign.ack(3, 4, 2);
-  t.equal(reign.view().settled, 1, "who is gone reports nothing");
+  t.equal(reign.view().settled, 1, "a missing member reports nothing");
   const { notices } = reign.ack(2, 4, 2);
   t.match(notices.at(-1), { kind: "membership-settled", epoch: 2 });
   const beats = reign.run(60).flatMap((effects) => effects.messages);

@@ -48,7 +48,7 @@ t.test("an entry with two changes, such as a swap of voters, is not a step", asy
   t.equal(isStepFrom(THREE, { ...THREE, epoch: 2 }), false, "no change at all");
 });
 
-t.test("an entry made for another membership is no step", async (t) => {
+t.test("an entry made for another membership is not a step", async (t) => {
   t.equal(isStepFrom(THREE, GROWN, 2), false);
   t.equal(isStepFrom(THREE, { ...GROWN, epoch: 3 }), false);
 });

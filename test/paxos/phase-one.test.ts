@@ -96,7 +96,7 @@ t.test("the own damaged slot does not count either", async (t) => {
   t.same(selection(phase, log), ["1 kept"]);
 });
 
-t.test("a page from below the sender's first kept slot is no report", async (t) => {
+t.test("a page from below the sender's first kept slot does not count", async (t) => {
   const phase = phaseOne();
   t.equal(phase.onPromise(n(2), { ...page(1, []), firstKept: s(7) }), false);
   t.equal(phase.select(logOf()), undefined);

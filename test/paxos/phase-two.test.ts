@@ -68,7 +68,7 @@ t.test("the own disk counts only when it is done, and is not needed for a quorum
   );
 });
 
-t.test("a tally above a gap is no fact", async (t) => {
+t.test("votes above a gap choose nothing", async (t) => {
   const { bench, ballot } = serving();
   const first = bench.step({ kind: "propose", bytes: batch("x").bytes });
   bench.durable(first.writeSequence);
@@ -134,7 +134,7 @@ t.test("an unanswered Accept is sent again to those who have not answered", asyn
   t.same(again[0]?.to, [3]);
 });
 
-t.test("an idle line tells at once what is chosen, a busy one with the next Accept", async (t) => {
+t.test("an idle leader announces chosen slots at once, a busy one with the next Accept", async (t) => {
   const { bench, ballot } = serving();
   bench.run(20);
   const first = bench.step({ kind: "propose", bytes: batch("x").bytes });

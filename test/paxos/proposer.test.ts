@@ -84,7 +84,7 @@ t.test("a candidate whose ballot leads nowhere gives up after its time-out", asy
   t.equal(bench.replica.view(bench.nowMs).role, "follower");
 });
 
-t.test("a reject of an old ballot is no reason for anything", async (t) => {
+t.test("a reject of an old ballot is ignored", async (t) => {
   const { bench } = serving();
   for (const from of [2, 3])
     bench.receive(from, { kind: "reject", ballot: b(1, 3), promised: b(8, 3), of: "accept" });

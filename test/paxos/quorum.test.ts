@@ -19,7 +19,7 @@ t.test("a learner has no vote", async (t) => {
   t.equal(system.threshold, 2);
 });
 
-t.test("a set blocks exactly when what is left is no quorum", async (t) => {
+t.test("a set blocks exactly when the rest is not a quorum", async (t) => {
   const system = new QuorumSystem(membershipOf(5));
   for (let set: VoterSet = 0; set < 32; set++) t.equal(system.isBlocking(set), !system.isQuorum(31 & ~set));
 });

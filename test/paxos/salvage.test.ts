@@ -67,7 +67,7 @@ t.test("recovery ends at the first empty slot, and counts the slots beyond it", 
   t.match(merged.reach(slot(1)), { chosen: 1, end: 4, stop: "end" });
 });
 
-t.test("a damaged record is no empty slot, and one that was chosen is lost for certain", async (t) => {
+t.test("a damaged record is not an empty slot, and a chosen one is certainly lost", async (t) => {
   const salvage = new Salvage([log({ learned: 5, damaged: [3, 7], held: { 1: 1, 2: 1, 4: 1, 5: 1, 6: 1 } })]);
   t.match(salvage.reach(slot(1)), { chosen: 3, end: 3, stop: "damaged", beyond: 3, chosenBeyond: 2 });
   t.match(salvage.reach(slot(4)), { chosen: 5, end: 7, stop: "damaged", beyond: 0, chosenBeyond: 0 });

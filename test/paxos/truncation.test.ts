@@ -70,7 +70,7 @@ t.test(
         truncation.onEverywhere(s(4800));
       }),
       4800,
-      "what everybody has goes at once",
+      "slots that all members have are dropped at once",
     );
   },
 );

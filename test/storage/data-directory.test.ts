@@ -104,7 +104,7 @@ t.test("init makes missing parents, and gives up where no directory can be made"
   t.equal(await codeOf(t, initDataDirectory("/proc/x/y", IDENTITY, crypto)), "unreadable");
 });
 
-t.test("a directory that lost its log is no init to be repeated", async (t) => {
+t.test("a directory that lost its log is not taken for an unfinished init", async (t) => {
   const path = scratch(t);
   await initDataDirectory(path, IDENTITY, crypto);
   rmSync(join(path, "log"), { recursive: true });

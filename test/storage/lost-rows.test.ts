@@ -56,7 +56,7 @@ async function damagedOf(path: string): Promise<number[]> {
   return [...damaged];
 }
 
-t.test("a gap is no damage while every row is there", async (t) => {
+t.test("a gap is not damage if no row is missing", async (t) => {
   t.same(await damagedOf(await written(t)), []);
 });
 

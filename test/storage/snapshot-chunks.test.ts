@@ -76,7 +76,7 @@ t.test("a chunk is known by its number and by every bit of it", async (t) => {
   }
 });
 
-t.test("the hash tells the order of the chunks", async (t) => {
+t.test("the hash depends on the order of the chunks", async (t) => {
   const hashOf = (...contents: Uint8Array[]): Uint8Array => {
     const chain = new ChunkChain(crypto);
     for (const content of contents) chain.add(content);

@@ -42,7 +42,7 @@ t.test("/etc/default/kvd names the Node, whichever editor has saved it", async (
   t.strictSame(run(`KVD_NODE="${node}"  \t`), done, "blanks and no line end");
 });
 
-t.test("a file that is no such text is named, and nothing is run", async (t) => {
+t.test("a malformed file is named, and nothing is run", async (t) => {
   const { node, run } = installed(t);
   t.match(run(Buffer.from(`\ufeffKVD_NODE="${node}"\r\n`, "utf16le")), {
     status: 2,

@@ -22,7 +22,7 @@ t.test("leaders, followers, majorities and whole clusters are killed, and leader
   t.strictSame([...kinds].sort(), ["all", "follower", "leader", "majority", "pause"]);
 });
 
-t.test("victims are as many and who the kind says", async (t) => {
+t.test("the kind of round determines the number and roles of its victims", async (t) => {
   const random = new SeededRandom(1);
   const nodes = { names: NAMES, leader: "n4" };
   for (let draw = 0; draw < 50; draw++) {

@@ -187,7 +187,7 @@ t.test("a round trip longer than the wait for a probe is learned all the same", 
   t.equal(b.payloads.length, 20);
   const { rttMs = 0, loss } = a.endpoint.stats(a.link) ?? {};
   t.ok(rttMs > 550 && rttMs < 700, `${rttMs}`);
-  t.equal(loss, 0, "what was only late is not taken for lost");
+  t.equal(loss, 0, "a late packet is not taken for lost");
 });
 
 /** The most that a has in flight during a long transfer's next `durationMs`. */
@@ -285,7 +285,7 @@ t.test("packets grow with the path, and a link ends that has become too small fo
   a.endpoint.sendMessage(a.link, numbered(1, 1300));
   a.endpoint.sendMessage(a.link, numbered(2, 100_000));
   t.ok(world.runUntil(() => b.payloads.length === 3, 1000));
-  t.ok(reliable(), "what was only tried is not counted as lost");
+  t.ok(reliable(), "a probe is not counted as lost");
   carriedBytes = 1300;
   a.endpoint.sendMessage(a.link, numbered(3, 100_000));
   // Small ones go on arriving, both ways.

@@ -62,7 +62,7 @@ t.test("a repeat of a message in flight is sent only if it has changed", async (
   a.endpoint.withdraw(a.link, { epoch: 3, position: 0 });
   send(2, 7);
   world.run(100);
-  t.same(b.payloads.slice(3).map(indexOf), [2], "what was withdrawn is not on its way");
+  t.same(b.payloads.slice(3).map(indexOf), [2], "a withdrawn message is not in flight");
 });
 
 /** Chunks from one host to the other, four at a time; how much arrives, in KiB a second. */

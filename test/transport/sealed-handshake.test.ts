@@ -14,7 +14,7 @@ function world(initiator: Keyring, responder: Keyring): LossyWorld {
   );
 }
 
-t.test("both ends learn who is at the other, and nothing travels in clear", async (t) => {
+t.test("both ends learn the peer's identity, and nothing travels in clear", async (t) => {
   for (const credentials of [MEMBER, PRINCIPAL]) {
     const world = new LossyWorld(1, encrypted(credentials));
     const seen: Buffer[] = [];
@@ -44,7 +44,7 @@ t.test("older pairs and older cluster keys still answer, and so do both secrets 
   }
 });
 
-t.test("a hello from who lacks a key gets no link, whichever key it is", async (t) => {
+t.test("a hello gets no link if any key is missing", async (t) => {
   const cases: readonly [reason: string, credentials: Credentials, keyring: Partial<Keyring>][] = [
     ["wrong_cluster_key", MEMBER, { clusterKeys: [new Uint8Array(32)] }],
     ["wrong_node_key", { kind: "node", key: OTHER.publicKey }, {}],

@@ -56,7 +56,7 @@ t.test("a batch keeps its stamps and each command's bytes", async () => {
   );
 });
 
-t.test("sizes of keys and values are left to the one who can explain them", async (t) => {
+t.test("the codec leaves the size limits of keys and values to validation", async (t) => {
   const operation: Operation = { ...PUT, key: new Uint8Array(2000), value: new Uint8Array(1_048_577) };
   const command = decodeCommand(encodeCommand(WHO, operation));
   // tap would format each byte of the value.

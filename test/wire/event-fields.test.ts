@@ -14,7 +14,7 @@ function decoded(events: readonly kvd.Event.$Properties[], next = 8): unknown {
   return decodeReply(encodePayload(MESSAGE_TYPE.eventsReply, kvd.EventsReply, body));
 }
 
-t.test("events that no node tells are refused", async (t) => {
+t.test("invalid events are refused", async (t) => {
   t.match(decoded([EVENT]), { body: { events: [{ revision: 7, record: undefined }], next: 8 } });
   t.equal(decoded([{ ...EVENT, key: text("") }]), "an event without a key");
   t.equal(decoded([{ ...EVENT, revision: 0 }]), "revision 0 is not a positive integer");

@@ -19,11 +19,11 @@ t.test("hellos and their answers come back as they were sent", async () => {
   );
 });
 
-t.test("a hello is no payload of an open link", async (t) => {
+t.test("a hello is refused on an open link", async (t) => {
   t.equal(payloadKind(encodeHello({ kind: "client", clusterId: new Uint8Array(0) })), undefined);
 });
 
-t.test("a member that does not say who it is is refused with a reason", async (t) => {
+t.test("a member without an identity is refused with a reason", async (t) => {
   const good: PeerHello = {
     kind: "peer",
     clusterId: new Uint8Array(32),

@@ -20,7 +20,7 @@ function passed(...slots: readonly SlotItem[]): unknown {
   return typeof reply === "string" ? reply : reply.body;
 }
 
-t.test("a slot that no node tells of is refused", async (t) => {
+t.test("an invalid slot is refused", async (t) => {
   t.match(passed(ITEM), { kind: "log", slots: [ITEM] });
   t.match(passed({ ...ITEM, kind: "void" as "noop" }), /kind of slot/);
   t.match(passed({ ...ITEM, bytes: -1 }), /bytes -1/);

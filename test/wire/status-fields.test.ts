@@ -41,7 +41,7 @@ function replied(status: NodeStatus): Reply {
   return { id: 5, body, applied: at(90), revision: 80, leader: undefined, servedBy: "n3" };
 }
 
-t.test("a status is the node's own, apart from what its reply says of who passed it on", async (t) => {
+t.test("a status describes its own node, not the one that forwarded it", async (t) => {
   t.strictSame(decodeReply(encodeReply(replied(STATUS))), replied(STATUS));
 });
 

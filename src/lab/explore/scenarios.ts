@@ -210,7 +210,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "slow-disk",
-    about: "writes end late: what members may say before that, and after",
+    about: "slow writes: the messages allowed before and after them",
     voters: 3,
     slots: 1,
     stands: [1, 1],

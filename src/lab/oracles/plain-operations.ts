@@ -190,7 +190,7 @@ function stepAnswer(store: PlainStore, step: TxnStep): StepAnswer {
       const value = changedValue(step.change, previous);
       const end = endOf(store, key, { kind: "kept", newTtlMs });
       const record = value === undefined ? previous : store.put(key, value, end).record;
-      if (record === undefined) throw new Error("what leaves a record as it is has found one");
+      if (record === undefined) throw new Error("a change that keeps the value needs a record");
       const { createRevision, version } = record;
       return { kind: "put", createRevision, version, previous: step.previous ? previous : undefined };
     }

@@ -104,7 +104,7 @@ export class SlotOracle {
   /** The first node to learn a slot may do so only once a quorum has it on disk. */
   #demandQuorum(node: string, at: Slot, value: Value): void {
     const disks = this.#disks();
-    this.#governing ??= new GoverningHistory(present(disks[0], "somebody has a disk").identity.genesis);
+    this.#governing ??= new GoverningHistory(present(disks[0], "some member has a disk").identity.genesis);
     const voters = votersOf(this.#governing.membershipAt(at));
     const holders = disks
       .filter(({ identity }) => voters.includes(identity.node))

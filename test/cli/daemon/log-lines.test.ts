@@ -67,5 +67,5 @@ t.test("the journal is known by the stream's own device and inode", async (t) =>
   t.notOk(isJournalStream(`${dev}:${ino + 1}`, descriptor));
   t.notOk(isJournalStream(undefined, descriptor));
   closeSync(descriptor);
-  t.notOk(isJournalStream(`${dev}:${ino}`, descriptor), "a closed one is none");
+  t.notOk(isJournalStream(`${dev}:${ino}`, descriptor), "a closed one does not count");
 });

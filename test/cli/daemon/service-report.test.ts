@@ -70,7 +70,7 @@ t.test("a node is ready once it listens, whether or not there is a leader", asyn
   t.same(news(), ["STATUS=n1 has no leader: a majority of the members must answer, in step", "READY=1"]);
 });
 
-t.test("a long start asks for more time as long as it goes on, and is ready at its end", async (t) => {
+t.test("a long start keeps extending its time-out, and reports ready at its end", async (t) => {
   const { time, report, news } = reporting();
   news();
   time.pass(25_000);
@@ -115,7 +115,7 @@ t.test(
     t.same(news(), ["STATUS=n1 leads, in step"]);
     now = status({ role: "leader", serving: true, leader: LEADER, chosen: 800 as Slot });
     time.pass(10_000);
-    t.same(news(), [], "what moves all the time is no news");
+    t.same(news(), [], "constantly changing figures are not reported");
     now = status({ leader: LEADER, chosen: 12_345 as Slot, alarms: ["n3 is a stranger"] });
     time.pass(3_000);
     t.same(news(), ["STATUS=n1 follows n2, 12000 slots behind; alarms: n3 is a stranger"]);

@@ -37,7 +37,7 @@ t.test("every line is there after close, in order, behind what the file had", as
   );
 });
 
-t.test("a line that a killed process left unfinished stays by itself", async (t) => {
+t.test("new lines are not joined to one that a killed process left unfinished", async (t) => {
   const path = join(dir, "torn");
   writeFileSync(path, '{"type":"ev');
   const file = new TraceFile(path, DEPS);

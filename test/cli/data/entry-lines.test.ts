@@ -25,7 +25,7 @@ t.test("each line is an entry, as text or as bytes", async (t) => {
   t.same(read("\n \n"), []);
 });
 
-t.test("a line that is no entry is refused by its number, and nothing is guessed", async (t) => {
+t.test("an invalid line is refused with its number, and nothing is guessed", async (t) => {
   for (const [line, flaw] of [
     ["{", "is not JSON"],
     ['{"key":"a","value":"b"},', "is not JSON: something follows the document, at character 24"],

@@ -71,14 +71,14 @@ t.test("without shrinking a failure has all faults of its world", async (t) => {
   ]);
 });
 
-t.test("with minutes it goes on beyond the range, until time is over", async (t) => {
+t.test("a run by minutes continues beyond the range until the time is up", async (t) => {
   const { run } = await execute({ minutes: 1, seeds: { first: 100, last: 100 }, shrinks: false });
   t.ok(run.tally.seeds > 20, `${run.tally.seeds} seeds`);
   t.ok(run.fraction >= 1);
   t.ok(run.failures.length <= 100, "what is kept is bounded");
 });
 
-t.test("an interrupted run tells what was done", async (t) => {
+t.test("an interrupted run reports its results so far", async (t) => {
   const interrupt = new Promise<"interrupted">((resolve) => setTimeout(() => resolve("interrupted"), 25));
   const { run } = await execute({ seeds: { first: 2, last: 3 }, jobs: 1 }, interrupt);
   t.ok(run.tally.seeds <= 1);

@@ -68,5 +68,5 @@ t.test("a doubtful replacement needs confirmation", async (t) => {
   await t.resolves(confirm(FIVE, "n5", { typed: "y" }));
   await t.resolves(confirm(FIVE, "n5", { yes: true }));
   await t.resolves(confirm(FIVE, "n5", { "dry-run": true }));
-  await t.resolves(confirm(FOUR, "n4"), "and nobody is asked where it is clear");
+  await t.resolves(confirm(FOUR, "n4"), "a clear case needs no confirmation");
 });

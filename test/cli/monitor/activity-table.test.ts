@@ -75,7 +75,7 @@ const lines = (activity: Activity, columns = Number.POSITIVE_INFINITY, sortedBy 
   activityText(activity, { columns, sortedBy }).trimEnd().split("\n");
 const cellsOf = (line = ""): readonly string[] => line.split(/ {2,}/);
 
-t.test("a line tells of the cluster, and a row of each node", async (t) => {
+t.test("the cluster gets one line, and each node a row", async (t) => {
   const [head, empty, header, ...rows] = lines(CLUSTER);
   t.equal(head, "n1 leads for 3h12m, ballot 7.1  412 slots/s chosen  12.3k changes/s  98765 keys");
   t.equal(empty, "");

@@ -60,7 +60,7 @@ t.test("keys choose the column that rows are sorted by, around the end and back"
   view.onKey("s");
   t.equal(titles(view), undefined);
   for (const _ of "12345678") view.onKey("s");
-  t.match(view.text(1_000), /LAG\*[\s\S]*\nn2 [\s\S]*\nn1 /, "who lags is above");
+  t.match(view.text(1_000), /LAG\*[\s\S]*\nn2 [\s\S]*\nn1 /, "the lagging node comes first");
 });
 
 t.test("keys choose the period, within bounds", async (t) => {

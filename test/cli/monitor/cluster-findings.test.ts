@@ -26,7 +26,7 @@ t.test("clocks are apart only when they surely are", async (t) => {
   ]);
 });
 
-t.test("a setting that is not the same everywhere is named with who has which", async (t) => {
+t.test("a setting that differs is reported with each node's value", async (t) => {
   t.same(clusterFindings(surveyed([setting("tail.slots", "1"), setting("tail.slots", "1"), {}])), []);
   const members = surveyed([
     setting("history.age", "1h"),

@@ -111,6 +111,6 @@ t.test("each thing that is wrong is found where it is, the worst first", async (
   ]);
 });
 
-t.test("different digests at different slots are no finding", async (t) => {
+t.test("different digests at different slots are not reported", async (t) => {
   t.same(diagnose(members({}, { digest: 8, chosen: 49_999 as NodeStatus["chosen"] })), []);
 });

@@ -25,7 +25,7 @@ const figures = (of: Readonly<Record<string, number>>): Partial<NodeMeasures> =>
   figures: new Map(Object.entries(of)),
 });
 
-t.test("a node with nothing to complain of has no finding, nor has one that tells nothing", async (t) => {
+t.test("a healthy node has no finding, nor has one without measurements", async (t) => {
   const roomy = { disk_free_bytes: 900, disk_reserve_bytes: 100, snapshot_slot: 50_000, loop_delay_ms: 20 };
   const even = { receive_buffer_bytes: 4, receive_buffer_wanted_bytes: 4 };
   const status = { chosen: slot(60_000), firstKept: slot(40_000), stateDurable: slot(59_000) };
@@ -122,7 +122,7 @@ t.test("a filling disk is reported with the time until it is full", async (t) =>
   t.match(found(disk(50.25, [50.25, 1], [55.25, 24])), [{ severity: "advice", consequence: / in 10 days,/ }]);
 });
 
-t.test("a disk that is not filling, or too slowly to say, is no finding", async (t) => {
+t.test("a disk that fills slowly or not at all is not reported", async (t) => {
   t.same(found(disk(10, [10, 1], [10, 24])), [], "nothing changes");
   t.same(found(disk(10, [8, 1], [9, 24])), [], "there is more than before");
   t.same(found(disk(100, [101, 1], [101, 24])), [], "the hour could tell of a day, and the day of 24");

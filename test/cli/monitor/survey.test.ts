@@ -40,7 +40,7 @@ t.test("non-voters do not affect the quorum", async (t) => {
     /^no majority: 1 of 2 voters answer, and 2 are needed$/,
   );
   const older: Answer = { ...FOLLOWER, chosen: 3 as NodeStatus["chosen"] };
-  t.equal(votersOf(members(alone, older)).length, 1, "whoever has learned most is believed");
+  t.equal(votersOf(members(alone, older)).length, 1, "the best-informed node is used");
 });
 
 t.test("a new cluster needs all of its voters once, and says so", async (t) => {

@@ -49,7 +49,7 @@ t.test("any other key acts on the line that was found, and Ctrl-G brings the old
   t.equal(other.shown(), "> get");
 });
 
-t.test("a character less is looked for anew", async (t) => {
+t.test("deleting a character restarts the search", async (t) => {
   const { press, shown } = searched(HISTORY, "l");
   press("backspace");
   t.equal(shown(), "(reverse-i-search)`': ls");

@@ -124,7 +124,7 @@ t.test("multi gathers lines for one txn, and refuses only the mistyped one", asy
   t.notOk(interpreter.isInTxn);
 });
 
-t.test("comments are no part of what multi gathers", async (t) => {
+t.test("multi ignores comments", async (t) => {
   const { base, interpreter } = started();
   for (const line of [
     "multi absent(b)  # if",

@@ -13,7 +13,7 @@ t.test("a burst of input is split into keys", async (t) => {
     "ctrl-c",
     "ctrl-z",
   ]);
-  t.same(keysOf("\x1b[1;5Cq"), ["\x1b[1;5C", "q"], "a key that nobody knows hides none behind it");
+  t.same(keysOf("\x1b[1;5Cq"), ["\x1b[1;5C", "q"], "an unknown key does not swallow the next one");
   t.same(keysOf("\x1b"), ["\x1b"]);
   t.same(keysOf("ü\n"), ["ü", "\n"]);
   t.same(keysOf(""), []);

@@ -127,7 +127,7 @@ t.test("an unexpected error also restores the terminal", async (t) => {
   t.same(left(), GONE);
 });
 
-t.test("a screen of another size is painted anew", async (t) => {
+t.test("a resized screen is repainted", async (t) => {
   const { terminal, running, rows, turn } = looked();
   await turn();
   terminal.size = { columns: 12, rows: 6 };

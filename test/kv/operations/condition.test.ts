@@ -12,7 +12,7 @@ t.test("a condition holds of exactly what it names", async (t) => {
   t.equal(conditionFailure(revision(0), undefined), undefined);
 });
 
-t.test("a condition that does not hold tells the revision that stands there", async (t) => {
+t.test("a failed condition returns the current revision", async (t) => {
   const cases: readonly (readonly [Condition, typeof RECORD | undefined, number, RegExp])[] = [
     [revision(0), RECORD, 7, /exists already, at revision 7/],
     [revision(6), RECORD, 7, /at revision 7, not 6/],

@@ -61,7 +61,7 @@ t.test("compares that are not all true choose the other list; without any the fi
   t.match(asker.ask(txn({ compares: [absent], steps: [putStep("c", "1")] })), {
     result: { succeeded: false, revision: 1, answers: { length: 0 } },
   });
-  t.equal(asker.bench.machine.revision, 1, "what changes nothing takes no revision");
+  t.equal(asker.bench.machine.revision, 1, "a request without changes takes no revision");
 });
 
 t.test("a transaction that would change too many keys changes none", async (t) => {

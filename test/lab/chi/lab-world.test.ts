@@ -24,7 +24,7 @@ t.test("a wrong expectation ends the run at its line and says what was seen", as
   t.same(steps.at(-1)?.broken, { expected: "12", seen: "11" });
 });
 
-t.test("a member that is never started counts: two of five are no majority", async (t) => {
+t.test("a member that never starts still counts: two of five are not a majority", async (t) => {
   const text = "start -n a\nstart -n b\nwait -t 1\nset -n a -k A -v 1\nexpect error any\npartition a b c d e";
   t.equal((await runInLab(text)).broken, 0);
 });

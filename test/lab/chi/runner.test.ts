@@ -150,7 +150,7 @@ t.test("the leader is looked up when it is needed", async (t) => {
   t.equal((await run("expect leader b", new ToldWorld([]))).steps[0]?.broken?.seen, "no leader");
 });
 
-t.test("an expectation that is not met ends the script at its line, unless it is to go on", async (t) => {
+t.test("a failed expectation ends the script at its line, unless it is set to continue", async (t) => {
   const text = "get -n a -k A\n\nexpect 11\nget -n a -k A\nexpect 12";
   const stopped = await run(text, new ToldWorld([ABSENT, ABSENT]));
   t.equal(stopped.broken, 1);

@@ -38,7 +38,7 @@ t.test("a call that had no effect leaves no trace, one without an answer stays",
   );
 });
 
-t.test("no revision is taken twice, nor one that was told before", async (t) => {
+t.test("no write takes a revision that was already taken or reported", async (t) => {
   const log = new CallLog();
   const change = () => log.invoke("c1", { kind: "put-all", entries: [] });
   const took = (revision: number) =>

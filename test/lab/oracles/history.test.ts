@@ -21,7 +21,7 @@ t.test("revisions that rise in real time are right, whatever the keys", async (t
   t.strictSame(history.counts, { acknowledgedWrites: 4, unknownWrites: 0, reads: 1 });
 });
 
-t.test("a write whose revision was told of before it began is a violation", async (t) => {
+t.test("a write whose revision was reported before it began is a violation", async (t) => {
   const history = newHistory();
   write(history, "a", 7);
   write(history, "b", 6);

@@ -63,7 +63,7 @@ class World {
   }
 }
 
-t.test("a leader that a quorum still answers prepares above the promise that it was told of", async (t) => {
+t.test("a leader that still has a quorum prepares above a reported promise", async (t) => {
   const world = new World();
   t.ok(world.beat(1));
   t.ok(world.hear(N2, REJECT));

@@ -227,7 +227,7 @@ t.test("the log is truncated below what every state holds", async (t) => {
   t.doesNotThrow(() => world.step(0, TICK, { writes: [{ kind: "truncate", below: slot(2) }] }));
 });
 
-t.test("at most 64 slots are in flight, and a leader tells of no more than it has learned", async (t) => {
+t.test("at most 64 slots are in flight, and a leader announces only learned ones", async (t) => {
   const say = (changes: object) => () =>
     new World()
       .propose()

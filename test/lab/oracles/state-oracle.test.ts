@@ -83,7 +83,7 @@ t.test("a row may be removed only when no request can need it", async (t) => {
   t.throws(() => check(rows.filter((row) => !isRow(row, 3))), /^I24.*forgets/);
 });
 
-t.test("a row that tells something else than what was executed breaks I24", async (t) => {
+t.test("a row that differs from the execution breaks I24", async (t) => {
   const { rows, check } = world();
   const changed = rows.map((row) =>
     row.table === "executed" && row.slot === 2

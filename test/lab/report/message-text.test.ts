@@ -20,23 +20,20 @@ function recorded(message: Message): JsonObject {
   return part(recordStep({ ...STEP, group: GROUP_ZERO, input }, 0, OPTIONS).input, "message");
 }
 
-t.test(
-  "every message is a short text that names its kind, and every field that it tells is there",
-  async (t) => {
-    const kinds = new Set<string>();
-    fc.assert(
-      fc.property(message, (message) => {
-        const text = messageText(recorded(message));
-        kinds.add(message.kind);
-        ok(text.startsWith(message.kind), text);
-        ok(!text.includes("?") || text.includes("put"), text);
-        ok(!text.includes("\n"), text);
-      }),
-      { numRuns: 1000 },
-    );
-    t.equal(kinds.size, 14);
-  },
-);
+t.test("every message has a short text with its kind and without missing fields", async (t) => {
+  const kinds = new Set<string>();
+  fc.assert(
+    fc.property(message, (message) => {
+      const text = messageText(recorded(message));
+      kinds.add(message.kind);
+      ok(text.startsWith(message.kind), text);
+      ok(!text.includes("?") || text.includes("put"), text);
+      ok(!text.includes("\n"), text);
+    }),
+    { numRuns: 1000 },
+  );
+  t.equal(kinds.size, 14);
+});
 
 t.test("a record from elsewhere may lack anything", async (t) => {
   const hostile = fc.dictionary(fc.string(), fc.jsonValue() as fc.Arbitrary<Json>);

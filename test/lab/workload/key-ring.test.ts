@@ -25,7 +25,7 @@ t.test("few write the same key at the same time", async (t) => {
   t.equal(keys.writable("b", random), hot);
 });
 
-t.test("no key is written for ever, nor after a few outcomes that stay unknown", async (t) => {
+t.test("a key is retired eventually, or after a few unknown outcomes", async (t) => {
   const random = new SeededRandom(2);
   const keys = new KeyRing(["a"]);
   const writes = new Map<string, number>();

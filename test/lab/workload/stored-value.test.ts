@@ -1,7 +1,7 @@
 import t from "tap";
 import { decodeTagged, encodeTagged } from "../../../src/lab/workload/stored-value.ts";
 
-t.test("a value tells its tag, whatever its size", async (t) => {
+t.test("a value carries its tag, whatever its size", async (t) => {
   const sizes = new Set<number>();
   for (let count = 0; count < 2_000; count++) {
     const value = encodeTagged(`c1.${count}`);

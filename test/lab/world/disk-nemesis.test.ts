@@ -24,7 +24,7 @@ function others(world: SmallWorld, cursed: Member): readonly Member[] {
 }
 
 for (const fault of ["old-copy", "wiped-disk"] as const satisfies readonly DiskFault[]) {
-  t.test(`a member with a disk that is not its own ends for good, the others go on: ${fault}`, async (t) => {
+  t.test(`a member with a foreign disk retires, and the others continue: ${fault}`, async (t) => {
     const { world, nemesis, cursed } = cursedWorld();
     world.start();
     // A copy from the same life of the process: its start counts on, only what it said tells that it is old.
@@ -34,7 +34,7 @@ for (const fault of ["old-copy", "wiped-disk"] as const satisfies readonly DiskF
     if (fault === "wiped-disk") nemesis.cause(fault, cursed);
     await world.run(8000, () => cursed.isLost);
     t.ok(cursed.storage.isReplaced);
-    t.ok(cursed.isLost, "it met somebody who knows better");
+    t.ok(cursed.isLost, "a peer noticed");
     await world.run(3000);
     t.notOk(cursed.isUp, "it does not come back");
     t.equal(others(world, cursed).filter((member) => member.isServing).length, 1);

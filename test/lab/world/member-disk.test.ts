@@ -29,7 +29,7 @@ t.test("a full disk kills every start until there is room, and forgets nothing",
   t.ok(leader.disk.log(GROUP_ZERO).summary.promised >= promised);
 });
 
-t.test("a commit that fails ends the process, and it goes on after the next start", async (t) => {
+t.test("a failed commit ends the process, which recovers at the next start", async (t) => {
   const world = new SmallWorld(3);
   world.start();
   await world.run(1);

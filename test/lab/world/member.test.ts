@@ -56,7 +56,7 @@ t.test("a spared member is killed by nothing", async (t) => {
   t.ok(leader.isServing);
 });
 
-t.test("a member whose old disk was put back retires when it meets who knows better", async (t) => {
+t.test("a member whose old disk was restored retires when a peer notices", async (t) => {
   const world = new SmallWorld(3);
   const early = world.member(0).disk.copy();
   world.start();

@@ -6,7 +6,7 @@ import { encodePeer } from "../../../src/wire/peer-codec.ts";
 
 const b = ballot(3, nodeId(1));
 
-t.test("a payload is named by who says it and what it is", async (t) => {
+t.test("a payload is named by its sender and type", async (t) => {
   t.equal(payloadName(encodePeer(GROUP_ZERO, { kind: "read-index", id: 1 }, 0)), "message:read-index");
   t.equal(payloadName(encodeRequest({ kind: "ping", id: 1 })), "request:ping");
   t.equal(payloadName(Uint8Array.of(250)), undefined);

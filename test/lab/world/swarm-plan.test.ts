@@ -31,7 +31,7 @@ t.test("every seed has several kinds of incident, each with a weight", async (t)
 
 t.test("nothing is drawn that the world cannot stand", async (t) => {
   for (const { faults, members, transport, weather } of plans) {
-    if (members < 3) t.notOk(faults.includes("damage"), "what a disk holds alone nobody can bring back");
+    if (members < 3) t.notOk(faults.includes("damage"), "data on only one disk cannot be recovered");
     if (transport === "plain") t.equal(weather.garbleChance, 0, "without checksums nothing is garbled");
   }
 });

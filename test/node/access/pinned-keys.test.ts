@@ -20,7 +20,7 @@ function world() {
   return { pins, times, members, rekey };
 }
 
-t.test("a member is who holds the key that the membership has of it", async (t) => {
+t.test("a member is identified by its key in the membership", async (t) => {
   const { pins } = world();
   t.equal(pins.problem(N1, holderOf(1)), undefined);
   t.equal(pins.problem(N1, holderOf(2)), "other-key");

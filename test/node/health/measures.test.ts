@@ -20,7 +20,7 @@ function measured() {
   return { measures, now, space };
 }
 
-t.test("a node tells its clock, its figures, its settings and its times", async (t) => {
+t.test("a node reports its clock, figures, settings and timings", async (t) => {
   const { measures, now, space } = measured();
   now.ms += 250;
   measures.answered("get", 1_240);

@@ -35,7 +35,7 @@ function member(voters: number, watermark: number, from = 1) {
 
 t.test("a leader says up to where a majority has the hash that it has", async (t) => {
   const { agreement } = member(5, 100);
-  t.equal(agreement.agreed, undefined, "alone it is no majority");
+  t.equal(agreement.agreed, undefined, "one node is not a majority");
   agreement.onTold(nodeId(2), point(90), 0);
   t.equal(agreement.agreed, undefined);
   agreement.onTold(nodeId(3), point(80), 0);
@@ -43,11 +43,11 @@ t.test("a leader says up to where a majority has the hash that it has", async (t
   agreement.onTold(nodeId(4), point(95), 0);
   t.strictSame(agreement.agreed, point(90));
   agreement.onTold(nodeId(9), point(100), 0);
-  t.strictSame(agreement.agreed, point(90), "who has no vote does not count");
-  t.strictSame(member(1, 7).agreement.agreed, point(7), "a voter alone is a majority");
+  t.strictSame(agreement.agreed, point(90), "a non-voter does not count");
+  t.strictSame(member(1, 7).agreement.agreed, point(7), "the only voter is a majority");
   const even = member(4, 50).agreement;
   even.onTold(nodeId(2), point(50), 0);
-  t.equal(even.agreed, undefined, "half of the voters is none");
+  t.equal(even.agreed, undefined, "half of the voters are not a majority");
 });
 
 t.test("a member whose hash is another than a majority's fences itself", async (t) => {

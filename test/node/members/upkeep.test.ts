@@ -46,7 +46,7 @@ t.test("the wait restarts if it falls behind", async (t) => {
   t.equal(leader.begun, undefined);
 });
 
-t.test("a learner stays one, and only who leads gives votes", async (t) => {
+t.test("a learner stays one, and only the leader promotes", async (t) => {
   const learner = harness(withLearner(membershipOf(3), joining(4)));
   learner.run(5_000);
   t.equal(learner.leader.begun, undefined);

@@ -11,5 +11,5 @@ t.test("the next empty batch waits for the last one, and a tenth of a second", a
   t.equal(pace.isTime(100, slot(6)), true);
   pace.proposed(slot(6), 100);
   pace.forget();
-  t.equal(pace.isTime(200, slot(6)), true, "in a later office");
+  t.equal(pace.isTime(200, slot(6)), true, "in a later leadership");
 });

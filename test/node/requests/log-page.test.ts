@@ -31,7 +31,7 @@ function logOf(...values: readonly (Value | "damaged" | undefined)[]): LogReader
 
 const view = (end: number) => ({ firstKept: slot(10), chosen: slot(12), end: slot(end) });
 
-t.test("a slot tells its ballot, its size and the names of its operations, and nothing else", async (t) => {
+t.test("a slot is listed with only its ballot, size and operation names", async (t) => {
   const put: Operation = { kind: "put", key: KEY, value: KEY, previous: false };
   const incr: Operation = {
     ...{ kind: "modify", key: KEY, change: { kind: "incr", argument: Uint8Array.of(0x31) } },

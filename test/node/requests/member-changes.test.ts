@@ -65,7 +65,7 @@ t.test("a change is answered when it is settled, and not before", async (t) => {
   t.match(answers, [{ kind: "members", view: { settled: true, membership: { epoch: 2 } } }]);
 });
 
-t.test("a dry run changes nothing and tells who would be", async (t) => {
+t.test("a dry run changes nothing, and returns the resulting members", async (t) => {
   const { leader, answers, ask } = harness();
   ask(ADD, { dryRun: true });
   t.equal(leader.begun, undefined);
@@ -93,7 +93,7 @@ t.test("under another membership than the asker saw nothing is changed", async (
   t.match(answers, [failed({ code: "condition_failed", outcome: "not_applied" })]);
 });
 
-t.test("only who leads tells and changes", async (t) => {
+t.test("only the leader lists and changes members", async (t) => {
   const { leader, answers, changes, ask, tick } = harness();
   leader.role = "follower";
   changes.tell(ORIGIN);

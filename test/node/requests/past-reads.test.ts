@@ -66,7 +66,7 @@ t.test("a turn's effort is bounded, and a long search does not hold up a short o
   t.equal(bench.told.get(long), "linearizable in turn 3");
 });
 
-t.test("many long searches go on a few at a time, and all of them end", async (t) => {
+t.test("many long searches run a few at a time, and all finish", async (t) => {
   const bench = new Bench();
   const ids = Array.from({ length: 40 }, () => bench.add(EFFORT_PER_TURN));
   while (bench.run());

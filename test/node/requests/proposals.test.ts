@@ -96,7 +96,7 @@ t.test("a proposed batch is settled by its slot's value: the same bytes, or lost
   t.equal(proposals.settle(slot(2), { kind: "batch", bytes }), undefined, "settled once");
 });
 
-t.test("abandoning tells what was never proposed from what may still be chosen", async (t) => {
+t.test("abandoning separates commands never proposed from those that may still be chosen", async (t) => {
   const proposals = new Proposals();
   enqueue(proposals, 7, 1);
   proposals.proposed(slot(1), {

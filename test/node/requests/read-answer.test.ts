@@ -6,7 +6,7 @@ import { command, put, text } from "../../kv/test-state.ts";
 
 const READ = { id: 1, timeoutMs: 1, consistency: { level: "linearizable" } } as const;
 
-t.test("reads tell how much time is left, of keys and of leases", async (t) => {
+t.test("reads return the remaining time of keys and leases", async (t) => {
   const bench = new Bench();
   const timed: Operation = { ...put("a", "1"), lifetime: { kind: "ttl", ttlMs: 500 } } as Operation;
   const leased: Operation = { ...put("b", "1"), lifetime: { kind: "lease", leaseId: 7 } } as Operation;

@@ -218,7 +218,7 @@ t.test("administrative requests need an admin without a prefix", async (t) => {
   t.ok(kinds.size >= 12, [...kinds].join(" "));
 });
 
-t.test("a read is let through only if all that it may tell is within the prefix", async () => {
+t.test("a read is allowed only if its whole range is within the prefix", async () => {
   const bench = new Bench();
   const key = fc.constantFrom("", "a", "app", "app.", "app/", "app/a", "app/zz", "app0", "b").map(text);
   const isInside = (bytes: Uint8Array): boolean => new TextDecoder().decode(bytes).startsWith("app/");

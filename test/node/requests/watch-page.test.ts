@@ -14,7 +14,7 @@ function shown(page: WatchPage): string {
   return `${keys.join(" ")} >${answer.next}+${answer.skip}`;
 }
 
-t.test("a page stands after the last event that is in it, and goes on there", async (t) => {
+t.test("the next page starts after the last event of this one", async (t) => {
   const page = new WatchPage({ from: 3, skip: 1 }, { events: 3, bytes: 10_000 });
   t.ok(page.offer(event("a", 2), undefined), "too early");
   t.ok(page.offer(event("a", 3), undefined), "had before");

@@ -94,7 +94,7 @@ t.test("each watch gets only the changes in its range", async (t) => {
   t.equal(bench.told(under.id), "a/1@1 a/2@1 -a/2@2 >3");
   t.equal(bench.told(all.id), "a/1@1 a/2@1 -a/2@2 c@2 >3");
   t.equal(bench.told(other.id), undefined);
-  t.equal(bench.hub.count, 1, "whoever was answered waits no longer");
+  t.equal(bench.hub.count, 1, "an answered request no longer waits");
   bench.log.change("a/1");
   bench.hub.run(2);
   t.equal(bench.told(key.id), "a/1@1 >3", "and is answered once");

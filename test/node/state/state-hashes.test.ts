@@ -27,7 +27,7 @@ t.test("the hash at each watermark is known from the state on disk on", async (t
   t.throws(() => hashes.add(effects(14)), /I18/);
 });
 
-t.test("a state that is begun with from the disk goes on as the one before would have", async (t) => {
+t.test("a state loaded from disk continues with the same hashes", async (t) => {
   const [whole, restarted] = [hashesTo(20), hashesTo(15)];
   restarted.begin(slot(15), { hash: restarted.last, keys: 0 });
   t.equal(restarted.at(slot(14)), undefined);

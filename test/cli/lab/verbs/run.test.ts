@@ -6,7 +6,7 @@ import { kvlab } from "./kvlab.ts";
 
 t.test("a clean run ends with its totals and with what occurred", async (t) => {
   const { status, stdout, stderr } = await kvlab("run", "--seeds", "7..8", "--jobs", "2", "-o", "json");
-  t.equal(stderr, "", "no progress where nobody looks");
+  t.equal(stderr, "", "no progress without a terminal");
   const run = JSON.parse(stdout);
   t.match(run, { kind: "lab_run", v: 1, first_seed: 7, seeds: 2, failed: 0, failures: [] });
   t.ok(run.operations > 0 && run.events > 1000 && run.virtual_ms > 1000);
@@ -24,7 +24,7 @@ t.test("progress is shown at the foot of a terminal, and not with -q", async (t)
   t.equal(await shown("-q"), "");
 });
 
-t.test("a world without any fault is no failure when it was asked for", async (t) => {
+t.test("a run without faults passes if that was requested", async (t) => {
   const { status, stdout } = await kvlab("run", "--seeds", "13", "--without", "all", "-o", "json");
   t.match({ status, ...JSON.parse(stdout) }, { status: 0, seeds: 1, failed: 0 });
 });

@@ -94,7 +94,7 @@ t.test("a second header in a file is a restart of its node", async (t) => {
   const { stdout } = await kvlab(twice);
   t.match(stdout, /^ +900\.000 ■ started kvd 1/m);
   t.match(stdout, /^ +901\.000 read r2/m);
-  t.equal(stdout.match(/is follower of n1/g)?.length, 2, "its state is told anew");
+  t.equal(stdout.match(/is follower of n1/g)?.length, 2, "its state is shown again");
 });
 
 t.test("an unfinished last line is tolerated, but an unreadable one in the middle is damage", async (t) => {

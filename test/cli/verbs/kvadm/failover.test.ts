@@ -35,7 +35,7 @@ function addressOf(name: string): Address {
   return present(cluster.addresses()[NAMES.indexOf(name)], "each node has an address");
 }
 
-t.test("where a leader answers nothing is forced, and a dry run names who would do what", async (t) => {
+t.test("nothing is forced while a leader answers, and a dry run shows the plan", async (t) => {
   const { leader, others } = await roles();
   const told = await kvadm("failover", "--to", others[0], "--dry-run");
   t.match(told, { status: 0, stdout: `${leader} would hand over to ${others[0]}\n` });

@@ -28,7 +28,7 @@ client.close();
 const running = await kvadm("inspect", path);
 await cluster.kill("n1");
 
-t.test("a directory tells whose it is, while its node runs and afterwards", async (t) => {
+t.test("a directory's owner is shown while its node runs and afterwards", async (t) => {
   t.match(running, {
     status: 0,
     stdout: /^node +n1 \(id 1\)\ncluster +[0-9a-f]{64}\n(?:.*\n)*damaged +none\n/,

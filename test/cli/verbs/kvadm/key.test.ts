@@ -69,7 +69,7 @@ t.test("a token is written atomically to a private file", async (t) => {
   t.match(await kvadm("key", "rotate", "deploy", "--out", file), { status: 9 });
 });
 
-t.test("a token that no node was told of is left nowhere", async (t) => {
+t.test("a token that reached no node is not left on disk", async (t) => {
   const file = join(dir, "doubt.key");
   const terminal = new FakeTerminal({ KVD_ENDPOINTS: "127.0.0.1:9", KVD_TIMEOUT: "200ms" });
   const status = await runProgram(KVADM, ["key", "create", "--id", "d", "--out", file], terminal);

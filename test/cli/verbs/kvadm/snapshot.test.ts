@@ -66,7 +66,7 @@ async function saveFrom(path: string): Promise<void> {
 const revision = await saved();
 await saveFrom(join(dir, "old", "n1"));
 
-t.test("a snapshot tells whose it is and what is in it", async (t) => {
+t.test("inspect shows a snapshot's cluster and content", async (t) => {
   const { status, stdout } = await kvadm("snapshot", "inspect", file);
   t.equal(status, 0);
   t.match(

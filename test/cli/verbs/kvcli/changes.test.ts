@@ -64,7 +64,7 @@ t.test("a put or del whose condition does not hold is status 1 and says what sta
   t.match(await kvcli("del", "a", "b", "--if-rev", "1"), { status: 2, stderr: /one key/ });
 });
 
-t.test("a range is deleted only by one who says so", async (t) => {
+t.test("deleting a range needs confirmation", async (t) => {
   await fill("r/", 5);
   t.match(await kvcli("del", "--prefix", "r/"), { status: 2, stderr: /--yes or --expect-count/ });
   t.same(await kvcli("del", "--prefix", "r/", "--dry-run"), {

@@ -84,7 +84,7 @@ t.test("the same request id puts once", async (t) => {
   t.match(await kvcli("put", "once", "2", "--request-id", id), { status: 5 }, "another payload is refused");
 });
 
-t.test("kvadm names the leader and its ballot, and says who is not it", async (t) => {
+t.test("kvadm names the leader and its ballot, and recognises a node that does not lead", async (t) => {
   const leader = JSON.parse((await kvadm("leader", "-o", "json")).stdout);
   t.match(leader, { node: "n1", endpoint: cluster.endpoints()[0], ballot: /^\d+\.1$/ });
   t.match(await kvadm("is-leader", "n1", "-q"), { status: 0, stdout: "" });

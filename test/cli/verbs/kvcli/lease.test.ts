@@ -39,7 +39,7 @@ t.test("a lease is granted, holds keys, is kept alive, shown and revoked", async
   t.match(await kvcli("put", "app/worker", "up", "--lease", "70"), { status: 1, stderr: /no lease 70/ });
 });
 
-t.test("a key with a time of its own tells it, and is prolonged by a touch", async (t) => {
+t.test("a key's TTL is shown, and a touch extends it", async (t) => {
   t.match(await kvcli("put", "timed", "1", "--ttl", "10m"), { status: 0 });
   t.match(await kvcli("ttl", "timed"), { status: 0, stdout: /^timed {2}ttl=(10m|9m5\ds)\n$/ });
   t.match(JSON.parse((await kvcli("get", "timed", "-o", "json")).stdout).ttl_ms, Number);

@@ -27,7 +27,7 @@ t.test("times, formats and levels are taken as people type them", async (t) => {
   t.match(await kvcli("get", "timed", "-o", "xml"), { status: 2, stderr: /'xml' is not one of table, json/ });
 });
 
-t.test("a number is no address", async (t) => {
+t.test("a bare number is not an address", async (t) => {
   for (const endpoint of ["46119", "10.1", "127.0.0.256:7400"])
     t.match(await kvcli("get", "a", "-E", endpoint), { status: 2, stderr: /is not HOST:PORT/ }, endpoint);
 });
@@ -129,7 +129,7 @@ t.test("true and false behind an option are an argument where one is missing", a
   });
 });
 
-t.test("a value that is no number is shown as it is stored", async (t) => {
+t.test("a non-numeric value is shown as it is stored", async (t) => {
   const file = join(dir, "five");
   writeFileSync(file, "5\n");
   await kvcli("put", "n", `@${file}`);

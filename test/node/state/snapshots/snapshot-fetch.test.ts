@@ -228,7 +228,7 @@ t.test("a fetch is abandoned when it is no longer needed or useful", async (t) =
   }
 });
 
-t.test("a build that proves damaged begins anew", async (t) => {
+t.test("a damaged build starts again", async (t) => {
   const bench = new Bench();
   bench.run(10);
   const manifest = manifestAt(20, 1);

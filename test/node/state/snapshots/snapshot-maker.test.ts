@@ -34,7 +34,7 @@ t.test("a snapshot is made after the configured number of slots or bytes", async
   t.equal(snapshots.writes, 2);
 });
 
-t.test("a large state is not written anew for a few small values", async (t) => {
+t.test("a large state is not rewritten for a few small values", async (t) => {
   const snapshots = new FakeSnapshots();
   const { maker, tick } = setUp(snapshots, { slots: 100, bytes: 5000 });
   snapshots.latest = manifestAt(1, 1000);

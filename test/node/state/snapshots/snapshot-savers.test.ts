@@ -30,7 +30,7 @@ function setUp(hasRoom = true) {
   return { snapshots, savers, wanted, ask, chunk };
 }
 
-t.test("a snapshot that has all that was asked for is offered, any other is made anew", async (t) => {
+t.test("a snapshot is reused only if it is recent enough", async (t) => {
   const { snapshots, ask, wanted } = setUp();
   t.same(ask(40), { kind: "snapshot", offered: undefined });
   t.same(wanted, [40]);
