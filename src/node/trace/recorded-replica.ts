@@ -3,6 +3,7 @@ import type { Clock } from "../../base/seams.ts";
 import type { Effects, Input } from "../../paxos/effects.ts";
 import type { LogEntry } from "../../paxos/log-reader.ts";
 import { Replica, type ReplicaDeps } from "../../paxos/replica.ts";
+import { EMPTY_LIST } from "./block-format.ts";
 import { checkpointOf } from "./checkpoint.ts";
 import type { ReplicaArguments } from "./node-recorder.ts";
 import type { ProtocolRecord } from "./records.ts";
@@ -52,7 +53,10 @@ export class RecordedReplica extends Replica {
     requests.tick(nowMs);
     const commands = input.kind === "propose" ? requests.commandsIn(input.bytes) : undefined;
     const view = this.view(stepMs);
-    tape.add({ type: "step", group, commands, replicaMs, nowMs, input, supplied, effects, view });
+    tape.add(
+      { type: "step", group, commands, replicaMs, nowMs, input, supplied, effects: lasting(effects), view },
+      heldBytes(input),
+    );
     return effects;
   }
 
@@ -71,7 +75,32 @@ export class RecordedReplica extends Replica {
     this.#stepsToCheckpoint = checkpointSteps;
     this.#checkpointDueMs = nowMs + CHECKPOINT_MS;
     const checkpoint = checkpointOf(this);
-    if (checkpoint !== undefined) tape.add({ type: "checkpoint", group, nowMs, isFirst, checkpoint }, group);
+    if (checkpoint !== undefined)
+      tape.addCheckpoint({ type: "checkpoint", group, nowMs, isFirst, checkpoint }, group);
+  }
+}
+
+/** The replica uses these two lists again if they are empty. */
+function lasting(effects: Effects): Effects {
+  const { writes, writeSequence, urgent, messages, messagesAfterWrites, chosen, proposed } = effects;
+  const reads = effects.reads.length === 0 ? EMPTY_LIST : effects.reads;
+  const notices = effects.notices.length === 0 ? EMPTY_LIST : effects.notices;
+  return { writes, writeSequence, urgent, messages, messagesAfterWrites, chosen, reads, proposed, notices };
+}
+
+/** The bytes of values that a step brings into memory, at most. */
+function heldBytes(input: Input): number {
+  if (input.kind !== "received") return input.kind === "propose" ? input.bytes.length : 0;
+  switch (input.message.kind) {
+    case "accept":
+      return input.message.value.bytes.length;
+    case "prepare":
+    case "promise":
+    case "fetch":
+    case "chosen":
+      return Number.POSITIVE_INFINITY;
+    default:
+      return 0;
   }
 }
 

@@ -7,6 +7,9 @@ const BLOCK_BYTES = 64 * 1024;
 const FULL_BYTES = BLOCK_BYTES - 1024;
 /** Older blocks are dropped even if there is room, so that a quiet node stays small. */
 const AGE_MS_MAX = 15 * 60_000;
+/** Records are encoded many at a time. One by one, most of the time went into misses of the processor's caches. */
+const WAITING_MAX = 96;
+const HELD_BYTES_MAX = 512 * 1024;
 
 export interface Block extends BlockEntry {
   /** Valid until the next record is added. */
@@ -29,6 +32,8 @@ export class Tape<Recorded extends { readonly nowMs: number }> {
   readonly #deps: TapeDeps;
   readonly #full: Block[] = [];
   #fullBytes = 0;
+  #waiting: Recorded[] = [];
+  #heldBytes = 0;
   #open: OpenBlock | undefined;
 
   constructor(bytesMax: number, deps: TapeDeps) {
@@ -38,15 +43,31 @@ export class Tape<Recorded extends { readonly nowMs: number }> {
 
   /** Oldest first. */
   get blocks(): readonly Block[] {
+    this.#encode();
     return this.#open === undefined ? [] : [...this.#full, blockOf(this.#open)];
   }
 
-  /** `checkpointOf`: the group of which the record is a checkpoint. */
-  add(record: Recorded, checkpointOf?: number): void {
-    if (this.#open === undefined || this.#open.writer.length >= FULL_BYTES)
-      this.#open = this.#nextBlock(record.nowMs);
-    this.#open.writer.add(record);
-    if (checkpointOf !== undefined) this.#open.checkpoints.push(checkpointOf);
+  /** The record must not change afterwards. `heldBytes` is the size of the batches that it keeps alive. */
+  add(record: Recorded, heldBytes = 0): void {
+    this.#heldBytes += heldBytes;
+    if (this.#waiting.push(record) >= WAITING_MAX || this.#heldBytes > HELD_BYTES_MAX) this.#encode();
+  }
+
+  addCheckpoint(record: Recorded, group: number): void {
+    this.#waiting.push(record);
+    this.#encode();
+    this.#open?.checkpoints.push(group);
+  }
+
+  #encode(): void {
+    const records = this.#waiting;
+    this.#waiting = [];
+    this.#heldBytes = 0;
+    for (const record of records) {
+      if (this.#open === undefined || this.#open.writer.length >= FULL_BYTES)
+        this.#open = this.#nextBlock(record.nowMs);
+      this.#open.writer.add(record);
+    }
   }
 
   #nextBlock(fromMs: number): OpenBlock {
