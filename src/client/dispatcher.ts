@@ -87,6 +87,7 @@ export class Dispatcher implements LinksHandler {
     this.#unsettled += 1;
     if (call.target.kind === "replica") this.#replicaReads += 1;
     this.#dispatch(call, this.#deps.clock.nowMs());
+    if (!options.changes) this.links.onRead();
     return call;
   }
 

@@ -34,6 +34,7 @@ const UNKNOWN_HOST_MS = 1_000;
 const REFUSED_MS = 2_000;
 /** A full queue has room again after about this. */
 const FULL_MS = 10;
+const READS_PER_FLUSH = 64;
 
 export interface LinksDeps {
   readonly network: Network;
@@ -75,6 +76,7 @@ export class Links implements LinkHandler {
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
   #isFlushDue = false;
+  #readsOfTurn = 0;
   /** Empty until the first welcome: from then on no node of another cluster is listened to. */
   clusterId: Uint8Array = EMPTY_BYTES;
   /** The reason of the last node that refused this client. */
@@ -126,11 +128,20 @@ export class Links implements LinkHandler {
     return true;
   }
 
+  /**
+   * Call after each new read. A long burst leaves in parts, so that the node answers one while this process makes the
+   * next. Changes gain more from sharing one commit.
+   */
+  onRead(): void {
+    if (++this.#readsOfTurn % READS_PER_FLUSH === 0) this.#transport.flush(this.#deps.clock.nowMs());
+  }
+
   flushSoon(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
     this.#deps.timers.soon(() => {
       this.#isFlushDue = false;
+      this.#readsOfTurn = 0;
       this.#transport.flush(this.#deps.clock.nowMs());
     });
   }

@@ -116,3 +116,30 @@ t.test("of others a node tells what the members say", async (t) => {
   );
   client.close();
 });
+
+t.test("a long burst of reads begins to leave within its turn, and one of changes does not", async (t) => {
+  const { world } = threeNodes();
+  const open = world.network.bind(world);
+  let sent = 0;
+  world.network = (address) => {
+    const network = open(address);
+    const send: typeof network.send = (to, datagram) => {
+      sent++;
+      network.send(to, datagram);
+    };
+    return { ...network, send };
+  };
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  const leavesEarly = async (length: number, request: () => Promise<unknown>): Promise<boolean> => {
+    sent = 0;
+    const answers = Promise.all(Array.from({ length }, request));
+    const hasLeft = sent > 0;
+    await world.resolve(answers);
+    return hasLeft;
+  };
+  t.notOk(await leavesEarly(100, () => client.put("a", "2")));
+  t.ok(await leavesEarly(100, () => client.get("a")));
+  t.notOk(await leavesEarly(50, () => client.get("a")));
+  client.close();
+});
