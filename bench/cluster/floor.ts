@@ -10,7 +10,7 @@ import type { Clock } from "../../src/base/seams.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
 import { scratchDirectory } from "../systems/processes.ts";
 
-const ECHO_PROGRAM = fileURLToPath(new URL("./udp-echo.js", import.meta.url));
+export const ECHO_PROGRAM = fileURLToPath(new URL("./udp-echo.js", import.meta.url));
 /** About a put's datagram: a key of 16 bytes, a value of 256 and what is around them. */
 const DATAGRAM_BYTES = 320;
 const PAGE_BYTES = 4096;
@@ -36,6 +36,8 @@ export interface Floor {
   readonly lmdbCommit: StepTimes;
   /** 64 records in one. */
   readonly lmdbCommit64: StepTimes;
+  /** One record into each of three environments at once, as three nodes on one disk write it. */
+  readonly lmdbCommitThree: StepTimes;
 }
 
 /** Measures on the disk that the nodes use. */
@@ -46,6 +48,7 @@ export async function measureFloor(): Promise<Floor> {
     fdatasync: await fdatasync(directory, clock),
     lmdbCommit: await lmdbCommit(directory, clock, 1),
     lmdbCommit64: await lmdbCommit(directory, clock, 64),
+    lmdbCommitThree: await lmdbCommit(directory, clock, 1, 3),
   };
 }
 
@@ -111,24 +114,28 @@ async function fdatasync(directory: string, clock: Clock): Promise<StepTimes> {
   }
 }
 
-async function lmdbCommit(directory: string, clock: Clock, records: number): Promise<StepTimes> {
+async function lmdbCommit(directory: string, clock: Clock, records: number, copies = 1): Promise<StepTimes> {
   const path = join(directory, "floor-lmdb");
   // Without overlapping syncs a put's promise means that its transaction is on the disk.
-  const root = open({ path, overlappingSync: false, maxDbs: 1 });
-  const table = root.openDB<Uint8Array, Buffer>("records", { encoding: "binary", keyEncoding: "binary" });
+  const roots = Array.from({ length: copies }, (_, copy) =>
+    open({ path: join(path, `${copy}`), overlappingSync: false, maxDbs: 1 }),
+  );
+  const tables = roots.map((root) =>
+    root.openDB<Uint8Array, Buffer>("records", { encoding: "binary", keyEncoding: "binary" }),
+  );
   let next = 0;
-  const putNext = (): Promise<boolean> => {
+  const putNext = (): Promise<boolean>[] => {
     const key = Buffer.alloc(8);
     key.writeUInt32BE(next++ % RECORD_KEYS, 4);
-    return table.put(key, Buffer.alloc(RECORD_BYTES, next));
+    return tables.map((table) => table.put(key, Buffer.alloc(RECORD_BYTES, next)));
   };
   try {
     return await repeat(clock, async () => {
       for (let record = 1; record < records; record++) void putNext();
-      await putNext();
+      await Promise.all(putNext());
     });
   } finally {
-    await root.close();
+    for (const root of roots) await root.close();
     rmSync(path, { recursive: true });
   }
 }

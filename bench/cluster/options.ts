@@ -16,7 +16,7 @@ export const SCHEDULE_OPTIONS = {
   rounds: { type: "number", default: 3, describe: "windows per cell; the median is shown" },
   "warm-up": {
     type: "number",
-    describe: "unrecorded seconds of each op at the start",
+    describe: "the most unrecorded seconds of each op at the start",
   },
 } as const;
 

@@ -8,12 +8,15 @@ import { measureWindow, timingOf, type Window } from "./window.ts";
 const QUIET_MS = 100;
 const QUIET_CPU_US_MAX = 20_000;
 const QUIET_TRIES = 30;
+const BUSY_SECONDS_MAX = 10;
+/** V8 and the JVM optimise a function fully only after five to seven thousand calls. */
+const WARM_REQUESTS = 8000;
 
 export interface Schedule {
   /** The length of one window. */
   readonly seconds: number;
   readonly rounds: number;
-  /** Each op first runs this long unrecorded on each cluster, for the compilers. */
+  /** Each op first runs unrecorded on each cluster for at most this long, for the compilers. */
   readonly warmUpSeconds: number;
 }
 
@@ -60,12 +63,22 @@ export async function warmUp(trials: readonly Trial[], seconds: number): Promise
     const first = trials.find((other) => other.cluster === cluster && other.load.op === load.op);
     if (trial !== first || seconds === 0) continue;
     console.error(`warming up: ${cluster.system.name}, ${load.op}`);
-    const busy = { ...load, rate: 0, outstanding: DEFAULT_LOAD.outstanding };
-    await measureWindow(cluster, busy, { ...timingOf((seconds * 2) / 3), warmUpMs: 0 });
-    // Code that runs once per batch stays cold while the batches are large.
-    await measureWindow(cluster, load, { ...timingOf(seconds / 3), warmUpMs: 0 });
+    await warmUpOp(trial, seconds);
     await settle(cluster);
   }
+}
+
+/** Runs many requests at once, and then single ones: code that runs once per batch stays cold while batches are large. */
+async function warmUpOp({ cluster, load }: Trial, seconds: number): Promise<void> {
+  const run = (outstanding: number, length: number) =>
+    measureWindow(cluster, { ...load, rate: 0, outstanding }, { ...timingOf(length), warmUpMs: 0 });
+  const busySeconds = Math.min(BUSY_SECONDS_MAX, seconds / 2);
+  await run(DEFAULT_LOAD.outstanding, busySeconds);
+  let requests = 0;
+  for (let left = seconds - busySeconds; left > 0 && requests < WARM_REQUESTS; left -= 2)
+    requests += (await run(1, Math.min(left, 2))).ops;
+  if (requests < WARM_REQUESTS)
+    console.error(`not fully warm after ${requests} of ${WARM_REQUESTS} single requests: raise --warm-up`);
 }
 
 /** Waits for the work that a cluster has deferred, which would otherwise slow the next cluster's window. */

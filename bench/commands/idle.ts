@@ -1,11 +1,15 @@
+import { fork } from "node:child_process";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { HEARTBEAT_MS } from "../../src/base/limits.ts";
 import { median } from "../cluster/cell.ts";
+import { ECHO_PROGRAM } from "../cluster/floor.ts";
 import { activityOf, memoryOf } from "../cluster/process-usage.ts";
 import { commandLine, positive, runCommand, whole } from "../command-line.ts";
 import { Report } from "../report/report.ts";
 import { builtCheckout, REPOSITORY } from "../systems/checkout.ts";
-import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
 import { outputOf } from "../systems/processes.ts";
 
@@ -29,6 +33,7 @@ await runCommand(async () => {
   await client.put("key", "value");
   const leader = await cluster.leader();
   client.close();
+  const echo = await startEcho();
   await sleep(settle * 1000);
   report.add({
     title: "Idle nodes",
@@ -38,8 +43,14 @@ await runCommand(async () => {
       wakeUpsPerSecond: "wake-ups/s, all threads",
       residentMiB: "resident MiB",
     },
-    rows: await idleRows(cluster, leader, seconds),
+    rows: await Promise.all([
+      ...cluster
+        .pids()
+        .map((pid) => idleRow(pid === cluster.pid(leader) ? "leader" : "follower", pid, seconds)),
+      idleRow("floor: a bare echo of each heartbeat", echo.pid, seconds),
+    ]),
   });
+  echo.stop();
   report.add({
     title: "Time from start to exit",
     columns: { command: "command", medianMs: "median ms", bestMs: "best ms", worstMs: "worst ms" },
@@ -47,20 +58,30 @@ await runCommand(async () => {
   });
 });
 
-function idleRows(cluster: Cluster, leader: number, seconds: number) {
-  return Promise.all(
-    cluster.pids().map(async (pid) => {
-      const before = activityOf(pid);
-      await sleep(seconds * 1000);
-      const after = activityOf(pid);
-      return {
-        role: pid === cluster.pid(leader) ? "leader" : "follower",
-        cpuPercent: (after.cpuUs - before.cpuUs) / seconds / 1e4,
-        wakeUpsPerSecond: (after.wakeUps - before.wakeUps) / seconds,
-        ...memoryOf(pid),
-      };
-    }),
-  );
+/** Starts a Node process that does nothing but return one plain datagram per heartbeat. */
+async function startEcho() {
+  const echo = fork(ECHO_PROGRAM);
+  const [port] = (await once(echo, "message")) as [number];
+  const socket = createSocket("udp4");
+  const beating = setInterval(() => socket.send("beat", port, "127.0.0.1"), HEARTBEAT_MS);
+  const stop = (): void => {
+    clearInterval(beating);
+    socket.close();
+    echo.kill();
+  };
+  return { pid: echo.pid as number, stop };
+}
+
+async function idleRow(role: string, pid: number, seconds: number) {
+  const before = activityOf(pid);
+  await sleep(seconds * 1000);
+  const after = activityOf(pid);
+  return {
+    role,
+    cpuPercent: (after.cpuUs - before.cpuUs) / seconds / 1e4,
+    wakeUpsPerSecond: (after.wakeUps - before.wakeUps) / seconds,
+    ...memoryOf(pid),
+  };
 }
 
 async function commandRows({ endpoints, keyFile }: Kvd, checkout: string, runs: number) {

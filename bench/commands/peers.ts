@@ -25,7 +25,7 @@ await runCommand(async () => {
     "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
   )
     .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 2, "warm-up": 15 })
+    .default({ seconds: 2, "warm-up": 50 })
     .option("only", { type: "string", default: PARTS.join(","), describe: "the parts to measure" })
     .option("peers", {
       type: "string",

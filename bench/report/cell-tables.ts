@@ -96,6 +96,7 @@ export function floorTable(floor: Floor): Table<StepTimes & { readonly step: str
       { step: "fdatasync of 4 KiB", ...floor.fdatasync },
       { step: "durable LMDB commit of 1 record", ...floor.lmdbCommit },
       { step: "durable LMDB commit of 64 records", ...floor.lmdbCommit64 },
+      { step: "three LMDB commits of 1 record at once", ...floor.lmdbCommitThree },
     ],
   };
 }

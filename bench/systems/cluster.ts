@@ -57,9 +57,8 @@ export class Cluster<S extends System = System> {
     return [...this.#servers.keys()].map((server) => this.pid(server));
   }
 
-  startServer(server: number): void {
+  startServer(server: number, command = this.system.servers[server] as CommandLine): void {
     const log = openSync(this.#logOf(server), "a");
-    const command = this.system.servers[server] as CommandLine;
     this.#servers.set(
       server,
       startChild(command, { cwd: this.system.directory, stdio: ["ignore", log, log] }),
