@@ -5,6 +5,7 @@ import type { GroupId } from "../base/ids.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { AbsentState } from "./absent-state.ts";
+import { syncInBackground } from "./background-files.ts";
 import { fenceOf, liftFence } from "./directory-contents.ts";
 import type { GroupState } from "./group-state.ts";
 import type { HangGuard } from "./hang-guard.ts";
@@ -16,7 +17,7 @@ import { GROUPS_DIRECTORY } from "./schema.ts";
 import type { FoundSnapshots } from "./snapshot-directory.ts";
 import { openSnapshots } from "./snapshot-directory.ts";
 import type { StateDirectoryDeps } from "./state-directory.ts";
-import { removeUnusableState, StateDirectory, syncPath } from "./state-directory.ts";
+import { removeUnusableState, StateDirectory } from "./state-directory.ts";
 import type { StateStorage } from "./storage.ts";
 import type { OnStateLost, StateSource } from "./usable-state.ts";
 import { openUsableState } from "./usable-state.ts";
@@ -82,7 +83,7 @@ export class GroupDirectory {
     shared: GroupDirectoryDeps,
     { log, stateNumber }: Pick<StateSource, "log" | "stateNumber">,
   ): Promise<GroupDirectory> {
-    const path = makeGroupPath(shared.root, group);
+    const path = await makeGroupPath(shared.root, group);
     const { identity, identityBody } = shared.log;
     const deps = { ...shared, dataDirectory: path, identity: identityBody };
     // Only home changes its members.
@@ -134,12 +135,12 @@ export class GroupDirectory {
 }
 
 /** Makes the directory of a group if it is missing, and returns its path. */
-export function makeGroupPath(root: string, group: GroupId): string {
+export async function makeGroupPath(root: string, group: GroupId): Promise<string> {
   const path = groupPath(root, group);
   if (existsSync(path)) return path;
   mkdirSync(path, { recursive: true, mode: 0o700 });
-  syncPath(dirname(path));
-  syncPath(root);
+  await syncInBackground(dirname(path));
+  await syncInBackground(root);
   return path;
 }
 

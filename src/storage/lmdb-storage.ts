@@ -211,7 +211,7 @@ export class LmdbStorage implements Storage {
     const { crypto, log, root, directories } = this.#parts;
     const founding = emptyState(membership);
     await createStateDirectory(
-      makeGroupPath(root, group),
+      await makeGroupPath(root, group),
       FIRST_STATE,
       { crypto, identity: log.identityBody },
       founding,

@@ -14,13 +14,13 @@ import { equalBytes } from "../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import type { RecoveredLog } from "../paxos/log-reader.ts";
-import { removeInBackground } from "./background-files.ts";
+import { removeInBackground, syncInBackground } from "./background-files.ts";
 import type { FoundingState } from "./founding-state.ts";
 import { GroupState, type GroupStateDeps } from "./group-state.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { LargeCommits, type OpenCommitThread } from "./large-commits.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
-import { commitNew, LmdbEnvironment } from "./lmdb-environment.ts";
+import { commitNew, createEnvironment, LmdbEnvironment } from "./lmdb-environment.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
 import {
   groupKey,
@@ -182,7 +182,7 @@ export async function createStateDirectory(
   const path = join(dataDirectory, stateDirectoryName(number));
   rmSync(path, { recursive: true, force: true });
   mkdirSync(path, { mode: 0o700 });
-  const environment = new LmdbEnvironment({ path, tables: STATE_TABLES, mode: "create" });
+  const environment = await createEnvironment(path, STATE_TABLES);
   try {
     for await (const rows of founding.rows()) await commitNew(environment, path, rows);
     const wrong = miscounted(environment, founding.mark);
@@ -197,9 +197,7 @@ export async function createStateDirectory(
   } finally {
     await environment.close();
   }
-  syncPath(join(path, DATA_FILE));
-  syncPath(path);
-  syncPath(dataDirectory);
+  for (const made of [join(path, DATA_FILE), path, dataDirectory]) await syncInBackground(made);
 }
 
 function miscounted(environment: LmdbEnvironment, { machine }: StateMark): SnapshotFileError | undefined {

@@ -36,6 +36,27 @@ t.test("small and large commits take turns, and a pinned reader sees neither", a
   await environment.close();
 });
 
+t.test("the states of many groups share one thread, which outlives each of them", async (t) => {
+  let threads = 0;
+  const count = () => threads++;
+  process.on("worker", count);
+  t.teardown(() => process.off("worker", count));
+  const use = async (rounds: number) => {
+    const environment = await createEnvironment(scratch(t), ["a"]);
+    const commits = new LargeCommits(environment, openCommitThread);
+    for (let round = 0; round < rounds; round++) {
+      const growing = commits.begin(LARGE);
+      growing.add([{ table: "a", key: byte(round), value: byte(0) }]);
+      await growing.commit();
+    }
+    t.equal(environment.rows("a"), rounds);
+    await commits.close();
+    await environment.close();
+  };
+  await Promise.all([1, 2, 5].map(use));
+  t.ok(threads <= 1, `${threads} threads were started`);
+});
+
 t.test("without a thread a large commit is made all the same, with a warning", async (t) => {
   const environment = await createEnvironment(scratch(t), ["a"]);
   const warning = new Promise((resolve) => process.once("warning", resolve));

@@ -2,32 +2,29 @@ import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../../base/assert.ts";
 import { LmdbEnvironment } from "../../storage/lmdb-environment.ts";
 import { unpackOperations } from "../../storage/packed-operations.ts";
-import type { CommitWorkerData } from "./commit-thread.ts";
+import type { CommitJob } from "./commit-thread.ts";
 
-// The thread that `openCommitThread` starts. It sends one message when it is ready, and one when a commit is durable. Any failure
-// ends it with an error.
+// The thread that `openCommitThread` starts. It gets one job at a time, and answers when that is done and durable.
 
 const port = present(parentPort ?? undefined, "this module runs in a worker thread");
-const { options, busy } = workerData as CommitWorkerData;
-// lmdb shares one environment between all threads that open the same file.
-const environment = inLmdb(() => new LmdbEnvironment(options));
+const busy = workerData as Int32Array;
+/** By path. lmdb shares one environment between all threads that open the same file. */
+const environments = new Map<string, LmdbEnvironment>();
 
-port.on("message", async (pieces: ArrayBuffer[] | "close") => {
-  if (pieces === "close") {
-    await environment.close();
-    return port.close();
-  }
-  inLmdb(() => environment.commitNow(unpackOperations(options.tables, pieces)));
+port.on("message", async (job: CommitJob) => {
+  const failure = await perform(job).catch((error: unknown) =>
+    error instanceof Error ? error.message : String(error),
+  );
+  Atomics.store(busy, 0, 0);
+  Atomics.notify(busy, 0);
   // The memory goes back, because this thread collects its garbage too seldom to free it.
-  port.postMessage(pieces, pieces);
+  port.postMessage(failure ?? job.pieces, job.pieces);
 });
-port.postMessage("ready");
 
-function inLmdb<Result>(work: () => Result): Result {
-  try {
-    return work();
-  } finally {
-    Atomics.store(busy, 0, 0);
-    Atomics.notify(busy, 0);
-  }
+async function perform({ kind, options, pieces }: CommitJob): Promise<undefined> {
+  if (kind === "open") return void environments.set(options.path, new LmdbEnvironment(options));
+  const environment = present(environments.get(options.path), "an environment is opened before it is used");
+  if (kind === "commit") return void environment.commitNow(unpackOperations(options.tables, pieces));
+  environments.delete(options.path);
+  await environment.close();
 }
