@@ -5,6 +5,7 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 import type { NodeStatus, RangeItem } from "../../src/wire/client-messages.ts";
+import { runProgram } from "../e2e/programs.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 
 const CONVERGE_MS_MAX = 120_000;
@@ -40,6 +41,13 @@ export async function differenceOfReplicas(cluster: DevCluster): Promise<string 
   } finally {
     client.close();
   }
+}
+
+/** The output of `kvadm check`, unless it finds the replicas of every group equal. */
+export async function faultOfCheck(cluster: DevCluster): Promise<string | undefined> {
+  const args = ["check", "--endpoints", cluster.endpoints().join(), "--timeout", "60s"];
+  const { status, stdout, stderr } = await runProgram("kvadm", args, { timeoutMs: CONVERGE_MS_MAX });
+  return status === 0 ? undefined : `kvadm check ended with ${status}: ${stdout}${stderr}`;
 }
 
 async function differenceNow(client: Client, cluster: DevCluster): Promise<string | undefined> {

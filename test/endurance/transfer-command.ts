@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { Load } from "./load.ts";
@@ -18,6 +17,7 @@ import {
   type Transfer,
   type Writes,
 } from "./transfer.ts";
+import { wholeSettings } from "./whole-settings.ts";
 
 const USAGE = `npm run transfer -- [--keys 1000000] [--bytes 256] [--kills 20] [--rate 150] [--seed S]
 
@@ -134,25 +134,5 @@ async function run(settings: Settings): Promise<number> {
   }
 }
 
-const { values } = parseArgs({
-  options: {
-    keys: { type: "string", default: "1000000" },
-    bytes: { type: "string", default: "256" },
-    kills: { type: "string", default: "20" },
-    rate: { type: "string", default: "150" },
-    seed: { type: "string", default: "1" },
-    help: { type: "boolean", default: false },
-  },
-});
-const settings: Settings = {
-  keys: Number(values.keys),
-  bytes: Number(values.bytes),
-  kills: Number(values.kills),
-  rate: Number(values.rate),
-  seed: Number(values.seed),
-};
-if (values.help) console.log(USAGE);
-else if (!Object.values(settings).every((value) => Number.isSafeInteger(value) && value > 0)) {
-  console.error(USAGE);
-  process.exitCode = 2;
-} else process.exitCode = await run(settings);
+const settings = wholeSettings(USAGE, { keys: 1_000_000, bytes: 256, kills: 20, rate: 150, seed: 1 });
+if (settings !== undefined) process.exitCode = await run(settings);

@@ -19,6 +19,14 @@ const LAG_MAX = 50;
 /** More slots than the logs of the others keep. */
 const LEFT_BEHIND_SLOTS = 500;
 
+export const FILLED_PREFIX = "filled/";
+export const NAME_BYTES = 8;
+
+/** The end of a filled key, and the start of its value. */
+export function filledName(index: number): string {
+  return String(index).padStart(NAME_BYTES, "0");
+}
+
 /** Stores `keys` keys with values of `valueBytes` bytes. */
 export async function fill(
   client: Client,
@@ -33,8 +41,8 @@ export async function fill(
       const from = next;
       next = Math.min(keys, from + ENTRIES_PER_PUT);
       const entries = Array.from({ length: next - from }, (_, index) => {
-        const name = String(from + index).padStart(8, "0");
-        return [`filled/${name}`, `${name}${value}`.slice(0, valueBytes)] as const;
+        const name = filledName(from + index);
+        return [FILLED_PREFIX + name, `${name}${value}`.slice(0, valueBytes)] as const;
       });
       await client.putAll(entries, { timeoutMs: 120_000 });
       if (from % (ENTRIES_PER_PUT * 100) === 0) report(from);
