@@ -4,6 +4,10 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Characters that are invisible or reorder their neighbours, and the stand-in for bytes that are not UTF-8. */
 const UNREADABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u;
+const LATIN1 = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
+const ESCAPES = LATIN1.map((character, byte) =>
+  /[ -~]/.test(character) ? character.replace("\\", "\\\\") : `\\x${toHex(Uint8Array.of(byte))}`,
+);
 
 /** A value as people read and edit it. */
 export interface ValueText {
@@ -16,9 +20,7 @@ export interface ValueText {
 export function escaped(bytes: Uint8Array): string {
   const text = decoder.decode(bytes);
   if (!UNREADABLE.test(text)) return text.replaceAll("\\", "\\\\");
-  return latin1(bytes).replace(/\\|[^ -~]/g, (found) =>
-    found === "\\" ? "\\\\" : `\\x${toHex(Uint8Array.of(found.charCodeAt(0)))}`,
-  );
+  return spelled(bytes, ESCAPES);
 }
 
 /** The inverse of `escaped`. A backslash that begins no escape stands for itself. */
@@ -53,13 +55,16 @@ export function excerpt(bytes: Uint8Array, bytesMax: number): string {
 }
 
 export function toBase64(bytes: Uint8Array): string {
-  return btoa(latin1(bytes));
+  return btoa(spelled(bytes, LATIN1));
 }
 
 export function fromBase64(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
+  const latin1 = atob(text);
+  return new Uint8Array(latin1.length).map((_, index) => latin1.charCodeAt(index));
 }
 
-function latin1(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+function spelled(bytes: Uint8Array, spellings: readonly string[]): string {
+  const parts = new Array<string | undefined>(bytes.length);
+  for (let index = 0; index < bytes.length; index++) parts[index] = spellings[bytes[index] ?? 0];
+  return parts.join("");
 }

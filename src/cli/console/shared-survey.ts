@@ -1,10 +1,10 @@
 import type { Clock, Timer, Timers } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
-import { askMembers, NODE_TIMEOUT_MS, type Surveyed } from "../monitor/survey.ts";
+import { askMembers, NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../monitor/survey.ts";
 
 /** A survey that began less than this long ago also serves the next viewer. */
 const FRESH_MS = 400;
-/** Every survey waits this long for a dead member. Two in a row must show a new leader within two seconds. */
+/** Every survey waits this long for a dead member. The page must show its death within two seconds. */
 const ANSWER_MS = 600;
 /** A client learns the members only when it connects, so it is replaced at this age. */
 const CLIENT_AGE_MS_MAX = 10_000;
@@ -62,7 +62,10 @@ export class SharedSurvey {
   async #survey(token: string | undefined): Promise<SurveyPair> {
     const client = await this.#clientFor(token);
     if (client.members.length === 0) await client.ping(undefined, { timeoutMs: NODE_TIMEOUT_MS });
-    const later = await askMembers(client, ANSWER_MS);
+    const asked = await askMembers(client, ANSWER_MS);
+    // While the survey waited for a dead leader, the others have probably elected a new one.
+    const isComplete = asked.every(({ status }) => status !== undefined);
+    const later = isComplete ? asked : await surveyAgain(client, asked);
     this.#surveys = [...this.#surveys, later].slice(-SURVEYS_KEPT);
     return { earlier: this.#surveys[0] ?? later, later };
   }

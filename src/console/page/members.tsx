@@ -40,11 +40,9 @@ export function Members({ members }: { readonly members: readonly MemberReport[]
         {members.map(({ name, endpoint, role, figures, paths }) => (
           <tr key={name} class={figures === undefined ? "silent" : ""}>
             <th scope="row" class="name">
-              <strong class={`swatch ${colourOf(name, members)}`}>{name}</strong>
-              <p class="muted">
-                {endpoint}
-                {figures && ` · ${figures.version}`}
-              </p>
+              <strong class={`swatch ${colourOf(name, members)}`}>{name}</strong>{" "}
+              <small class="muted">{figures?.version}</small>
+              <p class="muted">{endpoint}</p>
             </th>
             <td class="role">
               <span class={`pill ${TONES[role] ?? "warning"}`}>{role}</span>
