@@ -6,7 +6,7 @@ export const TESTS = new URL("../../build/test/", import.meta.url);
 const LONG = /^(?:compat|e2e|lab\/(?:explore|swarm)|runbook)\b/;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */
 const USUAL_SECONDS = [
-  [/^lab\/swarm/, 300],
+  [/^lab\/swarm\./, 300],
   [/^(?:runbook|e2e\/(?:package|prompt|snapshots|torture))/, 70],
   [LONG, 20],
   [/\/verbs\/|^(?:contract|hosts)\//, 8],

@@ -55,16 +55,11 @@ export interface SimulationResult {
 
 /** Runs one seed: a cluster and its clients under faults, and then a time in which they must recover. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
-  const { seed, observer } = options;
   const world = new SwarmWorld(options);
-  observer?.onBegin?.(world.members.map(({ name }) => name));
+  options.observer?.onBegin?.(world.members.map(({ name }) => name));
   const thrown = await runPhases(world, options).catch((error: unknown) => error);
   const failure = world.failure ?? thrown;
-  if (failure !== undefined) {
-    const detail = failure instanceof Error ? failure.message : String(failure);
-    observer?.onEvent({ atMs: world.scheduler.nowMs, who: "lab", kind: "violation", detail });
-  }
-  return resultOf(world, seed, failure);
+  return resultOf(world, options, { failure, slots: world.slots.learned, answered: world.clients.answered });
 }
 
 async function runPhases(world: SwarmWorld, options: SimulationOptions): Promise<void> {
@@ -90,23 +85,34 @@ async function tryFounding(world: SwarmWorld, { seed, crypto, settle }: Simulati
   world.trace.add("lab", isFounded ? "founded" : "unfounded", `${digest}, with ${wiped} wiped`);
 }
 
-function resultOf(world: SwarmWorld, seed: number, failure: unknown): SimulationResult {
+type EndedWorld = Pick<SwarmWorld, "plan" | "trace" | "scheduler" | "history">;
+
+/** Sums up a run, and tells the observer of its failure. */
+export function resultOf(
+  world: EndedWorld,
+  { seed, observer }: SimulationOptions,
+  { failure, slots, answered }: Pick<SimulationResult, "slots" | "answered"> & { readonly failure: unknown },
+): SimulationResult {
+  if (failure !== undefined) {
+    const detail = failure instanceof Error ? failure.message : String(failure);
+    observer?.onEvent({ atMs: world.scheduler.nowMs, who: "lab", kind: "violation", detail });
+  }
   return {
     seed,
     plan: world.plan,
     digest: world.trace.digest,
     events: world.scheduler.executed,
     virtualMs: world.scheduler.nowMs,
-    slots: world.slots.learned,
+    slots,
     ...world.history.counts,
-    answered: world.clients.answered,
+    answered,
     counts: world.trace.counts,
     violated: failure === undefined ? undefined : violatedBy(failure),
     failure: failure === undefined ? undefined : reportOf(world, seed, failure),
   };
 }
 
-function reportOf(world: SwarmWorld, seed: number, failure: unknown): string {
+function reportOf(world: EndedWorld, seed: number, failure: unknown): string {
   // The stack of a broken rule only points into the lab, so it is left out.
   const isRule = failure instanceof Violation;
   const text = failure instanceof Error ? `${failure.name}: ${failure.message}` : String(failure);

@@ -1,7 +1,13 @@
 import { settledPromises } from "../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { simulateShards } from "../../src/lab/shards/simulation.ts";
 import { type SimulationResult, simulate } from "../../src/lab/simulation.ts";
 import { FULL_RUN, type RunSize } from "../../src/lab/world/swarm-plan.ts";
+
+/** A shorter run than that of `kvlab run --shards`, and the same until its faults end. */
+export function runShardSeed(seed: number, faultsForMs = 15_000): Promise<SimulationResult> {
+  return simulateShards({ seed, faultsForMs, crypto: new SystemCrypto(), settle: settledPromises });
+}
 
 export function runSeed(
   seed: number,

@@ -11,6 +11,8 @@ import { LESSONS } from "../../lab/lessons/lessons.ts";
 import type { ModelScenario } from "../../lab/model/model.ts";
 import { type BrokenPath, searchModel } from "../../lab/model/search.ts";
 import { storyExecution, storyText } from "../../lab/model/story.ts";
+import { MoveModel } from "../../lab/shards/explore/move-model.ts";
+import { MOVE_SCENARIOS } from "../../lab/shards/explore/scenarios.ts";
 import type { Execution } from "../../view/execution.ts";
 import type { Json } from "../program/result.ts";
 import { labRecorder } from "./lab-recorder.ts";
@@ -41,10 +43,17 @@ export interface Exploration extends Searched<BrokenPath<unknown>> {
 }
 
 /** The scenarios that are searched when none is named. */
-export const KVD_EXPLORABLES: readonly Explorable[] = SCENARIOS.map((scenario) => ({
-  ...scenario,
-  search: (options) => exploreGroup(scenario, options),
-}));
+export const KVD_EXPLORABLES: readonly Explorable[] = [
+  ...SCENARIOS.map(
+    (scenario): Explorable => ({ ...scenario, search: (options) => exploreGroup(scenario, options) }),
+  ),
+  ...MOVE_SCENARIOS.map(
+    (scenario): Explorable => ({
+      ...scenario,
+      search: (bounds) => exploreModel(new MoveModel(scenario, new SystemCrypto()), bounds),
+    }),
+  ),
+];
 
 /** Half of the lessons break a rule on purpose, so they are searched only by name. */
 export const LESSON_EXPLORABLES: readonly Explorable[] = LESSONS.map(lessonModel).map(explorableOf);

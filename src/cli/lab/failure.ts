@@ -24,7 +24,15 @@ export function failureOf(outcome: SeedOutcome, isShrunk: boolean): LabFailure |
   const left = faults.length === 0 ? ALL_FAULTS : without.join(",");
   const flags = without.length === 0 ? "" : ` --without ${left}`;
   const scenario = lesson === undefined ? "" : ` --scenario ${lesson}`;
-  return { seed, lesson, faults, isShrunk, replay: `kvlab replay ${seed}${scenario}${flags}`, ...failure };
+  const shards = outcome.hasShards ? " --shards" : "";
+  return {
+    seed,
+    lesson,
+    faults,
+    isShrunk,
+    replay: `kvlab replay ${seed}${scenario}${shards}${flags}`,
+    ...failure,
+  };
 }
 
 /** The report of a failure, with the revision and the command that reproduce it. */

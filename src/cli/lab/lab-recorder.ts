@@ -6,6 +6,6 @@ import { VERSION } from "../version.ts";
 /** The name of this program in the header of a trace. */
 export const WRITER = `kvlab ${VERSION}`;
 
-export function labRecorder(options: Pick<RecorderOptions, "seed" | "onLine">): SimulationObserver {
+export function labRecorder(options: Pick<RecorderOptions, "seed" | "group" | "onLine">): SimulationObserver {
   return recorderOf({ writer: WRITER, crypto: new SystemCrypto(), ...options });
 }

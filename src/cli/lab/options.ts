@@ -26,6 +26,10 @@ export function jobsOf({ args }: Run): number {
   return args.integer("jobs", 1, JOBS_MAX) ?? availableParallelism();
 }
 
+export const SHARDS_OPTION: Readonly<Record<string, Options>> = {
+  shards: { type: "boolean", describe: "with many groups, and shards that move among the faults" },
+};
+
 /** The word that stands for all kinds of fault. */
 export const ALL_FAULTS = "all";
 

@@ -14,7 +14,7 @@ const SHRUNK_MAX = 5;
 /** Failures beyond these are counted, not kept. */
 const KEPT_MAX = 100;
 
-export interface LabRunPlan {
+export interface LabRunPlan extends Pick<SeedTask, "hasShards"> {
   readonly seeds: SeedRange;
   /** If set, the run continues beyond the range until this much real time has passed. */
   readonly minutes: number | undefined;
@@ -69,13 +69,13 @@ export class LabRun {
 
   /** Resolves when all seeds are done or at `interrupt`, after ending all threads. */
   async execute(interrupt: Promise<"interrupted">): Promise<void> {
-    const { seeds, minutes, jobs, without, lesson } = this.plan;
+    const { seeds, minutes, jobs, without, lesson, hasShards } = this.plan;
     const outcomes = outcomesInOrder(
       {
         first: seeds.first,
         last: minutes === undefined ? seeds.last : SEED_MAX,
         ahead: AHEAD_PER_JOB * jobs,
-        run: (seed) => this.#run({ seed, without, lesson }, false),
+        run: (seed) => this.#run({ seed, without, lesson, hasShards }, false),
         isOver: () => minutes !== undefined && this.fraction >= 1,
       },
       interrupt,
@@ -102,7 +102,9 @@ export class LabRun {
   }
 
   #shrink(outcome: SeedOutcome): Promise<SeedOutcome> {
-    return shrink(outcome, (without) => this.#run({ seed: outcome.seed, without }, true));
+    return shrink(outcome, (without) =>
+      this.#run({ seed: outcome.seed, without, hasShards: outcome.hasShards }, true),
+    );
   }
 
   async #run(task: SeedTask, isUrgent: boolean): Promise<SeedOutcome> {

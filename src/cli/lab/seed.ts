@@ -1,5 +1,6 @@
 import { settledPromises } from "../../io/settled-promises.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
+import { simulateShards } from "../../lab/shards/simulation.ts";
 import { type Branch, type SimulationObserver, simulate } from "../../lab/simulation.ts";
 import { type Fault, FULL_RUN } from "../../lab/world/swarm-plan.ts";
 
@@ -14,12 +15,14 @@ export interface SeedTask {
   readonly without: readonly Fault[];
   /** The name of the lesson that runs in place of kvd, if any. */
   readonly lesson?: string | undefined;
+  /** Whether the cluster has many groups, between which shards move. */
+  readonly hasShards?: boolean | undefined;
   readonly branch?: Branch;
 }
 
 /** The name of a run in the debugger. */
-export function titleOf({ seed, without }: SeedTask): string {
-  return `seed ${seed}${without.length === 0 ? "" : ` without ${without.join(", ")}`}`;
+export function titleOf({ seed, without, hasShards }: SeedTask): string {
+  return `seed ${seed}${hasShards ? " with shards" : ""}${without.length === 0 ? "" : ` without ${without.join(", ")}`}`;
 }
 
 /** The worker's answer. */
@@ -37,7 +40,7 @@ export interface SeedOutcome extends SeedTask {
 
 /** Runs one seed in this thread. The same task gives the same outcome. */
 export async function runSeed(task: SeedTask, observer?: SimulationObserver): Promise<SeedOutcome> {
-  const result = await simulate({
+  const result = await (task.hasShards ? simulateShards : simulate)({
     ...task,
     ...FULL_RUN,
     // A run that omits faults on purpose needs no minimum of them.

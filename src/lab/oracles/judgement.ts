@@ -42,6 +42,12 @@ export function callText({ client, invoked, returned, operation, answer, revisio
 export function judgeHistory(history: History, onGaveUp: (prefix: string) => void): void {
   const [broken] = history.violations;
   if (broken !== undefined) throw violation(broken.key, broken.message, history.of(broken.key));
+  judgeKeys(history);
+  for (const prefix of history.prefixes()) judgePrefix(history, prefix, onGaveUp);
+}
+
+/** Checks that each key is linearizable by itself. */
+export function judgeKeys(history: History): void {
   for (const key of history.keys()) {
     const verdict = checkKey(history.of(key));
     if (verdict.kind === "linearizable") continue;
@@ -49,7 +55,6 @@ export function judgeHistory(history: History, onGaveUp: (prefix: string) => voi
     const message = `no order of effects explains operation ${verdict.operation.invoked}: before it ${states}`;
     throw violation(key, message, history.of(key));
   }
-  for (const prefix of history.prefixes()) judgePrefix(history, prefix, onGaveUp);
 }
 
 function violation(key: string, message: string, operations: readonly Operation[]): Violation {

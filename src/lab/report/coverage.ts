@@ -1,7 +1,9 @@
 import { OPERATION_KINDS, type Operation } from "../../kv/command.ts";
+import { ORDERS } from "../shards/orders.ts";
+import { REQUESTS } from "../shards/requests.ts";
 import { CRASH_POINTS } from "../world/crash-points.ts";
 import { PAYLOAD_NAMES } from "../world/payload-names.ts";
-import { FAULTS } from "../world/swarm-plan.ts";
+import { FAULTS, FINAL } from "../world/swarm-plan.ts";
 
 /** Something that a run should have made happen, and how often it did. */
 export interface Covered {
@@ -36,11 +38,13 @@ const payloads = (prefix: string): readonly string[] =>
   PAYLOAD_NAMES.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 
 /** For each group, the prefix of its counters, and the names that all should occur there. */
-const GROUPS: readonly {
+type Expected = readonly {
   readonly title: string;
   readonly prefix: string;
   readonly names: readonly string[];
-}[] = [
+}[];
+
+const GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS },
   { title: "crash points passed", prefix: "passed:", names: CRASH_POINTS },
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
@@ -52,13 +56,45 @@ const GROUPS: readonly {
   { title: "replies to clients", prefix: "reply:", names: payloads("reply:") },
 ];
 
+/** These cannot occur without shards. */
+const OF_SHARDS = [
+  "operation:change-map",
+  "operation:move-step",
+  "operation:delete-shards",
+  "message:rest",
+  "request:group",
+  "request:map",
+  "request:copyPage",
+  "reply:shards",
+];
+
+/** A run with shards leaves the other operations and the crash points to the ordinary runs. */
+const SHARD_GROUPS: Expected = [
+  { title: "faults", prefix: "fault:", names: FAULTS.filter((fault) => !FINAL.has(fault)) },
+  { title: "orders of the operator", prefix: "order:", names: ORDERS },
+  {
+    title: "steps of moves",
+    prefix: "move:",
+    names: ["offered", "copying", "released", "adopted", "forgetting", "forgotten"],
+  },
+  { title: "calls answered", prefix: "call:", names: REQUESTS },
+  { title: "calls failed", prefix: "failed:", names: [] },
+  {
+    title: "not executed by the log",
+    prefix: "refusal:",
+    names: ["moved", "repeated", "acknowledged", "expired"],
+  },
+  { title: "messages between members", prefix: "message:", names: payloads("message:") },
+];
+
 /** The counts of a run by group. A known name that was never counted is listed with 0. */
-export function coverageOf(counts: ReadonlyMap<string, number>): readonly CoverageGroup[] {
-  const groups = GROUPS.map(({ title, prefix, names }) => {
+export function coverageOf(counts: ReadonlyMap<string, number>, hasShards = false): readonly CoverageGroup[] {
+  const groups = (hasShards ? SHARD_GROUPS : GROUPS).map(({ title, prefix, names }) => {
     const found = [...counts.keys()]
       .filter((key) => key.startsWith(prefix))
       .map((key) => key.slice(prefix.length));
-    const all = [...new Set([...names, ...found.sort()])];
+    const expected = names.filter((name) => hasShards || !OF_SHARDS.includes(prefix + name));
+    const all = [...new Set([...expected, ...found.sort()])];
     return { title, covered: all.map((name) => ({ name, count: counts.get(`${prefix}${name}`) ?? 0 })) };
   });
   return [...groups, eventsOf(counts)];
@@ -66,6 +102,8 @@ export function coverageOf(counts: ReadonlyMap<string, number>): readonly Covera
 
 /** The counts that belong to no other group. */
 export function eventsOf(counts: ReadonlyMap<string, number>): CoverageGroup {
-  const others = [...counts].filter(([key]) => !GROUPS.some(({ prefix }) => key.startsWith(prefix))).sort();
+  const others = [...counts]
+    .filter(([key]) => ![...GROUPS, ...SHARD_GROUPS].some(({ prefix }) => key.startsWith(prefix)))
+    .sort();
   return { title: "events", covered: others.map(([name, count]) => ({ name, count })) };
 }

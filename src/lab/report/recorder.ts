@@ -11,6 +11,8 @@ import { payloadFields } from "./payload-fields.ts";
 export interface RecorderOptions {
   /** Absent for a counter-example. */
   readonly seed?: number;
+  /** The group whose steps are recorded; home by default. */
+  readonly group?: number;
   /** Program and version, for the header. */
   readonly writer: string;
   readonly crypto: Pick<Crypto, "crc32">;
@@ -19,7 +21,7 @@ export interface RecorderOptions {
 }
 
 /** Turns a simulated run into the lines of a trace while it goes. */
-export function recorderOf({ crypto, onLine, ...origin }: RecorderOptions): SimulationObserver {
+export function recorderOf({ crypto, onLine, group = 0, ...origin }: RecorderOptions): SimulationObserver {
   const nodes = new Map<string, StepTrace>();
   const onEvent = ({ atMs, who, kind, detail }: TraceEvent): void => {
     onLine({ type: "event", at: Math.round(atMs * 1000) / 1000, who, kind, detail });
@@ -31,6 +33,7 @@ export function recorderOf({ crypto, onLine, ...origin }: RecorderOptions): Simu
       onLine({ type: "trace", version: TRACE_VERSION, ...origin, members, at: 0 });
     },
     onStep: (atMs, node, step) => {
+      if (step.group !== group) return;
       const line = nodes.get(node)?.record(step, atMs);
       if (line !== undefined) onLine(withLeaseLeft(withCommands(line, step), step.nowMs));
     },

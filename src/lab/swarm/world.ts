@@ -33,7 +33,7 @@ const LEADER_LEASES_MS = [0, 150, 250, 250, 250, 300] as const;
 const LEASE_STAYS_MS_MAX = 8000;
 
 /** How members and clients open their transports in a world of this kind. */
-function transportsOf(
+export function transportsOf(
   kind: SwarmPlan["transport"],
   crypto: Crypto,
 ): Readonly<Record<"member" | "client", TransportFactory>> {

@@ -1,3 +1,4 @@
+import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
 import { Dispatcher } from "../../client/dispatcher.ts";
 import type { LinksDeps } from "../../client/links.ts";
@@ -37,7 +38,12 @@ export class RepeatedChanges implements ClientListener {
   }
 
   /** Sends one such change to some member. Resolves when there is an answer, or none came in time. */
-  send(random: SeededRandom, members: readonly Address[], deps: LinksDeps): Promise<void> {
+  send(
+    random: SeededRandom,
+    members: readonly Address[],
+    deps: LinksDeps,
+    group = GROUP_ZERO,
+  ): Promise<void> {
     if (this.#answered.length === 0) return Promise.resolve();
     const command = random.pick(this.#answered);
     const address = random.pick(members);
@@ -48,7 +54,7 @@ export class RepeatedChanges implements ClientListener {
         resolve();
       };
       dispatcher.start({
-        target: { kind: "node", address },
+        target: { kind: "node", address, group },
         changes: true,
         timeoutMs: TIMEOUT_MS,
         giveUpMs: deps.clock.nowMs() + TIMEOUT_MS,

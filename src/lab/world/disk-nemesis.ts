@@ -143,12 +143,13 @@ export class DiskNemesis {
     const { random } = this.#deps;
     if (!this.#mayLoseEntries) return;
     if (random.isLucky(0.5)) this.#cursed.kill();
-    const { firstKept, end } = this.#cursed.disk.log(GROUP_ZERO).summary;
+    const group = this.#cursed.storage.someGroup();
+    const { firstKept, end } = this.#cursed.disk.log(group).summary;
     if (end <= firstKept) return;
     // The last slots matter most: perhaps no member knows yet that they are chosen.
     this.#occurred("damage");
     const back = random.below(random.pick([1, 3, 50]));
-    this.#cursed.damage(slot(Math.max(firstKept, end - 1 - back)));
+    this.#cursed.storage.damage(slot(Math.max(firstKept, end - 1 - back)), group);
   }
 
   /**

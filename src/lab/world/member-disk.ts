@@ -1,5 +1,5 @@
 import { assert } from "../../base/assert.ts";
-import { GROUP_ZERO, type Slot } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Crypto, Random } from "../../base/seams.ts";
 import { DataDirectoryError } from "../../storage/data-directory-error.ts";
 import { HangGuard } from "../../storage/hang-guard.ts";
@@ -133,15 +133,21 @@ export class MemberDisk {
     this.#image = image;
   }
 
+  /** One of the groups on this disk. It draws no number while there is only home. */
+  someGroup(): GroupId {
+    const { groups } = this.#image;
+    return groups.size === 0 ? GROUP_ZERO : this.#deps.random.pick([GROUP_ZERO, ...groups.keys()]);
+  }
+
   /** The record of one of the log's slots fails its checks from now on. */
-  damage(at: Slot): void {
+  damage(at: Slot, group = GROUP_ZERO): void {
     this.#note("damaged", `slot ${at}`);
-    this.#image.damage(GROUP_ZERO, at);
+    this.#image.damage(group, at);
   }
 
   /** A row of the state, or its watermark, fails its checks from now on. */
   damageState(): void {
-    const state = this.#image.state(GROUP_ZERO);
+    const state = this.#image.state(this.someGroup());
     const rows: StateRecord[] = [...state.keys.map(([, record]) => record), ...state.executed.values()];
     const row = rows[this.#deps.random.below(rows.length + 1)];
     this.#isStateDamaged = true;

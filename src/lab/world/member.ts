@@ -157,6 +157,11 @@ export class Member {
     return this.#node?.status();
   }
 
+  /** Home first; empty while the process is down. */
+  get groups(): KvdNode["groups"] {
+    return this.#node?.groups ?? [];
+  }
+
   /** Lets the member run from now on. */
   invite(): void {
     this.#isInvited = true;

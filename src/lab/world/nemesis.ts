@@ -121,6 +121,11 @@ export class Nemesis {
     this.#goOn();
   }
 
+  /** Causes an incident now. If it is one that hits a single member, it hits `victim`. */
+  strike(victim: Member | undefined): void {
+    if (this.#incidents.length > 0) this.#cause(this.#pick(), victim);
+  }
+
   #goOn(): void {
     const { random, plan, scheduler } = this.#deps;
     if (this.#incidents.length === 0) return;
@@ -195,9 +200,9 @@ export class Nemesis {
     return random.pick(leading.length > 0 ? leading : members);
   }
 
-  #cause(incident: Incident): void {
+  #cause(incident: Incident, victim?: Member): void {
     const { members, random, clients, handOver, stand } = this.#deps;
-    const someone = random.isLucky(0.4) ? this.#leader() : random.pick(members);
+    const someone = victim ?? (random.isLucky(0.4) ? this.#leader() : random.pick(members));
     switch (incident) {
       case "kill":
         return this.#kill(incident, [someone]);

@@ -17,7 +17,7 @@ import { failureOf, failureText } from "../failure.ts";
 import { labRecorder } from "../lab-recorder.ts";
 import { LESSON_OPTION, lessonOf } from "../lesson-option.ts";
 import { runLessonSeed } from "../lesson-seed.ts";
-import { SEED_POSITIONAL, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
+import { SEED_POSITIONAL, SHARDS_OPTION, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
 import { runSeed, type SeedOutcome, titleOf } from "../seed.ts";
 import { openTrace } from "../trace-sink.ts";
@@ -34,6 +34,8 @@ export const labReplayCommand: Command = {
   options: {
     ...TRANSCRIPT_OPTIONS,
     ...WITHOUT_OPTION,
+    ...SHARDS_OPTION,
+    group: { type: "string", describe: "with --shards: the group whose steps are shown [0, which is home]" },
     ...LESSON_OPTION,
     ...GROUP_OPTION,
     ...htmlOption("the run"),
@@ -44,6 +46,7 @@ export const labReplayCommand: Command = {
     ["$0 replay 17 --from 2000 --to 2500 | less -S", "half a second of it"],
     ["$0 replay 17 --html run.html", "all of it, to step through in a browser"],
     ["$0 replay 17 --trace run.jsonl", "everything, for other programs"],
+    ["$0 replay 17 --shards --group 2 --from 9000", "a seed of run --shards, with the steps of one group"],
     ["$0 replay 17 --scenario ping-pong", "every step of a small protocol"],
     ["$0 replay incident.capture", "do the recorded inputs of real nodes give the same results again?"],
   ],
@@ -57,7 +60,8 @@ export const labReplayCommand: Command = {
 
 async function replay(run: Run): Promise<ExitCode> {
   const seed = seedOf(run);
-  const without = withoutOf(run);
+  const task = { seed, without: withoutOf(run), hasShards: run.args.flag("shards") };
+  const group = groupOf(run);
   const stretch = stretchOf(run);
   const widthFor = widthOf(run);
   const page = await PageFile.wanted(run);
@@ -84,7 +88,7 @@ async function replay(run: Run): Promise<ExitCode> {
     else if (line.type === "trace" || (line.at >= fromMs && line.at <= toMs)) page.recording.add(line);
     file.add(line);
   };
-  const outcome = await runSeed({ seed, without }, labRecorder({ seed, onLine })).finally(() => {
+  const outcome = await runSeed(task, labRecorder({ seed, group, onLine })).finally(() => {
     stopListening();
     file.close();
   });
@@ -102,6 +106,12 @@ async function replay(run: Run): Promise<ExitCode> {
   });
   await page?.write(titleOf(outcome));
   return outcome.failure === undefined ? EXIT_CODES.done : EXIT_CODES.negative;
+}
+
+function groupOf({ args }: Run): number {
+  if (args.has("group") && !args.flag("shards"))
+    throw usageError("--group needs --shards: other runs have only home");
+  return args.integer("group", 0, 2 ** 32 - 1) ?? 0;
 }
 
 async function replayLesson(run: Run, lesson: Lesson): Promise<Result> {

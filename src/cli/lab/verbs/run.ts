@@ -7,7 +7,7 @@ import { untilInterrupted } from "../../program/signals.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
 import { LESSON_OPTION, lessonOf } from "../lesson-option.ts";
-import { JOBS_OPTION, jobsOf, parseSeedRange, WITHOUT_OPTION, withoutOf } from "../options.ts";
+import { JOBS_OPTION, jobsOf, parseSeedRange, SHARDS_OPTION, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { LabRun, type LabRunPlan } from "../run.ts";
 import { coverageText, progressText, summaryText } from "../summary.ts";
 
@@ -25,6 +25,7 @@ export const labRunCommand: Command = {
     minutes: { type: "string", describe: "run seeds from FIRST on for this long" },
     ...JOBS_OPTION,
     ...WITHOUT_OPTION,
+    ...SHARDS_OPTION,
     ...LESSON_OPTION,
     shrink: {
       type: "boolean",
@@ -36,6 +37,7 @@ export const labRunCommand: Command = {
     ["$0 run --seeds 1..2000", "the report says what occurred how often, and what never did"],
     ["$0 run --seeds 5000 --minutes 60", "for an hour, from seed 5000 on"],
     ["$0 run --seeds 17 --without damage,pause", "one world with fewer misfortunes"],
+    ["$0 run --shards --seeds 1..20", "prefixes are spread, moved and merged meanwhile"],
     ["$0 run --scenario ping-pong", "a small protocol to learn from"],
   ],
   run,
@@ -60,7 +62,7 @@ async function run(run: Run): Promise<ExitCode> {
   const isInterrupted = await untilInterrupted((interrupt) => labRun.execute(interrupt));
   progress.clear();
   const { counts } = labRun.tally;
-  const coverage = plan.lesson === undefined ? coverageOf(counts) : [eventsOf(counts)];
+  const coverage = plan.lesson === undefined ? coverageOf(counts, plan.hasShards) : [eventsOf(counts)];
   printResult(run, {
     kind: "lab_run",
     json: { ...jsonOf(labRun, coverage), interrupted: isInterrupted },
@@ -81,6 +83,7 @@ function planOf(run: Run): LabRunPlan {
     without: withoutOf(run),
     shrinks: args.flag("shrink") && lesson === undefined,
     lesson,
+    hasShards: args.flag("shards"),
   };
 }
 

@@ -1,0 +1,183 @@
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { LinksDeps } from "../../client/links.ts";
+import type { MovePart } from "../../kv/shards/holdings.ts";
+import type { Step } from "../../node/trace/step.ts";
+import type { Membership } from "../../paxos/membership.ts";
+import { memberOf } from "../../paxos/membership-step.ts";
+import type { TransportFactory } from "../../transport/service.ts";
+import { demand } from "../oracles/violation.ts";
+import { type SwarmWorldOptions, transportsOf } from "../swarm/world.ts";
+import { Trace } from "../trace.ts";
+import { Host } from "../world/host.ts";
+import { genesisOf, Member, withJoiners } from "../world/member.ts";
+import { Scheduler } from "../world/scheduler.ts";
+import type { SeededRandom } from "../world/seeded-random.ts";
+import { SimulatedNetwork } from "../world/simulated-network.ts";
+import { keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
+import { Ledger } from "./ledger.ts";
+
+/** How often replicas are compared, and a wait checks its condition. */
+const POLL_MS = 100;
+const CLIENT_PORT_FIRST = 10_000;
+
+export interface ShardedClusterOptions extends Pick<SwarmWorldOptions, "crypto" | "settle" | "observer"> {
+  readonly plan: SwarmPlan;
+  readonly random: SeededRandom;
+  readonly onDown?: (member: Member) => void;
+  /** Called when a group has taken a step of a move, after the turn of the node that learned it. */
+  readonly onPart?: (group: GroupId, part: MovePart) => void;
+}
+
+/** Real nodes in virtual time, with a ledger that checks all that their groups choose. */
+export class ShardedCluster {
+  readonly scheduler = new Scheduler();
+  readonly trace: Trace;
+  readonly network: SimulatedNetwork;
+  readonly ledger: Ledger;
+  /** The founders, and then the nodes that may join. */
+  readonly members: readonly Member[];
+  readonly #options: ShardedClusterOptions;
+  readonly #openClient: TransportFactory;
+  /** By group and watermark. */
+  readonly #stateHashes = new Map<string, number>();
+  #membership: Membership;
+  #sockets = 0;
+  #failure: unknown;
+
+  constructor(options: ShardedClusterOptions) {
+    const { plan, random, crypto, observer, onDown = () => undefined } = options;
+    const { scheduler } = this;
+    const trace = new Trace(crypto, () => scheduler.nowMs, observer);
+    const network = new SimulatedNetwork({ scheduler, trace, random: random.fork() }, plan.weather);
+    const transports = transportsOf(plan.transport, crypto);
+    const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);
+    const everybody = withJoiners(genesis, plan.joiners, plan.isOneHost);
+    const clusterId = random.bytes(32);
+    const world = { genesis, scheduler, network, trace, crypto, onDown, keeping: keepingOf(plan) };
+    this.#options = options;
+    this.trace = trace;
+    this.network = network;
+    this.#openClient = transports.client;
+    this.#membership = genesis;
+    this.ledger = new Ledger({
+      crypto,
+      count: (name) => trace.count(name),
+      onPart: (group, part) => this.#onPart(group, part),
+    });
+    this.members = everybody.members.map((_, index) => {
+      const member: Member = new Member(index, everybody, clusterId, {
+        ...world,
+        oracle: { onLearned: () => undefined },
+        random: random.fork(),
+        openTransport: transports.member,
+        clockRate: plan.clockRates[index] ?? 1,
+        onCrash: () => undefined,
+        onStep: (_name, step) => this.#onStep(member, step),
+        fail: this.fail,
+      });
+      member.storage.pace = plan.pace;
+      scheduler.after(random.below(300), () => member.start());
+      return member;
+    });
+  }
+
+  /** The newest that any node has. */
+  get membership(): Membership {
+    return this.#membership;
+  }
+
+  /** The nodes of that membership. */
+  get present(): readonly Member[] {
+    return this.members.filter(({ id }) => memberOf(this.#membership, id) !== undefined);
+  }
+
+  /** Ends the run with an error that no event of the scheduler can throw. */
+  readonly fail = (error: unknown): void => {
+    this.#failure ??= error;
+  };
+
+  /** A machine for clients. */
+  newHost(name: string): Host {
+    const random = this.#options.random.fork();
+    return new Host({
+      name,
+      random,
+      scheduler: this.scheduler,
+      clockRate: 1,
+      usesPromises: () => true,
+      onKilled: () => undefined,
+    });
+  }
+
+  /** All that a client on this machine needs, with a socket of its own. */
+  seams(host: Host): LinksDeps {
+    const { plan, random, crypto } = this.#options;
+    const local = {
+      host: plan.isOneHost ? "127.0.0.1" : "10.0.1.1",
+      port: CLIENT_PORT_FIRST + this.#sockets++,
+    };
+    const openTransport = this.trace.observed(host.name, this.#openClient);
+    return {
+      network: this.network.open({ host, local }),
+      openTransport,
+      clock: host,
+      timers: host,
+      random: random.fork(),
+      crypto,
+    };
+  }
+
+  /** Runs until `ms` have passed or `isDone` holds. Throws the first failure. */
+  async runFor(ms: number, isDone = (): boolean => false): Promise<void> {
+    const { scheduler } = this;
+    for (let leftMs = ms; leftMs > 0 && !isDone(); leftMs -= POLL_MS) {
+      await scheduler.run(
+        scheduler.nowMs + Math.min(leftMs, POLL_MS),
+        this.#options.settle,
+        () => this.#failure !== undefined,
+      );
+      if (this.#failure !== undefined) throw this.#failure;
+      for (const member of this.members) this.#compareStates(member);
+    }
+  }
+
+  #compareStates({ name, groups }: Member): void {
+    for (const { id, state } of groups) {
+      const hash = state.isLost ? undefined : state.hashes.at(state.applied)?.hash;
+      if (hash === undefined) continue;
+      const place = `group ${id} at slot ${state.applied}`;
+      demand(
+        (this.#stateHashes.get(place) ?? hash) === hash,
+        "I18 equal slots, equal states",
+        () => `${name} differs in ${place}`,
+      );
+      this.#stateHashes.set(place, hash);
+    }
+  }
+
+  #onStep(member: Member, step: Step): void {
+    this.#options.observer?.onStep(this.scheduler.nowMs, member.name, step);
+    for (const entry of step.effects.chosen) this.ledger.onChosen(step.group, entry);
+    if (step.group !== GROUP_ZERO || step.view.epoch <= this.#membership.epoch) return;
+    const before = this.present;
+    this.#membership = member.groups[0]?.consensus.membership ?? this.#membership;
+    for (const left of before.filter((one) => !this.present.includes(one))) {
+      this.trace.add(left.name, "dismissed");
+      this.trace.count("fault:change-members");
+      left.dismiss();
+    }
+    for (const joined of this.present.filter((one) => !before.includes(one))) {
+      this.trace.add(joined.name, "joins");
+      this.trace.count("fault:change-members");
+      joined.invite();
+      this.scheduler.after(0, () => joined.start());
+    }
+  }
+
+  #onPart(group: GroupId, part: MovePart): void {
+    const { epoch, from, to } = part.move;
+    this.trace.add("lab", `move:${part.kind}`, `in group ${group}: move ${epoch} from ${from} to ${to}`);
+    this.scheduler.after(0, () => this.#options.onPart?.(group, part));
+  }
+}

@@ -1,0 +1,97 @@
+import { present } from "../../../base/assert.ts";
+import { BALLOT_ZERO, type GroupId } from "../../../base/ids.ts";
+import type { Crypto } from "../../../base/seams.ts";
+import type { Batch, Command } from "../../../kv/command.ts";
+import { keyText } from "../../../kv/key-text.ts";
+import type { CommandOutcome } from "../../../kv/outcome.ts";
+import { readRefusal } from "../../../node/requests/shard-reads.ts";
+import type { ReadRequest } from "../../../node/requests/waiting-reads.ts";
+import { LINEARIZABLE } from "../../../wire/shard-codec.ts";
+import { demandRule } from "../../explore/broken-rule.ts";
+import { equalData } from "../../oracles/equal-data.ts";
+import { stateText } from "../../swarm/state-text.ts";
+import { LoneReplica } from "../lone-replica.ts";
+
+/** A group after some log. It never changes, and equal states are one object. */
+export interface GroupState {
+  readonly id: number;
+  readonly replica: LoneReplica;
+  /** Its keys, records and times to live, as text. */
+  readonly content: string;
+  /** Whether a node with this state answers a read of the key. */
+  readonly serves: boolean;
+  readonly log: readonly Batch[];
+  readonly next: Map<Entry, Applied>;
+}
+
+/** The content of a slot: one command, or a later cluster time. */
+export type Entry = Command | number;
+
+export interface Applied {
+  readonly state: GroupState;
+  readonly outcome: CommandOutcome | undefined;
+}
+
+/** The states of the groups in a search. Each entry is applied to each state only once. */
+export class GroupStates {
+  readonly #crypto: Crypto;
+  readonly #read: ReadRequest;
+  readonly #byText = new Map<string, GroupState>();
+
+  constructor(crypto: Crypto, key: Uint8Array) {
+    this.#read = { kind: "get", id: 0, timeoutMs: 0, key, consistency: LINEARIZABLE };
+    this.#crypto = crypto;
+  }
+
+  empty(group: GroupId): GroupState {
+    return this.#stateOf(new LoneReplica(group, this.#crypto), []);
+  }
+
+  apply(state: GroupState, entry: Entry): Applied {
+    const applied = state.next.get(entry) ?? this.#compute(state, entry);
+    state.next.set(entry, applied);
+    return applied;
+  }
+
+  /** One replica has run since the first slot, and another has crashed just before this one. They must agree. */
+  #compute(before: GroupState, entry: Entry): Applied {
+    const { machine, rows } = before.replica;
+    const content =
+      typeof entry === "number"
+        ? { stampMs: entry, commands: [] }
+        : { stampMs: machine.timeMs, commands: [entry] };
+    const batch = { ...content, wallMs: 0, stampBallot: BALLOT_ZERO };
+    const log = [...before.log, batch];
+    const lasting = new LoneReplica(machine.holdings.group, this.#crypto);
+    const applied = present(log.map((one) => lasting.apply(one)).at(-1), "the log has a slot");
+    const restarted = new LoneReplica(machine.holdings.group, this.#crypto, rows);
+    demandRule(
+      equalData(applied, restarted.apply(batch)),
+      "I18",
+      () => "a restarted replica applies the slot differently",
+    );
+    // A slot without an effect is left out of the log, or repeats would make new states for ever.
+    const isVoid = applied.effects.rows.length === 0 && equalData(applied.effects.meta, rows.meta);
+    return { state: isVoid ? before : this.#stateOf(restarted, log), outcome: applied.outcomes[0] };
+  }
+
+  #stateOf(replica: LoneReplica, log: readonly Batch[]): GroupState {
+    const { rows, machine } = replica;
+    const text = JSON.stringify([machine.holdings.group, stateText(rows), rows.events, [...rows.tombstones]]);
+    const keys = rows.keys.map(([key, { value, modRevision, version }]) => {
+      const end = rows.expiries.get(keyText(key));
+      return `${keyText(key)}=${keyText(value)} r${modRevision} v${version}${end?.kind === "ttl" ? ` until ${end.expiresMs}` : ""}`;
+    });
+    const serves = readRefusal(machine.holdings, this.#read) === undefined;
+    const state = this.#byText.get(text) ?? {
+      id: this.#byText.size,
+      replica,
+      content: keys.join(", "),
+      serves,
+      log,
+      next: new Map(),
+    };
+    this.#byText.set(text, state);
+    return state;
+  }
+}

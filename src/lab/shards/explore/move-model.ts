@@ -1,0 +1,234 @@
+import { present } from "../../../base/assert.ts";
+import type { GroupId } from "../../../base/ids.ts";
+import type { Crypto } from "../../../base/seams.ts";
+import type { Command } from "../../../kv/command.ts";
+import type { CommandOutcome } from "../../../kv/outcome.ts";
+import { demandRule, ruleBrokenBy } from "../../explore/broken-rule.ts";
+import type { ModelScenario } from "../../model/model.ts";
+import type { Story, StoryStep, Variables } from "../../model/story.ts";
+import { type Entry, type GroupState, GroupStates } from "./group-states.ts";
+import { type MoverState, MoverStates } from "./mover-states.ts";
+import { firstLog, KEY, LATE_MS, MOVES, type MoveScenario } from "./scenarios.ts";
+
+interface World {
+  /** Groups 1 and 2. */
+  groups: readonly GroupState[];
+  movers: readonly MoverState[];
+  /** The changes of the map so far: two for each move. */
+  stage: number;
+  /** Bit n is set when the request with sequence n was executed. */
+  executed: number;
+  /** The last state in which any group served the shard. */
+  served: GroupState;
+}
+
+type Event =
+  /** A request that is lost changes nothing. After a lost answer the mover repeats its request, however late. */
+  | { readonly kind: "answered" | "answer-lost" | "restart"; readonly mover: number }
+  | { readonly kind: "request"; readonly group: GroupId; readonly command: Command }
+  | { readonly kind: "time"; readonly group: GroupId };
+
+const GROUPS = [1, 2] as GroupId[];
+/** More requests than an undisturbed mover needs for all moves. */
+const ERRANDS_MAX = 40;
+
+/** The move of one shard, over the real state machines. `src/lab/shards/README.md` says what it leaves out. */
+export class MoveModel implements ModelScenario<World, Event> {
+  readonly name: string;
+  readonly about: string;
+  readonly #scenario: MoveScenario;
+  readonly #groups: GroupStates;
+  readonly #movers = new MoverStates();
+  /** A new mover for each stage. */
+  readonly #fresh: readonly MoverState[];
+  readonly #initial: World;
+
+  constructor(scenario: MoveScenario, crypto: Crypto) {
+    const states = new GroupStates(crypto, KEY);
+    const [{ from, to }] = MOVES;
+    const served = firstLog().reduce(
+      (state, command) => states.apply(state, command).state,
+      states.empty(from),
+    );
+    this.name = scenario.name;
+    this.about = scenario.about;
+    this.#scenario = scenario;
+    this.#groups = states;
+    this.#fresh = MOVES.slice(0, scenario.moves).flatMap((move) =>
+      [false, true].map((isSwitched) => this.#movers.stateOf({ move, isSwitched }, [])),
+    );
+    const movers = Array.from({ length: scenario.movers }, () => this.#freshAt(0));
+    this.#initial = { groups: [served, states.empty(to)], movers, stage: 0, executed: 0, served };
+  }
+
+  initial(): World {
+    return this.copy(this.#initial);
+  }
+
+  copy(world: World): World {
+    return { ...world };
+  }
+
+  /** Movers are interchangeable, so their order does not count. */
+  key({ groups, movers, stage, executed, served }: World): string {
+    return [groups.map(({ id }) => id), movers.map(({ id }) => id).sort(), stage, executed, served.id].join();
+  }
+
+  moves({ movers, executed }: World): readonly Event[] {
+    const { requests, hasTime } = this.#scenario;
+    const sent = requests.filter(
+      ({ identity: { acknowledged } }) => acknowledged === 0 || (executed & (1 << acknowledged)) !== 0,
+    );
+    return [
+      ...movers.flatMap((_, mover) =>
+        (["answered", "answer-lost", "restart"] as const).map((kind) => ({ kind, mover })),
+      ),
+      ...GROUPS.flatMap((group) => sent.map((command): Event => ({ kind: "request", group, command }))),
+      ...(hasTime ? GROUPS.map((group): Event => ({ kind: "time", group })) : []),
+    ];
+  }
+
+  apply(world: World, event: Event): void {
+    if (event.kind === "time") this.#choose(world, event.group, LATE_MS);
+    else if (event.kind === "request") this.#request(world, event.group, event.command);
+    else {
+      const next =
+        event.kind === "restart" ? this.#freshAt(world.stage) : this.#run(world, moverOf(world, event.mover));
+      if (event.kind !== "answer-lost") world.movers = world.movers.with(event.mover, next);
+    }
+  }
+
+  /** A new mover must be able to end all moves from here, once the groups have the same time. */
+  check(from: World): void {
+    const world = this.copy(from);
+    const timeMs = Math.max(...world.groups.map(({ replica }) => replica.machine.timeMs));
+    // The search reaches a rule that breaks on this way by itself, and then shows the steps.
+    const broken = ruleBrokenBy(() => {
+      for (const group of GROUPS) this.#choose(world, group, timeMs);
+      let mover = this.#freshAt(world.stage);
+      for (let count = 0; count < ERRANDS_MAX && world.stage < this.#fresh.length; count++)
+        mover = this.#run(world, mover);
+    });
+    if (broken !== undefined) return;
+    const hasEnded =
+      world.stage === this.#fresh.length && groupOf(world, this.#freshAt(world.stage).stage.move.to).serves;
+    demandRule(hasEnded, "every move ends", () => "a new mover cannot end the move from here");
+    demandRule(
+      world.groups.every((group) => group.serves || group.content === ""),
+      "a giver forgets its rows",
+      () => "rows are left when a new mover has ended the move",
+    );
+  }
+
+  describe(events: readonly Event[]): Story {
+    const world = this.initial();
+    const processes = variablesOf(world);
+    const steps = events.map((event): StoryStep => {
+      const { process, title } = headingOf(world, event);
+      const before = variablesOf(world)[process];
+      ruleBrokenBy(() => this.apply(world, event));
+      const variables = variablesOf(world)[process] ?? {};
+      const changed = Object.entries(variables).filter(([name, value]) => before?.[name] !== value);
+      return {
+        process,
+        title,
+        kind: event.kind,
+        variables,
+        effects: changed.map(([name, value]) => `${name}: ${value}`),
+      };
+    });
+    return { processes, steps };
+  }
+
+  #freshAt(stage: number): MoverState {
+    return present(this.#fresh[stage] ?? this.#fresh.at(-1), "a scenario has a move");
+  }
+
+  /** Lets a mover's request take effect. Returns the mover as the answer would leave it. */
+  #run(world: World, mover: MoverState): MoverState {
+    const { errand, command } = mover;
+    if (errand.kind === "change-map") {
+      if (this.#fresh[world.stage]?.stage === mover.stage) world.stage++;
+      return this.#freshAt(world.stage);
+    }
+    if (command !== undefined) this.#choose(world, errand.group, command);
+    return this.#movers.answered(mover, groupOf(world, errand.group));
+  }
+
+  #request(world: World, group: GroupId, command: Command): void {
+    const outcome = present(this.#choose(world, group, command), "a command has an outcome");
+    if (command.operation.kind === "compact") return;
+    const { sequence } = command.identity;
+    const isOwner = groupOf(world, group).serves;
+    const wasExecuted = (world.executed & (1 << sequence)) !== 0;
+    const about = (): string => `request ${sequence} at group ${group}`;
+    if (outcome.kind === "failure") {
+      const { code } = outcome.failure;
+      const isRight = isOwner
+        ? code === "expired" || (code === "acknowledged" && wasExecuted)
+        : code === "moved";
+      demandRule(isRight, "a request follows its shard", () => `${about()} got ${code}`);
+    } else if (outcome.repeated !== true) {
+      demandRule(isOwner, "only the owner executes", about);
+      demandRule(!wasExecuted, "a request is executed once", about);
+      world.executed |= 1 << sequence;
+    }
+  }
+
+  /** Appends an entry to a group's log. */
+  #choose(world: World, group: GroupId, entry: Entry): CommandOutcome | undefined {
+    const before = groupOf(world, group);
+    const { state, outcome } = this.#groups.apply(before, entry);
+    world.groups = world.groups.with(group - 1, state);
+    if (state === before || !state.serves) return outcome;
+    const { content, replica } = world.served;
+    world.served = state;
+    if (before.serves) return outcome;
+    demandRule(
+      !world.groups.every(({ serves }) => serves),
+      "at most one group serves a shard",
+      () => "both answer reads",
+    );
+    demandRule(
+      state.content === content,
+      "a move loses nothing",
+      () => `'${content}' became '${state.content}'`,
+    );
+    demandRule(
+      state.replica.machine.revision > replica.machine.revision,
+      "the revisions of a key rise",
+      () => "the taker is behind the giver",
+    );
+    return outcome;
+  }
+}
+
+function groupOf({ groups }: World, group: GroupId): GroupState {
+  return present(groups[group - 1], "there are two groups");
+}
+
+function moverOf({ movers }: World, index: number): MoverState {
+  return present(movers[index], "the mover exists");
+}
+
+function variablesOf({ groups, stage }: World): Readonly<Record<string, Variables>> {
+  const entries = groups.map(({ content, replica: { machine } }) => [
+    `group ${machine.holdings.group}`,
+    { part: machine.holdings.part?.kind ?? "none", keys: content || "none", revision: `${machine.revision}` },
+  ]);
+  return { home: { "changes of the map": `${stage}` }, ...Object.fromEntries(entries) };
+}
+
+function headingOf(world: World, event: Event): Pick<StoryStep, "process" | "title"> {
+  if (event.kind === "time") return { process: `group ${event.group}`, title: `time becomes ${LATE_MS}` };
+  if (event.kind === "request")
+    return {
+      process: `group ${event.group}`,
+      title: `request ${event.command.identity.sequence}: ${event.command.operation.kind}`,
+    };
+  const who = `mover ${event.mover + 1}`;
+  if (event.kind === "restart") return { process: "home", title: `${who} starts anew` };
+  const { errand } = moverOf(world, event.mover);
+  const title = `${who}: ${errand.kind === "step" ? errand.step.kind : errand.kind}${event.kind === "answer-lost" ? ", answer lost" : ""}`;
+  return { process: errand.kind === "change-map" ? "home" : `group ${errand.group}`, title };
+}

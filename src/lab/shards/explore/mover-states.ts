@@ -1,0 +1,88 @@
+import { toHex } from "../../../base/bytes.ts";
+import { encodeShape } from "../../../base/shape.ts";
+import type { Command } from "../../../kv/command.ts";
+import { MOVE_PART } from "../../../kv/shards/holdings.ts";
+import type { Move } from "../../../kv/shards/map.ts";
+import { type Errand, MoveProgress } from "../../../kv/shards/move-progress.ts";
+import { MOVE_STEP, type MoveStep } from "../../../kv/shards/move-step.ts";
+import { PageMaker } from "../../../kv/shards/page-maker.ts";
+import { encodedCommand } from "../../../node/requests/encoded-command.ts";
+import type { GroupState } from "./group-states.ts";
+
+/** What the map tells a mover. */
+export interface Stage {
+  readonly move: Move;
+  readonly isSwitched: boolean;
+}
+
+/** A mover that is about to make a request. It never changes, and equal states are one object. */
+export interface MoverState {
+  readonly id: number;
+  readonly stage: Stage;
+  readonly errand: Errand;
+  /** The errand as an entry for a log, if it is a step. */
+  readonly command: Command | undefined;
+  /** The states of the groups when they answered its requests. */
+  readonly answers: readonly GroupState[];
+  readonly next: Map<GroupState, MoverState>;
+}
+
+export function stepCommand(step: MoveStep): Command {
+  const identity = { client: new Uint8Array(16), sequence: 1, acknowledged: 0, deadlineMs: 1 };
+  return encodedCommand(identity, { kind: "move-step", step: encodeShape(MOVE_STEP, step) }).command;
+}
+
+/** The states of the movers in a search. Each is a real MoveProgress, rebuilt from the answers that it got. */
+export class MoverStates {
+  readonly #byText = new Map<string, MoverState>();
+  readonly #commands = new Map<string, Command>();
+
+  /** The mover after the group that it has asked has answered from this state. */
+  answered(mover: MoverState, group: GroupState): MoverState {
+    const next = mover.next.get(group) ?? this.stateOf(mover.stage, [...mover.answers, group]);
+    mover.next.set(group, next);
+    return next;
+  }
+
+  stateOf(stage: Stage, answers: readonly GroupState[]): MoverState {
+    const progress = new MoveProgress(stage.move);
+    const heard: Record<number, string> = {};
+    for (const { replica } of answers) {
+      const asked = progress.next(stage.isSwitched);
+      const { group, part } = replica.machine.holdings;
+      if (asked.kind === "read-page") {
+        const page = new PageMaker(replica).make(asked.epoch, asked.cursor);
+        if (page !== undefined) progress.onPage(page);
+      } else if (part !== undefined) {
+        progress.onPart(group, part);
+        if (part.move.epoch === stage.move.epoch) heard[group] = toHex(encodeShape(MOVE_PART, part));
+      }
+    }
+    const errand = progress.next(stage.isSwitched);
+    const command = errand.kind === "step" ? this.#commandOf(errand.step) : undefined;
+    const text = JSON.stringify([
+      stage.move.epoch,
+      stage.isSwitched,
+      heard,
+      errand.kind,
+      command && toHex(command.payload),
+    ]);
+    const state = this.#byText.get(text) ?? {
+      id: this.#byText.size,
+      stage,
+      errand,
+      command,
+      answers,
+      next: new Map(),
+    };
+    this.#byText.set(text, state);
+    return state;
+  }
+
+  #commandOf(step: MoveStep): Command {
+    const text = toHex(encodeShape(MOVE_STEP, step));
+    const command = this.#commands.get(text) ?? stepCommand(step);
+    this.#commands.set(text, command);
+    return command;
+  }
+}

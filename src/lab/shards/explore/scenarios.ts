@@ -1,0 +1,96 @@
+import type { GroupId } from "../../../base/ids.ts";
+import { RESULT_GRACE_MS } from "../../../base/limits.ts";
+import { modifyOperation } from "../../../client/operations.ts";
+import type { Command, Operation } from "../../../kv/command.ts";
+import { encodeExecuted } from "../../../kv/executed-layout.ts";
+import { textBytes } from "../../../kv/key-text.ts";
+import type { Move } from "../../../kv/shards/map.ts";
+import { firstCursor } from "../../../kv/shards/page.ts";
+import { shardBit, shardOf } from "../../../kv/shards/shard.ts";
+import { encodedCommand } from "../../../node/requests/encoded-command.ts";
+import { stepCommand } from "./mover-states.ts";
+
+/** The bounds of one search of a move. */
+export interface MoveScenario {
+  readonly name: string;
+  readonly about: string;
+  /** 1 takes the shard from group 1 to group 2, and 2 brings it back as well. */
+  readonly moves: 1 | 2;
+  readonly movers: number;
+  /** Each may reach either group at any time and any number of times, once those that it acknowledges were executed. */
+  readonly requests: readonly Command[];
+  /** Whether the time of each group may jump to LATE_MS. */
+  readonly hasTime: boolean;
+}
+
+const PREFIX = textBytes("p/");
+export const KEY = textBytes("p/k");
+const DEADLINE_MS = 1000;
+/** By then the requests are forgotten, and a key with a time to live has ended. */
+export const LATE_MS = 2 * DEADLINE_MS + RESULT_GRACE_MS;
+
+function moveOf(epoch: number, from: number, to: number): Move {
+  return {
+    prefix: PREFIX,
+    shards: shardBit(shardOf(KEY, PREFIX)),
+    epoch,
+    from: from as GroupId,
+    to: to as GroupId,
+  };
+}
+
+export const MOVES = [moveOf(2, 1, 2), moveOf(3, 2, 1)] as const;
+
+/** The log by which group 1 has got the shard, with one key in it. */
+export function firstLog(): readonly Command[] {
+  const move = moveOf(1, 0, 1);
+  const record = { value: textBytes("0"), createRevision: 1, modRevision: 1, version: 1 };
+  const page = {
+    rows: [{ key: KEY, record, expiresMs: undefined }],
+    results: encodeExecuted([]),
+    next: { ...firstCursor(PREFIX), pages: 1 },
+    release: { revision: 2, timeMs: 0 },
+  };
+  return [stepCommand({ kind: "expect", move }), stepCommand({ kind: "copy", move, page })];
+}
+
+function request(sequence: number, operation: Operation, acknowledged = 0): Command {
+  return encodedCommand(
+    { client: new Uint8Array(16).fill(1), sequence, acknowledged, deadlineMs: DEADLINE_MS },
+    operation,
+  ).command;
+}
+
+const INCR = modifyOperation(KEY, { op: "incr" }, {});
+
+export const MOVE_SCENARIOS: readonly MoveScenario[] = [
+  {
+    name: "shard-move",
+    about: "two movers take a shard to another group, while a client writes, acknowledges and repeats",
+    moves: 1,
+    movers: 2,
+    requests: [request(1, INCR), request(2, INCR, 1)],
+    hasTime: false,
+  },
+  {
+    name: "shard-time",
+    about:
+      "a key is touched, expires and is compacted while its shard moves between groups whose times differ",
+    moves: 1,
+    movers: 1,
+    requests: [
+      request(1, INCR),
+      request(2, { kind: "touch", key: KEY, ttlMs: 100 }),
+      request(3, { kind: "compact", revision: 100 }),
+    ],
+    hasTime: true,
+  },
+  {
+    name: "shard-return",
+    about: "a shard moves away and back, and a mover of the first move is still at work",
+    moves: 2,
+    movers: 2,
+    requests: [request(1, INCR), request(2, { kind: "delete", key: KEY, previous: false }, 1)],
+    hasTime: false,
+  },
+];

@@ -1,0 +1,181 @@
+import { toHex } from "../../base/bytes.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { SLOT_KEYS_MAX } from "../../base/limits.ts";
+import type { Crypto } from "../../base/seams.ts";
+import type { Batch, Command, RequestIdentity, Result } from "../../kv/command.ts";
+import type { KeyEvent } from "../../kv/event.ts";
+import { keyText, textBytes } from "../../kv/key-text.ts";
+import { changedKeysMax } from "../../kv/operation-size.ts";
+import type { CommandOutcome } from "../../kv/outcome.ts";
+import type { MovePart } from "../../kv/shards/holdings.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import { keysOfOperation } from "../../kv/shards/write-refusal.ts";
+import type { ChosenEntry } from "../../paxos/effects.ts";
+import { equalValues, type Value } from "../../paxos/value.ts";
+import { decodeBatch } from "../../wire/command-codec.ts";
+import { equalData } from "../oracles/equal-data.ts";
+import { demand } from "../oracles/violation.ts";
+import { LoneReplica } from "./lone-replica.ts";
+import { checkNextMap, checkOwners } from "./map-rules.ts";
+import { familyOf, type GroupTime, Reference } from "./reference.ts";
+
+export interface LedgerDeps {
+  readonly crypto: Crypto;
+  /** Counts an event for the report. */
+  readonly count: (name: string) => void;
+  /** Called when a group has taken a step of a move. */
+  readonly onPart: (group: GroupId, part: MovePart) => void;
+}
+
+/**
+ * Follows the logs of all groups, in the order in which their slots are first known to be chosen. A replica of its own
+ * says which commands each slot executes. The reference then has to give the same answers.
+ */
+export class Ledger {
+  readonly reference = new Reference();
+  readonly #deps: LedgerDeps;
+  readonly #replicas = new Map<GroupId, LoneReplica>();
+  /** By group and slot. */
+  readonly #values = new Map<string, Value>();
+  /** By request id. */
+  readonly #executed = new Map<string, CommandOutcome>();
+  #epoch = 0;
+
+  constructor(deps: LedgerDeps) {
+    this.#deps = deps;
+  }
+
+  get map(): ShardMap {
+    return this.replicaOf(GROUP_ZERO).machine.holdings.map;
+  }
+
+  /** The chosen slots of all groups. */
+  get slots(): number {
+    return this.#values.size;
+  }
+
+  replicaOf(group: GroupId): LoneReplica {
+    const replica = this.#replicas.get(group) ?? new LoneReplica(group, this.#deps.crypto);
+    this.#replicas.set(group, replica);
+    return replica;
+  }
+
+  onChosen(group: GroupId, { slot, value }: ChosenEntry): void {
+    const place = `slot ${slot} of group ${group}`;
+    const known = this.#values.get(place);
+    if (known !== undefined) return demand(equalValues(known, value), "I1 one value per slot", () => place);
+    this.#values.set(place, value);
+    const replica = this.replicaOf(group);
+    const batch = value.kind === "batch" ? decodeBatch(value.bytes) : undefined;
+    demand(
+      slot === replica.rows.watermark && typeof batch !== "string",
+      "I14 slots are chosen in order, and decode",
+      () => place,
+    );
+    const { holdings } = replica.machine;
+    const { map, held, part } = holdings;
+    if (batch === undefined) replica.apply(undefined);
+    else this.#apply(replica, batch);
+    if (holdings.map !== map) checkNextMap(map, holdings.map, this.#epoch);
+    if (holdings.held !== held)
+      checkOwners(
+        this.map,
+        Array.from(this.#replicas.values(), ({ machine }) => machine.holdings),
+      );
+    if (holdings.part === undefined || holdings.part === part) return;
+    this.#deps.onPart(group, holdings.part);
+    if (holdings.part.kind === "adopted") this.reference.checkReplica(`group ${group}`, replica);
+  }
+
+  /** Checks a result that a client has received. */
+  checkAnswer(identity: RequestIdentity, result: Result): void {
+    const outcome = this.#executed.get(idOf(identity));
+    demand(
+      outcome?.kind === "result" && equalData(outcome.result, result),
+      "a client is told what was executed",
+      () => `request ${idOf(identity)}, a ${result.kind}`,
+    );
+  }
+
+  #apply(replica: LoneReplica, batch: Batch): void {
+    const { machine } = replica;
+    let { revision } = machine;
+    const mayEnd = this.reference
+      .dueKeys(Math.max(machine.timeMs, batch.stampMs))
+      .filter((key) => machine.holdings.serves(textBytes(key)));
+    const { effects, outcomes } = replica.apply(batch);
+    const { timeMs } = machine;
+    const hasRoom =
+      batch.commands.reduce((keys, { operation }) => keys + changedKeysMax(operation), 0) < SLOT_KEYS_MAX;
+    const ended = this.reference.dueKeys(timeMs).filter((key) => hasRoom && mayEnd.includes(key));
+    if (ended.length > 0) {
+      this.reference.remove(ended, { revision: revision++, timeMs });
+      this.#deps.count("operation:ended");
+    }
+    const events = effects.rows.flatMap((row) => (row.table === "events" ? row.events : []));
+    for (const [index, command] of batch.commands.entries()) {
+      const outcome = outcomes[index];
+      if (outcome === undefined || !this.#isExecution(command, outcome)) continue;
+      this.#execute(command, outcome, { revision, timeMs, events });
+      if (outcome.kind === "result") revision = outcome.result.revision;
+    }
+    demand(
+      revision === machine.revision,
+      "keys end on time, at their owner",
+      () => `group ${machine.holdings.group} has revision ${machine.revision}, not ${revision}`,
+    );
+  }
+
+  /** False for a repeat, and for a refusal that has not looked at the keys. */
+  #isExecution({ identity, operation }: Command, outcome: CommandOutcome): boolean {
+    const { repeated } = outcome.kind === "result" ? outcome : outcome.failure;
+    const refusal = repeated ? "repeated" : outcome.kind === "failure" ? outcome.failure.code : undefined;
+    this.#deps.count(refusal === undefined ? `operation:${operation.kind}` : `refusal:${refusal}`);
+    if (refusal !== undefined && refusal !== "condition_failed") return false;
+    const id = idOf(identity);
+    demand(
+      operation.kind === "move-step" || !this.#executed.has(id),
+      "I20 a request is executed once",
+      () => `request ${id}, a ${operation.kind}`,
+    );
+    this.#executed.set(id, outcome);
+    return true;
+  }
+
+  #execute(
+    { operation }: Command,
+    outcome: CommandOutcome,
+    at: GroupTime & { readonly events: readonly KeyEvent[] },
+  ): void {
+    const result = outcome.kind === "result" ? outcome.result : undefined;
+    if (operation.kind === "change-map" && result !== undefined) {
+      demand(
+        operation.epoch === this.#epoch,
+        "no epoch is skipped",
+        () => `a plan for epoch ${operation.epoch} changed epoch ${this.#epoch}`,
+      );
+      this.#epoch++;
+    }
+    const [first] = keysOfOperation(operation);
+    if (first === undefined) return;
+    if (result?.kind === "delete-range" || result?.kind === "delete-shards") {
+      // The client that has asked checks that none is left.
+      const deleted = at.events.filter(({ revision }) => result.count > 0 && revision === result.revision);
+      const keys = deleted.map(({ key }) => keyText(key));
+      return this.reference.remove(keys, at);
+    }
+    const wanted = this.reference.perform(familyOf(keyText(first.start)), operation, at);
+    // A touch takes a revision only while its key is being copied.
+    const told = result?.kind === "touch" ? { ...result, revision: at.revision } : result;
+    demand(
+      equalData(told, wanted.kind === "result" ? wanted.result : undefined),
+      "groups answer as one store",
+      () =>
+        `${operation.kind} of ${keyText(first.start)} gave ${JSON.stringify(outcome)}, not ${JSON.stringify(wanted)}`,
+    );
+  }
+}
+
+function idOf({ client, sequence }: RequestIdentity): string {
+  return `${toHex(client)}.${sequence}`;
+}

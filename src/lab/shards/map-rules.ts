@@ -1,0 +1,79 @@
+import type { GroupId, NodeId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { keyText } from "../../kv/key-text.ts";
+import type { Holdings } from "../../kv/shards/holdings.ts";
+import type { ShardedPrefix, ShardGroup, ShardMap } from "../../kv/shards/map.ts";
+import { ALL_HOME, hasSwitched, misplacedCount, shardsByGroup } from "../../kv/shards/map.ts";
+import { entryFor, SHARD_COUNT, shardsIn } from "../../kv/shards/shard.ts";
+import { demand } from "../oracles/violation.ts";
+
+/** The rules for maps, owners and leaders. Each throws a Violation. */
+
+/** No two groups serve a shard, and the map names the one that does, unless the shard is on its way. */
+export function checkOwners(map: ShardMap, groups: readonly Holdings[]): void {
+  for (const { prefix, owners } of map.prefixes) {
+    const moving =
+      map.move === undefined || hasSwitched(map) ? 0n : (entryFor([map.move], prefix)?.shards ?? 0n);
+    const named = shardsByGroup(owners);
+    let served = 0n;
+    for (const { group, held } of groups) {
+      const shards = entryFor(held, prefix)?.shards ?? 0n;
+      const about = (): string => `group ${group} and ${keyText(prefix)} at epoch ${map.epoch}`;
+      demand((served & shards) === 0n, "at most one group serves a shard", about);
+      demand((shards | moving) === ((named.get(group) ?? 0n) | moving), "the map names the owner", about);
+      served |= shards;
+    }
+  }
+}
+
+/** `changes` counts the changes of the map that home has executed so far. */
+export function checkNextMap(before: ShardMap, { epoch, move, prefixes }: ShardMap, changes: number): void {
+  demand(epoch === changes, "no epoch is skipped", () => `epoch ${epoch} after ${changes} changes`);
+  if (move?.epoch !== epoch) return;
+  const owners = entryFor(before.prefixes, move.prefix)?.owners ?? ALL_HOME;
+  const targets = entryFor(prefixes, move.prefix)?.targets;
+  const isNeeded = shardsIn(move.shards).every(
+    (shard) => owners[shard] === move.from && targets?.[shard] === move.to,
+  );
+  demand(isNeeded && move.from !== move.to, "a shard goes straight to its target", () => `move ${epoch}`);
+}
+
+/** A spread gives `count` groups equal shares, and no other such spread over these groups moves fewer shards. */
+export function checkSpread(sharded: ShardedPrefix, count: number): void {
+  const countIn = (groups: readonly GroupId[], id: GroupId): number =>
+    groups.filter((one) => one === id).length;
+  const groups = [...new Set(sharded.targets)];
+  const shares = groups.map((id) => countIn(sharded.targets, id));
+  const isEven =
+    groups.length === count && !groups.includes(GROUP_ZERO) && Math.max(...shares) - Math.min(...shares) <= 1;
+  demand(
+    isEven,
+    "a spread is balanced",
+    () => `${count} groups were to get shards, and got ${shares.join(" ")}`,
+  );
+  const share = Math.floor(SHARD_COUNT / count);
+  const owned = groups.map((id) => countIn(sharded.owners, id));
+  const extras = Math.min(SHARD_COUNT % count, owned.filter((shards) => shards > share).length);
+  const least = owned.reduce((left, shards) => left - Math.min(shards, share), SHARD_COUNT - extras);
+  demand(
+    misplacedCount(sharded) === least,
+    "a spread moves as little as possible",
+    () => `${misplacedCount(sharded)} shards move, and ${least} would do`,
+  );
+}
+
+/** Whether no chain of hand-overs takes a group from one node, and gives one to a node that leads two fewer. */
+export function areLeadersEven(
+  groups: readonly ShardGroup[],
+  leaders: ReadonlyMap<GroupId, NodeId>,
+): boolean {
+  const ledBy = (node: NodeId): readonly ShardGroup[] => groups.filter(({ id }) => leaders.get(id) === node);
+  return groups.every(({ id }) => {
+    const leader = leaders.get(id);
+    if (leader === undefined) return false;
+    const reached = new Set([leader]);
+    for (const node of reached)
+      for (const member of ledBy(node).flatMap(({ members }) => members)) reached.add(member);
+    return [...reached].every((node) => ledBy(leader).length - ledBy(node).length < 2);
+  });
+}

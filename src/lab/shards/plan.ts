@@ -1,0 +1,43 @@
+import type { SeededRandom } from "../world/seeded-random.ts";
+import { drawPlan, type Fault, FINAL, type SwarmPlan } from "../world/swarm-plan.ts";
+
+/** The prefixes that get sharded. */
+export const PREFIXES = ["a/", "c/"] as const;
+/** The keys that share a tag begin with one of these. `b/` stays in home, between the sharded prefixes. */
+export const FAMILIES = ["a/{0}", "a/{1}", "a/{2}", "a/{3}", "a/{4}", "b/{0}", "c/{0}", "c/{5}"] as const;
+
+/** The world of one seed with shards. Times are in virtual ms. */
+export interface ShardPlan extends SwarmPlan {
+  /** The most groups over which one prefix is spread. */
+  readonly groupsMax: number;
+  /** The mean time between two orders of the operator. */
+  readonly orderEveryMs: number;
+  /** The chance that a fault follows a step of a move at once. Moves are too short for other faults to hit them often. */
+  readonly strikeChance: number;
+  /** Whether one shard has more keys than fit a page. */
+  readonly hasBallast: boolean;
+  /** Clients work for `busyMs`, then pause for `quietMs` so that groups rest, and so on. */
+  readonly busyMs: number;
+  readonly quietMs: number;
+}
+
+/** Draws a world that begins with three to five nodes. No disk is replaced, because that ends a node without removing it. */
+export function drawShardPlan(
+  random: SeededRandom,
+  faultsForMs: number,
+  without: readonly Fault[] = [],
+): ShardPlan {
+  const plan = drawPlan(random.fork(), faultsForMs, [...without, ...FINAL]);
+  if (plan.members < 3 || plan.members > 5) return drawShardPlan(random, faultsForMs, without);
+  return {
+    ...plan,
+    groupsMax: random.pick([2, 3, 4, 8]),
+    orderEveryMs: random.pick([500, 1500, 4000]),
+    // Ciphers would double the cost of a run, and know nothing of groups.
+    transport: plan.transport === "encrypted" ? "packets" : plan.transport,
+    strikeChance: random.pick([0, 0.03, 0.1]),
+    hasBallast: random.isLucky(0.15),
+    busyMs: random.pick([2000, 6000]),
+    quietMs: random.pick([0, 2000, 4000]),
+  };
+}

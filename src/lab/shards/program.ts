@@ -1,0 +1,212 @@
+import { present } from "../../base/assert.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { Client } from "../../client/client.ts";
+import type { LinksDeps } from "../../client/links.ts";
+import { decodeCommand } from "../../wire/command-codec.ts";
+import { tapped } from "../oracles/client-tap.ts";
+import type { History } from "../oracles/history.ts";
+import { demand } from "../oracles/violation.ts";
+import { asRefusal } from "../workload/insistence.ts";
+import { RepeatedChanges } from "../workload/repeated-changes.ts";
+import type { Host } from "../world/host.ts";
+import type { ClientProgram } from "../world/nemesis.ts";
+import type { SeededRandom } from "../world/seeded-random.ts";
+import type { ShardedCluster } from "./cluster.ts";
+import { FAMILIES, PREFIXES } from "./plan.ts";
+import { REQUESTS, type RequestKind, Requests } from "./requests.ts";
+import { WatchCheck } from "./watch-check.ts";
+
+const MIX: readonly RequestKind[] = [
+  ...REQUESTS,
+  "register",
+  "register",
+  "register",
+  "incr",
+  "incr",
+  "txn",
+  "put-ttl",
+  "get",
+];
+const CHANCE = { script: 0.05, duplicate: 0.05, watchPause: 0.02 } as const;
+/** While this many requests wait, the program makes no more. */
+const OUTSTANDING_MAX = 8;
+const PAUSE_MS_MAX = 1500;
+/** Faults never explain these refusals of the workload's requests. */
+const MISUSES: readonly string[] = ["cross_shard", "bad_request", "sequence_reused", "forbidden"];
+
+export interface ShardProgramDeps {
+  readonly cluster: ShardedCluster;
+  readonly random: SeededRandom;
+  readonly history: History;
+  readonly isWatching: boolean;
+}
+
+/** A client machine: one lasting client, perhaps a watch, and short-lived clients that know no map yet. */
+export class ShardProgram implements ClientProgram {
+  readonly host: Host;
+  readonly requests: Requests;
+  outstanding = 0;
+  answered = 0;
+  /** The check of the present watch. */
+  watched: WatchCheck | undefined;
+  readonly #deps: ShardProgramDeps;
+  #client: Client | undefined;
+  readonly #duplicates: RepeatedChanges;
+
+  constructor(name: string, deps: ShardProgramDeps) {
+    this.#deps = deps;
+    this.host = deps.cluster.newHost(name);
+    this.requests = new Requests({ ...deps, name, reference: deps.cluster.ledger.reference });
+    this.#duplicates = this.#newListener();
+  }
+
+  start(): void {
+    if (this.host.state !== "down") return;
+    const { cluster, isWatching } = this.#deps;
+    this.host.start(() => {
+      this.#client = this.#newClient();
+      if (isWatching) this.#keepWatching().catch(cluster.fail);
+    });
+  }
+
+  kill(): void {
+    this.host.kill();
+    this.requests.abandon();
+    this.outstanding = 0;
+    this.watched = undefined;
+  }
+
+  /** Begins some work, unless the process is down or paused. A refusal is only counted. */
+  attempt(work: (client: Client) => Promise<unknown>): void {
+    if (this.host.state !== "running") return;
+    const { trace, fail } = this.#deps.cluster;
+    this.outstanding++;
+    this.host.turn(() => {
+      work(present(this.#client, "a running program has a client"))
+        .catch((thrown) => trace.count(`failed:${asRefusal(thrown).failure.code}`))
+        .then(() => this.outstanding--, fail);
+    });
+  }
+
+  /** Begins a random request on the keys of a family. */
+  request(family: string): void {
+    if (this.outstanding >= OUTSTANDING_MAX) return;
+    const { random } = this.#deps;
+    if (random.isLucky(CHANCE.script)) this.attempt(() => this.#runScript(family));
+    else if (random.isLucky(CHANCE.duplicate)) this.attempt(() => this.#sendDuplicate(this.#duplicates));
+    else this.attempt((client) => this.#make(client, random.pick(MIX), family));
+  }
+
+  async #make(client: Client, kind: RequestKind, family: string): Promise<void> {
+    await this.requests.make(client, kind, family).catch((thrown) => {
+      const { code, message } = asRefusal(thrown).failure;
+      demand(
+        !MISUSES.includes(code),
+        "a valid request is not refused",
+        () => `${kind} of ${family}: ${message}`,
+      );
+      throw thrown;
+    });
+    this.answered++;
+    this.#deps.cluster.trace.count(`call:${kind}`);
+  }
+
+  /** The client ends after two writes, so that only a move can tell a later owner of its requests. */
+  async #runScript(family: string): Promise<void> {
+    const { cluster, random } = this.#deps;
+    const sent = this.#newListener();
+    const options = { endpoints: [random.pick(cluster.present).address], onlyEndpoints: random.isLucky(0.5) };
+    const client = new Client(options, this.#seams(sent));
+    try {
+      for (const kind of ["incr", "incr", random.pick(MIX)] as const) await this.#make(client, kind, family);
+    } finally {
+      client.close();
+    }
+    await this.host.sleep(random.below(PAUSE_MS_MAX));
+    await this.#sendDuplicate(sent);
+  }
+
+  /** Sends an answered write once more, to the group that has taken shards last, or to any other. */
+  #sendDuplicate(sent: RepeatedChanges): Promise<void> {
+    const { cluster, random } = this.#deps;
+    const { past, groups } = cluster.ledger.map;
+    const group = random.isLucky(0.5)
+      ? past.at(-1)?.to
+      : random.pick([GROUP_ZERO, ...groups.map(({ id }) => id)]);
+    return sent.send(
+      random,
+      cluster.present.map(({ address }) => address),
+      this.#seams(sent),
+      group,
+    );
+  }
+
+  async #keepWatching(): Promise<never> {
+    const { cluster, random } = this.#deps;
+    for (;;) {
+      this.watched = new WatchCheck(
+        random.pick(["", ...PREFIXES, random.pick(FAMILIES)]),
+        cluster.ledger.reference,
+      );
+      await this.#watch(this.watched).catch((thrown) =>
+        cluster.trace.add(this.host.name, `watch:${asRefusal(thrown).failure.code}`),
+      );
+      this.watched = undefined;
+      await this.host.sleep(random.below(PAUSE_MS_MAX));
+    }
+  }
+
+  /** Now and then it ends the watch, and goes on from its cursor with a client that knows no map yet. */
+  async #watch(check: WatchCheck, cursor?: string): Promise<void> {
+    const { cluster, random } = this.#deps;
+    const client = this.#newClient();
+    const watch = client.watch({
+      prefix: check.prefix,
+      progress: true,
+      previous: true,
+      ...(cursor === undefined ? {} : { cursor }),
+    });
+    try {
+      for await (const event of watch) {
+        check.onEvent(event);
+        cluster.trace.count(`watch:${event.kind}`);
+        if (!random.isLucky(CHANCE.watchPause)) continue;
+        await this.host.sleep(random.below(PAUSE_MS_MAX));
+        if (
+          event.kind !== "progress" &&
+          event.endsRevision &&
+          watch.cursor !== undefined &&
+          random.isLucky(0.5)
+        )
+          break;
+      }
+    } finally {
+      client.close();
+    }
+    cluster.trace.add(this.host.name, "watch:resumed", watch.cursor);
+    return this.#watch(check, watch.cursor);
+  }
+
+  #newClient(): Client {
+    return new Client(
+      { endpoints: this.#deps.cluster.present.map(({ address }) => address) },
+      this.#seams(this.#duplicates),
+    );
+  }
+
+  #newListener(): RepeatedChanges {
+    return new RepeatedChanges({
+      onRequest: (request) => ({ request, watermark: 0 }),
+      onReply: ({ request }, { body }) => {
+        if (request.kind !== "mutate" || body.kind !== "result") return;
+        const command = decodeCommand(request.command);
+        if (typeof command !== "string") this.#deps.cluster.ledger.checkAnswer(command.identity, body.result);
+      },
+    });
+  }
+
+  #seams(listener: RepeatedChanges): LinksDeps {
+    const seams = this.#deps.cluster.seams(this.host);
+    return { ...seams, openTransport: tapped(seams.openTransport, listener) };
+  }
+}

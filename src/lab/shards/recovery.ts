@@ -1,0 +1,144 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
+import type { Client } from "../../client/client.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { misplacedCount } from "../../kv/shards/map.ts";
+import { placementPlan } from "../../kv/shards/placement.ts";
+import { demand } from "../oracles/violation.ts";
+import type { ShardedCluster } from "./cluster.ts";
+import { areLeadersEven } from "./map-rules.ts";
+import { FAMILIES } from "./plan.ts";
+import type { ShardWorld } from "./world.ts";
+
+/** The time for each stage. Placement and the dropping of groups wait on purpose, on clocks that may be slow. */
+const STAGE_MS_MAX = 90_000;
+
+/** Says what is still wrong; empty when nothing is. */
+type Complaints = () => readonly string[];
+
+/** Ends all faults, and throws a Violation unless the cluster comes to order and to rest. */
+export async function recoverShards(world: ShardWorld): Promise<void> {
+  const { cluster, programs } = world;
+  const { reference } = cluster.ledger;
+  const waiting: Complaints = () =>
+    programs.filter(({ outstanding }) => outstanding > 0).map(({ host }) => `${host.name} waits`);
+  world.heal();
+  await awaitRule(cluster, "I42 everybody is answered", waiting);
+  await awaitMoves(cluster);
+  await awaitRule(cluster, "I25 what has a time ends", () => reference.dueKeys(Number.POSITIVE_INFINITY));
+  await awaitRule(cluster, "I42 all replicas catch up", () => laggards(cluster));
+  confirmService(world);
+  await awaitRule(cluster, "I42 a healed cluster serves", waiting);
+  await awaitRule(cluster, "a watch misses nothing", () =>
+    programs.flatMap(({ watched }) => watched?.untold ?? []),
+  );
+  for (const program of programs) program.kill();
+  await awaitOrder(cluster);
+}
+
+/** Waits until every shard is at its target, and every group at nodes of the cluster. */
+export function awaitMoves(cluster: ShardedCluster): Promise<void> {
+  return awaitRule(cluster, "every move ends", () => {
+    const { map } = cluster.ledger;
+    const nodes = cluster.present.map(({ id }) => id);
+    if (map.move !== undefined)
+      return [`move ${map.move.epoch} from group ${map.move.from} to ${map.move.to}`];
+    if (placementPlan(map, { members: nodes, available: nodes }).length > 0)
+      return ["a group is to be replaced"];
+    return [
+      ...map.prefixes
+        .filter((one) => misplacedCount(one) > 0)
+        .map(({ prefix }) => `${keyText(prefix)} has misplaced shards`),
+      ...map.groups
+        .filter(({ members, isRetired }) => !isRetired && !members.every((id) => nodes.includes(id)))
+        .map(({ id }) => `group ${id} lacks a member`),
+    ];
+  });
+}
+
+/** Waits for all that a cluster does by itself once it has no requests, and then checks every replica. */
+export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
+  await awaitRule(cluster, "retired groups are deleted", () => leftovers(cluster));
+  await awaitRule(cluster, "leaders are spread evenly", () => unevenLeaders(cluster));
+  await awaitRule(cluster, "idle groups rest", () =>
+    cluster.present.flatMap((member) =>
+      (member.status()?.groups ?? [])
+        .filter(({ id, resting }) => id !== GROUP_ZERO && !resting)
+        .map(({ id }) => `group ${id} at ${member.name}`),
+    ),
+  );
+  await awaitRule(cluster, "I42 all replicas catch up", () => laggards(cluster));
+  for (const { name, groups } of cluster.present) {
+    for (const { id, state } of groups) {
+      const who = `group ${id} at ${name}`;
+      cluster.ledger.reference.checkReplica(who, state);
+      const served = [...state.reader.range(EMPTY_BYTES, undefined)].filter(([key]) =>
+        state.machine.holdings.serves(key),
+      );
+      demand(
+        served.length === state.machine.keyCount,
+        "a giver forgets its rows",
+        () => `${who} counts ${state.machine.keyCount} keys, and serves ${served.length}`,
+      );
+    }
+  }
+}
+
+async function awaitRule(cluster: ShardedCluster, rule: string, complaints: Complaints): Promise<void> {
+  await cluster.runFor(STAGE_MS_MAX, () => complaints().length === 0);
+  demand(complaints().length === 0, rule, () =>
+    [complaints().join("; "), ...replicaLines(cluster)].join("\n"),
+  );
+}
+
+/** Any refusal fails the run. */
+function confirmService({ programs, cluster }: ShardWorld): void {
+  for (const program of programs) {
+    const work = async (client: Client): Promise<void> => {
+      for (const family of FAMILIES) await program.requests.make(client, "incr", family);
+      await program.requests.scan(client, "");
+    };
+    program.attempt((client) => work(client).catch(cluster.fail));
+  }
+}
+
+function laggards({ present, ledger }: ShardedCluster): readonly string[] {
+  return present.flatMap(({ id: node, name, groups }) => {
+    const own = ledger.map.groups.filter(({ members, isRetired }) => !isRetired && members.includes(node));
+    return [GROUP_ZERO, ...own.map(({ id }) => id)]
+      .filter(
+        (id) =>
+          groups.find((group) => group.id === id)?.state.applied !== ledger.replicaOf(id).rows.watermark,
+      )
+      .map((id) => `group ${id} at ${name}`);
+  });
+}
+
+function leftovers({ present, ledger }: ShardedCluster): readonly string[] {
+  const kept = ledger.map.groups.filter(({ isRetired }) => !isRetired).map(({ id }) => id);
+  if (kept.length < ledger.map.groups.length) return ["the map has retired groups"];
+  return present.flatMap(({ name, disk }) =>
+    [...disk.groups.keys()].filter((id) => !kept.includes(id)).map((id) => `group ${id} at ${name}`),
+  );
+}
+
+function unevenLeaders({ present, ledger }: ShardedCluster): readonly string[] {
+  const leaders = new Map<GroupId, NodeId>();
+  for (const { id: node, groups } of present)
+    for (const { id, isLeading } of groups) if (isLeading) leaders.set(id, node);
+  const { groups } = ledger.map;
+  return areLeadersEven(groups, leaders)
+    ? []
+    : groups.map(({ id, members }) => `${leaders.get(id)} leads group ${id} of ${members.join()}`);
+}
+
+/** The state of every replica, for the report of a failure. */
+function replicaLines({ present }: ShardedCluster): readonly string[] {
+  return present.map((member) => {
+    const groups = (member.status()?.groups ?? []).map(
+      ({ id, leader, applied, chosen, resting }) =>
+        `${id}: ${applied}/${chosen} under ${leader || "nobody"}${resting ? ", rests" : ""}`,
+    );
+    return `${member.name}  ${groups.join("; ")}`;
+  });
+}

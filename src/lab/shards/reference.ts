@@ -1,0 +1,125 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { Operation } from "../../kv/command.ts";
+import type { KeyRecord } from "../../kv/key-record.ts";
+import { keyText, textBytes } from "../../kv/key-text.ts";
+import type { Giver } from "../../kv/shards/page-maker.ts";
+import { equalData } from "../oracles/equal-data.ts";
+import { perform } from "../oracles/plain-operations.ts";
+import type { PlainOutcome } from "../oracles/plain-refusal.ts";
+import { PlainStore } from "../oracles/plain-store.ts";
+import { demand } from "../oracles/violation.ts";
+
+/** One change of a key. */
+export interface Version {
+  /** Its place among the changes of all groups. */
+  readonly moment: number;
+  readonly revision: number;
+  /** Undefined for a delete. */
+  readonly record: KeyRecord | undefined;
+}
+
+/** The revision and the cluster time of a group, just before it makes a change. */
+export interface GroupTime {
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+/** All keys of the lab have a tag in braces. A key's family is its text up to the end of the tag. */
+export function familyOf(key: string): string {
+  return key.slice(0, key.indexOf("}") + 1);
+}
+
+/** The keys as a store without groups would have them, with all their past versions. No move touches it. */
+export class Reference {
+  /** One for each family, because a change copies its store. */
+  readonly #stores = new Map<string, PlainStore>();
+  readonly #versions = new Map<string, Version[]>();
+  #moment = 0;
+
+  /** The number of changes so far. */
+  get moment(): number {
+    return this.#moment;
+  }
+
+  /** Every key with this prefix that has ever existed. */
+  keys(prefix: string): readonly string[] {
+    return [...this.#versions.keys()].filter((key) => key.startsWith(prefix));
+  }
+
+  /** Oldest first. */
+  versionsOf(key: string): readonly Version[] {
+    return this.#versions.get(key) ?? [];
+  }
+
+  /** The keys whose time to live is over. */
+  dueKeys(timeMs: number): readonly string[] {
+    const due: string[] = [];
+    for (const { ends } of this.#stores.values())
+      for (const [key, end] of ends) if (end.kind === "ttl" && end.expiresMs <= timeMs) due.push(key);
+    return due;
+  }
+
+  /** Performs an operation on keys of one family. */
+  perform(family: string, operation: Operation, { revision, timeMs }: GroupTime): PlainOutcome {
+    const before = new PlainStore(this.#stores.get(family), revision);
+    before.timeMs = timeMs;
+    const { store, outcome } = perform(before, operation);
+    this.#stores.set(family, store);
+    for (const key of store.touchedKeys) {
+      const record = store.records.get(key);
+      if (record !== before.records.get(key)) this.#add(key, store.revision, record);
+    }
+    return outcome;
+  }
+
+  /** Deletes keys of any families at one revision. */
+  remove(keys: readonly string[], at: GroupTime): void {
+    for (const key of keys)
+      this.perform(familyOf(key), { kind: "delete", key: textBytes(key), previous: false }, at);
+  }
+
+  /** Checks that a key had this record at some time from the moment `since` until now. */
+  checkRead(key: string, record: KeyRecord | undefined, since: number): void {
+    const versions = this.versionsOf(key);
+    const first = versions.findLastIndex(({ moment }) => moment <= since);
+    const possible = [versions[first], ...versions.slice(first + 1)].map((version) => version?.record);
+    demand(
+      possible.some((one) => equalData(one, record)),
+      "a read sees the present",
+      () => `${key} was read as ${recordText(record)}, but was ${possible.map(recordText).join(", then ")}`,
+    );
+  }
+
+  /** Checks the keys that a replica serves, and their times to live. The replica must have applied its whole log. */
+  checkReplica(who: string, { reader, machine }: Giver): void {
+    const stored = Array.from(reader.range(EMPTY_BYTES, undefined), ([key]) => keyText(key));
+    for (const key of new Set([...stored, ...this.#versions.keys()])) {
+      if (!machine.holdings.serves(textBytes(key))) continue;
+      const store = this.#stores.get(familyOf(key));
+      const [found, wanted] = [reader.get(textBytes(key)), store?.records.get(key)];
+      demand(
+        equalData(found, wanted),
+        "a move loses nothing",
+        () => `${who} has ${key} as ${recordText(found)}, not ${recordText(wanted)}`,
+      );
+      const ends = [machine.expiries.of(key), store?.ends.get(key)];
+      demand(
+        equalData(ends[0], ends[1]),
+        "a move keeps times to live",
+        () => `${who} ends ${key} at ${ends.map((end) => JSON.stringify(end)).join(", not ")}`,
+      );
+    }
+  }
+
+  #add(key: string, revision: number, record: KeyRecord | undefined): void {
+    const versions = this.#versions.get(key) ?? [];
+    const last = versions.at(-1)?.revision ?? 0;
+    demand(revision > last, "the revisions of a key rise", () => `${key} went from ${last} to ${revision}`);
+    versions.push({ moment: ++this.#moment, revision, record });
+    this.#versions.set(key, versions);
+  }
+}
+
+function recordText(record: KeyRecord | undefined): string {
+  return record === undefined ? "absent" : `'${keyText(record.value)}' of revision ${record.modRevision}`;
+}

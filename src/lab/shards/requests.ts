@@ -1,0 +1,192 @@
+import type { Client } from "../../client/client.ts";
+import type { KeyRecord } from "../../kv/key-record.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { equalData } from "../oracles/equal-data.ts";
+import type { Action, History, OpenOperation, Outcome } from "../oracles/history.ts";
+import { demand } from "../oracles/violation.ts";
+import { asRefusal } from "../workload/insistence.ts";
+import type { SeededRandom } from "../world/seeded-random.ts";
+import { PREFIXES } from "./plan.ts";
+import type { Reference } from "./reference.ts";
+
+export const REQUESTS = [
+  "register",
+  "incr",
+  "txn",
+  "put-ttl",
+  "touch",
+  "delete",
+  "get",
+  "past",
+  "history",
+  "range",
+  "delete-range",
+] as const;
+export type RequestKind = (typeof REQUESTS)[number];
+
+const TTLS_MS = [100, 400, 3000, 8000] as const;
+/** Few enough that the slot of a range delete has room for expiries. */
+const DELETED_MAX = 500;
+/** Range deletes take this prefix, so it has no registers. */
+const DELETED_PREFIX = PREFIXES[1];
+/** The key checker's work grows fast with unknown outcomes, so new registers take over after this many. */
+const UNKNOWN_PER_REGISTER_MAX = 4;
+
+export interface RequestsDeps {
+  readonly name: string;
+  readonly random: SeededRandom;
+  readonly reference: Reference;
+  /** The calls on registers: keys that the key checker judges without a look at any log. */
+  readonly history: History;
+}
+
+/** Makes the requests of one client machine, and checks what it reads. The ledger checks the writes. */
+export class Requests {
+  readonly #deps: RequestsDeps;
+  readonly #open = new Set<OpenOperation>();
+  #values = 0;
+
+  constructor(deps: RequestsDeps) {
+    this.#deps = deps;
+  }
+
+  /** Rejects with the client's error, or with a Violation. */
+  make(client: Client, kind: RequestKind, family: string): Promise<unknown> {
+    const { random, name } = this.#deps;
+    const [counter, timed, plain] = [`${family}n`, `${family}t`, `${family}p`];
+    const key = random.pick([counter, timed, plain]);
+    const value = `${name}.${++this.#values}`;
+    switch (kind) {
+      case "register":
+        return family.startsWith(DELETED_PREFIX)
+          ? client.put(plain, value)
+          : this.#useRegister(client, family, value);
+      case "incr":
+        return client.modify(counter, { op: "incr" });
+      case "txn":
+        return client.txn({
+          if: [{ key: timed, exists: true }],
+          do: [
+            { modify: counter, op: "incr" },
+            { put: plain, value, previous: true },
+          ],
+          else: [{ delete: plain }, { get: counter }],
+        });
+      case "put-ttl":
+        return client.put(timed, value, { ttlMs: random.pick(TTLS_MS), ifAbsent: random.isLucky(0.3) });
+      case "touch":
+        return client.touch(key, random.pick(TTLS_MS));
+      case "delete":
+        return client.delete(key, { previous: true });
+      case "get":
+        return this.#get(client, key);
+      case "past":
+        return this.#getPast(client, key);
+      case "history":
+        return this.#readHistory(client, key);
+      case "range":
+        return this.scan(client, random.pick(["", family, ...PREFIXES]));
+      case "delete-range":
+        return this.#deleteRange(client, family.startsWith(DELETED_PREFIX) ? DELETED_PREFIX : timed);
+    }
+  }
+
+  /** Reads all keys of a prefix, in a few pages. */
+  async scan(client: Client, prefix: string): Promise<void> {
+    const { reference, random } = this.#deps;
+    const since = reference.moment;
+    const limit = 1 + Math.floor(reference.keys(prefix).length / random.between(1, 4));
+    const found = new Map<string, KeyRecord>();
+    let last = "";
+    for await (const item of client.scan({ prefix, limit })) {
+      const key = keyText(item.key);
+      demand(
+        key > last && key.startsWith(prefix),
+        "a range is in order",
+        () => `${key} follows ${last} under '${prefix}'`,
+      );
+      found.set(key, item.record);
+      last = key;
+    }
+    for (const key of new Set([...found.keys(), ...reference.keys(prefix)]))
+      reference.checkRead(key, found.get(key), since);
+  }
+
+  /** Call when the process was killed: the outcomes of its calls stay unknown. */
+  abandon(): void {
+    for (const open of this.#open) this.#finish(open, { kind: "unknown" });
+  }
+
+  async #get(client: Client, key: string): Promise<void> {
+    const { reference } = this.#deps;
+    const since = reference.moment;
+    reference.checkRead(key, (await client.get(key)).record, since);
+  }
+
+  async #getPast(client: Client, key: string): Promise<void> {
+    const { reference, random } = this.#deps;
+    const version = reference.versionsOf(key).at(-random.between(1, 3));
+    if (version === undefined) return;
+    const { record } = await client.get(key, { revision: version.revision });
+    demand(
+      equalData(record, version.record),
+      "the past is exact or compacted",
+      () => `${key} at revision ${version.revision}`,
+    );
+  }
+
+  async #readHistory(client: Client, key: string): Promise<void> {
+    const { reference } = this.#deps;
+    const since = reference.moment;
+    let newer: number | undefined;
+    for await (const change of client.history(key)) {
+      const record = change.kind === "put" ? change.record : undefined;
+      const versions = reference.versionsOf(key);
+      const index = versions.findIndex(({ revision }) => revision === change.revision);
+      if (newer === undefined) reference.checkRead(key, record, since);
+      const isNext =
+        index >= 0 && (newer ?? index + 1) === index + 1 && equalData(versions[index]?.record, record);
+      demand(isNext, "a history has no gaps", () => `${key} at revision ${change.revision}`);
+      newer = index;
+    }
+  }
+
+  async #deleteRange(client: Client, prefix: string): Promise<void> {
+    const { reference } = this.#deps;
+    const since = reference.moment;
+    await client.deleteRange({ prefix, limit: DELETED_MAX });
+    for (const key of reference.keys(prefix)) reference.checkRead(key, undefined, since);
+  }
+
+  async #useRegister(client: Client, family: string, tag: string): Promise<void> {
+    const { name, random, history } = this.#deps;
+    const key = `${family}r${Math.floor(history.counts.unknownWrites / UNKNOWN_PER_REGISTER_MAX)}`;
+    const action = random.pick<Action>([
+      { kind: "put", tag },
+      { kind: "put", tag },
+      { kind: "get" },
+      { kind: "get" },
+      { kind: "delete" },
+    ]);
+    const open = history.invoke(name, key, action);
+    this.#open.add(open);
+    try {
+      this.#finish(open, await outcomeOf(client, key, action));
+    } catch (thrown) {
+      const { code, outcome } = asRefusal(thrown).failure;
+      this.#finish(open, outcome === "unknown" ? { kind: "unknown" } : { kind: "not-applied", code });
+      throw thrown;
+    }
+  }
+
+  #finish(open: OpenOperation, outcome: Outcome): void {
+    if (this.#open.delete(open)) this.#deps.history.finish(open, outcome);
+  }
+}
+
+async function outcomeOf(client: Client, key: string, action: Action): Promise<Outcome> {
+  if (action.kind === "put") return { ...(await client.put(key, action.tag)), kind: "put" };
+  if (action.kind === "delete") return { ...(await client.delete(key)), kind: "deleted" };
+  const { record, revision } = await client.get(key);
+  return { kind: "read", revision, record: record && { ...record, tag: keyText(record.value) } };
+}

@@ -1,0 +1,22 @@
+import { judgeKeys } from "../oracles/judgement.ts";
+import { resultOf, type SimulationOptions, type SimulationResult } from "../simulation.ts";
+import { recoverShards } from "./recovery.ts";
+import { ShardWorld } from "./world.ts";
+
+/** Runs one seed in which shards move among the faults, and then a time in which the cluster must recover. */
+export async function simulateShards(options: SimulationOptions): Promise<SimulationResult> {
+  const world = new ShardWorld(options);
+  const { plan, history, programs } = world;
+  const { members, trace, scheduler, ledger } = world.cluster;
+  options.observer?.onBegin?.(members.map(({ name }) => name));
+  const failure = await runPhases(world).catch((error: unknown) => error);
+  const answered = programs.reduce((sum, program) => sum + program.answered, 0);
+  return resultOf({ plan, trace, scheduler, history }, options, { failure, answered, slots: ledger.slots });
+}
+
+async function runPhases(world: ShardWorld): Promise<void> {
+  world.begin();
+  await world.cluster.runFor(world.plan.faultsForMs);
+  await recoverShards(world);
+  judgeKeys(world.history);
+}

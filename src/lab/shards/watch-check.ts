@@ -1,0 +1,53 @@
+import type { WatchEvent } from "../../client/replies.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { equalData } from "../oracles/equal-data.ts";
+import { demand } from "../oracles/violation.ts";
+import type { Reference, Version } from "./reference.ts";
+
+/** Checks that one watch tells each key's changes in order, none twice and none left out. */
+export class WatchCheck {
+  readonly prefix: string;
+  readonly #reference: Reference;
+  /** In each group, the watch begins somewhere between the moment of the call and that of its first event. */
+  readonly #called: number;
+  #begun: number | undefined;
+  /** For each key, the moment of the last change that was told. */
+  readonly #told = new Map<string, number>();
+
+  constructor(prefix: string, reference: Reference) {
+    this.prefix = prefix;
+    this.#reference = reference;
+    this.#called = reference.moment;
+  }
+
+  /** The keys with changes that the watch has yet to tell. */
+  get untold(): readonly string[] {
+    return this.#reference.keys(this.prefix).filter((key) => this.#owed(key) !== undefined);
+  }
+
+  onEvent(event: WatchEvent): void {
+    this.#begun ??= this.#reference.moment;
+    if (event.kind === "progress") return;
+    const key = keyText(event.key);
+    const about = (): string =>
+      `the ${event.kind} of ${key} at revision ${event.revision}, in a watch of '${this.prefix}'`;
+    const version = this.#reference.versionsOf(key).findLast(({ revision }) => revision === event.revision);
+    const isReal =
+      key.startsWith(this.prefix) &&
+      equalData(version?.record, event.kind === "put" ? event.record : undefined);
+    demand(version !== undefined && isReal, "a watch tells only what happened", about);
+    demand(version.moment > (this.#told.get(key) ?? this.#called), "a watch tells nothing twice", about);
+    const owed = this.#owed(key) ?? version;
+    demand(
+      owed.moment >= version.moment,
+      "a watch misses nothing",
+      () => `revision ${owed.revision} is missing before ${about()}`,
+    );
+    this.#told.set(key, version.moment);
+  }
+
+  #owed(key: string): Version | undefined {
+    const after = this.#told.get(key) ?? this.#begun ?? Number.POSITIVE_INFINITY;
+    return this.#reference.versionsOf(key).find(({ moment }) => moment > after);
+  }
+}
