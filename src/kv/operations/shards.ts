@@ -31,6 +31,8 @@ export const changeMap = operation({
     const changes = decodeShape(MAP_CHANGES, copyBytes(bytes));
     const map = typeof changes === "string" ? changes : changedMap(before, changes);
     if (typeof map === "string") return refused(badRequest(map));
+    if (holdings.isMoving && map.move?.epoch !== before.move?.epoch)
+      return refused(badRequest("the move cannot end before home has done its part; wait for it"));
     for (const { prefix } of map.prefixes) {
       if (entryFor(before.prefixes, prefix) !== undefined || !expiries.hasLeasedKey(keyText(prefix)))
         continue;

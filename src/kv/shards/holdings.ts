@@ -21,8 +21,8 @@ export type MovePart =
   | { readonly kind: "released"; readonly move: Move; readonly pinned: number; readonly releasedAt: number }
   | { readonly kind: "forgetting"; readonly move: Move; readonly nextKey: Uint8Array }
   | { readonly kind: "forgotten"; readonly move: Move }
-  /** It collects rows that it does not serve yet. */
-  | { readonly kind: "copying"; readonly move: Move; readonly cursor: CopyCursor }
+  /** It collects rows that it does not serve yet. `newest` is the highest revision among them. */
+  | { readonly kind: "copying"; readonly move: Move; readonly cursor: CopyCursor; readonly newest: number }
   | ({ readonly kind: "adopted"; readonly move: Move } & Handoff);
 
 /** Shards came or left at this revision of the group, which no change of a key shares. */
@@ -38,7 +38,7 @@ export const MOVE_PART = variants<MovePart>({
   released: { move: MOVE, pinned: WHOLE, releasedAt: WHOLE },
   forgetting: { move: MOVE, nextKey: BYTES },
   forgotten: { move: MOVE },
-  copying: { move: MOVE, cursor: COPY_CURSOR },
+  copying: { move: MOVE, cursor: COPY_CURSOR, newest: WHOLE },
   adopted: { move: MOVE, ...HANDOFF_FIELDS },
 });
 
@@ -103,6 +103,11 @@ export class Holdings {
     return this.group === GROUP_ZERO && this.#held.length === 0;
   }
 
+  /** Whether the group has begun its part in a move, and not ended it. */
+  get isMoving(): boolean {
+    return this.#part !== undefined && this.#part.kind !== "forgotten" && this.#part.kind !== "adopted";
+  }
+
   /** Changes above this revision must not be compacted. */
   get pinned(): number {
     return this.#part !== undefined && "pinned" in this.#part ? this.#part.pinned : Number.POSITIVE_INFINITY;
@@ -114,9 +119,15 @@ export class Holdings {
   }
 
   servesAll({ prefix, shards }: Scope): boolean {
-    const held = this.#held.find((one) => hasPrefix(prefix, one.prefix) || hasPrefix(one.prefix, prefix));
+    const held = this.#overlapping(prefix);
     if (held === undefined) return this.group === GROUP_ZERO;
     return held.prefix.length === prefix.length && (held.shards & shards) === shards;
+  }
+
+  servesNone({ prefix, shards }: Scope): boolean {
+    const held = this.#overlapping(prefix);
+    if (held === undefined) return this.group !== GROUP_ZERO;
+    return held.prefix.length === prefix.length && (held.shards & shards) === 0n;
   }
 
   /** The transfers that concern keys of the interval, or only those of its keys that are in `scope`. */
@@ -167,6 +178,10 @@ export class Holdings {
     ];
     this.#head = undefined;
     this.#encode();
+  }
+
+  #overlapping(prefix: Uint8Array): Scope | undefined {
+    return this.#held.find((one) => hasPrefix(prefix, one.prefix) || hasPrefix(one.prefix, prefix));
   }
 
   #encode(): void {

@@ -1,4 +1,4 @@
-import { prefixEnd } from "../../base/bytes.ts";
+import { equalBytes, prefixEnd } from "../../base/bytes.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { PAST_MOVES_MAX } from "../../base/limits.ts";
 import { variants } from "../../base/shape.ts";
@@ -8,7 +8,7 @@ import type { Move } from "./map.ts";
 import { MOVE } from "./map.ts";
 import type { CopyPage } from "./page.ts";
 import { COPY_PAGE, firstCursor, PAGE_ROWS_MAX } from "./page.ts";
-import { entryFor, isInScope } from "./shard.ts";
+import { isInScope } from "./shard.ts";
 import { keysInScope } from "./walk.ts";
 
 /** An entry that a move puts into the log of its giver or taker. Each may come late, or twice. */
@@ -55,14 +55,13 @@ export class MoveSteps {
 
   #begin({ kind, move }: MoveStep): MovePart | undefined {
     const { holdings, revision } = this.#draft;
-    const { part, group, held } = holdings;
-    if (part !== undefined && part.kind !== "forgotten" && part.kind !== "adopted") return undefined;
-    if (group === GROUP_ZERO && holdings.map.move?.epoch !== move.epoch) return undefined;
-    const own = (entryFor(held, move.prefix)?.shards ?? 0n) & move.shards;
-    if (kind === "offer" && move.from === group && own === move.shards)
+    const { group, map, isMoving } = holdings;
+    const isInMap = map.move?.epoch === move.epoch && equalBytes(map.move.prefix, move.prefix);
+    if (isMoving || (group === GROUP_ZERO && !isInMap)) return undefined;
+    if (kind === "offer" && move.from === group && holdings.servesAll(move))
       return { kind: "offered", move, pinned: revision };
-    if (kind === "expect" && move.to === group && own === 0n)
-      return { kind: "copying", move, cursor: firstCursor(move.prefix) };
+    if (kind === "expect" && move.to === group && holdings.servesNone(move))
+      return { kind: "copying", move, cursor: firstCursor(move.prefix), newest: 0 };
     return undefined;
   }
 
@@ -70,15 +69,19 @@ export class MoveSteps {
     return { kind: "released", move, pinned, releasedAt: this.#transfer(move, 0) };
   }
 
-  #copy({ move, cursor }: Part<"copying">, { rows, results, next, release }: CopyPage): MovePart | undefined {
+  #copy(part: Part<"copying">, { rows, results, next, release }: CopyPage): MovePart | undefined {
     const draft = this.#draft;
+    const { move, cursor } = part;
     // A late page would undo later ones.
     if (next.pages !== cursor.pages + 1 || !rows.every(({ key }) => isInScope(key, move))) return undefined;
     // The giver has forgotten requests that are over by its time. They must be over here, too.
     if (release !== undefined && draft.timeMs < release.timeMs) return undefined;
+    // A read of the past would look for the change of a key that is newer than its arrival.
+    const newest = Math.max(part.newest, ...rows.map(({ record }) => record?.modRevision ?? 0));
+    if (release !== undefined && release.revision < newest) return undefined;
     if (!draft.inheritResults(results)) return undefined;
     for (const row of rows) draft.place(row);
-    if (release === undefined) return { kind: "copying", move, cursor: next };
+    if (release === undefined) return { kind: "copying", move, cursor: next, newest };
     return {
       kind: "adopted",
       move,

@@ -49,32 +49,38 @@ export function placementPlan(
   return [];
 }
 
-/** A group with shards that could decide nothing any more if only these nodes were left. */
+/** A group that has shards or may get some, and could decide nothing any more if only these nodes were left. */
 export function strandedGroup(map: ShardMap, nodes: readonly NodeId[]): ShardGroup | undefined {
-  return map.groups.find(({ id, members }) => !hasMajority(members, nodes) && isInUse(map, id));
+  return map.groups.find(
+    ({ id, members, isRetired }) => !hasMajority(members, nodes) && (!isRetired || isInUse(map, id)),
+  );
 }
 
-/** A leader for each group, spread over the nodes that are alive. Nodes that see the same ones alive agree on it. */
+/** New leaders for some groups. Each of them but the last gives up the next group of the chain. */
+type Chain = readonly (readonly [ShardGroup, NodeId])[];
+
+/**
+ * A leader for each group, spread as evenly as possible over the nodes that are alive. Nodes that see the same ones alive
+ * agree on it. Each group in turn adds to the load of the least loaded node that a chain of hand-overs can reach.
+ */
 export function preferredLeaders(map: ShardMap, alive: readonly NodeId[]): ReadonlyMap<GroupId, NodeId> {
-  const leaders = new Map<GroupId, NodeId>();
-  const counts = new Map<NodeId, number>();
-  const led = (node: NodeId): number => counts.get(node) ?? 0;
-  // Each change of a leader makes the counts more even, so this ends.
-  for (let isSettled = false; !isSettled; ) {
-    isSettled = true;
-    for (const { id, members, isRetired } of map.groups) {
-      const [best] = members
-        .filter((node) => alive.includes(node))
-        .sort((left, right) => led(left) - led(right));
-      const leader = leaders.get(id);
-      if (isRetired || best === undefined || (leader !== undefined && led(leader) - led(best) < 2)) continue;
-      if (leader !== undefined) counts.set(leader, led(leader) - 1);
-      counts.set(best, led(best) + 1);
-      leaders.set(id, best);
-      isSettled = false;
+  const led = new Map(alive.map((node) => [node, new Set<ShardGroup>()]));
+  const load = (node: NodeId): number => led.get(node)?.size ?? 0;
+  for (const next of map.groups.filter(({ isRetired }) => !isRetired)) {
+    const chains = new Map<NodeId, Chain>();
+    const extend = (chain: Chain, group: ShardGroup): void => {
+      for (const node of group.members)
+        if (led.has(node) && !chains.has(node)) chains.set(node, [...chain, [group, node]]);
+    };
+    extend([], next);
+    for (const [node, chain] of chains) for (const group of led.get(node) ?? []) extend(chain, group);
+    const [best] = [...chains].sort(([left], [right]) => load(left) - load(right));
+    for (const [group, leader] of best?.[1] ?? []) {
+      for (const node of group.members) led.get(node)?.delete(group);
+      led.get(leader)?.add(group);
     }
   }
-  return leaders;
+  return new Map([...led].flatMap(([node, groups]) => Array.from(groups, ({ id }) => [id, node] as const)));
 }
 
 function hasMajority(members: readonly NodeId[], nodes: readonly NodeId[]): boolean {

@@ -1,0 +1,182 @@
+import fc from "fast-check";
+import t from "tap";
+import { assert, present } from "../../../src/base/assert.ts";
+import { GROUP_ZERO, type GroupId } from "../../../src/base/ids.ts";
+import { encodeShape } from "../../../src/base/shape.ts";
+import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import type { Operation } from "../../../src/kv/command.ts";
+import type { CommandOutcome } from "../../../src/kv/outcome.ts";
+import { ALL_HOME, hasSwitched, type Move } from "../../../src/kv/shards/map.ts";
+import { MAP_CHANGES, type MapChange } from "../../../src/kv/shards/map-change.ts";
+import { MoveProgress } from "../../../src/kv/shards/move-progress.ts";
+import { MOVE_STEP, type MoveStep } from "../../../src/kv/shards/move-step.ts";
+import { firstCursor, PAGE_ROWS_MAX } from "../../../src/kv/shards/page.ts";
+import { PageMaker } from "../../../src/kv/shards/page-maker.ts";
+import { equalData } from "../../../src/lab/oracles/equal-data.ts";
+import { LoneReplica } from "../../../src/lab/shards/lone-replica.ts";
+import { encodedCommand } from "../../../src/node/requests/encoded-command.ts";
+import { stateOperation } from "../../../src/storage/state-operation.ts";
+import { code } from "../test-bench.ts";
+import { batch, del, put, putAll, text } from "../test-state.ts";
+import { nodesUpTo } from "./maps.ts";
+
+const crypto = new SystemCrypto();
+const TAKER = 1 as GroupId;
+
+/** Home, which has begun to move all of `p/` to another group. */
+class Moving {
+  readonly home = new LoneReplica(GROUP_ZERO, crypto);
+  readonly taker = new LoneReplica(TAKER, crypto);
+  readonly move: Move;
+  /** Changes the bytes of steps and of changes of the map. */
+  garble = (bytes: Uint8Array): Uint8Array => bytes;
+  readonly #progress: MoveProgress;
+  #sequence = 0;
+
+  constructor() {
+    this.ask(this.home, put("p/a", "1"));
+    this.ask(this.home, put("p/a", "2", true));
+    this.change(
+      { kind: "add-group", members: nodesUpTo(3), isPinned: false },
+      { kind: "assign", prefix: text("p/"), targets: ALL_HOME.map(() => TAKER) },
+      { kind: "begin-move" },
+    );
+    this.move = present(this.home.machine.holdings.map.move, "the move has begun");
+    this.#progress = new MoveProgress(this.move);
+  }
+
+  /** The slot's rows must be fit for a disk. */
+  ask(replica: LoneReplica, operation: Operation): CommandOutcome {
+    const identity = {
+      client: new Uint8Array(16),
+      sequence: ++this.#sequence,
+      acknowledged: 0,
+      deadlineMs: 1000,
+    };
+    const { effects, outcomes } = replica.apply(batch(1, encodedCommand(identity, operation).command));
+    for (const row of effects.rows) stateOperation(crypto, GROUP_ZERO, row);
+    return present(outcomes[0], "a command has an outcome");
+  }
+
+  change(...changes: readonly MapChange[]): CommandOutcome {
+    const { epoch } = this.home.machine.holdings.map;
+    return this.ask(this.home, {
+      kind: "change-map",
+      epoch,
+      changes: this.garble(encodeShape(MAP_CHANGES, changes)),
+    });
+  }
+
+  /** Returns the kind of the group's part afterwards. */
+  step(replica: LoneReplica, step: MoveStep): string | undefined {
+    this.ask(replica, { kind: "move-step", step: this.garble(encodeShape(MOVE_STEP, step)) });
+    return replica.machine.holdings.part?.kind;
+  }
+
+  /** Makes the mover's next requests, until the move has ended. */
+  advance(count: number): void {
+    const { holdings } = this.home.machine;
+    for (let done = 0; done < count && holdings.map.move !== undefined; done++) {
+      const errand = this.#progress.next(hasSwitched(holdings.map));
+      if (errand.kind === "change-map") this.change(...errand.changes);
+      else if (errand.kind === "read-page") {
+        const page = new PageMaker(this.home).make(errand.epoch, errand.cursor);
+        if (page !== undefined) this.#progress.onPage(page);
+      } else {
+        const replica = errand.group === TAKER ? this.taker : this.home;
+        this.step(replica, errand.step);
+        const { part } = replica.machine.holdings;
+        if (part !== undefined) this.#progress.onPart(errand.group, part);
+      }
+    }
+  }
+}
+
+t.test("a copy is exact when keys, changes and results each fill several pages", async (t) => {
+  const moving = new Moving();
+  const { home, taker } = moving;
+  const fill = (tag: string, value: string): void => {
+    const entries = Array.from({ length: 0.7 * PAGE_ROWS_MAX }, (_, index) => [`p/${tag}/${index}`, value]);
+    moving.ask(home, putAll(Object.fromEntries(entries)));
+  };
+  for (const tag of ["b", "c"]) fill(tag, "old");
+  moving.advance(4);
+  for (const tag of ["b", "c", "a"]) fill(tag, "new");
+  for (let count = 0; count < 400; count++) moving.ask(home, put("p/a", "x".repeat(3500), true));
+  moving.advance(2);
+  moving.ask(home, del("p/b/1"));
+  const [keys, results] = [[...home.rows.keys], home.machine.tableSize];
+  moving.advance(100);
+  t.ok(equalData(taker.rows.keys, keys));
+  t.match(taker.machine, { keyCount: 2100, tableSize: results });
+  t.same([home.machine.keyCount, home.machine.holdings.map.move], [0, undefined]);
+});
+
+t.test("a garbled step or change ends no node, now or at its next start", async () => {
+  const flip = fc.record({ before: fc.nat(9), at: fc.nat(), bit: fc.nat(7), isCut: fc.boolean() });
+  fc.assert(
+    fc.property(fc.array(flip, { minLength: 1, maxLength: 4 }), (flips) => {
+      const moving = new Moving();
+      const whole = moving.garble;
+      for (let errand = 0; errand < 14; errand++) {
+        const { at, bit = 0, isCut } = flips.find(({ before }) => before === errand) ?? {};
+        moving.garble =
+          at === undefined
+            ? whole
+            : (bytes) =>
+                isCut
+                  ? bytes.subarray(0, 1 + (at % bytes.length))
+                  : bytes.map((byte, index) => (index === at % bytes.length ? byte ^ (1 << bit) : byte));
+        moving.advance(1);
+      }
+      for (const { machine, rows } of [moving.home, moving.taker]) {
+        moving.ask(new LoneReplica(machine.holdings.group, crypto, rows), put("p/a", "3"));
+        assert(machine.keyCount === rows.keys.length, "the keys are counted right");
+      }
+    }),
+    { numRuns: 60 },
+  );
+});
+
+t.test("a group adopts no key from its own future, whose history it would look for in vain", async (t) => {
+  const moving = new Moving();
+  const { home, taker, move } = moving;
+  moving.advance(5);
+  const page = present(
+    new PageMaker(home).make(move.epoch, { ...firstCursor(move.prefix), pages: 1 }),
+    "home gives",
+  );
+  t.equal(
+    moving.step(taker, {
+      kind: "copy",
+      move,
+      page: { ...page, rows: [], release: { revision: 1, timeMs: 0 } },
+    }),
+    "copying",
+  );
+  t.equal(moving.step(taker, { kind: "copy", move, page }), "adopted");
+});
+
+t.test("a group expects no rows for keys that it serves under another prefix", async (t) => {
+  const moving = new Moving();
+  const { home, taker, move } = moving;
+  t.equal(
+    moving.step(home, { kind: "expect", move: { ...move, prefix: text("locks/"), to: GROUP_ZERO } }),
+    undefined,
+  );
+  moving.advance(100);
+  for (const prefix of ["p", "p/a"])
+    t.equal(
+      moving.step(taker, { kind: "expect", move: { ...move, epoch: 9, prefix: text(prefix) } }),
+      "adopted",
+    );
+});
+
+t.test("a move does not end before home has done its part", async (t) => {
+  const moving = new Moving();
+  moving.advance(2);
+  t.equal(
+    code(moving.change({ kind: "switch-owner", releasedAt: 1, adoptedAt: 2 }, { kind: "end-move" })),
+    "bad_request not_applied",
+  );
+});

@@ -1,0 +1,81 @@
+import t from "tap";
+import { present } from "../../../src/base/assert.ts";
+import { nodeId } from "../../../src/base/ids.ts";
+import { HOME_AGE_MS_MAX } from "../../../src/base/limits.ts";
+import { Client } from "../../../src/client/client.ts";
+import { settledPromises } from "../../../src/io/settled-promises.ts";
+import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import { ShardedCluster } from "../../../src/lab/shards/cluster.ts";
+import { awaitMoves, awaitOrder } from "../../../src/lab/shards/recovery.ts";
+import type { Member } from "../../../src/lab/world/member.ts";
+import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import { CALM } from "../../../src/lab/world/simulated-network.ts";
+import { drawPlan, FAULTS } from "../../../src/lab/world/swarm-plan.ts";
+
+/** A cluster without faults in virtual time, with `p/` spread over some groups. */
+async function spreadCluster(members: number, groups: number) {
+  const random = new SeededRandom(1);
+  const plan = {
+    ...drawPlan(random, 0, FAULTS),
+    members,
+    transport: "plain",
+    weather: CALM,
+    pace: [0.1, 1],
+  } as const;
+  const cluster = new ShardedCluster({ plan, random, crypto: new SystemCrypto(), settle: settledPromises });
+  const host = cluster.newHost("c1");
+  host.start(() => undefined);
+  const client = new Client(
+    { endpoints: cluster.members.map(({ address }) => address) },
+    cluster.seams(host),
+  );
+  /** Lets virtual time pass until the call has ended. */
+  async function ended<Answer>(call: Promise<Answer>): Promise<Answer> {
+    let isSettled = false;
+    void Promise.allSettled([call]).then(() => {
+      isSettled = true;
+    });
+    await cluster.runFor(60_000, () => isSettled);
+    return call;
+  }
+  await ended(client.shards.spread("p/", groups));
+  await awaitMoves(cluster);
+  const node = (id: number): Member => present(cluster.members[id - 1], "the node exists");
+  return { cluster, client, ended, node };
+}
+
+t.test("resting groups outlive their leader, and it gets its share back", async (t) => {
+  const { cluster, client, ended, node } = await spreadCluster(3, 6);
+  const ledCounts = (): readonly number[] =>
+    cluster.members.map(({ groups }) => groups.slice(1).filter(({ isLeading }) => isLeading).length);
+  await awaitOrder(cluster);
+  node(1).kill();
+  await t.resolves(ended(Promise.all(Array.from({ length: 30 }, (_, tag) => client.put(`p/{${tag}}`, "v")))));
+  node(1).start();
+  await awaitOrder(cluster);
+  t.same(ledCounts(), [2, 2, 2]);
+});
+
+t.test("a group stops serving when its nodes cannot learn of revoked principals", async (t) => {
+  const { cluster, client, ended, node } = await spreadCluster(4, 1);
+  t.same(cluster.ledger.map.groups[0]?.members, [1, 2, 3]);
+  await ended(client.put("p/{1}", "v"));
+  for (const id of [3, 4]) node(id).kill();
+  await t.resolves(ended(client.put("p/{1}", "w")), "the group has a majority, though home has none");
+  await cluster.runFor(HOME_AGE_MS_MAX);
+  await t.rejects(ended(client.get("p/{1}", { timeoutMs: 2000 })), /not heard from home/);
+  await t.rejects(ended(client.put("p/{1}", "x", { timeoutMs: 2000 })), /not heard from home/);
+});
+
+t.test("an empty group keeps its majority when nodes leave, because a later spread takes it", async (t) => {
+  const { cluster, client, ended } = await spreadCluster(5, 0);
+  const remove = (name: string) =>
+    ended(client.operator.changeMembers({ epoch: cluster.membership.epoch, step: { kind: "remove", name } }));
+  await ended(
+    client.shards.change(() => [{ kind: "add-group", members: [3, 4, 5].map(nodeId), isPinned: false }]),
+  );
+  await remove("n5");
+  await t.rejects(remove("n4"), /group 1 has no majority without n4/);
+  await ended(client.shards.spread("p/", 1));
+  await t.resolves(awaitMoves(cluster));
+});
