@@ -5,6 +5,7 @@ import { LOG_MUTANTS } from "./log-mutants.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership-mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import { QUORUM_MUTANTS } from "./quorum-mutants.ts";
+import { SHARD_MUTANTS } from "./shard-mutants.ts";
 import { STATE_MUTANTS } from "./state-mutants.ts";
 
 /** All mutants, by area. Names are unique. */
@@ -16,4 +17,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
   ...ANSWER_MUTANTS,
   ...LINK_MUTANTS,
+  ...SHARD_MUTANTS,
 ];

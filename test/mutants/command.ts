@@ -56,6 +56,7 @@ function control(mutants: readonly Mutant[]): Mutant {
     apply() {},
     detectors: [
       ...swarm,
+      ...new Set(detectors.filter(({ kind }) => kind === "shard-swarm")),
       ...[...scenarios].map((scenario) => ({ kind: "explore", scenario }) as const),
       ...[...files].map((file) => ({ kind: "test", file }) as const),
     ],

@@ -30,7 +30,8 @@ export async function hunt(mutant: string, detector: Detector): Promise<Hunt> {
 function detect(mutant: string, detector: Detector): Promise<Pick<Hunt, "finding" | "effort">> {
   switch (detector.kind) {
     case "swarm":
-      return huntInSwarm(mutant, detector.seeds);
+    case "shard-swarm":
+      return huntInSwarm(mutant, detector);
     case "explore":
       return explore(mutant, detector.scenario);
     case "test":
@@ -40,11 +41,14 @@ function detect(mutant: string, detector: Detector): Promise<Pick<Hunt, "finding
   }
 }
 
-async function huntInSwarm(mutant: string, seeds: number): Promise<Pick<Hunt, "finding" | "effort">> {
+async function huntInSwarm(
+  mutant: string,
+  { kind, seeds }: Extract<Detector, { seeds: number }>,
+): Promise<Pick<Hunt, "finding" | "effort">> {
   let ran = 0;
   let failure: string | undefined;
   const program = beside("seeds.js");
-  const end = await run(mutant, [program, "1", String(seeds)], (line) => {
+  const end = await run(mutant, [program, "1", String(seeds), kind], (line) => {
     const result = JSON.parse(line) as { readonly seed: number; readonly failure?: string };
     ran = result.seed;
     failure = result.failure;
