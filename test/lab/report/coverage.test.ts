@@ -21,3 +21,12 @@ t.test("events are counted, and known ones that never occurred are named", async
   t.equal(of("events", "became_leader"), 2);
   t.equal(of("events", "fault:kill"), undefined);
 });
+
+t.test("only a run with shards misses what belongs to them", async (t) => {
+  const missed = (hasShards: boolean): string =>
+    coverageOf(new Map(), hasShards)
+      .flatMap(({ covered }) => covered.map(({ name }) => name))
+      .join(" ");
+  t.notMatch(missed(false), /shard|\bmap\b|\bmove|\brest\b|group|copyPage/);
+  t.match(missed(true), /adopted .* rest\b/);
+});
