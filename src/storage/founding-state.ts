@@ -1,11 +1,14 @@
 import { concatBytes } from "../base/bytes.ts";
-import { BALLOT_ZERO, type NodeId, slot } from "../base/ids.ts";
+import { BALLOT_ZERO, GROUP_ZERO, type NodeId, slot } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
+import { Holdings } from "../kv/shards/holdings.ts";
+import { ALL_SHARDS } from "../kv/shards/shard.ts";
 import { FRESH_META } from "../kv/state.ts";
 import type { Membership } from "../paxos/membership.ts";
 import type { RowTable } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
+import { SnapshotFileError } from "./snapshot-file.ts";
 import type { SnapshotSource } from "./snapshot-source.ts";
 
 /**
@@ -41,10 +44,13 @@ export function emptyState(membership: Membership): FoundingState {
 /**
  * A snapshot's keys, leases and principals. The state stands for slot 1, so that its log never looks like one
  * that reaches back to the beginning. The chain digest begins with the snapshot's hash, so that members
- * restored from different snapshots are told apart.
+ * restored from different snapshots are told apart. All keys are in home. Throws SnapshotFileError for the snapshot
+ * of one group among several.
  */
 export function restoredState(source: SnapshotSource, membership: Membership): FoundingState {
-  const { machine, hash, stateHash } = source.manifest;
+  const { hash, stateHash } = source.manifest;
+  const { sharding: _, ...machine } = source.manifest.machine;
+  refusePartial(source.manifest);
   const revision = machine.revision + RESTORED_REVISION_GAP;
   return {
     mark: {
@@ -59,6 +65,16 @@ export function restoredState(source: SnapshotSource, membership: Membership): F
       for await (const rows of source.rows()) yield rows.filter(({ table }) => !LEFT_OUT.has(table));
     },
   };
+}
+
+/** Throws SnapshotFileError unless the snapshot has every key of its cluster. */
+export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machine">): void {
+  const { map, held } = new Holdings(GROUP_ZERO, sharding);
+  // Only home has a map.
+  if (sharding === undefined || (map.epoch > 0 && held.every(({ shards }) => shards === ALL_SHARDS))) return;
+  const message =
+    "the snapshot has only one group of a sharded cluster, so keys are missing; make another with kvadm snapshot save";
+  throw new SnapshotFileError("other_format", message);
 }
 
 /**

@@ -86,7 +86,8 @@ function* snapshotRows(
   if (!equalBytes(chain.hash, manifest.chain)) throw new UnsoundBaseError("its hash is wrong");
 }
 
-function* stateRows(
+/** All rows of a state, verified, in pages. */
+export function* stateRows(
   environment: LmdbEnvironment,
   mark: StateMark,
   crypto: Crypto,

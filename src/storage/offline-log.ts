@@ -1,17 +1,19 @@
 import { join, resolve } from "node:path";
-import { GROUP_ZERO, offsetSlot } from "../base/ids.ts";
+import { present } from "../base/assert.ts";
+import { GROUP_ZERO, type GroupId, offsetSlot } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../paxos/log-reader.ts";
 import { checkDataDirectory } from "./directory-contents.ts";
 import { joinEntry } from "./entry-rows.ts";
-import { openLogDirectory, stateNumberOf } from "./log-directory.ts";
+import { type OpenedLog, openLogDirectory, stateNumberOf } from "./log-directory.ts";
 import { recoveredLog } from "./log-group.ts";
 import { scanSlots } from "./log-recovery.ts";
 import { entryKey, LOG_DIRECTORY } from "./schema.ts";
 import type { Identity } from "./storage.ts";
 
-/** The log of group 0 in the directory of a stopped node, or in a copy of one. */
-export interface OfflineLog {
+/** The log of one group in the directory of a stopped node, or in a copy of one. */
+export interface GroupLog {
+  readonly group: GroupId;
   readonly identity: Identity;
   readonly recovered: RecoveredLog;
   /** N of the `state-N` in use. */
@@ -20,6 +22,11 @@ export interface OfflineLog {
   entries(): Iterable<LogEntry>;
   /** Reads any slot of the log. */
   readonly reader: LogReader;
+}
+
+/** Home's log, with those of the node's other groups. */
+export interface OfflineLog extends GroupLog {
+  readonly others: readonly GroupLog[];
   close(): Promise<void>;
 }
 
@@ -35,15 +42,24 @@ export async function readLogOffline(
   const path = resolve(directory);
   checkDataDirectory(path, use);
   const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, mode: "read" });
-  const [found] = log.groups.values();
-  if (found === undefined) throw new Error("group 0 is always there");
+  const others = [...log.groups.keys()].filter((group) => group !== GROUP_ZERO);
+  return {
+    ...groupLog(log, GROUP_ZERO, crypto),
+    others: others.map((group) => groupLog(log, group, crypto)),
+    close: () => log.environment.close(),
+  };
+}
+
+function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
+  const found = present(log.groups.get(group), "the log has the group");
   const { firstKept, end } = found.summary;
   return {
+    group,
     identity: log.identity,
     recovered: recoveredLog(found),
-    stateNumber: stateNumberOf(log, GROUP_ZERO),
+    stateNumber: stateNumberOf(log, group),
     *entries() {
-      for (const { slot, read } of scanSlots(log.environment, crypto, GROUP_ZERO, firstKept)) {
+      for (const { slot, read } of scanSlots(log.environment, crypto, group, firstKept)) {
         if (read !== undefined && slot < end) yield read.entry;
       }
     },
@@ -52,14 +68,13 @@ export async function readLogOffline(
         if (at < firstKept || at >= end) return undefined;
         if (found.damaged.has(at)) return "damaged";
         const bounds = {
-          start: entryKey(GROUP_ZERO, at, 0),
-          end: entryKey(GROUP_ZERO, offsetSlot(at, 1), 0),
+          start: entryKey(group, at, 0),
+          end: entryKey(group, offsetSlot(at, 1), 0),
         };
         const rows = [...log.environment.range("entries", bounds)];
         return rows.length === 0 ? undefined : (joinEntry(crypto, at, rows)?.entry ?? "damaged");
       },
     },
-    close: () => log.environment.close(),
   };
 }
 

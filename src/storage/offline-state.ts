@@ -70,6 +70,7 @@ export async function readSnapshotsOffline(
   dataDirectory: string,
   crypto: Crypto,
 ): Promise<readonly OfflineSnapshot[]> {
+  if (!existsSync(dataDirectory)) return [];
   const found: OfflineSnapshot[] = [];
   const names = readdirSync(dataDirectory).filter((name) => SNAPSHOT_DIRECTORY_PATTERN.test(name));
   names.sort((left, right) => left.localeCompare(right, "en", { numeric: true }));

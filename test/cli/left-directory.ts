@@ -91,7 +91,7 @@ function replayed(storage: Storage, end: Slot, valueAt: (at: Slot) => Value): Pr
   return new Promise((resolve, reject) => {
     const state = storage.state(GROUP_ZERO);
     const onEnd = (error?: unknown): void => (error === undefined ? resolve() : reject(error));
-    new Replay({ ...deps, state, end, valueAt, onApplied: () => undefined, onEnd });
+    new Replay({ group: GROUP_ZERO, ...deps, state, end, valueAt, onApplied: () => undefined, onEnd });
   });
 }
 

@@ -1,5 +1,3 @@
-import { rmSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
 import { assert } from "../../base/assert.ts";
 import { GROUP_ZERO, offsetSlot } from "../../base/ids.ts";
 import type { Crypto, Fatal } from "../../base/seams.ts";
@@ -10,23 +8,20 @@ import type { Salvage } from "../../paxos/salvage.ts";
 import { initDataDirectory, openDataDirectory } from "../../storage/data-directory.ts";
 import type { FoundingState } from "../../storage/founding-state.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
-import { SnapshotFileWriter } from "../../storage/snapshot-file.ts";
 import type { Identity, Storage } from "../../storage/storage.ts";
-import { local, type WholeFile } from "../files/whole-file.ts";
+import type { WholeFile } from "../files/whole-file.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 import type { Course } from "./recovery-plan.ts";
+import { type Job, writeSnapshot } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
-export interface RecoveryDeps {
+export interface RecoveryDeps extends Job {
   readonly crypto: Crypto;
-  /** A temporary directory, always removed at the end. It needs twice the size of the state. */
+  /** An empty temporary directory. It needs twice the size of the state. */
   readonly scratch: string;
   /** Called once, when the snapshot is ready to be written. */
   readonly createFile: () => Promise<WholeFile>;
-  /** `fraction` is the progress of the current stage, 0 to 1. */
-  readonly onProgress: (fraction: number, what: string) => void;
-  readonly signal: AbortSignal;
   /** Reports a failure of the scratch directory and ends the process. */
   readonly fatal: Fatal;
 }
@@ -52,35 +47,21 @@ export async function writeRecovered(taken: Taken, deps: RecoveryDeps): Promise<
   const { crypto, scratch, signal, fatal } = deps;
   const [first] = taken.survivors;
   assert(first !== undefined, "a course has a directory");
-  // Parent directories are not created, so that a mistyped path leaves nothing behind.
-  await local(scratch, () => mkdir(scratch, { mode: 0o700 }));
+  const founding = watched(taken.course.base.founding, deps);
+  await initDataDirectory(scratch, foundingIdentity(first.log.identity), crypto, { founding });
+  const storage = await openDataDirectory(scratch, { crypto, timers: new SystemTimers(), fatal });
   try {
-    const founding = watched(taken.course.base.founding, deps);
-    await initDataDirectory(scratch, foundingIdentity(first.log.identity), crypto, { founding });
-    const fatalOnce: Fatal = (reason, cause) => {
-      rmSync(scratch, { recursive: true, force: true });
-      return fatal(reason, cause);
-    };
-    const storage = await openDataDirectory(scratch, {
-      crypto,
-      timers: new SystemTimers(),
-      fatal: fatalOnce,
-    });
-    try {
-      await replay(storage, taken, deps);
-      const manifest = await writtenSnapshot(storage);
-      signal.throwIfAborted();
-      await save(storage, manifest, deps);
-      return manifest;
-    } finally {
-      await storage.close();
-    }
+    await replay(storage, taken, deps);
+    const manifest = await writtenSnapshot(storage);
+    signal.throwIfAborted();
+    await writeSnapshot({ manifest, chunks: chunksOf(storage, manifest) }, await deps.createFile(), deps);
+    return manifest;
   } finally {
-    rmSync(scratch, { recursive: true, force: true });
+    await storage.close();
   }
 }
 
-/** The scratch directory borrows this member's identity. It is never started as a node. */
+/** The scratch directory borrows this member's identity, and keeps any group's state in the place of home's. It is never started as a node. */
 function foundingIdentity({ clusterId, node, incarnation, genesis, joined }: Identity) {
   const founding = { clusterId, node, incarnation, genesis };
   return joined === undefined ? founding : { ...founding, joined };
@@ -120,6 +101,7 @@ async function replay(
   check(mark.watermark);
   await new Promise<void>((resolve, reject) => {
     new Replay({
+      group: survivors[0]?.log.group ?? GROUP_ZERO,
       state: storage.state(GROUP_ZERO),
       valueAt: (at) => salvage.read(at),
       end: course.end,
@@ -142,26 +124,14 @@ function writtenSnapshot(storage: Storage): Promise<SnapshotManifest> {
   return new Promise((resolve) => storage.snapshots(GROUP_ZERO).write(resolve));
 }
 
-async function save(storage: Storage, manifest: SnapshotManifest, deps: RecoveryDeps): Promise<void> {
-  const { crypto, onProgress, signal } = deps;
-  const writer = new SnapshotFileWriter(crypto, manifest);
-  const file = await deps.createFile();
-  try {
-    await file.write(writer.header());
-    for (let index = 0; index < manifest.chunks; index++) {
-      signal.throwIfAborted();
-      const chunk = storage.snapshots(GROUP_ZERO).readChunk(index);
-      if (chunk === undefined) {
-        const message =
-          "the snapshot in the scratch directory was damaged right after writing: check this disk (dmesg)";
-        throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file" });
-      }
-      await file.write(writer.chunk(chunk));
-      onProgress((index + 1) / manifest.chunks, `${index + 1} of ${manifest.chunks} chunks written`);
+function* chunksOf(storage: Storage, { chunks }: SnapshotManifest): Generator<Uint8Array> {
+  for (let index = 0; index < chunks; index++) {
+    const chunk = storage.snapshots(GROUP_ZERO).readChunk(index);
+    if (chunk === undefined) {
+      const message =
+        "the snapshot in the scratch directory was damaged right after writing: check this disk (dmesg)";
+      throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file" });
     }
-    await file.write(writer.trailer());
-    await file.finish();
-  } finally {
-    await file.abandon();
+    yield chunk;
   }
 }

@@ -96,7 +96,7 @@ function acceptedText(chosen: number, end: number): string {
 }
 
 /** One line for each kind of possible loss. */
-function lossesOf({ plan, course }: Recovery): readonly string[] {
+export function lossesOf({ plan, course }: Recovery): readonly string[] {
   const names = plan.survivors.map(({ name }) => name).join(" and ");
   const { chosen, end, stop, beyond, chosenBeyond, doubtful } = course;
   const losses = [`writes that a majority without ${names} acknowledged from slot ${end} on, however many`];

@@ -65,6 +65,19 @@ export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: Course): L
   return timeMs === 0 ? undefined : { wallMs: undefined, stampMs: timeMs };
 }
 
+/** Whether home has a map of shards at the end of the course. */
+export function hasMap({ salvage }: RecoveryPlan, { base, end }: Course): boolean {
+  const { watermark, machine } = base.founding.mark;
+  if (machine.sharding !== undefined) return true;
+  for (let at = watermark; at < end; at = offsetSlot(at, 1)) {
+    const value = salvage.read(at);
+    const batch = value.kind === "batch" ? decodeBatch(value.bytes) : undefined;
+    if (typeof batch === "object" && batch.commands.some(({ operation }) => operation.kind === "change-map"))
+      return true;
+  }
+  return false;
+}
+
 function isHeld(salvage: Salvage, at: Slot): boolean {
   const { kind } = salvage.at(at);
   return at > 0 && (kind === "chosen" || kind === "accepted");

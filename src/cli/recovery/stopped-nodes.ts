@@ -1,14 +1,15 @@
 import { join, resolve } from "node:path";
 import { equalBytes } from "../../base/bytes.ts";
-import { slot } from "../../base/ids.ts";
+import { GROUP_ZERO, slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { ownMember } from "../../node/members/roster.ts";
 import { DataDirectoryError } from "../../storage/data-directory-error.ts";
 import { checkDataDirectory, fenceOf, retirementOf } from "../../storage/directory-contents.ts";
 import { DirectoryLock } from "../../storage/directory-lock.ts";
 import { emptyState, type FoundingState } from "../../storage/founding-state.ts";
+import { groupPath } from "../../storage/group-directory.ts";
 import { snapshotBase, stateBase } from "../../storage/offline-base.ts";
-import { type OfflineLog, readLogOffline } from "../../storage/offline-log.ts";
+import { type GroupLog, type OfflineLog, readLogOffline } from "../../storage/offline-log.ts";
 import { readSnapshotsOffline, readStateOffline } from "../../storage/offline-state.ts";
 import { dataDirectoryProblem } from "../daemon/data-directory-problem.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
@@ -21,53 +22,62 @@ export interface Base {
   readonly founding: FoundingState;
 }
 
-/** A stopped node's data directory, open for reading and locked against a start. */
+/** One group in a stopped node's data directory, which is open for reading and locked against a start. */
 export interface StoppedNode {
   readonly path: string;
   /** The node's name. */
   readonly name: string;
-  readonly log: OfflineLog;
+  readonly log: GroupLog;
   readonly bases: readonly Base[];
   /** The directory's defects, one line each. */
   readonly faults: readonly string[];
 }
 
+export interface StoppedNodes {
+  /** Home at each node. */
+  readonly survivors: readonly StoppedNode[];
+  /** The other groups at each node. */
+  readonly replicas: readonly StoppedNode[];
+  close(): Promise<void>;
+}
+
 /** Opens them all, or none. Rejects with ProgramError. */
-export async function openStoppedNodes(
-  paths: readonly string[],
-  crypto: Crypto,
-): Promise<{ readonly survivors: readonly StoppedNode[]; close(): Promise<void> }> {
+export async function openStoppedNodes(paths: readonly string[], crypto: Crypto): Promise<StoppedNodes> {
   const closing: (() => Promise<void>)[] = [];
   const close = async (): Promise<void> => {
     for (const one of closing.splice(0)) await one();
   };
   try {
     const survivors: StoppedNode[] = [];
-    for (const path of paths) {
-      const survivor = await openSurvivor(resolve(path), crypto, closing);
+    const replicas: StoppedNode[] = [];
+    for (const path of paths.map((one) => resolve(one))) {
+      const log = await openLog(path, crypto, closing);
+      const survivor = await survivorOf(path, log, crypto);
       for (const other of survivors) refuseStrangers(other, survivor);
       survivors.push(survivor);
+      for (const other of log.others) replicas.push(await survivorOf(path, other, crypto));
     }
-    return { survivors, close };
+    return { survivors, replicas, close };
   } catch (error) {
     await close();
     throw problemOf(error);
   }
 }
 
-async function openSurvivor(
-  path: string,
-  crypto: Crypto,
-  closing: (() => Promise<void>)[],
-): Promise<StoppedNode> {
+async function openLog(path: string, crypto: Crypto, closing: (() => Promise<void>)[]): Promise<OfflineLog> {
   checkDataDirectory(path, "read");
   const lock = await DirectoryLock.takeUnwritten(path);
   closing.push(() => lock.release());
   const log = await readLogOffline(path, crypto, "read");
   closing.push(() => log.close());
+  return log;
+}
+
+async function survivorOf(root: string, log: GroupLog, crypto: Crypto): Promise<StoppedNode> {
+  const path = groupPath(root, log.group);
   const { name } = ownMember(log.identity);
   const faults: string[] = [];
-  const retirement = retirementOf(path);
+  const retirement = retirementOf(root);
   if (retirement !== undefined) faults.push(`retired: ${retirement}`);
   const { damaged } = log.recovered;
   if (damaged.length > 0) {
@@ -111,7 +121,8 @@ async function basesOf(
     });
   }
   if (firstKept <= slot(1)) {
-    bases.push({ title: `the log of ${name} alone`, founding: emptyState(log.identity.genesis) });
+    const genesis = log.group === GROUP_ZERO ? log.identity.genesis : log.recovered.membership.membership;
+    bases.push({ title: `the log of ${name} alone`, founding: emptyState(genesis) });
   }
   return bases;
 }

@@ -1,4 +1,4 @@
-import { BALLOT_ZERO, GROUP_ZERO, type Slot } from "../../base/ids.ts";
+import { BALLOT_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
 import type { Value } from "../../paxos/value.ts";
 import type { StateStorage } from "../../storage/storage.ts";
@@ -10,6 +10,7 @@ const SLOTS_PER_TURN_MAX = 64;
 const STEP_MS = 60_000;
 
 export interface ReplayDeps {
+  readonly group: GroupId;
   readonly state: StateStorage;
   /** The value of a slot from the state's watermark up to `end`; may throw, which ends the replay. */
   readonly valueAt: (slot: Slot) => Value;
@@ -38,7 +39,7 @@ export class Replay {
     const log = {
       read: (slot: Slot) => ({ slot, ballot: BALLOT_ZERO, value: deps.valueAt(slot), chosen: true }),
     };
-    this.#state = new State(GROUP_ZERO, { storage: { state: () => state }, crypto, log }, end);
+    this.#state = new State(deps.group, { storage: { state: () => state }, crypto, log }, end);
     this.#soon();
   }
 

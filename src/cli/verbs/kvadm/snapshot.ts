@@ -2,7 +2,12 @@ import { toHex } from "../../../base/bytes.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { initDataDirectory } from "../../../storage/data-directory.ts";
-import { RESTORED_REVISION_GAP, restoredClusterId, restoredState } from "../../../storage/founding-state.ts";
+import {
+  RESTORED_REVISION_GAP,
+  refusePartial,
+  restoredClusterId,
+  restoredState,
+} from "../../../storage/founding-state.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import { openSnapshotSource, type SnapshotSource } from "../../../storage/snapshot-source.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
@@ -11,6 +16,7 @@ import { formatBytes } from "../../monitor/status-table.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { usageError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
+import { shardCommands } from "../../recovery/joined-snapshot.ts";
 import { snapshotPieces, snapshotProblem } from "../../recovery/snapshot-input.ts";
 import { formatNodeKeys } from "../../settings/node-keys-text.ts";
 import { titledText } from "../../terminal/table.ts";
@@ -70,6 +76,7 @@ async function verify(run: Run): Promise<Result> {
   const file = run.args.text("file");
   let rows = 0;
   const { manifest } = await reading(run, file, "verified", async (source) => {
+    refusePartial(source.manifest);
     for await (const some of source.rows()) rows += some.length;
     return source;
   });
@@ -91,22 +98,32 @@ async function restore(run: Run): Promise<Result> {
     } catch (error) {
       throw dataDirectoryProblem(error);
     }
-    return { clusterId: toHex(clusterId), machine: founding.mark.machine };
+    return {
+      clusterId: toHex(clusterId),
+      machine: founding.mark.machine,
+      commands: shardCommands(source.manifest),
+    };
   });
   const { keyCount, revision } = restored.machine;
+  const { commands } = restored;
+  const advice = ["all keys are in home; once the cluster runs, spread them again:", ...commands].join(
+    "\n  ",
+  );
   const fields = {
     data_dir: directory,
     node: name,
     cluster_id: restored.clusterId,
     keys: keyCount,
     revision,
+    ...(commands.length > 0 && { shard_commands: commands }),
   };
   return {
     kind: "snapshot_restore",
     json: fields,
     text:
       `${directory}: node ${name} of the new cluster ${restored.clusterId.slice(0, 16)}, ${keyCount} keys; ` +
-      `revisions continue above ${revision}, ${RESTORED_REVISION_GAP} later than in the snapshot\n`,
+      `revisions continue above ${revision}, ${RESTORED_REVISION_GAP} later than in the snapshot\n` +
+      (commands.length === 0 ? "" : `${advice}\n`),
   };
 }
 
@@ -158,6 +175,7 @@ function resultOf(kind: string, manifest: SnapshotManifest, more: Readonly<Recor
     ["size", `${formatBytes(fields.bytes)} in ${fields.chunks} chunks`],
     ["hash", fields.hash],
     ...members.map((member) => ["member", `${member.name}  ${member.endpoint}  ${member.role}`] as const),
+    ...shardCommands(manifest).map((command) => ["sharded by", command] as const),
     ...Object.entries(more).map(([title, count]) => [title, `${count} verified`] as const),
   ];
   return { kind, json: { ...fields, members }, text: titledText(rows) };

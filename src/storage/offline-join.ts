@@ -1,0 +1,69 @@
+import type { Crypto } from "../base/seams.ts";
+import { LmdbEnvironment } from "./lmdb-environment.ts";
+import { stateRows } from "./offline-base.ts";
+import { STATE_TABLES } from "./schema.ts";
+import type { SnapshotManifest, StateMark } from "./snapshot.ts";
+import { ChunkCutter, type StoredRow, sealChunk } from "./snapshot-chunks.ts";
+import { makeManifest } from "./snapshot-manifest.ts";
+
+/**
+ * Joins rows of several snapshots in a temporary state, and makes one snapshot of them. They have to pass through a
+ * state because a snapshot may have several rows for a key, and a manifest needs exact counts.
+ */
+export class JoinedRows {
+  readonly #environment: LmdbEnvironment;
+  readonly #crypto: Crypto;
+
+  /** The caller removes the directory after `close`. */
+  constructor(path: string, crypto: Crypto) {
+    this.#environment = new LmdbEnvironment({
+      path,
+      tables: STATE_TABLES,
+      mode: "create",
+      unsafeNoSync: true,
+    });
+    this.#crypto = crypto;
+  }
+
+  async add(rows: readonly StoredRow[]): Promise<void> {
+    if (rows.length > 0) await this.#environment.commit(rows);
+  }
+
+  /** Counts the keys and hashes all rows. The other fields come from `base`. Awaits `onChunk` after each chunk. */
+  async manifest(base: SnapshotManifest, onChunk: () => Promise<void>): Promise<SnapshotManifest> {
+    const rows = (table: string): number => this.#environment.rows(table);
+    const mark = {
+      ...base,
+      machine: { ...base.machine, keyCount: rows("keys"), expiryCount: rows("expiries") },
+      counts: { eventRows: rows("events"), tombstones: rows("tombstones") },
+    };
+    const cutter = new ChunkCutter(this.#crypto);
+    for (const _ of this.#contents(mark, cutter)) await onChunk();
+    return makeManifest(this.#crypto, {
+      ...mark,
+      chunks: cutter.count,
+      bytes: cutter.bytes,
+      chain: cutter.chain,
+    });
+  }
+
+  /** The sealed chunks of that manifest. */
+  *chunks(manifest: SnapshotManifest): Generator<Uint8Array> {
+    let index = 0;
+    for (const content of this.#contents(manifest, new ChunkCutter(this.#crypto)))
+      yield sealChunk(this.#crypto, index++, content);
+  }
+
+  close(): Promise<void> {
+    return this.#environment.close();
+  }
+
+  *#contents(mark: StateMark, cutter: ChunkCutter): Generator<Uint8Array> {
+    for (const rows of stateRows(this.#environment, mark, this.#crypto)) {
+      for (const row of rows) cutter.add(row);
+      yield* cutter.take().contents;
+    }
+    cutter.end();
+    yield* cutter.take().contents;
+  }
+}
