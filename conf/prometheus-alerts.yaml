@@ -48,6 +48,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} slots behind"
+      - alert: KvdGroupHasNoLeader
+        # A group whose members are all down has no series; KvdNodeDown fires for them.
+        expr: max by (group) (kvd_group_is_leader{job="kvd",group!="0"}) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Group {{ $labels.group }} has no leader; requests for its shards fail"
+      - alert: KvdGroupBehind
+        expr: >-
+          max by (group) (kvd_group_chosen_slot{job="kvd",group!="0"})
+          - on (group) group_right () kvd_group_applied_slot{job="kvd"} > 10000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is {{ $value }} slots behind in group {{ $labels.group }}"
       - alert: KvdLossyPath
         expr: kvd_peer_loss_ratio{job="kvd"} > 0.05 and on (instance) kvd_is_leader{job="kvd"} == 1
         for: 5m

@@ -92,6 +92,11 @@ export class Operator {
       .below;
   }
 
+  /** Forgets the group's changes up to a revision. Returns the greatest revision that is forgotten. */
+  async compact(revision: number, options: ChangeOptions = {}): Promise<number> {
+    return (await this.#caller.change(() => ({ kind: "compact", revision }), options)).compacted;
+  }
+
   /** The newest revision that the node knows to be at least `ageMs` old in cluster time, or 0. */
   async revisionOfAge(address: Address, ageMs: number, options: RequestOptions = {}): Promise<number> {
     const request = (id: number, timeoutMs: number): Request => ({ kind: "age", id, timeoutMs, ageMs });

@@ -5,11 +5,13 @@ import type { Client } from "../client/client.ts";
 /** The status that a node reports. */
 type NodeStatus = Awaited<ReturnType<Client["status"]>>;
 
-interface Figure {
+type GroupStatus = NonNullable<NodeStatus["groups"]>[number];
+
+interface Figure<Status = NodeStatus> {
   /** Ends in `_total` when the value only rises. */
   readonly name: string;
   readonly help: string;
-  readonly value: (status: NodeStatus) => number;
+  readonly value: (status: Status) => number;
 }
 
 const counted =
@@ -84,6 +86,50 @@ const FIGURES: readonly Figure[] = [
   },
 ];
 
+/** One series for each group at the node, home as group 0. A cluster that has only home has none. */
+const GROUP_FIGURES: readonly Figure<GroupStatus & { readonly node: string }>[] = [
+  {
+    name: "kvd_group_is_leader",
+    help: "1 while this node leads the group",
+    value: ({ leader, node }) => Number(leader === node),
+  },
+  {
+    name: "kvd_group_is_resting",
+    help: "1 while the group is idle and sends nothing",
+    value: ({ resting }) => Number(resting),
+  },
+  {
+    name: "kvd_group_chosen_slot",
+    help: "every slot of the group below it is known here as chosen",
+    value: ({ chosen }) => chosen,
+  },
+  {
+    name: "kvd_group_applied_slot",
+    help: "every slot of the group below it is applied",
+    value: ({ applied }) => applied,
+  },
+  {
+    name: "kvd_group_keys",
+    help: "keys in the group's state, with those of a move",
+    value: ({ keys }) => keys,
+  },
+  {
+    name: "kvd_group_state_bytes",
+    help: "bytes of the group's state in use",
+    value: ({ stateBytes }) => stateBytes,
+  },
+  {
+    name: "kvd_group_requests_total",
+    help: "reads and writes that the group took here",
+    value: ({ requests }) => requests,
+  },
+  {
+    name: "kvd_group_copied_keys",
+    help: "keys that the group has taken in the move under way",
+    value: ({ copiedKeys }) => copiedKeys,
+  },
+];
+
 /**
  * Families of counters: the beginning of a counter's name decides its family, and the rest becomes the
  * label's value. The counters of the log are in FIGURES.
@@ -138,9 +184,18 @@ export function nodeMetrics(status: NodeStatus): Promise<string> {
     if (name.endsWith("_total")) new Counter({ name, help, registers }).inc(value(status));
     else new Gauge({ name, help, registers }).set(value(status));
   }
+  addGroups(registry, status);
   addPeers(registry, status);
   addCounters(registry, status);
   return registry.metrics();
+}
+
+function addGroups(registry: Registry, { name: node, groups = [] }: NodeStatus): void {
+  for (const { name, help, value } of GROUP_FIGURES) {
+    const described = { name, help, labelNames: ["group"], registers: [registry] };
+    const metric = name.endsWith("_total") ? new Counter(described) : new Gauge(described);
+    for (const group of groups) metric.labels(`${group.id}`).inc(value({ ...group, node }));
+  }
 }
 
 function addPeers(registry: Registry, status: NodeStatus): void {

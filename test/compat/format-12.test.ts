@@ -1,8 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import t from "tap";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { formatEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
 import { startDaemon } from "../../src/dev/programs.ts";
+import { runAt } from "../cli/run-at.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";
 
 /**
@@ -14,7 +17,7 @@ const PATIENCE = { timeoutMs: 60_000 };
 const addressOf = (index: number) => ({ host: `127.12.0.${index}`, port: 7412 });
 
 t.test(
-  "a majority of a cluster from the first release keeps all its data, and the third member rejoins",
+  "a cluster of the first release keeps its data, takes its third member back, and can be sharded",
   async (t) => {
     await withDirectory(async (directory) => {
       execFileSync("tar", ["xzf", ARCHIVE, "-C", directory]);
@@ -44,6 +47,15 @@ t.test(
         own.close();
         t.match(record, { modRevision: revision, version: 4 });
         t.match(await client.status(addressOf(2), PATIENCE), { alarms: [], keys: 3 });
+        const cluster = { endpoints: () => [formatEndpoint(addressOf(1))] };
+        const kvadm = (line: string) => runAt(cluster, KVADM, line.split(" "), "60s");
+        t.match(await kvadm("shard create vis --groups 2"), { status: 0 });
+        t.match(await kvadm("check"), { status: 0, stdout: /^[12] +n2 .* 1 +equal$/m });
+        t.equal(await read("visits"), "42");
+        await client.put("visits", "43", PATIENCE);
+        t.match(await kvadm("shard merge vis"), { status: 0 });
+        t.match(await kvadm("check"), { status: 0, stdout: /^n2 .* 3 +equal$/m });
+        t.equal(await read("visits"), "43");
       } finally {
         client.close();
         for (const pid of pids) process.kill(pid, "SIGKILL");

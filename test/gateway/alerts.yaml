@@ -79,3 +79,24 @@ tests:
       - expr: rate(kvd_log_chosen_slot{job="kvd"}[5m])
         eval_time: 9m
         exp_samples: [{ labels: '{job="kvd",instance="n1"}', value: 1 }]
+
+  - name: group 1 has no leader, and a member of group 2 is behind
+    interval: 1m
+    input_series:
+      - { series: 'kvd_group_is_leader{job="kvd",instance="n1",group="1"}', values: 0x10 }
+      - { series: 'kvd_group_is_leader{job="kvd",instance="n1",group="2"}', values: 0x10 }
+      - { series: 'kvd_group_is_leader{job="kvd",instance="n2",group="2"}', values: 1x10 }
+      - { series: 'kvd_group_chosen_slot{job="kvd",instance="n2",group="2"}', values: 20005x10 }
+      - { series: 'kvd_group_applied_slot{job="kvd",instance="n1",group="2"}', values: 5x10 }
+      - { series: 'kvd_group_applied_slot{job="kvd",instance="n1",group="1"}', values: 5x10 }
+    alert_rule_test:
+      - alertname: KvdGroupHasNoLeader
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: critical, group: "1" }
+            exp_annotations: { summary: Group 1 has no leader; requests for its shards fail }
+      - alertname: KvdGroupBehind
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kvd, instance: n1, group: "2" }
+            exp_annotations: { summary: n1 is 20000 slots behind in group 2 }

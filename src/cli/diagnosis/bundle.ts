@@ -8,6 +8,7 @@ import { FAULT_FILES } from "../capture/fault-file.ts";
 import { gatherCapture } from "../capture/gather.ts";
 import { type ClusterProbe, probeCluster } from "../monitor/cluster-probe.ts";
 import { type Answered, answeredOf, doctorText } from "../monitor/findings.ts";
+import { groupTable, jsonGroups } from "../monitor/group-table.ts";
 import { jsonMember } from "../monitor/member-json.ts";
 import { statusTable } from "../monitor/status-table.ts";
 import { formatTable } from "../terminal/table.ts";
@@ -79,6 +80,11 @@ async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): P
         await gatherCapture(client, examination.members, { lastMs: CAPTURE_MS, group: 0, timeoutMs }),
       ),
     );
+    const { groups } = examination;
+    if (groups !== undefined) {
+      await add("groups.txt", () => groupTable(groups, Number.POSITIVE_INFINITY));
+      await add("groups.json", () => jsonText(jsonGroups(groups)));
+    }
     return examination;
   });
   const examined = (show: (examination: ClusterProbe) => string) => async () => show(await looking);

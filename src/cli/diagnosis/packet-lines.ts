@@ -1,3 +1,4 @@
+import { BALLOT_ZERO } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { AckBlock } from "../../transport/ack-ranges.ts";
 import { CipherProtection, KEY_LIFETIME } from "../../transport/cipher-protection.ts";
@@ -21,7 +22,9 @@ import {
   receiverOf,
   TAG_BYTES,
 } from "../../transport/packet.ts";
+import { decodeRequest } from "../../wire/client-codec.ts";
 import { MESSAGE_TYPE } from "../../wire/payload.ts";
+import { decodeRest } from "../../wire/shard-codec.ts";
 
 const TYPE_NAMES = new Map(Object.entries(PACKET_TYPE).map(([name, type]) => [type as number, name]));
 const MESSAGE_NAMES = new Map(Object.entries(MESSAGE_TYPE).map(([name, type]) => [type as number, name]));
@@ -105,5 +108,17 @@ function frameText(payload: Uint8Array, at: number, end: number): string {
 
 function messageName(payload: Uint8Array, body: number, end: number): string {
   const type = payload[body] ?? 0;
-  return `${MESSAGE_NAMES.get(type) ?? `message ${type}`} ${end - body}B`;
+  return `${MESSAGE_NAMES.get(type) ?? `message ${type}`} ${end - body}B${groupDetail(payload.subarray(body, end))}`;
+}
+
+/** Empty for other messages, and for the first piece of a long one. */
+function groupDetail(message: Uint8Array): string {
+  if (message[0] === MESSAGE_TYPE.groupRequest) {
+    const request = decodeRequest(message);
+    return typeof request === "string" ? "" : ` (${request.kind} for group ${request.group})`;
+  }
+  const rest = message[0] === MESSAGE_TYPE.rest ? decodeRest(message) : "";
+  return typeof rest === "string"
+    ? ""
+    : ` (group ${rest.group} ${rest.ballot === BALLOT_ZERO ? "wakes" : "rests"})`;
 }

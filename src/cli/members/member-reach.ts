@@ -20,7 +20,7 @@ interface Succession {
 
 /** Checks whether the leader and this client reach the member. If it is silent, asks the leader again. */
 export async function lookAtReach(
-  client: Client,
+  client: Pick<Client, "status">,
   members: readonly Surveyed[],
   { leader, to, timeoutMs }: Succession,
 ): Promise<Reach> {

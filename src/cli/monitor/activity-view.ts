@@ -2,6 +2,8 @@ import { showDuration } from "../syntax/duration.ts";
 import type { LiveSubject } from "../terminal/live-view.ts";
 import { type Activity, activityOf } from "./activity.ts";
 import { activityText, COLUMN_HELP, SORT_TITLES } from "./activity-table.ts";
+import type { GroupSurvey } from "./group-survey.ts";
+import { type GroupRates, groupRates, groupTable } from "./group-table.ts";
 import type { Surveyed } from "./survey.ts";
 
 /** The periods that `+` and `-` step through. */
@@ -17,16 +19,27 @@ A request counts at the node that its client asked.
 
 ${COLUMN_HELP}`;
 
+type SurveyGroups = (members: readonly Surveyed[]) => Promise<GroupSurvey | undefined>;
+
+interface GroupActivity {
+  readonly survey: GroupSurvey;
+  readonly rates: GroupRates;
+  readonly atMs: number;
+}
+
 /** The live view of `kvadm top`: the members' activity between consecutive samples. */
 export class ActivityView implements LiveSubject {
   readonly #survey: () => Promise<readonly Surveyed[]>;
+  readonly #surveyGroups: SurveyGroups | undefined;
+  #groups: GroupActivity | undefined;
   #periodMs: number;
   #seen: readonly Surveyed[] = [];
   #activity: Activity | undefined;
   #sortedBy = 0;
   #page: "activity" | "help" = "activity";
 
-  constructor(survey: () => Promise<readonly Surveyed[]>, periodMs: number) {
+  constructor(survey: () => Promise<readonly Surveyed[]>, periodMs: number, surveyGroups?: SurveyGroups) {
+    this.#surveyGroups = surveyGroups;
     this.#survey = survey;
     this.#periodMs = periodMs;
   }
@@ -44,16 +57,27 @@ export class ActivityView implements LiveSubject {
     return this.#activity;
   }
 
+  /** The same for the groups. Undefined in a cluster that has only home. */
+  get groups(): GroupActivity | undefined {
+    return this.#groups;
+  }
+
   async look(): Promise<void> {
     const members = await this.#survey();
     this.#activity = activityOf(this.#seen, members);
     this.#seen = members;
+    const [before, atMs] = [this.#groups, performance.now()];
+    const survey = await this.#surveyGroups?.(members);
+    const rates = before && survey && groupRates(before.survey, survey, atMs - before.atMs);
+    this.#groups = survey && { survey, rates: rates ?? new Map(), atMs };
   }
 
   text(columns: number): string {
     if (this.#page === "help") return HELP;
     if (this.#activity === undefined) return "";
-    return activityText(this.#activity, { columns, sortedBy: SORT_TITLES[this.#sortedBy] ?? "" });
+    const nodes = activityText(this.#activity, { columns, sortedBy: SORT_TITLES[this.#sortedBy] ?? "" });
+    const groups = this.#groups;
+    return groups === undefined ? nodes : `${nodes}\n${groupTable(groups.survey, columns, groups.rates)}`;
   }
 
   onKey(key: string): void {

@@ -3,6 +3,8 @@ import type { Client } from "../../client/client.ts";
 import { pause } from "../../io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
 import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
+import { groupFindings } from "./group-findings.ts";
+import { type GroupSurvey, surveyGroups } from "./group-survey.ts";
 import { nodeFindings } from "./node-findings.ts";
 import { pathFindings } from "./path-findings.ts";
 import { type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
@@ -12,6 +14,7 @@ const MEASURING_MS = 600;
 
 export interface ClusterProbe {
   readonly members: readonly Surveyed[];
+  readonly groups: GroupSurvey | undefined;
   /** The worst first. */
   readonly findings: readonly Finding[];
 }
@@ -25,7 +28,9 @@ export async function probeCluster(client: Client, timeoutMs: number): Promise<C
   const measured = await Promise.allSettled(measuring);
   await pause(MEASURING_MS);
   const members = await surveyAgain(client, before);
-  return { members, findings: worstFirst([...findingsOf(before, members), ...unmeasured(measured)]) };
+  const groups = await surveyGroups(client, members);
+  const findings = [...findingsOf(before, members), ...groupFindings(groups), ...unmeasured(measured)];
+  return { members, groups, findings: worstFirst(findings) };
 }
 
 /** Everything that two successive surveys show, worst first. */

@@ -11,7 +11,7 @@ export type Severity = "critical" | "warning" | "advice";
 /** Something that an operator should look at. */
 export interface Finding {
   readonly severity: Severity;
-  /** A node's name, or `cluster`. */
+  /** A node's name, `group N`, or `cluster`. */
   readonly subject: string;
   /** The observation, with its figures. */
   readonly evidence: string;
@@ -25,7 +25,7 @@ export interface Answered extends Surveyed {
 }
 
 /** The tolerated lag. A busy group chooses several thousand slots a second. */
-const LAG_SLOTS_MAX = 10_000;
+export const LAG_SLOTS_MAX = 10_000;
 /** The tolerated share of lost packets. */
 const LOSS_MAX = 0.01;
 /** A third of the shortest election timeout. Above it, heartbeats risk being late. */
@@ -130,16 +130,19 @@ function ownFindings(member: Answered, answered: readonly Answered[]): readonly 
 }
 
 function alarms({ name, status }: Answered): readonly Finding[] {
-  return status.alarms.map((text) => (text.startsWith("fenced: ") ? fenced(name, text) : alarm(name, text)));
+  return status.alarms.map((text) => {
+    const fence = /^(?:group (\d+): )?fenced: /.exec(text);
+    return fence === null ? alarm(name, text) : fenced(name, text, fence[1]);
+  });
 }
 
-function fenced(subject: string, evidence: string): Finding {
+function fenced(subject: string, evidence: string, group: string | undefined): Finding {
   return {
     severity: "critical",
     subject,
     evidence,
     consequence: "it votes but serves no clients: reads may fail if another member goes down",
-    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}`,
+    remedy: `keep a copy of its data directory for investigation, then: kvadm refetch ${subject}${group === undefined ? "" : ` --group ${group}`}`,
   };
 }
 

@@ -83,6 +83,7 @@ function filesOf(root: string, gathered: Bundle, now: Date): readonly TarFile[] 
 
 const CONTENTS: readonly (readonly [prefix: string, what: string])[] = [
   ["status", "every member's status, as a table and in full"],
+  ["groups", "the groups that serve shards: members, leaders, sizes"],
   ["doctor", "problems, their consequences and remedies"],
   ["metrics/", "the same figures in the format of /metrics"],
   ["slots/", "the last slots of each log: ballot, size, kinds of operations"],

@@ -1,9 +1,18 @@
+import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { Address } from "../../../base/seams.ts";
 import type { Client } from "../../../client/client.ts";
+import type { Operator } from "../../../client/operator.ts";
 import { pause } from "../../../io/system-timers.ts";
 import type { NodeStatus } from "../../../wire/client-messages.ts";
+import {
+  type AskedGroup,
+  askGroup,
+  groupName,
+  groupsInUse,
+  surveyGroups,
+} from "../../monitor/group-survey.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
-import { leaderOf, type Surveyed, surveyMembers } from "../../monitor/survey.ts";
+import { leaderOf, type Surveyed } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
@@ -11,6 +20,7 @@ import { printResult, tableText } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
+import { askNamedGroup } from "../../shards/group-option.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 
 /** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
@@ -33,6 +43,7 @@ export const compactCommand: Command = {
       type: "string",
       describe: "discard changes up to this revision, or older than an age such as 10m",
     },
+    group: { type: "string", describe: "in a sharded cluster: only this group [all; home for a revision]" },
     "dry-run": { type: "boolean", describe: "only show what would be discarded" },
   },
   examples: [
@@ -57,11 +68,20 @@ async function compact(run: Run): Promise<ExitCode> {
   const keep = run.args.integer("keep", 0, KEEP_MAX);
   const named = history === undefined ? undefined : pastOf(history);
   return withClient(run, async (client) => {
-    const members = await surveyMembers(client, timeoutOf(run));
-    if (named !== undefined) await forget(run, client, { members, named });
+    const groups = await groupsOf(run, client);
+    // The revisions of different groups do not compare.
+    if (named !== undefined) await forgetAll(run, "revision" in named ? groups.slice(0, 1) : groups, named);
     if (named !== undefined && keep === undefined) return EXIT_CODES.done;
-    return shortenAll(run, client, { members, keep: keep ?? 0 });
+    return shortenAll(run, groups, keep ?? 0);
   });
+}
+
+/** The group that is named, or else home and all groups with shards. */
+async function groupsOf(run: Run, client: Client): Promise<readonly AskedGroup[]> {
+  const first = await askNamedGroup(run, client);
+  const survey = run.args.has("group") ? undefined : await surveyGroups(client, first.members);
+  const others = survey === undefined ? [] : groupsInUse(survey);
+  return [first, ...(await Promise.all(others.map((group) => askGroup(client, group, first.members))))];
 }
 
 /** A revision, or an age in ms. */
@@ -73,54 +93,64 @@ function pastOf(text: string): Past {
   throw usageError(`--history: '${text}' is neither a revision nor an age such as 10m`);
 }
 
-async function forget(
-  run: Run,
-  client: Client,
-  { members, named }: { readonly members: readonly Surveyed[]; readonly named: Past },
-): Promise<void> {
-  const revision =
-    "revision" in named ? named.revision : await revisionOf(run, client, { members, ...named });
+async function forgetAll(run: Run, groups: readonly AskedGroup[], named: Past): Promise<void> {
+  const limits = await Promise.all(
+    groups.map(async (group) => ({
+      group,
+      revision: "revision" in named ? named.revision : await revisionOf(group, named.ageMs),
+    })),
+  );
+  if ("ageMs" in named && limits.every(({ revision }) => revision === 0)) {
+    const message = "no retained change is known to be that old: name a shorter time, or a revision";
+    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_so_old" });
+  }
   const isDry = run.args.flag("dry-run");
-  const timeoutMs = timeoutOf(run);
-  // Compacting to revision 0 changes nothing and returns the current compaction point.
-  const before = isDry ? undefined : (await client.compact(0, { timeoutMs })).compacted;
-  const compacted = isDry ? revision : (await client.compact(revision, { timeoutMs })).compacted;
-  const freed = before === undefined ? {} : { revisions: compacted - before };
+  const all = await Promise.all(limits.map(({ group, revision }) => forget(group, revision, isDry)));
+  const isSeveral = all.length > 1;
   printResult(run, {
     kind: "compact_history",
-    json: { dry_run: isDry, compacted, ...freed },
-    text:
-      before === undefined
-        ? `changes up to revision ${revision} would be forgotten\n`
-        : `changes up to revision ${compacted} are forgotten, ${compacted - before} revisions more than before\n`,
+    json: {
+      dry_run: isDry,
+      ...all[0]?.json,
+      ...(isSeveral && { groups: all.map(({ id, json }) => ({ group: id, ...json })) }),
+    },
+    text: all.map(({ id, text }) => (isSeveral ? `${groupName(id)}: ${text}` : text)),
   });
 }
 
-/** The leader can map an age to a revision, within the retained window and its own uptime. */
-async function revisionOf(
-  run: Run,
-  client: Client,
-  { members, ageMs }: { readonly members: readonly Surveyed[]; readonly ageMs: number },
-): Promise<number> {
-  const leader = leaderOf(members);
-  if (leader === undefined) {
-    throw new ProgramError("no leader", { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
-  }
-  const timeoutMs = timeoutOf(run);
-  const revision = await client.operator.revisionOfAge(leader.address, ageMs, { timeoutMs });
-  if (revision > 0) return revision;
-  const message = "no retained change is known to be that old: name a shorter time, or a revision";
-  throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_so_old" });
+async function forget({ id, operator }: AskedGroup, revision: number, isDry: boolean) {
+  if (isDry)
+    return {
+      id,
+      json: { compacted: revision },
+      text: `changes up to revision ${revision} would be forgotten\n`,
+    };
+  // Compacting to revision 0 changes nothing and returns the current compaction point.
+  const before = await operator.compact(0);
+  const compacted = await operator.compact(revision);
+  return {
+    id,
+    json: { compacted, revisions: compacted - before },
+    text: `changes up to revision ${compacted} are forgotten, ${compacted - before} revisions more than before\n`,
+  };
 }
 
-async function shortenAll(
-  run: Run,
-  client: Client,
-  { members, keep }: { readonly members: readonly Surveyed[]; readonly keep: number },
-): Promise<ExitCode> {
+/** The leader can map an age to a revision, within the retained window and its own uptime. Otherwise it is 0. */
+function revisionOf({ id, operator, members }: AskedGroup, ageMs: number): Promise<number> {
+  const leader = leaderOf(members);
+  if (leader !== undefined) return operator.revisionOfAge(leader.address, ageMs);
+  const message = id === GROUP_ZERO ? "no leader" : `group ${id} has no leader`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_leader" });
+}
+
+async function shortenAll(run: Run, groups: readonly AskedGroup[], keep: number): Promise<ExitCode> {
   const isDry = run.args.flag("dry-run");
   const all = await Promise.all(
-    members.map((member) => (isDry ? wouldShorten(member, keep) : shorten(run, client, { member, keep }))),
+    groups.flatMap(({ operator, members }) =>
+      members.map((member) =>
+        isDry ? wouldShorten(member, keep) : shorten(run, operator, { member, keep }),
+      ),
+    ),
   );
   printResult(run, resultOf(run, all, isDry));
   for (const { member, after, below } of all) {
@@ -140,43 +170,52 @@ function wouldShorten(member: Surveyed, keep: number): Shortened {
 
 async function shorten(
   run: Run,
-  client: Client,
+  operator: Operator,
   { member, keep }: { readonly member: Surveyed; readonly keep: number },
 ): Promise<Shortened> {
   if (member.status === undefined) return { member, after: undefined, below: 0 };
   const { address } = member;
   const limits = { timeoutMs: timeoutOf(run) };
   const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
-  const below = await client.operator.shortenLog(address, keep, limits);
+  const below = await operator.shortenLog(address, keep, limits);
   for (;;) {
-    const after = await client.status(address, limits);
+    const after = await operator.status(address, limits);
     const isDone = after.firstKept >= below;
     if (isDone && after.firstKept > member.status.firstKept)
-      return { member, after: await swept(client, address, after), below };
+      return { member, after: await swept(operator, address, after), below };
     if (isDone || performance.now() >= endMs) return { member, after, below };
     await pause(POLL_MS);
   }
 }
 
 /** Waits until the log stops shrinking, and returns the member's status. Truncated slots are deleted gradually. */
-async function swept(client: Client, address: Address, dropped: NodeStatus): Promise<NodeStatus> {
+async function swept(operator: Operator, address: Address, dropped: NodeStatus): Promise<NodeStatus> {
   for (let before = dropped; ; ) {
     await pause(SWEPT_MS);
-    const after = await client.status(address);
+    const after = await operator.status(address);
     if (after.logBytes >= before.logBytes) return after;
     before = after;
   }
 }
 
-function resultOf(run: Run, all: readonly Shortened[], isDry: boolean): Result {
-  const rows = all.map(({ member, after, below }) => {
+/** Sums the slots of a node's groups. They share one log, so each reports the same bytes. */
+function nodeRow(node: string, all: readonly Shortened[], isDry: boolean) {
+  let [slots, kept, bytesBefore, bytesAfter] = [0, 0, 0, Number.POSITIVE_INFINITY];
+  for (const { member, after, below } of all.filter((one) => one.member.name === node)) {
     const before = member.status;
-    if (before === undefined || after === undefined) return { node: member.name, answered: false } as const;
-    const slots = (isDry ? below : after.firstKept) - before.firstKept;
-    const kept = after.chosen - after.firstKept - (isDry ? slots : 0);
-    const bytes = isDry ? null : Math.max(0, before.logBytes - after.logBytes);
-    return { node: member.name, answered: true, slots, bytes, kept, log_bytes: after.logBytes } as const;
-  });
+    if (before === undefined || after === undefined) return { node, answered: false } as const;
+    const firstKept = isDry ? below : after.firstKept;
+    slots += firstKept - before.firstKept;
+    kept += after.chosen - firstKept;
+    bytesBefore = Math.max(bytesBefore, before.logBytes);
+    bytesAfter = Math.min(bytesAfter, after.logBytes);
+  }
+  const bytes = isDry ? null : Math.max(0, bytesBefore - bytesAfter);
+  return { node, answered: true, slots, bytes, kept, log_bytes: bytesAfter } as const;
+}
+
+function resultOf(run: Run, all: readonly Shortened[], isDry: boolean): Result {
+  const rows = [...new Set(all.map(({ member }) => member.name))].map((node) => nodeRow(node, all, isDry));
   const header = ["NODE", isDry ? "WOULD FREE" : "FREED", "BYTES", "KEPT", "LOG"];
   const cells = rows.map((row) => {
     if (!row.answered) return [row.node, "no answer"];

@@ -1,13 +1,16 @@
 import { unreachable } from "../../../base/assert.ts";
+import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
+import type { Operator } from "../../../client/operator.ts";
 import { lookAtReach } from "../../members/member-reach.ts";
-import { leaderOf, outageOf, type Surveyed, surveyMembers, votersOf } from "../../monitor/survey.ts";
+import { leaderOf, outageOf, type Surveyed, votersOf } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { printResult } from "../../program/output.ts";
+import { print, printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
+import { askNamedGroup, GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
 
 /** `kvadm failover [--to NODE]`: the leader hands over, without an election's pause. */
 export const failoverCommand: Command = {
@@ -17,6 +20,7 @@ export const failoverCommand: Command = {
     to: { type: "string", describe: "the new leader; by default the most advanced node" },
     force: { type: "boolean", describe: "when no leader answers: ask a node to stand for election" },
     "dry-run": { type: "boolean", describe: "only show what would happen" },
+    ...GROUP_OPTION,
   },
   examples: [
     ["$0 failover --to n2", "n2 leads from now on"],
@@ -29,9 +33,11 @@ export const failoverCommand: Command = {
 async function failover(run: Run): Promise<ExitCode> {
   const to = run.args.optionalText("to") ?? "";
   if (to === "" && run.args.has("to")) throw usageError("--to needs the name of a node");
+  const id = groupOption(run);
   const leads = await withClient(run, async (client) => {
     await client.ping();
-    const names = client.members.map((member) => member.name);
+    const group = id === GROUP_ZERO ? undefined : await askNamedGroup(run, client);
+    const names = (group ?? client).members.map((member) => member.name);
     if (to !== "" && !names.includes(to)) {
       throw usageError(`no member is called '${to}': there are ${names.join(", ")}`);
     }
@@ -42,10 +48,14 @@ async function failover(run: Run): Promise<ExitCode> {
       throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "only_member" });
     }
     if (to !== "") await warnOfDoubt(run, client, to);
-    return client.operator.handOver(to);
+    return (group ?? client).operator.handOver(to);
   });
   if (leads === undefined) return EXIT_CODES.done;
   printResult(run, { kind: "handed_over", json: { node: leads }, text: `${leads} leads\n` });
+  if (id !== GROUP_ZERO)
+    print(run, {
+      note: "kvadm: the cluster spreads the leaders of groups evenly, and may hand this one back\n",
+    });
   if (to === "" || leads === to) return EXIT_CODES.done;
   const message = `${to} does not lead: it was behind or did not answer in time; try again`;
   throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "not_leader" });
@@ -53,9 +63,9 @@ async function failover(run: Run): Promise<ExitCode> {
 
 /** Throws if the node is certainly unreachable, and only warns if that is likely. */
 async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> {
-  const members = await surveyMembers(client, timeoutOf(run));
+  const { operator, members } = await askNamedGroup(run, client);
   const leader = leaderOf(members);
-  const doubt = leader && (await doubtOf(run, client, { members, leader, to }));
+  const doubt = leader && (await doubtOf(run, operator, { members, leader, to }));
   if (doubt !== undefined && !run.args.flag("quiet")) {
     run.terminal.err(`kvadm: ${doubt}; asking it to take over anyway\n`);
   }
@@ -64,11 +74,11 @@ async function warnOfDoubt(run: Run, client: Client, to: string): Promise<void> 
 /** Returns the reason a hand-over may fail, if any. Throws if it is certain to fail. */
 async function doubtOf(
   run: Run,
-  client: Client,
+  operator: Operator,
   { members, leader, to }: { members: readonly Surveyed[]; leader: Surveyed; to: string },
 ): Promise<string | undefined> {
   if (to === "" || to === leader.name) return undefined;
-  const reach = await lookAtReach(client, members, { leader, to, timeoutMs: timeoutOf(run) });
+  const reach = await lookAtReach(operator, members, { leader, to, timeoutMs: timeoutOf(run) });
   switch (reach.kind) {
     case "reached":
       return undefined;
@@ -85,7 +95,7 @@ async function doubtOf(
 
 /** Returns the new leader, or undefined for a dry run. */
 async function force(run: Run, client: Client, to: string): Promise<string | undefined> {
-  const members = await surveyMembers(client, timeoutOf(run));
+  const { operator, members } = await askNamedGroup(run, client);
   const outage = outageOf(members);
   if (outage === undefined) {
     const message =
@@ -98,7 +108,7 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
     const message = `${to} does not answer, and cannot be asked to stand`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
   }
-  if (!run.args.flag("dry-run")) return client.operator.stand(candidate.address);
+  if (!run.args.flag("dry-run")) return operator.stand(candidate.address);
   printResult(run, {
     kind: "handed_over",
     json: { dry_run: true, node: candidate.name, outage },
@@ -108,7 +118,7 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
 }
 
 async function tellHandOver(run: Run, client: Client, to: string): Promise<undefined> {
-  const members = await surveyMembers(client, timeoutOf(run));
+  const { operator, members } = await askNamedGroup(run, client);
   const leader = leaderOf(members);
   const outage = outageOf(members);
   if (leader === undefined || outage !== undefined) {
@@ -117,7 +127,7 @@ async function tellHandOver(run: Run, client: Client, to: string): Promise<undef
   }
   const others = members.filter(({ name }) => name !== leader.name).map(({ name }) => name);
   const target = to === "" ? `the most advanced of ${others.join(", ")}` : to;
-  const doubt = await doubtOf(run, client, { members, leader, to });
+  const doubt = await doubtOf(run, operator, { members, leader, to });
   const told = { dry_run: true, from: leader.name, node: to === "" ? null : to, doubt: doubt ?? null };
   printResult(run, {
     kind: "handed_over",

@@ -1,7 +1,9 @@
 import { KvdError } from "../../../base/errors.ts";
 import { diskFindings, measureDisk } from "../../daemon/disk-probe.ts";
-import { probeCluster } from "../../monitor/cluster-probe.ts";
+import { type ClusterProbe, probeCluster } from "../../monitor/cluster-probe.ts";
 import { diagnose, doctorText, type Finding, worstFirst } from "../../monitor/findings.ts";
+import { groupFindings } from "../../monitor/group-findings.ts";
+import { surveyGroups } from "../../monitor/group-survey.ts";
 import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
@@ -24,8 +26,7 @@ export const healthCommand: Command = {
 };
 
 async function health(run: Run): Promise<ExitCode> {
-  const members = await survey(run);
-  const findings = diagnose(members);
+  const { members, findings } = await survey(run);
   printResult(run, {
     kind: "health",
     json: {
@@ -42,8 +43,12 @@ async function health(run: Run): Promise<ExitCode> {
 }
 
 function healthTable(members: readonly Surveyed[], findings: readonly Finding[]): string {
-  const subjects = ["cluster", ...members.map(({ name }) => name)];
-  const rows = subjects.map((subject) => {
+  const subjects = new Set([
+    "cluster",
+    ...members.map(({ name }) => name),
+    ...findings.map(({ subject }) => subject),
+  ]);
+  const rows = [...subjects].map((subject) => {
     const own = findings.filter((finding) => finding.subject === subject);
     return [
       subject,
@@ -108,10 +113,10 @@ export const isHealthyCommand: Command = {
 };
 
 async function isHealthy(run: Run): Promise<Result> {
-  const members = await survey(run);
+  const { members, findings: all } = await survey(run);
   const node = run.args.optionalText("node");
   if (node !== undefined) memberNamed(members, node);
-  const findings = diagnose(members).filter(({ subject }) => node === undefined || subject === node);
+  const findings = all.filter(({ subject }) => node === undefined || subject === node);
   return answer({
     kind: "is_healthy",
     node,
@@ -167,6 +172,10 @@ function answer({ kind, node, holds, otherwise }: YesOrNo): Result {
   };
 }
 
-function survey(run: Run): Promise<readonly Surveyed[]> {
-  return withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
+function survey(run: Run): Promise<Pick<ClusterProbe, "members" | "findings">> {
+  return withClient(run, async (client) => {
+    const members = await surveyMembers(client, timeoutOf(run));
+    const groups = await surveyGroups(client, members);
+    return { members, findings: worstFirst([...diagnose(members), ...groupFindings(groups)]) };
+  });
 }

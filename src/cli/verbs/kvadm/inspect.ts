@@ -6,8 +6,11 @@ import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { ownMember } from "../../../node/members/roster.ts";
 import type { LogEntry } from "../../../paxos/log-reader.ts";
+import type { Membership } from "../../../paxos/membership.ts";
+import { memberOf } from "../../../paxos/membership-step.ts";
 import { refuseSameProcessId } from "../../../storage/directory-lock.ts";
-import { type OfflineLog, readLogOffline } from "../../../storage/offline-log.ts";
+import { groupPath } from "../../../storage/group-directory.ts";
+import { type GroupLog, type OfflineLog, readLogOffline } from "../../../storage/offline-log.ts";
 import {
   type OfflineSnapshot,
   type OfflineState,
@@ -23,12 +26,14 @@ import {
   stateLines,
   type TitledLine,
 } from "../../diagnosis/state-lines.ts";
+import { groupName } from "../../monitor/group-survey.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { tableText } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import type { Result } from "../../program/result.ts";
+import type { Json, Result } from "../../program/result.ts";
+import { GROUP_OPTION, groupOption } from "../../shards/group-option.ts";
 import { titledText } from "../../terminal/table.ts";
 
 const SLOTS_SHOWN = 20;
@@ -42,6 +47,7 @@ export const inspectCommand: Command = {
     log: { type: "boolean", describe: "list slots of the log, the last ones unless --from says otherwise" },
     from: { type: "string", describe: "with --log: the first slot to list" },
     limit: { type: "string", describe: `with --log: how many slots [${SLOTS_SHOWN}]` },
+    ...GROUP_OPTION,
   },
   examples: [
     ["$0 inspect /var/lib/kvd", "identity, members, promise, watermarks, state, snapshots, files"],
@@ -58,25 +64,64 @@ async function inspect(run: Run): Promise<Result> {
   const limit = wholeNumber(run, "limit") ?? SLOTS_SHOWN;
   if (!isLog && (run.args.optionalText("from") ?? run.args.optionalText("limit")) !== undefined)
     throw usageError("--from and --limit require --log");
-  const log = await open(path);
+  const id = groupOption(run);
+  const home = await open(path);
   try {
-    const { damaged } = log.recovered;
+    const log = [home, ...home.others].find(({ group }) => group === id);
+    if (log === undefined)
+      throw usageError(`${path} has no group ${id}: leave out --group to see which it has`);
     if (isLog) {
       return {
         ...slotsResult(run, slotsOf(log, from, limit)),
-        status: damaged.length === 0 ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+        status: log.recovered.damaged.length === 0 ? EXIT_CODES.done : EXIT_CODES.unhealthy,
       };
     }
-    const state = await readStateOffline(path, log.stateNumber, new SystemCrypto());
-    const snapshots = await readSnapshotsOffline(path, new SystemCrypto());
-    const isWell = damaged.length === 0 && state.kind === "state";
+    const own = await readGroup(path, log);
+    const others: Directory[] = [];
+    for (const other of log === home ? home.others : []) others.push(await readGroup(path, other));
     return {
-      ...directoryResult(path, { log, state, snapshots }),
-      status: isWell ? EXIT_CODES.done : EXIT_CODES.unhealthy,
+      ...directoryResult(path, { ...own, membership: membershipOf(log, home) }, others),
+      status: [own, ...others].every(isWell) ? EXIT_CODES.done : EXIT_CODES.unhealthy,
     };
   } finally {
-    await log.close();
+    await home.close();
   }
+}
+
+async function readGroup(root: string, log: GroupLog): Promise<Directory> {
+  const [path, crypto] = [groupPath(root, log.group), new SystemCrypto()];
+  return {
+    log,
+    state: await readStateOffline(path, log.stateNumber, crypto),
+    snapshots: await readSnapshotsOffline(path, crypto),
+  };
+}
+
+function isWell({ log, state }: Directory): boolean {
+  return log.recovered.damaged.length === 0 && state.kind === "state";
+}
+
+/** A group besides home stores only the ids of its members. */
+function membershipOf({ recovered }: GroupLog, home: GroupLog): Membership {
+  const { membership } = recovered.membership;
+  const members = membership.members.map((member) => ({
+    ...(memberOf(home.recovered.membership.membership, member.id) ?? member),
+    role: member.role,
+  }));
+  return { ...membership, members };
+}
+
+function groupLine({ log: { group, recovered }, state }: Directory): TitledLine {
+  const holds =
+    state.kind === "state" ? `has ${state.mark.machine.keyCount} keys` : `is unusable: ${state.reason}`;
+  return [
+    groupName(group),
+    `chosen below ${recovered.learned}, ${recovered.damaged.length} slots damaged; ${state.directory} ${holds}`,
+  ];
+}
+
+function groupFields({ log: { group, recovered }, state }: Directory): Json {
+  return { group, learned: recovered.learned, damaged: recovered.damaged, state: stateFields(state) };
 }
 
 async function open(path: string): Promise<OfflineLog> {
@@ -97,7 +142,7 @@ function wholeNumber(run: Run, name: "from" | "limit"): number | undefined {
 }
 
 /** Reads `limit` slots starting at `from`, or the last ones. Holds no more than that in memory. */
-function slotsOf(log: OfflineLog, from: number | undefined, limit: number): readonly LogEntry[] {
+function slotsOf(log: GroupLog, from: number | undefined, limit: number): readonly LogEntry[] {
   const found: LogEntry[] = [];
   for (const entry of log.entries()) {
     if (from !== undefined && entry.slot < from) continue;
@@ -124,18 +169,24 @@ const cells = ({ slot, ballot, kind, bytes, commands, what }: SlotLine): readonl
 ];
 
 interface Directory {
-  readonly log: OfflineLog;
+  readonly log: GroupLog;
   readonly state: OfflineState;
   readonly snapshots: readonly OfflineSnapshot[];
 }
 
 function directoryResult(
   path: string,
-  { log: { identity, recovered }, state, snapshots }: Directory,
+  {
+    log: { identity, recovered },
+    state,
+    snapshots,
+    membership,
+  }: Directory & { readonly membership: Membership },
+  others: readonly Directory[],
 ): Result {
   const files = filesOf(path);
   const { node, clusterId, incarnation, startCount } = identity;
-  const { since, membership } = recovered.membership;
+  const { since } = recovered.membership;
   const { name } = ownMember(identity);
   const members = membership.members.map(({ id, name: own, role, address }) => {
     return { id, name: own, role, endpoint: formatEndpoint(address) };
@@ -167,6 +218,7 @@ function directoryResult(
     ["damaged", damage],
     ...stateLines(state),
     ...snapshots.map(snapshotLine),
+    ...others.map(groupLine),
     ...files.map(({ file, bytes }) => ["file", `${file}  ${formatBytes(bytes)}`] as const),
   ];
   return {
@@ -175,6 +227,7 @@ function directoryResult(
       ...{ node: name, id: node, ...ids, ...group, log, files },
       state: stateFields(state),
       snapshots: snapshots.map(snapshotFields),
+      ...(others.length > 0 && { groups: others.map(groupFields) }),
     },
     text: titledText(rows),
   };

@@ -1,12 +1,13 @@
 import { formatBallot, type Slot, slot } from "../../../base/ids.ts";
-import type { Client } from "../../../client/client.ts";
+import type { Operator } from "../../../client/operator.ts";
 import type { LogPage, SlotItem } from "../../../wire/client-messages.ts";
-import { leaderOf, memberNamed, type Surveyed, surveyMembers } from "../../monitor/survey.ts";
+import { leaderOf, memberNamed, type Surveyed } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
 import type { Json, Result } from "../../program/result.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
+import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 import { formatTable } from "../../terminal/table.ts";
 
 const SLOTS_SHOWN = 20;
@@ -21,6 +22,7 @@ const listLog: Command = {
     from: { type: "string", describe: "the first slot to list" },
     to: { type: "string", describe: "the last slot to list" },
     limit: { type: "string", describe: `the maximum number of slots [${SLOTS_SHOWN}]` },
+    ...GROUP_OPTION,
   },
   examples: [
     ["$0 log ls", "recent proposals: ballot, size, operations"],
@@ -49,9 +51,9 @@ async function list(run: Run): Promise<Result> {
     throw usageError(`--to ${to} is before --from ${from}`);
   const node = run.args.optionalText("node");
   const { name, listed } = await withClient(run, async (client) => {
-    const members = await surveyMembers(client, timeoutOf(run));
+    const { operator, members } = await askNamedGroup(run, client);
     const member = node === undefined ? leading(members) : memberNamed(members, node);
-    return { name: member.name, listed: await pages(run, client, { member, from, to, limit }) };
+    return { name: member.name, listed: await pages(run, operator, { member, from, to, limit }) };
   });
   return { kind: "log_slots", json: jsonSlots(name, listed), text: table(listed) };
 }
@@ -70,18 +72,14 @@ interface Wanted {
   readonly limit: number;
 }
 
-async function pages(run: Run, client: Client, { member, from, to, limit }: Wanted): Promise<Listed> {
+async function pages(run: Run, operator: Operator, { member, from, to, limit }: Wanted): Promise<Listed> {
   const limits = { timeoutMs: timeoutOf(run) };
-  const { end } = await client.status(member.address, limits);
+  const { end } = await operator.status(member.address, limits);
   const stop = Math.min(end, to === undefined ? end : to + 1);
   const slots: SlotItem[] = [];
   let next = slot(from ?? Math.max(0, stop - limit));
   for (;;) {
-    const page = await client.operator.log(
-      member.address,
-      { from: next, limit: limit - slots.length },
-      limits,
-    );
+    const page = await operator.log(member.address, { from: next, limit: limit - slots.length }, limits);
     for (const item of page.slots) if (item.slot < stop) slots.push(item);
     const isOver = page.next >= stop || page.next >= page.end || page.next <= next;
     if (isOver || slots.length >= limit) return { ...page, slots };

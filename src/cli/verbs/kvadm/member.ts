@@ -9,6 +9,7 @@ import { SystemRandom } from "../../../io/system-random.ts";
 import type { Member } from "../../../paxos/membership.ts";
 import type { MemberStep, MembersView } from "../../../wire/member-messages.ts";
 import { changeMembers } from "../../members/member-change.ts";
+import { type MemberResult, withGroupsOf } from "../../members/member-groups.ts";
 import { knownMembers, memberLines, memberRows } from "../../members/member-table.ts";
 import { memberNamed } from "../../members/named-member.ts";
 import { awaitVote, memberOfView } from "../../members/promotion-wait.ts";
@@ -285,17 +286,20 @@ function becomes({ role }: Member): string {
 /** Makes a membership change that needs no follow-up. */
 async function step(run: Run, wanted: MemberStep): Promise<Result> {
   const dryRun = run.args.flag("dry-run");
-  return withClient(run, async (client) => {
-    const view = await changeMembers(client.operator, { step: wanted, dryRun });
-    if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
-    return resultOf(view, { step: wanted, dryRun });
+  return withClient(run, (client) => {
+    const change = async (): Promise<MemberResult> => {
+      const view = await changeMembers(client.operator, { step: wanted, dryRun });
+      if (wanted.kind === "update") warnOfUnreachable(run, view.membership.members);
+      return resultOf(view, { step: wanted, dryRun });
+    };
+    return wanted.kind === "remove" ? withGroupsOf(run, client, wanted.name, change) : change();
   });
 }
 
 function resultOf(
   { membership }: MembersView,
   { step: made, dryRun }: { readonly step: MemberStep; readonly dryRun: boolean },
-): Result {
+): MemberResult {
   const members = membership.members.map(told);
   const change = { dry_run: dryRun, change: made.kind, node: made.name };
   const voters = membership.members.filter(({ role }) => role === "voter");
@@ -364,9 +368,11 @@ async function finishReplacing(
   const wanted: MemberStep = { kind: "remove", name: old };
   const isGone = view.membership.members.every(({ name }) => name !== old);
   const { epoch } = view.membership;
-  // Use the epoch that was just checked, so that the old node is never removed without its replacement.
-  const after = isGone ? view : await client.operator.changeMembers({ epoch, step: wanted, dryRun });
-  return resultOf(after, { step: wanted, dryRun });
+  return withGroupsOf(run, client, old, async () => {
+    // Use the epoch that was just checked, so that the old node is never removed without its replacement.
+    const after = isGone ? view : await client.operator.changeMembers({ epoch, step: wanted, dryRun });
+    return resultOf(after, { step: wanted, dryRun });
+  });
 }
 
 async function addressOf(run: Run, text: string): Promise<Address> {

@@ -1,9 +1,10 @@
 import { pause } from "../../../io/system-timers.ts";
-import { memberNamed, surveyMembers } from "../../monitor/survey.ts";
+import { memberNamed } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import type { Result } from "../../program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
+import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 
 /** The default time allowed for creating, sending and installing a snapshot. */
 const TIMEOUT_MS = 10 * 60_000;
@@ -14,6 +15,7 @@ export const refetchCommand: Command = {
   usage: "refetch <node>",
   describe: "replace a fenced node's wrong state with that of the other members",
   positionals: { node: { type: "string", describe: "the node's name" } },
+  options: GROUP_OPTION,
   examples: [["$0 refetch n3", "first save a copy of its data directory for investigation"]],
   run: refetch,
 };
@@ -23,11 +25,12 @@ async function refetch(run: Run): Promise<Result> {
   const timeoutMs = timeoutOf(run);
   const endMs = performance.now() + (namedTimeoutOf(run) ?? TIMEOUT_MS);
   const isDone = await withClient(run, async (client) => {
-    const { address } = memberNamed(await surveyMembers(client, timeoutMs), name);
-    await client.operator.refetch(address, { timeoutMs });
+    const { operator, members } = await askNamedGroup(run, client);
+    const { address } = memberNamed(members, name);
+    await operator.refetch(address, { timeoutMs });
     for (;;) {
       // The node applies nothing until it has a state.
-      const { applied } = await client.status(address, { timeoutMs });
+      const { applied } = await operator.status(address, { timeoutMs });
       if (applied > 1 || performance.now() >= endMs) return applied > 1;
       await pause(POLL_MS);
     }

@@ -1,16 +1,20 @@
+import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
 import { pause } from "../../../io/system-timers.ts";
+import { type GroupSurvey, groupsInUse, surveyGroups } from "../../monitor/group-survey.ts";
+import { groupTable, jsonGroups } from "../../monitor/group-table.ts";
 import { jsonMember } from "../../monitor/member-json.ts";
 import { statusTable } from "../../monitor/status-table.ts";
 import type { Surveyed } from "../../monitor/survey.ts";
-import { leaderOf, outageOf, surveyMembers } from "../../monitor/survey.ts";
+import { leaderOf, outageOf } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { formatOf, printResult } from "../../program/output.ts";
 import { ProgramError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
-import { timeoutOf, withClient } from "../../session/session.ts";
+import { withClient } from "../../session/session.ts";
+import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../terminal/live-view.ts";
 import { columnsOf } from "../../terminal/table.ts";
 
@@ -27,6 +31,7 @@ export const statusCommand: Command = {
       type: "boolean",
       describe: "refresh every second; on a terminal q quits and p pauses",
     },
+    ...GROUP_OPTION,
   },
   examples: [
     ["$0 status", "a table"],
@@ -40,45 +45,66 @@ export const statusCommand: Command = {
 function status(run: Run): Promise<ExitCode> {
   return withClient(run, async (client) => {
     if (!run.args.flag("watch")) {
-      const members = await surveyMembers(client, timeoutOf(run));
-      printResult(run, resultOf(run, members));
-      return verdictOn(run, members);
+      const seen = await look(run, client);
+      printResult(run, resultOf(run, seen));
+      return verdictOn(run, seen);
     }
     const isTable = formatOf(run, "table") === "table" && !run.args.flag("quiet");
-    if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(client, timeoutOf(run)));
+    if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(run, client));
     for (;;) {
-      printResult(run, resultOf(run, await surveyMembers(client, timeoutOf(run))));
+      printResult(run, resultOf(run, await look(run, client)));
       await pause(WATCH_MS);
     }
   });
 }
 
-function tableOf(client: Client, timeoutMs: number): LiveSubject {
-  let members: readonly Surveyed[] = [];
+/** The members of the group that was asked for. For home, also the other groups if there are any. */
+interface Seen {
+  readonly members: readonly Surveyed[];
+  readonly groups: GroupSurvey | undefined;
+}
+
+async function look(run: Run, client: Client): Promise<Seen> {
+  const { id, members } = await askNamedGroup(run, client);
+  return { members, groups: id === GROUP_ZERO ? await surveyGroups(client, members) : undefined };
+}
+
+function textOf({ members, groups }: Seen, columns: number): string {
+  return statusTable(members, columns) + (groups === undefined ? "" : `\n${groupTable(groups, columns)}`);
+}
+
+function tableOf(run: Run, client: Client): LiveSubject {
+  let seen: Seen = { members: [], groups: undefined };
   return {
     look: async () => {
-      members = await surveyMembers(client, timeoutMs);
+      seen = await look(run, client);
     },
-    text: (columns) => statusTable(members, columns),
+    text: (columns) => textOf(seen, columns),
     periodMs: WATCH_MS,
     keys: "",
     onKey: () => undefined,
   };
 }
 
-function verdictOn(run: Run, members: readonly Surveyed[]): ExitCode {
-  const outage = outageOf(members);
+function verdictOn(run: Run, { members, groups }: Seen): ExitCode {
+  const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
+  const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
   if (outage === undefined) return EXIT_CODES.done;
   if (run.args.flag("quiet")) return EXIT_CODES.negative;
   throw new ProgramError(outage, { exitCode: EXIT_CODES.negative, code: "no_leader" });
 }
 
-function resultOf(run: Run, members: readonly Surveyed[]): Result {
+function resultOf(run: Run, seen: Seen): Result {
+  const { members, groups } = seen;
   const leader = leaderOf(members);
   return {
     kind: "status",
-    json: { leader: leader?.name ?? null, nodes: members.map(jsonMember) },
-    text: statusTable(members, columnsOf(run.terminal)),
+    json: {
+      leader: leader?.name ?? null,
+      nodes: members.map(jsonMember),
+      ...(groups && { groups: jsonGroups(groups) }),
+    },
+    text: textOf(seen, columnsOf(run.terminal)),
     value: `${leader?.name ?? ""}\n`,
   };
 }

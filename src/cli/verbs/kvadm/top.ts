@@ -2,6 +2,8 @@ import { present } from "../../../base/assert.ts";
 import { pause } from "../../../io/system-timers.ts";
 import { jsonActivity } from "../../monitor/activity-json.ts";
 import { ActivityView } from "../../monitor/activity-view.ts";
+import { surveyGroups } from "../../monitor/group-survey.ts";
+import { jsonGroups } from "../../monitor/group-table.ts";
 import { surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
@@ -43,7 +45,11 @@ function top(run: Run): Promise<ExitCode> {
   const periodMs = parseDuration(run.args.optionalText("period") ?? PERIOD, "--period", PERIOD_LIMITS_MS);
   const count = run.args.integer("count", 1, COUNT_MAX);
   return withClient(run, async (client) => {
-    const view = new ActivityView(() => surveyMembers(client, timeoutOf(run)), periodMs);
+    const view = new ActivityView(
+      () => surveyMembers(client, timeoutOf(run)),
+      periodMs,
+      (members) => surveyGroups(client, members),
+    );
     const isTable = formatOf(run, "table") !== "json" && !run.args.flag("quiet");
     if (isTable && count === undefined && canShowLive(run.terminal)) return showLive(run.terminal, view);
     await view.look();
@@ -52,7 +58,10 @@ function top(run: Run): Promise<ExitCode> {
       await view.look();
       printResult(run, {
         kind: "top",
-        json: jsonActivity(present(view.activity, "a sample was taken")),
+        json: {
+          ...jsonActivity(present(view.activity, "a sample was taken")),
+          ...(view.groups && { groups: jsonGroups(view.groups.survey, view.groups.rates) }),
+        },
         text: `${shown === 0 ? "" : "\n"}${view.text(Number.POSITIVE_INFINITY)}`,
       });
       await run.terminal.flushed();

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { concatBytes, toHex } from "../../../../src/base/bytes.ts";
+import { BALLOT_ZERO, type GroupId, slot } from "../../../../src/base/ids.ts";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../src/cli/program/program.ts";
 import { SystemCrypto } from "../../../../src/io/system-crypto.ts";
@@ -10,6 +11,7 @@ import { SystemRandom } from "../../../../src/io/system-random.ts";
 import { Endpoint } from "../../../../src/transport/endpoint.ts";
 import type { LinkId } from "../../../../src/transport/service.ts";
 import { encodeRequest } from "../../../../src/wire/client-codec.ts";
+import { encodeRest, routedPayload } from "../../../../src/wire/shard-codec.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const PRINCIPAL = { id: "web", secret: new Uint8Array(32).fill(7) };
@@ -61,6 +63,11 @@ function recorded(): { capture: Uint8Array; keyLog: string } {
   const link: LinkId = client.connect(NODE, new Uint8Array(0), 0, { kind: "principal", ...PRINCIPAL });
   for (let turn = 0; turn < 6; turn++) {
     if (turn === 3) client.sendMessage(link, encodeRequest({ kind: "ping", id: 1 }));
+    if (turn === 4) {
+      const group = 7 as GroupId;
+      client.sendMessage(link, routedPayload(encodeRequest({ kind: "status", id: 2 }), { group }));
+      client.sendMessage(link, encodeRest({ group, ballot: BALLOT_ZERO, chosen: slot(0) }));
+    }
     for (const end of [client, node]) end.flush(1);
     for (const next of waiting.splice(0)) next();
   }
@@ -107,6 +114,7 @@ t.test("captured packets are read with the secrets of their links, and only with
   const told = await decode(path, "--keys", file("secrets", keyLog));
   t.match(told, { status: 0, stdout: /10\.0\.0\.1:40000 > 10\.0\.0\.2:7400 {2}1200B {2}sealedHello\n/ });
   t.match(told.stdout, /data [0-9a-f]{8} #\d+ .*pingRequest \d+B/);
+  t.match(told.stdout, /groupRequest \d+B \(status for group 7\), rest \d+B \(group 7 wakes\)/);
   const sealed = await decode(path);
   t.match(sealed, { status: 0, stdout: /data [0-9a-f]{8} #\d+ \(sealed\)/ });
   t.notMatch(sealed.stdout, /pingRequest/);

@@ -1,0 +1,229 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import t from "tap";
+import { present } from "../../src/base/assert.ts";
+import { GROUP_ZERO, type GroupId } from "../../src/base/ids.ts";
+import { WholeFile } from "../../src/cli/files/whole-file.ts";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { writeSnapshot } from "../../src/cli/recovery/snapshot-job.ts";
+import { formatEndpoint } from "../../src/client/endpoint-text.ts";
+import { openClient } from "../../src/client/open.ts";
+import { freePorts } from "../../src/dev/ports.ts";
+import { startDaemon } from "../../src/dev/programs.ts";
+import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { markFenced } from "../../src/storage/directory-contents.ts";
+import { groupPath } from "../../src/storage/group-directory.ts";
+import { decodeManifest } from "../../src/storage/snapshot-manifest.ts";
+import { runAt } from "../cli/run-at.ts";
+import { until } from "../until.ts";
+import { EncryptedCluster } from "./encrypted-cluster.ts";
+
+const USERS = Array.from({ length: 200 }, (_, index) => `users/${index}/name`);
+
+t.test("the verbs of a sharded, encrypted cluster", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "kvd-shard-verbs-"));
+  const cluster = await EncryptedCluster.up(directory);
+  const admin = await openClient({
+    endpoints: cluster.endpoints,
+    keyFile: cluster.keyFile,
+    timeoutMs: 60_000,
+  });
+  t.teardown(async () => {
+    admin.close();
+    await cluster.down();
+    rmSync(directory, { recursive: true, force: true });
+  });
+  const at = { endpoints: () => cluster.endpoints.map(formatEndpoint) };
+  /** `@` stands for the test's directory. */
+  const kvadm = (line: string, keyFile = cluster.keyFile) =>
+    runAt(
+      at,
+      KVADM,
+      [...line.split(" ").map((word) => word.replace("@", directory)), "--key-file", keyFile],
+      "60s",
+    );
+  const json = async (line: string) => JSON.parse((await kvadm(`${line} -o json`)).stdout);
+  const healthy = () => until("the cluster is healthy", async () => (await kvadm("check")).status === 0);
+  const token = newToken("web");
+  await admin.createPrincipal("web", { role: "read-write", prefix: "users/", verifier: verifierOf(token) });
+  await Promise.all([...USERS, "plain"].map((key) => admin.put(key, "old")));
+  const keys = USERS.length + 1;
+
+  await t.test("only an admin shards a prefix, and a dry run changes nothing", async (t) => {
+    const web = join(directory, "web.key");
+    writeFileSync(web, formatToken(token), { mode: 0o600 });
+    await healthy();
+    t.match(await kvadm("shard create users/ --groups 2", web), { status: 5, stderr: /admin/ });
+    t.match(await kvadm("shard create users/ --groups 2 --dry-run"), {
+      stdout: /would move 512 shards of users. from home to group 2/,
+    });
+    t.match(await kvadm("shard ls"), { stdout: /no prefix is sharded/ });
+    t.match(await json("shard create users/ --groups 2"), {
+      done: true,
+      added: [{ group: 1 }, { group: 2 }],
+    });
+    t.same((await json("shard create users/ --groups 2")).moves, []);
+    t.match(await kvadm("shard ls", web), { status: 0, stdout: /^users. +1,2 +0$/m });
+    for (const line of ["group remove 1", "log ls --group 1", "snapshot save @/web.snap"])
+      t.match(await kvadm(line, web), { status: 5 }, line);
+  });
+
+  await t.test("mistakes are explained", async (t) => {
+    for (const [line, stderr] of [
+      ["shard create users/ --groups 3", /sharded already/],
+      ["shard create users/a --groups 1", /overlaps/],
+      ["shard create carts/", /--groups N/],
+      ["shard create carts/ --groups 1 --size 5", /has only 3/],
+      ["shard merge carts/", /is not sharded/],
+      ["shard move users/ 9 --shards 1", /no group 9/],
+      ["shard move users/ 1 --shards 5-1024", /no shard or range/],
+      ["shard move users/ 1 --key carts/1", /does not begin with/],
+      ["shard move users/ 1", /which shards/],
+      ["group add n1 n2 n2", /three or five/],
+      ["group members 1 n1 n2 n9", /no member is called 'n9'/],
+      ["group remove home", /kvadm member/],
+      ["log ls --group x", /is no group/],
+    ] as const)
+      t.match(await kvadm(line), { status: 2, stderr }, line);
+  });
+
+  await t.test("the other verbs know groups", async (t) => {
+    const groups = [
+      { group: 0, keys: 1 },
+      { group: 1, shards: 512 },
+      { group: 2, shards: 512 },
+    ];
+    t.match(await json("status"), { groups });
+    t.match(await json("top -n 1 --period 100ms"), { groups });
+    t.match(await json("check"), { equal: true, groups: { length: 3 } });
+    const slots = await until(
+      "a leader lists its log",
+      async () => (await kvadm("log ls --group 2")).stdout || undefined,
+    );
+    t.match(slots, /move-step/);
+    t.notMatch(slots, /change-map/);
+    t.match(await kvadm("failover --group 2"), { status: 0, stderr: /hand this one back/ });
+    t.match(await json("member remove n3 --dry-run"), { groups: [1, 2] });
+    t.match(await json("compact --history 2 --group 1"), { compacted: 2 });
+    t.equal(await admin.operator.compact(0), 0);
+    await kvadm("bundle @/bundle.tar.gz");
+    const bundle = gunzipSync(readFileSync(join(directory, "bundle.tar.gz"))).toString();
+    t.ok(bundle.includes("groups.json") && bundle.includes('kvd_group_keys{group="0"} 1\n'));
+  });
+
+  await t.test("a backup during moves has every key once, and a cluster starts from it", async (t) => {
+    const written = await Promise.all(USERS.map((key) => admin.put(key, "new", { ttlMs: 3_600_000 })));
+    await kvadm("group add");
+    t.match(await json("shard rebalance users/ --no-wait"), { done: false, moves: [{ to: 3 }, { to: 3 }] });
+    const saved = await json("snapshot save @/all.snap");
+    t.equal(saved.keys, keys);
+    t.ok(written.every(({ revision }) => revision <= saved.revision));
+    const [port = 0] = await freePorts(1);
+    t.match(await json(`snapshot restore @/all.snap --single --listen 127.0.0.1:${port} --data-dir @/one`), {
+      shard_commands: ["kvadm shard create users/ --groups 3"],
+    });
+    const start = [
+      "start",
+      "--data-dir",
+      join(directory, "one"),
+      "--security",
+      "plain",
+      "--http-listen",
+      "off",
+    ];
+    const { pid } = startDaemon(start, join(directory, "one.log"));
+    const one = await openClient({ endpoints: [{ host: "127.0.0.1", port }], timeoutMs: 60_000 });
+    t.teardown(() => {
+      one.close();
+      process.kill(pid, "SIGKILL");
+    });
+    const read = await Promise.all(USERS.map((key) => one.get(key)));
+    t.same(
+      read.map(({ record }) => record?.modRevision),
+      written.map(({ revision }) => revision),
+    );
+    t.ok(read.every(({ timeLeftMs }) => timeLeftMs !== undefined));
+    t.equal((await one.shards.view()).map.epoch, 0);
+  });
+
+  await t.test("the snapshot of one group is not restored", async (t) => {
+    const address = present(cluster.endpoints[0], "n1");
+    const refusals = [GROUP_ZERO, 1 as GroupId].map(async (group) => {
+      const operator = admin.shards.operator(group);
+      const raw = await operator.snapshot(address, { least: await operator.watermarkAt(address) });
+      await writeSnapshot(
+        { manifest: decodeManifest(new SystemCrypto(), raw.manifest), chunks: raw.chunks() },
+        await WholeFile.create(join(directory, `raw-${group}`), false),
+        { signal: new AbortController().signal, onProgress: () => undefined },
+      );
+    });
+    await Promise.all(refusals);
+    for (const line of [
+      "restore @/raw-0 --single --data-dir @/raw",
+      "restore @/raw-1 --single --data-dir @/raw",
+      "verify @/raw-0",
+    ])
+      t.match(await kvadm(`snapshot ${line}`), { status: 8, stderr: /keys are missing/ }, line);
+  });
+
+  await t.test("groups are replaced and removed", async (t) => {
+    t.match(await json("group members 3 n1 n2 n3"), { added: [{ group: 4 }], removed: [3], done: true });
+    t.match(await json("group members 4"), { members: ["n1", "n2", "n3"], pinned: true });
+    t.match(await json("group remove 4"), { moves: [{ to: 1 }, { to: 2 }], done: true });
+    t.match(await json("shard move users/ home --shards 0-9,20"), {
+      moves: [{ from: 1, to: 0, shards: "0-9,20" }],
+    });
+  });
+
+  await t.test("compact truncates the log of every group", async (t) => {
+    t.match(await kvadm("compact"), { status: 0 });
+    t.ok((await json("status --group 2")).nodes[0].first_kept > 1);
+  });
+
+  await t.test("a member that is fenced in one group fetches that state again", async (t) => {
+    await cluster.stop("n3");
+    t.match(await kvadm("group add"), { status: 8, stderr: /needs 3 members that answer/ });
+    markFenced(groupPath(cluster.dataOf("n3"), 1 as GroupId), "a test says so");
+    t.match(await kvadm("inspect @/n3"), { status: 7, stdout: /^group 1 .*unusable: fenced/m });
+    t.match(await kvadm("inspect @/n3 --group 2"), { status: 0, stdout: /^member +n1 +127/m });
+    cluster.start("n3");
+    await until("doctor has the remedy", async () =>
+      (await kvadm("doctor")).stdout.includes("refetch n3 --group 1"),
+    );
+    t.match(await kvadm("refetch n3 --group 1"), { status: 0 });
+    await healthy();
+  });
+
+  await t.test("recover joins the groups of one directory, and names the shards that are lost", async (t) => {
+    await admin.put("users/late", "1");
+    await healthy();
+    const lost = (await json("status")).groups[2].keys;
+    await cluster.down();
+    t.match(await kvadm("recover @/n1 @/n2 --out @/left.snap --unsafe"), {
+      status: 8,
+      stderr: /are a majority/,
+    });
+    t.match(await json("recover @/n1 --out @/left.snap --unsafe"), {
+      keys: keys + 1,
+      lost_shards: { length: 0 },
+    });
+    t.match(await json("snapshot restore @/left.snap --single --data-dir @/left"), { keys: keys + 1 });
+    for (const node of ["n1", "n2"])
+      rmSync(groupPath(cluster.dataOf(node), 2 as GroupId), { recursive: true });
+    t.match(await kvadm("recover @/n1 --dry-run"), {
+      status: 0,
+      stdout: /^lost +all keys in 512 shards of users/m,
+    });
+    t.match(await kvadm("recover @/n1 @/n2 --out @/less.snap --unsafe"), {
+      stdout: `${keys + 1 - lost} keys at revision`,
+      stderr: /lacks 512 shards of users/,
+    });
+    t.same(
+      readdirSync(directory).filter((name) => /scratch|part/.test(name)),
+      [],
+    );
+  });
+});
