@@ -1,4 +1,5 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
+import { NOBODY } from "../../base/ids.ts";
 import type { ShardGroup, ShardMap } from "./map.ts";
 import { isInUse } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
@@ -61,12 +62,25 @@ type Chain = readonly (readonly [ShardGroup, NodeId])[];
 
 /**
  * A leader for each group, spread as evenly as possible over the nodes that are alive. Nodes that see the same ones alive
- * agree on it. Each group in turn adds to the load of the least loaded node that a chain of hand-overs can reach.
+ * agree on it. A failure starts from the spread over all nodes, so that the other groups keep their leaders.
  */
 export function preferredLeaders(map: ShardMap, alive: readonly NodeId[]): ReadonlyMap<GroupId, NodeId> {
+  const groups = map.groups.filter(({ isRetired }) => !isRetired);
+  const all = groups.flatMap(({ members }) => members);
+  return spreadLeaders(groups, alive, spreadLeaders(groups, all, new Map()));
+}
+
+/** Each group without a leader adds to the load of the least loaded node that a chain of hand-overs can reach. */
+function spreadLeaders(
+  all: readonly ShardGroup[],
+  alive: readonly NodeId[],
+  before: ReadonlyMap<GroupId, NodeId>,
+): ReadonlyMap<GroupId, NodeId> {
   const led = new Map(alive.map((node) => [node, new Set<ShardGroup>()]));
+  const keeperOf = ({ id }: ShardGroup) => led.get(before.get(id) ?? NOBODY);
+  for (const group of all) keeperOf(group)?.add(group);
   const load = (node: NodeId): number => led.get(node)?.size ?? 0;
-  for (const next of map.groups.filter(({ isRetired }) => !isRetired)) {
+  for (const next of all.filter((group) => keeperOf(group) === undefined)) {
     const chains = new Map<NodeId, Chain>();
     const extend = (chain: Chain, group: ShardGroup): void => {
       for (const node of group.members)

@@ -1,6 +1,5 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import { BALLOT_ZERO, NOBODY, slot } from "../../base/ids.ts";
-import { HEARTBEAT_MS, IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { RestMessage } from "../../wire/shard-codec.ts";
@@ -10,14 +9,11 @@ import type { SharedParts } from "../group.ts";
 import { Group } from "../group.ts";
 import { State } from "../state/state.ts";
 import { BorrowedClock } from "./borrowed-clock.ts";
+import { LeaderBalance } from "./leader-balance.ts";
 import { PausingClock } from "./pausing-clock.ts";
 
 /** A leader lets its group rest after this long without a request. */
 const QUIET_MS = 1_000;
-/** A member that was heard this lately is alive. */
-const LATELY_MS = 3 * HEARTBEAT_MS;
-/** Nodes may disagree on who is alive, so a leader waits this long before it hands over for balance again. */
-const HAND_OVER_PAUSE_MS = 10_000;
 
 /**
  * A group besides home at this node. It rests while it has nothing to do: it gets no ticks and sends nothing, until a
@@ -26,14 +22,13 @@ const HAND_OVER_PAUSE_MS = 10_000;
  */
 export class HostedGroup {
   readonly group: Group;
-  /** The member that should lead, for an even spread. */
-  preferredLeader: NodeId = NOBODY;
   readonly #clock: Clock;
+  readonly #homeTime: ClusterClock;
   readonly #protocolClock: PausingClock;
   #activeMs: number;
-  /** When the preferred leader last said that it keeps up. */
-  #preferredHeardMs = Number.NEGATIVE_INFINITY;
-  #handedOverMs = Number.NEGATIVE_INFINITY;
+  /** When this node last knew home well enough to serve. After a start, home gets a moment for its election. */
+  #currentMs: number;
+  #balance = new LeaderBalance();
   /** The size of the state at a watermark: asking the disk for it would be most of a resting group's cost. */
   #size = { durable: 0, bytes: 0 };
 
@@ -41,12 +36,23 @@ export class HostedGroup {
     const { node, options } = shared;
     const { storage, crypto, clock } = node;
     this.#clock = clock;
+    this.#homeTime = homeTime;
     this.#activeMs = clock.nowMs();
+    this.#currentMs = this.#activeMs;
     this.#protocolClock = new PausingClock(clock);
     const consensus = new Consensus(id, { ...node, clock: this.#protocolClock }, options.tail);
     const state = new State(id, { storage, crypto, log: consensus }, consensus.view.chosen);
     const head = { applied: slot(0), revision: state.machine.revision, leader: undefined };
     this.group = new Group({ consensus, state, time: new BorrowedClock(homeTime, clock), head }, shared);
+  }
+
+  /** The member that should lead, for an even spread. */
+  get preferredLeader(): NodeId {
+    return this.#balance.preferred;
+  }
+
+  set preferredLeader(member: NodeId) {
+    if (member !== this.#balance.preferred) this.#balance = new LeaderBalance(member);
   }
 
   get isResting(): boolean {
@@ -67,9 +73,11 @@ export class HostedGroup {
 
   /** Call before the group gets a message of the protocol. */
   onMessage(from: NodeId, message: Message): void {
-    if (message.kind !== "heartbeat-ack") return this.#wakeHere();
-    const keepsUp = message.progress.learned + IN_FLIGHT_SLOTS_MAX >= this.group.consensus.view.chosen;
-    if (from === this.preferredLeader && keepsUp) this.#preferredHeardMs = this.#clock.nowMs();
+    if (message.kind !== "heartbeat-ack") this.#wakeHere();
+    if (from !== this.preferredLeader) return;
+    if (message.kind === "hand-over") this.#balance.onResigned(this.#clock.nowMs());
+    if (message.kind === "heartbeat-ack")
+      this.#balance.onProgress(message.progress, this.group.consensus.view.chosen, this.#clock.nowMs());
   }
 
   onRest({ ballot, chosen }: RestMessage): void {
@@ -93,16 +101,12 @@ export class HostedGroup {
       return this.#protocolClock.pause();
     }
     group.tick();
-    if (
-      !group.isLeading ||
-      nowMs - this.#preferredHeardMs > LATELY_MS ||
-      nowMs - this.#handedOverMs < HAND_OVER_PAUSE_MS
-    )
-      return;
+    if (this.#homeTime.isCurrent) this.#currentMs = nowMs;
     if (!group.consensus.view.serving) return;
-    this.#handedOverMs = nowMs;
+    const successor = this.#balance.successor(nowMs, nowMs - this.#currentMs < QUIET_MS);
+    if (successor === undefined) return;
     this.#activeMs = nowMs;
-    group.handOver(this.preferredLeader);
+    group.handOver(successor);
   }
 
   /** Looks after a resting group. Returns the cluster time at which that is needed again. */
@@ -114,7 +118,9 @@ export class HostedGroup {
       this.group.isLeading &&
       this.preferredLeader !== NOBODY &&
       this.preferredLeader !== consensus.view.leader;
-    const retryMs = owesHandOver ? timeMs + this.#activeMs + HAND_OVER_PAUSE_MS - this.#clock.nowMs() : dueMs;
+    const retryMs = owesHandOver
+      ? timeMs + this.#activeMs + this.#balance.pauseMs - this.#clock.nowMs()
+      : dueMs;
     const wakeMs = Math.min(dueMs, retryMs);
     if (timeMs >= wakeMs) this.wake();
     else if (hasChores) this.group.keepHouse();
