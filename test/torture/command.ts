@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -8,11 +8,15 @@ import type { TortureSummary } from "./torture.ts";
 import { Torture } from "./torture.ts";
 
 const USAGE = `npm run torture -- [--rounds N] [--seed S] [-n 3|5] [--clients C] [--store-clients S] [--keep]
+                   [--shards] [--history FILE]
 
 Kills and pauses nodes of a real cluster under load, round after round, and checks every answer that the
 clients got: no acknowledged write lost, no read older than an acknowledged write, nothing executed twice,
 service back each time a majority is up. C clients have keys of their own; S ask for every operation there
 is, on keys that they share. The seed decides keys, requests and kills; timing is real.
+
+--shards moves the keys between groups every four seconds, and aims at the leaders of those groups, too.
+--history writes the requests of the C clients as lines of JSON, for another checker.
 
 Exit codes: 0 clean, 1 a broken promise, 2 usage.`;
 
@@ -25,6 +29,8 @@ interface Settings {
   readonly clients: number;
   readonly storeClients: number;
   readonly keep: boolean;
+  readonly isSharded: boolean;
+  readonly historyFile: string | undefined;
 }
 
 function parseSettings(args: readonly string[]): Settings | string {
@@ -38,6 +44,8 @@ function parseSettings(args: readonly string[]): Settings | string {
         clients: { type: "string", default: "16" },
         "store-clients": { type: "string", default: "9" },
         keep: { type: "boolean", default: false },
+        shards: { type: "boolean", default: false },
+        history: { type: "string" },
         help: { type: "boolean", default: false },
       },
     });
@@ -51,7 +59,16 @@ function parseSettings(args: readonly string[]): Settings | string {
     if (size !== 3 && size !== 5) return "-n must be 3 or 5";
     if (!isWhole(clients, 1)) return "--clients must be a whole number from 1 on";
     if (!isWhole(storeClients, 1)) return "--store-clients must be a whole number from 1 on";
-    return { rounds, seed, size, clients, storeClients, keep: values.keep };
+    return {
+      rounds,
+      seed,
+      size,
+      clients,
+      storeClients,
+      keep: values.keep,
+      isSharded: values.shards,
+      historyFile: values.history,
+    };
   } catch (thrown) {
     return thrown instanceof Error ? thrown.message : String(thrown);
   }
@@ -73,7 +90,7 @@ function printSummary(summary: TortureSummary, seed: number): void {
 }
 
 async function torture(settings: Settings): Promise<number> {
-  const { rounds, seed, size, clients, storeClients, keep } = settings;
+  const { rounds, seed, size, clients, storeClients, keep, isSharded, historyFile } = settings;
   const directory = mkdtempSync(join(tmpdir(), "kvd-torture-"));
   const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: size });
   let isClean = false;
@@ -85,10 +102,12 @@ async function torture(settings: Settings): Promise<number> {
   try {
     console.log(`seed ${seed}, ${size} nodes in ${directory}, ${clients} clients`);
     const random = new SeededRandom(seed);
-    const options = { rounds, clients, storeClients, thinkMsMax: 40 };
+    const options = { rounds, clients, storeClients, thinkMsMax: 40, isSharded };
     const run = new Torture(cluster, options, { random, report: (line) => console.log(line) });
     const summary = await run.run();
     printSummary(summary, seed);
+    if (isSharded) console.log(`${summary.moves} moves of shards`);
+    if (historyFile !== undefined) writeFileSync(historyFile, `${run.lines.join("\n")}\n`);
     const { violation } = summary;
     isClean = violation === undefined;
     if (violation === undefined) return EXIT.clean;

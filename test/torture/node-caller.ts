@@ -1,8 +1,9 @@
 import { KvdError } from "../../src/base/errors.ts";
-import type { Slot } from "../../src/base/ids.ts";
+import { GROUP_ZERO, type Slot } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { Dispatcher } from "../../src/client/dispatcher.ts";
 import type { RequestId } from "../../src/client/request-id.ts";
+import type { Target } from "../../src/client/target.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { SystemRandom } from "../../src/io/system-random.ts";
@@ -10,6 +11,7 @@ import { SystemTimers } from "../../src/io/system-timers.ts";
 import { openUdpNetwork } from "../../src/io/udp-network.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
+import { ownerOf } from "../../src/kv/shards/map.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
 import type { Consistency, RangeItem, Reply, Request } from "../../src/wire/client-messages.ts";
 import { encodeCommand } from "../../src/wire/command-codec.ts";
@@ -50,10 +52,11 @@ export class NodeCaller {
     request: (id: number, timeoutMs: number) => Request,
     timeoutMs: number,
     changes = false,
+    group: Target["group"] = GROUP_ZERO,
   ): Promise<Reply> {
     return new Promise((resolve, reject) => {
       this.#dispatcher.start({
-        target: { kind: "node", address: this.#address },
+        target: { kind: "node", address: this.#address, group },
         changes,
         timeoutMs,
         giveUpMs: this.#clock.nowMs() + timeoutMs,
@@ -92,7 +95,7 @@ export class NodeCaller {
       key: bytes,
       consistency,
     });
-    const { body, revision } = await this.ask(request, timeoutMs);
+    const { body, revision } = await this.ask(request, timeoutMs, false, (map) => ownerOf(map, bytes));
     if (body.kind !== "record") throw new Error(`a get was answered by ${body.kind}`);
     return { record: body.record, revision };
   }

@@ -55,6 +55,6 @@ export class StoreGroups {
 
   #fresh(): Group {
     this.#made += 1;
-    return { name: `store/${this.#made}/`, calls: 0, unknown: 0, underWay: 0 };
+    return { name: `store/{${this.#made}}/`, calls: 0, unknown: 0, underWay: 0 };
   }
 }

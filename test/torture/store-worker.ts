@@ -24,7 +24,8 @@ export interface StoreWorkerDeps {
   readonly client: Client;
   /** A repeat may go through any of these. */
   readonly clients: readonly Client[];
-  readonly log: CallLog;
+  /** The log for the calls on these keys. */
+  readonly logOf: (hot: HotKeys) => CallLog;
   readonly random: SeededRandom;
 }
 
@@ -46,11 +47,17 @@ export class StoreWorker {
     if (!random.isLucky(CHANCE.read)) return this.#change(hot, draw.draw(random.pick(KINDS)));
     const level = random.isLucky(CHANCE.sequential) ? "sequential" : "linearizable";
     if (random.isLucky(0.5)) return this.#get(hot, draw.key(), level);
-    return this.range(random.isLucky(0.7) ? hot.prefix : draw.key(), random.pick([2, 100, 100]), level);
+    return this.range(hot, random.isLucky(0.7) ? hot.prefix : draw.key(), random.pick([2, 100, 100]), level);
   }
 
-  async range(prefix: string, limit: number, consistency: Level): Promise<StoreCall | undefined> {
-    const { name, log, client } = this.#deps;
+  async range(
+    hot: HotKeys,
+    prefix: string,
+    limit: number,
+    consistency: Level,
+  ): Promise<StoreCall | undefined> {
+    const { name, logOf, client } = this.#deps;
+    const log = logOf(hot);
     const call = log.invoke(name, { kind: "range", ...intervalOf({ prefix }), limit }, consistency);
     const reply = await client.range({ prefix, limit, consistency, timeoutMs: TIMEOUT_MS }).catch(asKvdError);
     if (reply instanceof KvdError) return void log.drop(call);
@@ -59,7 +66,8 @@ export class StoreWorker {
   }
 
   async #get(hot: HotKeys, key: string, consistency: Level): Promise<StoreCall | undefined> {
-    const { name, log, client } = this.#deps;
+    const { name, logOf, client } = this.#deps;
+    const log = logOf(hot);
     const call = log.invoke(name, { kind: "get", key: bytesOf(key) }, consistency);
     const reply = await client.get(key, { consistency, timeoutMs: TIMEOUT_MS }).catch(asKvdError);
     if (reply instanceof KvdError) return void log.drop(call);
@@ -70,7 +78,8 @@ export class StoreWorker {
   }
 
   async #change(hot: HotKeys, drawn: DrawnChange): Promise<StoreCall | undefined> {
-    const { name, log } = this.#deps;
+    const { name, logOf } = this.#deps;
+    const log = logOf(hot);
     const call = log.invoke(name, drawn.operation);
     const reply = await this.#insist(drawn);
     if (reply instanceof KvdError) {

@@ -21,11 +21,16 @@ export interface StoreFault {
   readonly message: string;
 }
 
+interface StoreOptions extends WorkloadOptions {
+  readonly isSharded: boolean;
+}
+
 export type StoreCounts = Record<"changes" | "reads" | "sequentialReads" | "refusals" | "unknown", number>;
 
 /** Clients that use every kind of operation on keys that they share, checked by the model of the lab. */
 export class StoreWorkload {
-  readonly #log = new CallLog();
+  /** A log for each order of revisions: one in all, or one for each tag of a sharded prefix. */
+  readonly #logs = new Map<string, CallLog>();
   readonly #byGroup = new Map<string, { readonly hot: HotKeys; readonly calls: StoreCall[] }>();
   readonly #groups: StoreGroups;
   readonly #clients: readonly Client[];
@@ -37,27 +42,34 @@ export class StoreWorkload {
   /** The number of groups whose whole history was explained. */
   checked = 0;
 
-  private constructor(clients: readonly Client[], thinkMsMax: number, random: SeededRandom) {
+  private constructor(
+    clients: readonly Client[],
+    { thinkMsMax, isSharded }: StoreOptions,
+    random: SeededRandom,
+  ) {
+    const logOf = ({ prefix }: HotKeys): CallLog => {
+      const order = isSharded ? prefix : "";
+      const log = this.#logs.get(order) ?? new CallLog();
+      this.#logs.set(order, log);
+      return log;
+    };
     this.#groups = new StoreGroups(Math.ceil(clients.length / CLIENTS_PER_GROUP));
     this.#clients = clients;
     this.#workers = clients.map(
-      (client, at) =>
-        new StoreWorker({ name: `s${at + 1}`, client, clients, log: this.#log, random: random.fork() }),
+      (client, at) => new StoreWorker({ name: `s${at + 1}`, client, clients, logOf, random: random.fork() }),
     );
     this.#thinkMs = () => random.below(thinkMsMax + 1);
   }
 
-  static async open(
-    { endpoints, clients, thinkMsMax }: WorkloadOptions,
-    random: SeededRandom,
-  ): Promise<StoreWorkload> {
+  static async open(options: StoreOptions, random: SeededRandom): Promise<StoreWorkload> {
+    const { endpoints, clients } = options;
     const opened = await Promise.all(Array.from({ length: clients }, () => openClient({ endpoints })));
-    return new StoreWorkload(opened, thinkMsMax, random);
+    return new StoreWorkload(opened, options, random);
   }
 
   get counts(): StoreCounts {
     const counts = { changes: 0, reads: 0, sequentialReads: 0, refusals: 0, unknown: 0 };
-    for (const { answer, revision, level } of this.#log.calls) {
+    for (const { answer, revision, level } of [...this.#logs.values()].flatMap(({ calls }) => calls)) {
       if (answer === undefined) counts.unknown++;
       else if (revision === undefined) counts.refusals++;
       else if (answer.kind === "result") counts.changes++;
@@ -87,7 +99,7 @@ export class StoreWorkload {
   async finalCheck(): Promise<StoreFault | undefined> {
     const { names } = this.#groups;
     for (const name of names)
-      await this.#record(name, async () => this.#workers[0]?.range(name, 100, "linearizable"));
+      await this.#record(name, async (hot) => this.#workers[0]?.range(hot, name, 100, "linearizable"));
     return this.#check(names);
   }
 

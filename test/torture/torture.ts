@@ -11,9 +11,12 @@ import { checkKey } from "../../src/lab/oracles/key-checker.ts";
 import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { NodeStatus } from "../../src/wire/client-messages.ts";
+import { faultOfCheck } from "../endurance/replicas.ts";
+import { unexplainedKeys } from "./exported-history.ts";
 import { NodeCaller } from "./node-caller.ts";
 import { ReplicaAgreement } from "./replica-agreement.ts";
 import { chooseVictims, planRound, type RoundPlan } from "./round-plan.ts";
+import { ShardMoves } from "./shard-moves.ts";
 import { type StoreCounts, type StoreFault, StoreWorkload } from "./store-workload.ts";
 import { Workload } from "./workload.ts";
 
@@ -35,6 +38,8 @@ export interface TortureOptions {
   /** Clients that use every kind of operation, on keys that they share. */
   readonly storeClients: number;
   readonly thinkMsMax: number;
+  /** Whether the keys are sharded, and move between groups all the time. */
+  readonly isSharded?: boolean;
 }
 
 export interface TortureSummary {
@@ -46,6 +51,7 @@ export interface TortureSummary {
   readonly store: StoreCounts;
   /** Groups of shared keys whose every answer was explained. */
   readonly groups: number;
+  readonly moves: number;
   /** Ms from the moment when a majority was up to the first write that began later and was acknowledged. */
   readonly serviceBackMs: readonly number[];
   readonly violation: Violation | undefined;
@@ -58,6 +64,7 @@ export interface TortureSummary {
 export class Torture {
   readonly history: History;
   #store: StoreWorkload | undefined;
+  #moves: ShardMoves | undefined;
   readonly #cluster: DevCluster;
   readonly #names: readonly string[];
   readonly #options: TortureOptions;
@@ -84,24 +91,27 @@ export class Torture {
 
   async run(): Promise<TortureSummary> {
     const endpoints = this.#cluster.addresses();
-    const { clients, storeClients, thinkMsMax } = this.#options;
+    const { clients, storeClients, thinkMsMax, isSharded = false } = this.#options;
     const workload = await Workload.open(
       { endpoints, clients, thinkMsMax },
       this.history,
       this.#random.fork(),
     );
     const store = await StoreWorkload.open(
-      { endpoints, clients: storeClients, thinkMsMax },
+      { endpoints, clients: storeClients, thinkMsMax, isSharded },
       this.#random.fork(),
     );
     this.#store = store;
     const observer = await openClient({ endpoints });
+    if (isSharded) this.#moves = new ShardMoves(observer, this.#random.fork());
     this.#isWatching = true;
     const watching = this.#watchReplicas(observer);
-    const stop = async (): Promise<void> => void (await Promise.all([workload.stop(), store.stop()]));
+    const stop = async (): Promise<void> =>
+      void (await Promise.all([workload.stop(), store.stop(), this.#moves?.stop()]));
     try {
       workload.start();
       store.start();
+      await this.#moves?.start();
       const midway = await this.#rounds(workload, store, observer);
       await stop();
       const violation = midway ?? (await this.#finalCheck(workload, store, observer));
@@ -114,6 +124,11 @@ export class Torture {
       store.close();
       observer.close();
     }
+  }
+
+  /** The history of all keys that have one writer, as lines of JSON. */
+  get lines(): readonly string[] {
+    return historyLines([...this.history.keys()].flatMap((key) => this.history.of(key)));
   }
 
   /** The requests that concern the keys of a violation, with their answers, one on a line. */
@@ -146,11 +161,17 @@ export class Torture {
     const names = this.#names;
     const plan = planRound(random);
     await sleep(plan.loadMs);
-    const leader = await this.#leader(observer);
+    const target = await this.#moves?.target(() => this.#statuses(observer));
+    const leader = target?.leader ?? (await this.#leader(observer));
+    const shown = (name: string): string =>
+      name === leader ? `${name} (${target?.leader === undefined ? "leader" : target.role})` : name;
     const victims = chooseVictims(plan.kind, { names, leader }, random);
     const ended = this.#endedByItself();
     if (ended !== undefined) return ended;
-    if (plan.kind === "pause") return this.#pause(plan, leader);
+    if (plan.kind === "pause") {
+      const paused = target !== undefined && random.isLucky(0.5) ? random.pick(names) : leader;
+      return this.#pause(plan, paused, shown(paused));
+    }
     await this.#kill(victims, plan.killGapMs);
     const quorum = Math.floor(names.length / 2) + 1;
     let up = names.length - victims.length;
@@ -166,7 +187,7 @@ export class Torture {
       if (up === quorum) await awaitService();
       await sleep(plan.restartGapMs);
     }
-    const killed = victims.map((victim) => (victim === leader ? `${victim} (leader)` : victim)).join(", ");
+    const killed = victims.map(shown).join(", ");
     const endedSince = this.#endedByItself();
     if (endedSince !== undefined) return endedSince;
     if (backMs === undefined) return serviceMissing(`after ${killed} had been killed`);
@@ -174,15 +195,15 @@ export class Torture {
     return `${killed} killed; back after ${Math.round(backMs)} ms`;
   }
 
-  /** Pauses the leader until the others have gone on without it, and for some time more. */
-  async #pause(plan: RoundPlan, leader: string): Promise<string | Violation> {
-    this.#cluster.pause(leader);
+  /** Pauses a node until the others have gone on without it, and for some time more. */
+  async #pause(plan: RoundPlan, name: string, shown: string): Promise<string | Violation> {
+    this.#cluster.pause(name);
     const backMs = await this.#waitForService(this.history.order);
     await sleep(plan.downMs);
-    this.#cluster.resume(leader);
-    if (backMs === undefined) return serviceMissing(`after ${leader} had been paused`);
+    this.#cluster.resume(name);
+    if (backMs === undefined) return serviceMissing(`after ${shown} had been paused`);
     this.#serviceBackMs.push(backMs);
-    return this.#endedByItself() ?? `${leader} (leader) paused; back after ${Math.round(backMs)} ms`;
+    return this.#endedByItself() ?? `${shown} paused; back after ${Math.round(backMs)} ms`;
   }
 
   async #watchReplicas(observer: Client): Promise<void> {
@@ -212,13 +233,14 @@ export class Torture {
     return { key: "", message: `${ended.id} ended by itself: ${lastLine ?? "it left no log"}` };
   }
 
-  /** Ms until a write that was invoked after the moment `since` is acknowledged; undefined when none is. */
+  /** Ms until a write that was invoked after the moment `since` is acknowledged and all groups serve, or undefined. */
   async #waitForService(since: number): Promise<number | undefined> {
     const startMs = performance.now();
     while (this.history.lastAcknowledgedInvoked <= since) {
       if (performance.now() - startMs > SERVICE_BACK_MS_MAX) return undefined;
       await sleep(POLL_MS);
     }
+    if ((await this.#moves?.isServed(SERVICE_BACK_MS_MAX)) === false) return undefined;
     return performance.now() - startMs;
   }
 
@@ -236,7 +258,8 @@ export class Torture {
   }
 
   #check(keys: Iterable<string>): Violation | undefined {
-    const known = this.history.violations[0] ?? this.#divergence;
+    // The revisions of different groups are not one order.
+    const known = (this.#moves === undefined ? this.history.violations[0] : undefined) ?? this.#divergence;
     if (known !== undefined) return known;
     for (const key of keys) {
       const verdict = checkKey(this.history.of(key));
@@ -262,10 +285,19 @@ export class Torture {
     if (unread !== undefined) return { key: unread, message: "could not be read after the last round" };
     return (
       this.#check(this.history.keys()) ??
+      unexplainedKeys(this.lines).map((key) => ({
+        key,
+        message: "its exported history is not linearizable",
+      }))[0] ??
       asViolation(await store.finalCheck()) ??
-      (await this.#difference(observer)) ??
-      (await this.#replicaFault())
+      (await this.#compareReplicas(observer))
     );
+  }
+
+  async #compareReplicas(observer: Client): Promise<Violation | undefined> {
+    if (this.#moves === undefined) return (await this.#difference(observer)) ?? this.#replicaFault();
+    const message = (await this.#moves.finalFault()) ?? (await faultOfCheck(this.#cluster));
+    return this.#endedByItself() ?? (message === undefined ? undefined : { key: "", message });
   }
 
   /** Waits until all nodes are alike: the same slots applied, with the same digest over them. */
@@ -321,6 +353,7 @@ export class Torture {
       keys,
       store,
       groups,
+      moves: this.#moves?.count ?? 0,
       serviceBackMs: this.#serviceBackMs,
       violation,
     };
@@ -332,7 +365,7 @@ function asViolation(fault: StoreFault | undefined): Violation | undefined {
 }
 
 function serviceMissing(when: string): Violation {
-  return { key: "", message: `no write was acknowledged for ${SERVICE_BACK_MS_MAX} ms ${when}` };
+  return { key: "", message: `the cluster did not serve for ${SERVICE_BACK_MS_MAX} ms ${when}` };
 }
 
 function describe({ client, action, outcome, invoked, returned }: Operation): string {
