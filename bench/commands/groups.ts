@@ -12,6 +12,7 @@ import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
+const IDLE_KEYS = 1_000;
 
 await runCommand(async () => {
   const options = commandLine(
@@ -62,7 +63,7 @@ await runCommand(async () => {
     });
   if (!parts.includes("puts")) return;
   const cells = await measureRounds(
-    (await startAll(busy)).map((cluster) => ({ cluster, load })),
+    (await startAll(busy, load.keys)).map((cluster) => ({ cluster, load })),
     schedule,
   );
   const rates = cells.map(({ opsPerSecond }) => opsPerSecond);
@@ -85,14 +86,14 @@ await runCommand(async () => {
 });
 
 /** A cluster for each count, with the load's keys spread over that many groups. */
-async function startAll(counts: readonly number[]): Promise<readonly Cluster<Kvd>[]> {
+async function startAll(counts: readonly number[], keys: number): Promise<readonly Cluster<Kvd>[]> {
   const clusters = [];
   for (const groups of counts) {
     const cluster = await startKvd({ name: `home + ${groups}` });
+    await cluster.fill({ ...DEFAULT_LOAD, keys });
     const { shards } = cluster.system.client;
     if (groups > 0) await shards.spread(prefixFor(DEFAULT_LOAD.valueBytes), groups, PATIENT);
     await shards.settled(PATIENT);
-    await cluster.fill(DEFAULT_LOAD);
     clusters.push(cluster);
   }
   return clusters;
@@ -100,7 +101,7 @@ async function startAll(counts: readonly number[]): Promise<readonly Cluster<Kvd
 
 /** All clusters are measured in the same seconds, so the machine's noise affects them alike. */
 async function idleRows(counts: readonly number[], settle: number, seconds: number) {
-  const clusters = await startAll(counts);
+  const clusters = await startAll(counts, IDLE_KEYS);
   for (const { system, generator } of clusters) {
     system.client.close();
     await generator.stop();
