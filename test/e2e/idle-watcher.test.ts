@@ -99,10 +99,15 @@ async function idsOf(stream: IncomingMessage, count: number): Promise<readonly s
 /** The node's reachable memory and open descriptors, once it has written all changes to disk. */
 async function usageOf(cluster: DevCluster, client: Client) {
   const { id, pid, log } = present(cluster.list()[0], "the cluster has a node");
-  await until("the state is on disk", async () => {
-    const status = await statusOf(client, cluster, id);
-    return status !== undefined && status.stateDurable === status.applied;
-  });
+  const flushed = () =>
+    until("the state is on disk", async () => {
+      const status = await statusOf(client, cluster, id);
+      return status !== undefined && status.stateDurable === status.applied;
+    });
+  await flushed();
+  // The node caches the last slice that it wrote, whose size depends on timing. Replace it with a small one.
+  await client.put("small", "", { timeoutMs: 60_000 });
+  await flushed();
   const reports = () => readFileSync(log, "utf8").match(/(?<=live bytes: )\d+/g) ?? [];
   const known = reports().length;
   process.kill(present(pid, "the node runs"), "SIGUSR2");

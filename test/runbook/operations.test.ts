@@ -12,7 +12,7 @@ import { rowOf, rows, treatmentOf } from "./treatments.ts";
 const textOf = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");
 const GUIDE = "docs/OPERATIONS.md";
 const TROUBLESHOOTING = "docs/TROUBLESHOOTING.md";
-/** Blanks the section that test/e2e/incident.test.ts runs on its own cluster, and keeps the line numbers. */
+/** Blanks a section that needs its own cluster, keeping line numbers. test/e2e/incident.test.ts takes its steps. */
 const withoutIncident = (text: string): string =>
   text.replace(/^## What just happened\?.*?(?=^## )/ms, (section) => section.replace(/.+/g, ""));
 /** The commands of both documents, in the order in which a reader of both meets them. */
