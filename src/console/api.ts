@@ -208,7 +208,11 @@ export class Api {
     const headers = { "Idempotency-Key": id, "Content-Type": "application/json" };
     if (write.kind === "delete-folder") {
       const path = pathOf("/v1/kv", { prefix: write.key, confirm: write.keys.length });
-      await this.#json(path, { method: "DELETE", headers });
+      await this.#json(path, { method: "DELETE", headers }).catch((error: unknown) => {
+        if (!(error instanceof ApiError) || error.problem.code !== "cross_shard") throw error;
+        // An id belongs to one group. The count still keeps a repeat from deleting a folder that has changed.
+        return this.#json(path, { method: "DELETE" });
+      });
     } else await this.#json("/v1/txn", { method: "POST", headers, body: JSON.stringify(txnOf(write)) });
   }
 

@@ -21,8 +21,20 @@ export interface ClusterReport {
   readonly keys: number | undefined;
   readonly revisionsPerSecond: number | undefined;
   readonly members: readonly MemberReport[];
+  /** Home first; empty in a cluster that has no other group. */
+  readonly groups: readonly GroupReport[];
   /** The worst first. */
   readonly findings: readonly FindingReport[];
+}
+
+export interface GroupReport {
+  readonly name: string;
+  readonly members: readonly string[];
+  readonly leader: string | undefined;
+  /** As in `kvadm shard ls`. */
+  readonly state: string;
+  readonly shards: number;
+  readonly keys: number | undefined;
 }
 
 export interface MemberReport {

@@ -1,9 +1,14 @@
 import type { Address } from "../../base/seams.ts";
-import type { ClusterReport, MemberReport } from "../../console/reports.ts";
+import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
 import type { NodeStatus } from "../../wire/client-messages.ts";
 import { activityOf, type NodeActivity } from "../monitor/activity.ts";
 import { findingsOf } from "../monitor/cluster-probe.ts";
 import { answeredOf, type Finding, worstFirst } from "../monitor/findings.ts";
+import { groupFindings } from "../monitor/group-findings.ts";
+import type { GroupSurvey, SurveyedGroup } from "../monitor/group-survey.ts";
+import { groupName, isSharded } from "../monitor/group-survey.ts";
+import { groupState, shardCount } from "../monitor/group-table.ts";
 import { formatBytes } from "../monitor/status-table.ts";
 import { memberNamed, type Surveyed, votersOf } from "../monitor/survey.ts";
 import { showDuration } from "../syntax/duration.ts";
@@ -18,7 +23,7 @@ const NO_TOKEN: Finding = {
 };
 
 /** Combines the figures of `kvadm top` and the findings of `kvadm doctor`. */
-export function clusterReport({ earlier, later }: SurveyPair): ClusterReport {
+export function clusterReport({ earlier, later, groups }: SurveyPair): ClusterReport {
   const { leader, ledMs, outage, keys, revisions, nodes } = activityOf(earlier, later);
   const voters = votersOf(later);
   const spareVoters = answeredOf(voters).length - (Math.floor(voters.length / 2) + 1);
@@ -27,10 +32,11 @@ export function clusterReport({ earlier, later }: SurveyPair): ClusterReport {
     ledFor: ledMs === undefined ? undefined : showDuration(Math.ceil(ledMs / 1_000) * 1_000),
     outage,
     spareVoters: spareVoters < 0 ? undefined : spareVoters,
-    keys,
+    keys: isSharded(later) ? keysOfAll(groups) : keys,
+    groups: groups?.groups.map((group) => groupReport(groups.map, group)) ?? [],
     revisionsPerSecond: revisions,
     members: nodes.map((node) => memberReport(memberNamed(later, node.name), node)),
-    findings: findingsOf(earlier, later),
+    findings: worstFirst([...findingsOf(earlier, later), ...groupFindings(groups)]),
   };
 }
 
@@ -45,8 +51,31 @@ export function loneReport(status: NodeStatus, address: Address): ClusterReport 
     leader: leader?.name,
     outage: leader === undefined ? `${name} knows of no leader` : undefined,
     spareVoters: undefined,
-    keys,
+    keys: isSharded(alone) ? undefined : keys,
     findings: worstFirst([NO_TOKEN, ...own]),
+  };
+}
+
+/** Undefined while a group is silent, and during a move, when two groups count the same keys. */
+function keysOfAll(survey: GroupSurvey | undefined): number | undefined {
+  if (
+    survey === undefined ||
+    survey.map.move !== undefined ||
+    survey.groups.some(({ best }) => best === undefined)
+  )
+    return undefined;
+  return survey.groups.reduce((sum, { best }) => sum + (best?.keys ?? 0), 0);
+}
+
+function groupReport(map: ShardMap, group: SurveyedGroup): GroupReport {
+  const { id, replicas, leader, best } = group;
+  return {
+    name: groupName(id),
+    members: replicas.map(({ name }) => name),
+    leader,
+    state: groupState(map, group).replace("_", " "),
+    shards: shardCount(map, id),
+    keys: best?.keys,
   };
 }
 

@@ -1,5 +1,7 @@
 import type { Clock, Timer, Timers } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
+import type { GroupSurvey } from "../monitor/group-survey.ts";
+import { surveyGroups } from "../monitor/group-survey.ts";
 import { askMembers, NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../monitor/survey.ts";
 
 /** A survey that began less than this long ago also serves the next viewer. */
@@ -17,6 +19,8 @@ export interface SurveyPair {
   /** A few seconds old, or the same as `later` if nobody has looked lately. */
   readonly earlier: readonly Surveyed[];
   readonly later: readonly Surveyed[];
+  /** As of `later`; absent when there is only home, or no map to be had. */
+  readonly groups?: GroupSurvey | undefined;
 }
 
 export interface SharedSurveyDeps {
@@ -67,7 +71,11 @@ export class SharedSurvey {
     const isComplete = asked.every(({ status }) => status !== undefined);
     const later = isComplete ? asked : await surveyAgain(client, asked);
     this.#surveys = [...this.#surveys, later].slice(-SURVEYS_KEPT);
-    return { earlier: this.#surveys[0] ?? later, later };
+    return {
+      earlier: this.#surveys[0] ?? later,
+      later,
+      groups: await surveyGroups(client, later, { timeoutMs: ANSWER_MS }),
+    };
   }
 
   /** Never uses another viewer's token, which may have been revoked since. */

@@ -2,6 +2,7 @@ import { KvdError } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
 import type { Client } from "../../client/client.ts";
 import type { Operator } from "../../client/operator.ts";
+import type { RequestOptions } from "../../client/options.ts";
 import { isInUse, type ShardMap } from "../../kv/shards/map.ts";
 import type { GroupStatus } from "../../wire/client-messages.ts";
 import type { ShardView } from "../../wire/shard-codec.ts";
@@ -68,10 +69,11 @@ export function isSharded(members: readonly Surveyed[]): boolean {
 export async function surveyGroups(
   client: Client,
   members: readonly Surveyed[],
+  options: RequestOptions = {},
 ): Promise<GroupSurvey | undefined> {
   if (!isSharded(members) || outageOf(members) !== undefined) return undefined;
   try {
-    return groupSurvey(await client.shards.view(), members);
+    return groupSurvey(await client.shards.view(options), members);
   } catch (error) {
     if (error instanceof KvdError && error.failure.retryable) return undefined;
     throw error;

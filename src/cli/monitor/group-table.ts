@@ -36,7 +36,7 @@ export function groupTable({ map, groups }: GroupSurvey, columns: number, rates?
       `${best?.keys ?? "-"}`,
       best === undefined ? "-" : formatBytes(best.stateBytes),
       ...(rates === undefined ? [] : [`${rates.get(id) ?? "-"}`]),
-      stateOf(map, group).replace("_", " "),
+      groupState(map, group).replace("_", " "),
     ];
   });
   const rate = rates === undefined ? [] : ["REQ/S"];
@@ -60,7 +60,7 @@ export function jsonGroups({ map, groups }: GroupSurvey, rates?: GroupRates): re
       keys: best?.keys ?? null,
       state_bytes: best?.stateBytes ?? null,
       ...(rates && { requests_per_second: rates.get(id) ?? null }),
-      state: stateOf(map, group),
+      state: groupState(map, group),
     };
   });
 }
@@ -70,7 +70,8 @@ export function shardCount({ prefixes }: ShardMap, id: GroupId): number {
   return prefixes.reduce((sum, { owners }) => sum + owners.filter((owner) => owner === id).length, 0);
 }
 
-function stateOf(map: ShardMap, { id, hasMajority, leader, best }: SurveyedGroup): string {
+/** One word for what a group does, or lacks. */
+export function groupState(map: ShardMap, { id, hasMajority, leader, best }: SurveyedGroup): string {
   if (!hasMajority) return "no_majority";
   if (leader === undefined) return "no_leader";
   if (map.move?.from === id) return "giving";

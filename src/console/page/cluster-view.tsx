@@ -5,6 +5,7 @@ import type { ClusterReport, FindingReport } from "../reports.ts";
 import { Activity } from "./activity.tsx";
 import { ClusterMap } from "./cluster-map.tsx";
 import { Facts } from "./facts.tsx";
+import { Groups } from "./groups.tsx";
 import { Members } from "./members.tsx";
 
 /** The cluster now, and the last hour of this node. */
@@ -20,6 +21,7 @@ export function ClusterView({ report }: { readonly report: ClusterReport }): VNo
         <ClusterMap report={report} />
         <Members members={members} />
       </section>
+      {report.groups.length > 0 && <Groups groups={report.groups} />}
       {activity}
       {advice.length > 0 && (
         <details>
