@@ -65,6 +65,9 @@ export const RANGE_PAGE_BYTES_MAX = TXN_BYTES_MAX;
 export const WATCH_WAIT_MS_MAX = 60_000;
 /** The largest transport message: a full transaction and its envelope. */
 export const MESSAGE_BYTES_MAX = TXN_BYTES_MAX + 64 * KIB;
+/** An encoded command. The rest of a message is for the batch and the Accept around it. */
+export const COMMAND_BYTES_MAX = MESSAGE_BYTES_MAX - 32 * KIB;
+
 /** A batch is closed at this size. A larger command gets a batch of its own. */
 export const BATCH_BYTES_MAX = 256 * KIB;
 export const BATCH_COMMANDS_MAX = 1024;

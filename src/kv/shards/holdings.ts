@@ -144,9 +144,11 @@ export class Holdings {
     });
   }
 
-  /** Whether a change of this key happened before it last came here, so that this group may not have that change. */
-  isBeforeArrival(key: Uint8Array, revision: number): boolean {
-    return this.#transfers.some((one) => one.isArrival && one.revision > revision && isInScope(key, one));
+  /** Whether the key came here after `revision` and before `until`, so that this group may not have that change. */
+  isBeforeArrival(key: Uint8Array, revision: number, until = Number.POSITIVE_INFINITY): boolean {
+    return this.#transfers.some(
+      (one) => one.isArrival && one.revision > revision && one.revision < until && isInScope(key, one),
+    );
   }
 
   setMap(map: ShardMap): void {

@@ -1,6 +1,7 @@
 import { type Failure, failure } from "../../base/errors.ts";
-import { DEADLINE_AHEAD_MS_MAX, EXPIRIES_MAX, PRINCIPALS_MAX } from "../../base/limits.ts";
+import { COMMAND_BYTES_MAX, DEADLINE_AHEAD_MS_MAX, EXPIRIES_MAX, PRINCIPALS_MAX } from "../../base/limits.ts";
 import type { Command } from "../../kv/command.ts";
+import { tooLarge } from "../../kv/invalid-key-reason.ts";
 import { invalidReason } from "../../kv/invalid-reason.ts";
 import { addsExpiries, needsSpace } from "../../kv/operation-size.ts";
 
@@ -9,6 +10,8 @@ const EXECUTED_RECORDS_MAX = 2_000_000;
 
 /** The load of this node, which admission checks besides the command. */
 export interface Load {
+  /** The length of the command as it came, with any fields that this node does not know. */
+  readonly commandBytes: number;
   /** Cluster time now. */
   readonly timeMs: number;
   /** There is no room to queue or apply more. */
@@ -24,6 +27,9 @@ export interface Load {
 export function admissionRefusal({ identity, operation }: Command, load: Load): Failure | undefined {
   const invalid = invalidReason(operation);
   if (invalid !== undefined) return invalid;
+  // No message could carry its slot, and all later slots would wait for it.
+  if (load.commandBytes > COMMAND_BYTES_MAX)
+    return tooLarge("encoded request", load.commandBytes, COMMAND_BYTES_MAX, "txn_bytes_max");
   if (identity.deadlineMs > load.timeMs + DEADLINE_AHEAD_MS_MAX) {
     const message = "the request's deadline is more than 15 minutes of cluster time ahead";
     return failure("deadline_too_far", "not_applied", message);

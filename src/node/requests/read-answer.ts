@@ -2,7 +2,13 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
 import { encodeShape } from "../../base/shape.ts";
-import { invalidIntervalReason, invalidKeyReason, invalidRangeReason } from "../../kv/invalid-key-reason.ts";
+import {
+  badRequest,
+  invalidIntervalReason,
+  invalidKeyReason,
+  invalidRangeReason,
+} from "../../kv/invalid-key-reason.ts";
+import { isWithin } from "../../kv/key-access.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Machine } from "../../kv/machine.ts";
 import { readRange } from "../../kv/read-range.ts";
@@ -30,6 +36,8 @@ export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
 
 /** Why a read is invalid, whatever the store holds. */
 export function invalidReadReason(request: ReadRequest): Failure | undefined {
+  if (request.scope !== undefined && "start" in request && !isWithin(request.scope.prefix, request))
+    return badRequest("the range reaches beyond the prefix whose shards it names");
   switch (request.kind) {
     case "get":
     case "history":

@@ -40,6 +40,8 @@ export class Relay {
   readonly #shared: SharedParts;
   readonly #groups: Groups;
   readonly #byId = new Map<number, Relayed>();
+  /** The ids of the relayed watches, by their origins. */
+  readonly #watches = new Map<string, number>();
   /** The leader of each group, by its last answer. */
   readonly #leaders = new Map<GroupId, NodeId>();
   readonly #heardMs = new Map<NodeId, number>();
@@ -75,6 +77,19 @@ export class Relay {
     // Only a read has to be kept, to check its rights again.
     const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
     this.#byId.set(id, { origin, request: kept, group, to, link, dueMs, deadlineMs });
+    if (request.kind === "watch") this.#watches.set(originText(origin), id);
+  }
+
+  /** The watch that was asked for under this origin is not wanted any more. */
+  cancel(origin: Origin): void {
+    const id = this.#watches.get(originText(origin)) ?? 0;
+    const relayed = this.#byId.get(id);
+    if (relayed === undefined) return;
+    this.#forget(id, relayed);
+    this.#shared.transport.sendMessage(
+      relayed.link,
+      encodeRequest({ kind: "cancel", id, group: relayed.group }),
+    );
   }
 
   /** Passes an answer on; one that comes from elsewhere, or too late, is ignored. */
@@ -85,7 +100,7 @@ export class Relay {
     const { origin, request, group, to } = relayed;
     const nowMs = node.clock.nowMs();
     const leader = reply.leader && roster.idNamed(reply.leader.name);
-    this.#byId.delete(reply.id);
+    this.#forget(reply.id, relayed);
     this.#heardMs.set(to, nowMs);
     if (leader === undefined) this.#doubt(relayed, nowMs);
     else this.#leaders.set(group, leader);
@@ -107,7 +122,7 @@ export class Relay {
       const isReplaced = isSilent && (this.#leaders.get(group) ?? to) !== to;
       if (isSilent) this.#doubt(relayed, nowMs);
       if (nowMs < deadlineMs && !isReplaced && this.#shared.members.peers.linkTo(to) === link) continue;
-      this.#byId.delete(id);
+      this.#forget(id, relayed);
       this.replies.refuse(
         origin,
         failure(
@@ -117,6 +132,11 @@ export class Relay {
         ),
       );
     }
+  }
+
+  #forget(id: number, { origin, request }: Relayed): void {
+    this.#byId.delete(id);
+    if (request.kind === "watch") this.#watches.delete(originText(origin));
   }
 
   #doubt({ group, to }: Relayed, nowMs: number): void {
@@ -137,4 +157,8 @@ export class Relay {
       NOBODY
     );
   }
+}
+
+function originText({ link, id }: Origin): string {
+  return `${link}:${id}`;
 }

@@ -23,7 +23,7 @@ import type { Relay } from "./relay.ts";
 
 export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
   readonly groups: Pick<Groups, "home" | "map" | "isCurrent" | "wake">;
-  readonly relay: Pick<Relay, "replies" | "send" | "onReply" | "tick">;
+  readonly relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
   readonly transport: Pick<TransportService, "sendMessage" | "measure">;
   readonly counters: Pick<Counters, "add" | "addRequest">;
 }
@@ -84,7 +84,11 @@ export class Router {
   #route(origin: Origin, request: Request, rights: Rights | undefined): void {
     const { groups, roster } = this.#deps;
     const { group: id = GROUP_ZERO } = request;
-    if (id !== GROUP_ZERO && !groups.isCurrent) return this.#refuse(origin, request, HOME_IS_AWAY);
+    if (id !== GROUP_ZERO && !groups.isCurrent) {
+      // Home stamps no time after its last group is gone, and a client may still have a map with that group.
+      const isKnown = groupOf(groups.map, id) !== undefined;
+      return this.#refuse(origin, request, isKnown ? HOME_IS_AWAY : movedAway({ group: id }));
+    }
     const group = groups.wake(id);
     if (group === undefined) return this.#relay(origin, request, rights);
     switch (request.kind) {
@@ -142,7 +146,7 @@ export class Router {
   #relay(origin: Origin, request: Request, rights: Rights | undefined): void {
     const { groups, relay } = this.#deps;
     const { group = GROUP_ZERO } = request;
-    if (request.kind === "cancel") return;
+    if (request.kind === "cancel") return relay.cancel(origin);
     if (groupOf(groups.map, group) === undefined) return this.#refuse(origin, request, movedAway({ group }));
     if (request.kind !== "mutate" || this.#mayPass(origin, request, rights)) relay.send(origin, request);
   }

@@ -18,7 +18,9 @@ export function readRefusal(holdings: Holdings, request: ReadRequest): Failure |
   const interval = holdings.isWhole && request.scope === undefined ? undefined : keysRead(request);
   if (interval === undefined) return undefined;
   const { scope } = request;
-  const location = locate(scope === undefined ? holdings.held : [scope], interval);
+  const named = scope && locate([scope], interval);
+  // Only the group's own prefixes can show that the keys have one tag.
+  const location = named?.kind === "spread" ? named : locate(holdings.held, interval);
   if (location.kind === "spread" && ("revision" in request || request.consistency.minRevision !== undefined))
     return crossShard("a range that names a revision spans several tags", location.prefix);
   const isServed =

@@ -252,9 +252,12 @@ export class Watches {
     return { end: "all-seen", cost };
   }
 
-  #previousOf({ key, previousRevision }: KeyEvent): KeyRecord | undefined {
+  #previousOf({ key, revision, previousRevision }: KeyEvent): KeyRecord | undefined {
     const { events, machine } = this.#deps.state;
-    if (previousRevision <= events.compacted || machine.holdings.isBeforeArrival(key, previousRevision))
+    if (
+      previousRevision <= events.compacted ||
+      machine.holdings.isBeforeArrival(key, previousRevision, revision)
+    )
       return undefined;
     return events.at(key, previousRevision).record;
   }

@@ -64,6 +64,7 @@ export class Writes {
     const { state, time, space, replies } = this.#deps;
     const { machine } = state;
     const refusal = admissionRefusal(command, {
+      commandBytes: bytes.length,
       timeMs: time.timeMs,
       isFull: this.#proposals.isFull || !state.hasRoom,
       results: machine.tableSize,

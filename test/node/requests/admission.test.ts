@@ -1,10 +1,20 @@
 import t from "tap";
 import { failure } from "../../../src/base/errors.ts";
-import { DEADLINE_AHEAD_MS_MAX, EXPIRIES_MAX, PRINCIPALS_MAX } from "../../../src/base/limits.ts";
+import {
+  DEADLINE_AHEAD_MS_MAX,
+  EXPIRIES_MAX,
+  ITEM_BYTES,
+  MESSAGE_BYTES_MAX,
+  PRINCIPALS_MAX,
+  SLOT_KEYS_MAX,
+  TXN_BYTES_MAX,
+} from "../../../src/base/limits.ts";
 import type { Command, Operation } from "../../../src/kv/command.ts";
 import { admissionRefusal, type Load } from "../../../src/node/requests/admission.ts";
+import { encodeCommand } from "../../../src/wire/command-codec.ts";
 
 const IDLE: Load = {
+  commandBytes: 50,
   timeMs: 1000,
   isFull: false,
   results: 0,
@@ -43,4 +53,21 @@ t.test("a valid command is admitted, and a refused one is not applied", async (t
   t.equal(refused(command(DELETE), { noSpace }), undefined, "it makes room");
   const empty: Operation = { ...DELETE, key: new Uint8Array(0) };
   t.match(refused(command(empty), {}), { outcome: "not_applied" }, "an invalid key");
+});
+
+t.test("a command that no Accept could carry is refused, and the largest valid one is not", async (t) => {
+  t.match(admissionRefusal(command(PUT), { ...IDLE, commandBytes: MESSAGE_BYTES_MAX - 30 }), {
+    code: "too_large",
+  });
+  const value = new Uint8Array(Math.floor(TXN_BYTES_MAX / SLOT_KEYS_MAX) - 2 * ITEM_BYTES - 200);
+  const entries = Array.from({ length: SLOT_KEYS_MAX }, (_, index) => ({
+    key: Buffer.from(`${index}`.padStart(200)),
+    value,
+    lifetime: { kind: "ttl", ttlMs: 1000 } as const,
+  }));
+  const full = command({ kind: "put-all", entries });
+  t.equal(
+    admissionRefusal(full, { ...IDLE, commandBytes: encodeCommand(full.identity, full.operation).length }),
+    undefined,
+  );
 });

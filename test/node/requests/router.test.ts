@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
+import type { GroupId } from "../../../src/base/ids.ts";
 import { GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import type { Principal } from "../../../src/kv/principal.ts";
@@ -17,6 +18,7 @@ import type { LinkId } from "../../../src/transport/service.ts";
 import { decodeReply, decodeRequest, encodeRequest } from "../../../src/wire/client-codec.ts";
 import type { NodeStatus, ReplyBody, Request } from "../../../src/wire/client-messages.ts";
 import { encodeCommand } from "../../../src/wire/command-codec.ts";
+import { LINEARIZABLE } from "../../../src/wire/shard-codec.ts";
 import { text } from "../../kv/test-state.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
 import { request as anyRequest } from "../../wire/arbitraries.ts";
@@ -135,8 +137,14 @@ class Bench {
       roster,
       peers,
       rights,
-      groups: { home: group, map: EMPTY_MAP, isCurrent: true, wake: () => group },
-      relay: { replies, send: note("relay"), onReply: () => undefined, tick: () => undefined },
+      groups: { home: group, map: EMPTY_MAP, isCurrent: false, wake: () => group },
+      relay: {
+        replies,
+        send: note("relay"),
+        cancel: () => undefined,
+        onReply: () => undefined,
+        tick: () => undefined,
+      },
       storage: { logReader: () => ({ read: () => undefined }) },
       status: {
         measured() {
@@ -204,7 +212,8 @@ t.test("administrative requests need an admin without a prefix", async (t) => {
   fc.assert(
     fc.property(anyRequest, fc.constantFrom("web", "eye", "half"), (request, id) => {
       bench.remote = { kind: "principal", id: "root", secret: VERIFIER };
-      if (["mutate", "get", "range", "history", "watch", "leases", "status"].includes(request.kind)) return;
+      if (["mutate", "get", "range", "history", "watch", "leases", "status", "map"].includes(request.kind))
+        return;
       if (bench.rights.refusal(CLIENT, request) !== undefined) throw new Error(`${request.kind} for root`);
       bench.remote = { kind: "principal", id, secret: VERIFIER };
       const outcome = bench.ask(request);
@@ -305,4 +314,20 @@ t.test("a link that was opened with a secret before the last one has no rights a
   t.equal(bench.change(put("app/a")), "done");
   bench.remote = { kind: "principal", id: "web", secret: new Uint8Array(32).fill(9) };
   t.equal(bench.change(put("app/a")), "forbidden");
+});
+
+t.test("a request for a dropped group is answered with moved, although home stamps no time", async (t) => {
+  const { router, answers } = new Bench();
+  router.onRequest(
+    CLIENT,
+    encodeRequest({
+      kind: "get",
+      id: 1,
+      timeoutMs: 1,
+      key: text("app/a"),
+      consistency: LINEARIZABLE,
+      group: 7 as GroupId,
+    }),
+  );
+  t.match(answers, [{ failure: { code: "moved" } }]);
 });
