@@ -1,10 +1,13 @@
 import type { SeededRandom } from "../world/seeded-random.ts";
-import { drawPlan, type Fault, FINAL, type SwarmPlan } from "../world/swarm-plan.ts";
+import { drawPlan, FAULTS, type Fault, FINAL, type SwarmPlan } from "../world/swarm-plan.ts";
 
 /** The prefixes that get sharded. */
 export const PREFIXES = ["a/", "c/"] as const;
 /** The keys that share a tag begin with one of these. `b/` stays in home, between the sharded prefixes. */
 export const FAMILIES = ["a/{0}", "a/{1}", "a/{2}", "a/{3}", "a/{4}", "b/{0}", "c/{0}", "c/{5}"] as const;
+
+/** The share of the seeds without faults. In them, moves must not make a request or a watch fail. */
+const CALM_CHANCE = 0.1;
 
 /** The world of one seed with shards. Times are in virtual ms. */
 export interface ShardPlan extends SwarmPlan {
@@ -27,12 +30,12 @@ export function drawShardPlan(
   faultsForMs: number,
   without: readonly Fault[] = [],
 ): ShardPlan {
-  const plan = drawPlan(random.fork(), faultsForMs, [...without, ...FINAL]);
+  const plan = drawPlan(random.fork(), faultsForMs, random.isLucky(CALM_CHANCE) ? FAULTS : [...without, ...FINAL]);
   if (plan.members < 3 || plan.members > 5) return drawShardPlan(random, faultsForMs, without);
   return {
     ...plan,
     groupsMax: random.pick([2, 3, 4, 8]),
-    orderEveryMs: random.pick([500, 1500, 4000]),
+    orderEveryMs: random.pick([400, 1000, 3000]),
     // Ciphers would double the cost of a run, and know nothing of groups.
     transport: plan.transport === "encrypted" ? "packets" : plan.transport,
     strikeChance: random.pick([0, 0.03, 0.1]),

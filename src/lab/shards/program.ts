@@ -1,4 +1,5 @@
 import { present } from "../../base/assert.ts";
+import { hasCode } from "../../base/errors.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { Client } from "../../client/client.ts";
 import type { LinksDeps } from "../../client/links.ts";
@@ -39,6 +40,7 @@ export interface ShardProgramDeps {
   readonly random: SeededRandom;
   readonly history: History;
   readonly isWatching: boolean;
+  readonly hasFaults: boolean;
 }
 
 /** A client machine: one lasting client, perhaps a watch, and short-lived clients that know no map yet. */
@@ -99,19 +101,20 @@ export class ShardProgram implements ClientProgram {
 
   async #make(client: Client, kind: RequestKind, family: string): Promise<void> {
     await this.requests.make(client, kind, family).catch((thrown) => {
-      const { code, message } = asRefusal(thrown).failure;
-      demand(
-        !MISUSES.includes(code),
-        "a valid request is not refused",
-        () => `${kind} of ${family}: ${message}`,
-      );
+      if (kind !== "past" || !hasCode(thrown, "compacted")) this.#checkRefusal(`${kind} of ${family}`, thrown);
       throw thrown;
     });
     this.answered++;
     this.#deps.cluster.trace.count(`call:${kind}`);
   }
 
-  /** The client ends after two writes, so that only a move can tell a later owner of its requests. */
+  #checkRefusal(what: string, thrown: unknown): void {
+    const { code, message } = asRefusal(thrown).failure;
+    const isExplained = this.#deps.hasFaults ? !MISUSES.includes(code) : code === "condition_failed";
+    demand(isExplained, "a valid request is not refused", () => `${what}: ${code}: ${message}`);
+  }
+
+  /** The client ends after a few requests, so that only a move can tell a later owner of its requests. */
   async #runScript(family: string): Promise<void> {
     const { cluster, random } = this.#deps;
     const sent = this.#newListener();
@@ -148,9 +151,10 @@ export class ShardProgram implements ClientProgram {
         random.pick(["", ...PREFIXES, random.pick(FAMILIES)]),
         cluster.ledger.reference,
       );
-      await this.#watch(this.watched).catch((thrown) =>
-        cluster.trace.add(this.host.name, `watch:${asRefusal(thrown).failure.code}`),
-      );
+      await this.#watch(this.watched).catch((thrown) => {
+        cluster.trace.add(this.host.name, `watch:${asRefusal(thrown).failure.code}`);
+        this.#checkRefusal(`the watch of '${this.watched?.prefix}'`, thrown);
+      });
       this.watched = undefined;
       await this.host.sleep(random.below(PAUSE_MS_MAX));
     }

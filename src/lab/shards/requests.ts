@@ -118,9 +118,12 @@ export class Requests {
   }
 
   async #get(client: Client, key: string): Promise<void> {
-    const { reference } = this.#deps;
+    const { reference, random } = this.#deps;
     const since = reference.moment;
-    reference.checkRead(key, (await client.get(key)).record, since);
+    // A stale read that waits for the key's last revision is as good as a linearizable one.
+    const minRevision = random.isLucky(0.5) ? reference.versionsOf(key).at(-1)?.revision : undefined;
+    const { record } = await client.get(key, minRevision === undefined ? {} : { consistency: "stale", minRevision });
+    reference.checkRead(key, record, since);
   }
 
   async #getPast(client: Client, key: string): Promise<void> {
