@@ -213,13 +213,14 @@ export class ExactlyOnce {
     const previous = history.latest;
     if (previous === undefined) this.#clients.set(history.text, history);
     history.latest = record;
+    // This comes first: an inherited record may replace the only other one of its row, which must not be dropped then.
+    row.pending++;
     // A sequence used again after its client was forgotten: the later record supersedes the earlier one, as it does
     // for a table that is rebuilt when the later one's row is gone already.
     this.#releaseOne(history.results, record.sequence);
     history.results.set(record.sequence, { record, row });
     this.#size++;
     row.records.push(record);
-    row.pending++;
     row.expiresMs = Math.max(row.expiresMs, record.clientKeepUntilMs);
     this.#release(history, previous?.acknowledged ?? 0, record.acknowledged);
   }
