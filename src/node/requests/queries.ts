@@ -132,6 +132,8 @@ export class Queries {
 
   #refuseMoved(holdings: Holdings): void {
     this.#held = holdings.held;
+    // A read may wait for a revision that only the next owner reaches.
+    this.#reads.refuseWhere(({ request }) => readRefusal(holdings, request));
     this.#pastReads.refuseWhere(({ request }) => readRefusal(holdings, request));
     // The client asks again from where it stood, and is then told the changes up to the release.
     this.#watches.refuseWhere(({ request, until }) =>

@@ -67,6 +67,17 @@ t.test("a group stops serving when its nodes cannot learn of revoked principals"
   await t.rejects(ended(client.put("p/{1}", "x", { timeoutMs: 2000 })), /not heard from home/);
 });
 
+t.test("a read that waits for a revision follows its key to the next owner", async (t) => {
+  const { cluster, client, ended } = await spreadCluster(3, 1);
+  const { revision } = await ended(client.put("p/{1}", "old"));
+  // The release and the adoption each take a revision.
+  const read = client.get("p/{1}", { minRevision: revision + 3, timeoutMs: 1500 });
+  await ended(client.shards.spread("p/", 0));
+  await awaitMoves(cluster);
+  const put = await ended(client.put("p/{1}", "new"));
+  t.equal((await ended(read)).record?.modRevision, put.revision);
+});
+
 t.test("an empty group keeps its majority when nodes leave, because a later spread takes it", async (t) => {
   const { cluster, client, ended } = await spreadCluster(5, 0);
   const remove = (name: string) =>
