@@ -84,7 +84,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "acknowledgements-left-behind",
     breaks: "results move with the shards, but acknowledgements do not",
-    detectors: [MOVE],
+    detectors: [MOVE, SHARD_SWARM],
     apply: () =>
       override(
         ExactlyOnce.prototype,

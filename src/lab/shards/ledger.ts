@@ -4,12 +4,13 @@ import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Batch, Command, RequestIdentity, Result } from "../../kv/command.ts";
 import type { KeyEvent } from "../../kv/event.ts";
+import { ExactlyOnce } from "../../kv/exactly-once.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
 import { changedKeysMax } from "../../kv/operation-size.ts";
 import type { CommandOutcome } from "../../kv/outcome.ts";
 import type { MovePart } from "../../kv/shards/holdings.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
-import { keysOfOperation } from "../../kv/shards/write-refusal.ts";
+import { keysOfOperation, writeRefusal } from "../../kv/shards/write-refusal.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
 import { equalValues, type Value } from "../../paxos/value.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";
@@ -38,7 +39,10 @@ export class Ledger {
   /** By group and slot. */
   readonly #values = new Map<string, Value>();
   /** By request id. */
-  readonly #executed = new Map<string, CommandOutcome>();
+  readonly #executed = new Map<
+    string,
+    Pick<Command, "identity" | "operation"> & { readonly outcome: CommandOutcome }
+  >();
   #epoch = 0;
 
   constructor(deps: LedgerDeps) {
@@ -84,17 +88,35 @@ export class Ledger {
       );
     if (holdings.part === undefined || holdings.part === part) return;
     this.#deps.onPart(group, holdings.part);
-    if (holdings.part.kind === "adopted") this.reference.checkReplica(`group ${group}`, replica);
+    if (holdings.part.kind === "adopted") this.#checkTaker(replica);
   }
 
   /** Checks a result that a client has received. */
   checkAnswer(identity: RequestIdentity, result: Result): void {
-    const outcome = this.#executed.get(idOf(identity));
+    const outcome = this.#executed.get(idOf(identity))?.outcome;
     demand(
       outcome?.kind === "result" && equalData(outcome.result, result),
       "a client is told what was executed",
       () => `request ${idOf(identity)}, a ${result.kind}`,
     );
+  }
+
+  /** A taker has the keys, and its stored results would stop every duplicate, whether or not one comes. */
+  #checkTaker(replica: LoneReplica): void {
+    const { holdings, timeMs } = replica.machine;
+    this.reference.checkReplica(`group ${holdings.group}`, replica);
+    const table = new ExactlyOnce(
+      Array.from(replica.rows.executed, ([slot, records]) => ({ slot, records })),
+    );
+    for (const [id, { identity, operation }] of this.#executed) {
+      if (table.examine(identity, 0, timeMs).kind === "answered" || keysOfOperation(operation).length === 0)
+        continue;
+      demand(
+        writeRefusal(holdings, operation) !== undefined,
+        "I20 a request is executed once",
+        () => `group ${holdings.group} would execute request ${id} again`,
+      );
+    }
   }
 
   #apply(replica: LoneReplica, batch: Batch): void {
@@ -138,7 +160,7 @@ export class Ledger {
       "I20 a request is executed once",
       () => `request ${id}, a ${operation.kind}`,
     );
-    this.#executed.set(id, outcome);
+    this.#executed.set(id, { identity, operation, outcome });
     return true;
   }
 

@@ -30,7 +30,11 @@ export function drawShardPlan(
   faultsForMs: number,
   without: readonly Fault[] = [],
 ): ShardPlan {
-  const plan = drawPlan(random.fork(), faultsForMs, random.isLucky(CALM_CHANCE) ? FAULTS : [...without, ...FINAL]);
+  const plan = drawPlan(
+    random.fork(),
+    faultsForMs,
+    random.isLucky(CALM_CHANCE) ? FAULTS : [...without, ...FINAL],
+  );
   if (plan.members < 3 || plan.members > 5) return drawShardPlan(random, faultsForMs, without);
   return {
     ...plan,

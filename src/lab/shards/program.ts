@@ -34,6 +34,8 @@ const OUTSTANDING_MAX = 8;
 const PAUSE_MS_MAX = 1500;
 /** Faults never explain these refusals of the workload's requests. */
 const MISUSES: readonly string[] = ["cross_shard", "bad_request", "sequence_reused", "forbidden"];
+/** These need no fault. The first requests to a new cluster take their deadlines from any wall clock. */
+const HARMLESS: readonly string[] = ["condition_failed", "expired"];
 
 export interface ShardProgramDeps {
   readonly cluster: ShardedCluster;
@@ -101,7 +103,8 @@ export class ShardProgram implements ClientProgram {
 
   async #make(client: Client, kind: RequestKind, family: string): Promise<void> {
     await this.requests.make(client, kind, family).catch((thrown) => {
-      if (kind !== "past" || !hasCode(thrown, "compacted")) this.#checkRefusal(`${kind} of ${family}`, thrown);
+      if (kind !== "past" || !hasCode(thrown, "compacted"))
+        this.#checkRefusal(`${kind} of ${family}`, thrown);
       throw thrown;
     });
     this.answered++;
@@ -110,7 +113,7 @@ export class ShardProgram implements ClientProgram {
 
   #checkRefusal(what: string, thrown: unknown): void {
     const { code, message } = asRefusal(thrown).failure;
-    const isExplained = this.#deps.hasFaults ? !MISUSES.includes(code) : code === "condition_failed";
+    const isExplained = this.#deps.hasFaults ? !MISUSES.includes(code) : HARMLESS.includes(code);
     demand(isExplained, "a valid request is not refused", () => `${what}: ${code}: ${message}`);
   }
 

@@ -122,7 +122,10 @@ export class Requests {
     const since = reference.moment;
     // A stale read that waits for the key's last revision is as good as a linearizable one.
     const minRevision = random.isLucky(0.5) ? reference.versionsOf(key).at(-1)?.revision : undefined;
-    const { record } = await client.get(key, minRevision === undefined ? {} : { consistency: "stale", minRevision });
+    const { record } = await client.get(
+      key,
+      minRevision === undefined ? {} : { consistency: "stale", minRevision },
+    );
     reference.checkRead(key, record, since);
   }
 

@@ -47,7 +47,8 @@ export class ShardWorld {
         cluster,
         history,
         random: random.fork(),
-        hasFaults: plan.faults.length > 0, isWatching: index < plan.workload.watchers,
+        hasFaults: plan.faults.length > 0,
+        isWatching: index < plan.workload.watchers,
       });
     });
     this.#nemesis = new Nemesis({

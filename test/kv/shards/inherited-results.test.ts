@@ -23,7 +23,9 @@ class Table {
   }
 
   inherit(giver: Table, timeMs = 0): void {
-    const records = [...giver.#table.rowsFrom(0)].flatMap((row) => row.records).filter((record) => giver.#table.holds(record));
+    const records = [...giver.#table.rowsFrom(0)]
+      .flatMap((row) => row.records)
+      .filter((record) => giver.#table.holds(record));
     for (const record of records) this.#table.inherit(this.#slot, record, timeMs);
     for (const identity of giver.#known) this.#known.add(identity);
     this.#endSlot(timeMs);
@@ -32,7 +34,8 @@ class Table {
   /** Whether it refuses all that it knows, and is the same after a restart. */
   isSound(timeMs = 0): boolean {
     const restarted = new ExactlyOnce(Array.from(this.#stored, ([at, records]) => ({ slot: at, records })));
-    const refuses = (table: ExactlyOnce): boolean => [...this.#known].every((identity) => table.examine(identity, 0, timeMs).kind === "answered");
+    const refuses = (table: ExactlyOnce): boolean =>
+      [...this.#known].every((identity) => table.examine(identity, 0, timeMs).kind === "answered");
     return refuses(this.#table) && refuses(restarted) && restarted.size === this.#table.size;
   }
 
@@ -73,7 +76,11 @@ t.test("no request is forgotten, however three groups pass their tables around",
       return events.every(({ group, giver, client, unacknowledged, pauseMs, lastsMs }, index) => {
         const [table, other] = [present(tables[group], "there are three groups"), tables[giver]];
         timeMs += pauseMs;
-        const identity = { ...request(index + 1, Math.max(0, index - unacknowledged)), client: new Uint8Array(16).fill(client), deadlineMs: timeMs + lastsMs };
+        const identity = {
+          ...request(index + 1, Math.max(0, index - unacknowledged)),
+          client: new Uint8Array(16).fill(client),
+          deadlineMs: timeMs + lastsMs,
+        };
         if (other === undefined || other === table) table.execute(identity, timeMs);
         else table.inherit(other, timeMs);
         return table.isSound(timeMs);

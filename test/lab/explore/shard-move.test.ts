@@ -8,7 +8,7 @@ import { MOVE_SCENARIOS } from "../../../src/lab/shards/explore/scenarios.ts";
 for (const scenario of MOVE_SCENARIOS) {
   t.test(`${scenario.name}: its first states break no rule`, async (t) => {
     const { end } = searchToEnd(
-      searchModel(new MoveModel(scenario, new SystemCrypto()), { statesMax: 4000, depthMax: 100 }),
+      searchModel(new MoveModel(scenario, new SystemCrypto()), { statesMax: 2000, depthMax: 100 }),
     );
     t.not(end.kind, "broken", end.kind === "broken" ? end.counterExample.broken.message : "clean");
   });

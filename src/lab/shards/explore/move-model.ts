@@ -76,8 +76,10 @@ export class MoveModel implements ModelScenario<World, Event> {
 
   moves({ movers, executed }: World): readonly Event[] {
     const { requests, hasTime } = this.#scenario;
-    const sent = requests.filter(
-      ({ identity: { acknowledged } }) => acknowledged === 0 || (executed & (1 << acknowledged)) !== 0,
+    const sent = requests.filter(({ identity }) =>
+      requests
+        .slice(0, identity.acknowledged)
+        .every(({ identity: { sequence } }) => (executed & (1 << sequence)) !== 0),
     );
     return [
       ...movers.flatMap((_, mover) =>

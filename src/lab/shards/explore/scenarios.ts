@@ -73,6 +73,15 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
     hasTime: false,
   },
   {
+    name: "shard-results",
+    about: "results come to a group at which their client has acknowledged them already",
+    moves: 1,
+    movers: 1,
+    // Any group executes a compaction, so it stands for a request for another shard.
+    requests: [request(1, INCR), request(2, INCR), request(3, { kind: "compact", revision: 0 }, 2)],
+    hasTime: false,
+  },
+  {
     name: "shard-time",
     about:
       "a key is touched, expires and is compacted while its shard moves between groups whose times differ",
