@@ -131,6 +131,11 @@ export class Replica {
   /** Takes one input at monotonic time `nowMs`. The caller must carry out the effects, in order. */
   step(input: Input, nowMs: number): Effects {
     assert(nowMs >= this.#nowMs, "monotonic time runs backwards");
+    // The caller has asked as of the last step. If a member has fallen silent since, the change is dropped.
+    assert(
+      input.kind !== "change" || this.changeRefusal(input.membership) === undefined,
+      "I12: one change at a time, and only when safe",
+    );
     const sinceMs = nowMs - this.#nowMs;
     this.#nowMs = nowMs;
     this.#proposer.leadership?.onStep(nowMs);
@@ -235,10 +240,6 @@ export class Replica {
         if (this.#proposer.kind === "idle" && this.#mayStand) this.#takeOver.onOperatorRequest(this.#nowMs);
         return;
       case "change":
-        assert(
-          this.changeRefusal(input.membership) === undefined,
-          "I12: one change at a time, and only when safe",
-        );
         return this.#proposer.leadership?.beginChange(input.membership);
       default:
         return unreachable(input);

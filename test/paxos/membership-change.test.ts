@@ -149,6 +149,16 @@ t.test("a learner that does not answer gets no vote, though the others would be 
   t.equal(reign.replica.changeRefusal(FOUR), "behind", "it fell silent");
 });
 
+t.test("a change is dropped when members fall silent between the question and the step", async (t) => {
+  const reign = new Reign(LEARNER);
+  reign.ack(4, 2);
+  t.equal(reign.replica.changeRefusal(FOUR), undefined);
+  reign.nowMs += ELECTION_TIMEOUT_MS_MIN;
+  const effects = reign.change(FOUR);
+  t.same(acceptsOf(effects), []);
+  t.match(effects.notices, [{ kind: "change-dropped" }]);
+});
+
 t.test("a change is settled when a majority of the new members has it on disk, and not before", async (t) => {
   const reign = new Reign(membershipOf(3));
   reign.change(TWO);
