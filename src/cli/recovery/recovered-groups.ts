@@ -15,7 +15,7 @@ import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
 import type { Job } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
-/** A group besides home that has a directory, or that the map gives shards. */
+/** A group besides home that has shards, by the map or by its own state. */
 interface RecoveredGroup {
   readonly id: GroupId;
   readonly survivors: readonly StoppedNode[];
@@ -61,7 +61,8 @@ export async function recoverGroups(
     try {
       const own = survivors.length === 0 ? undefined : planRecovery(survivors);
       const found = own === undefined || own.courses.length === 0 ? undefined : await recoverOne(id, own);
-      others.push({ id, survivors, recovery: found?.recovery });
+      if (used.includes(id) || (found?.part.holdings.held.length ?? 0) > 0)
+        others.push({ id, survivors, recovery: found?.recovery });
       if (found !== undefined) parts.push(found.part);
     } catch (error) {
       throw contradictionOf(error, survivors);
@@ -125,7 +126,6 @@ function faultsOf(survivors: readonly StoppedNode[]): readonly string[] {
   return survivors.flatMap(({ name, faults }) => faults.map((fault) => `${name}: ${fault}`));
 }
 
-/** A sound majority has every acknowledged write. */
 function possibleLosses(recovery: Recovery | undefined): readonly string[] {
-  return recovery === undefined || recovery.plan.majority !== undefined ? [] : lossesOf(recovery);
+  return recovery === undefined ? [] : lossesOf(recovery);
 }

@@ -95,8 +95,9 @@ function acceptedText(chosen: number, end: number): string {
   return `${slotsText(chosen, end)}: not known to be chosen, but included because they may have been acknowledged`;
 }
 
-/** One line for each kind of possible loss. */
+/** One line for each kind of possible loss. A sound majority has every acknowledged write. */
 export function lossesOf({ plan, course }: Recovery): readonly string[] {
+  if (plan.majority !== undefined) return [];
   const names = plan.survivors.map(({ name }) => name).join(" and ");
   const { chosen, end, stop, beyond, chosenBeyond, doubtful } = course;
   const losses = [`writes that a majority without ${names} acknowledged from slot ${end} on, however many`];
