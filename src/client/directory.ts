@@ -71,7 +71,7 @@ export class Directory {
     return this.#nodes.values();
   }
 
-  /** Whose datagrams come from there. */
+  /** The node at this IP address and port. */
   at(place: Address): KnownNode | undefined {
     return this.#places.get(formatEndpoint(place));
   }

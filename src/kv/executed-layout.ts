@@ -12,7 +12,7 @@ const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "t
 const CONFLICT_KINDS: readonly (Conflict["kind"] | "none")[] = ["none", "revision", "count"];
 const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];
 
-/** What a record of an executed put takes. */
+/** The length of the record of an executed put. */
 const EXECUTED_BYTES = 87;
 
 export const EXECUTED_RECORDS = listOf<ExecutedRecord>({

@@ -5,7 +5,7 @@ import { ClusterTimeEstimate, LeaderClock } from "../kv/cluster-time.ts";
 import type { Batch } from "../kv/command.ts";
 import type { State } from "./state/state.ts";
 
-/** What a leader writes on a batch besides its commands. */
+/** The times and the ballot that a leader writes on a batch. */
 export type Stamp = Pick<Batch, "stampMs" | "wallMs" | "stampBallot">;
 
 /** The time of one group at this node. */

@@ -6,7 +6,7 @@ import type { LogWrite, PeerRecord } from "../storage/storage.ts";
 /** Writes that nothing waits for go with the next commit, but wait for one no longer than this. */
 const LAZY_WRITE_MS_MAX = 100;
 
-/** What one commit of the log writes, and what may follow once it is on disk. */
+/** The writes of one commit of the log, and the messages that may leave once it is on disk. */
 export interface Commit {
   readonly groups: Map<GroupId, { readonly writes: Write[]; writeSequence: number }>;
   readonly peers: PeerRecord[];
@@ -79,7 +79,7 @@ export class CommitQueue {
     this.#writing = undefined;
   }
 
-  /** Whether a commit is under way. What only waits for one may be lost at any time. */
+  /** Whether a commit is under way. Writes that only wait for one may be lost at any time. */
   get isWriting(): boolean {
     return this.#writing !== undefined;
   }

@@ -22,7 +22,7 @@ export interface Origin {
   readonly onAnswer?: AnswerObserver | undefined;
 }
 
-/** What every reply says of the group, besides its body. `Group` keeps it up to date. */
+/** The fields of every reply besides its body. The group keeps them up to date. */
 export interface ReplyHead {
   /** Every slot below is applied here: a session that has seen this reply must never be shown less. Only home tells it. */
   applied: Slot;

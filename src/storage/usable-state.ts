@@ -28,7 +28,7 @@ interface OpenStateDeps extends StateDirectoryDeps {
   readonly onStateLost?: OnStateLost;
 }
 
-/** What the disk has of one group. */
+/** The parts of one group on disk, from which its state is opened or rebuilt. */
 export interface StateSource {
   readonly group: GroupId;
   readonly log: RecoveredLog;

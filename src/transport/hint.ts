@@ -32,7 +32,7 @@ export function hintText(detail: Uint8Array): string {
     case HINT.version:
       return "speaks another version of the protocol: upgrade the older side";
     case HINT.noPrincipalsYet:
-      return "has no state yet, and knows nobody's key until it has fetched one: ask another node as well";
+      return "has no state yet, and knows no client's key until it has fetched one: ask another node as well";
     default:
       return `does not take this link, for a reason that this version does not know (${detail[0]}): upgrade it`;
   }

@@ -20,7 +20,7 @@ export interface LocalNode {
   readonly key: string | undefined;
 }
 
-/** Supplies the console of one node. While nobody looks, it only samples that node, and sends nothing. */
+/** Supplies the console of one node. Without a viewer, it only samples that node, and sends nothing. */
 export class ConsoleService implements ConsoleSource {
   readonly #node: LocalNode;
   readonly #timers: Timers;

@@ -16,7 +16,7 @@ const IDLE_MS = 3_000;
 const SURVEYS_KEPT = 6;
 
 export interface SurveyPair {
-  /** A few seconds old, or the same as `later` if nobody has looked lately. */
+  /** A few seconds old, or the same as `later` if no viewer has looked lately. */
   readonly earlier: readonly Surveyed[];
   readonly later: readonly Surveyed[];
   /** As of `later`; absent when there is only home, or no map to be had. */

@@ -7,7 +7,7 @@ import type { Config } from "../settings/config.ts";
 import { VERSION } from "../version.ts";
 import { NodeTrace } from "./node-trace.ts";
 
-/** What a daemon records of its node: the recorder and the trace file, as far as they are turned on. */
+/** A daemon's recorder and trace file, as far as they are turned on. */
 export class NodeRecords {
   readonly #config: Config;
   #recorder: Recorder | undefined;

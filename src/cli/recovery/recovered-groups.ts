@@ -23,7 +23,7 @@ interface RecoveredGroup {
   readonly recovery: Recovery | undefined;
 }
 
-/** What the directories of a sharded cluster hold. */
+/** The content of a sharded cluster's directories. */
 export interface RecoveredGroups {
   readonly home: Recovery;
   readonly others: readonly RecoveredGroup[];

@@ -1,7 +1,7 @@
 import { createContext } from "preact";
 import type { Stored, Write } from "../api.ts";
 
-/** What the viewer has begun to do. It opens the dialog at the step of this name. */
+/** The write that the viewer has begun. It opens the dialog at the step of this name. */
 export type Intent =
   /** Without `seen` it creates a key, and `key` is only a suggestion. */
   | { readonly kind: "edit"; readonly key: Uint8Array; readonly seen: Stored | undefined }

@@ -108,7 +108,7 @@ function History({ name, seen }: Seen & { readonly name: Uint8Array }): VNode {
   );
 }
 
-/** What one change did. If the change before it is not at hand, it shows only the value. */
+/** Shows the effect of one change. If the change before it is not at hand, it shows only the value. */
 function Step({
   change,
   earlier,

@@ -49,7 +49,7 @@ interface EndProps {
   readonly more?: string;
 }
 
-/** What follows the items of a list: a problem, a button for more, or the text for an empty list. */
+/** The end of a list: a problem, a button for more, or the text for an empty list. */
 export function ListEnd({ paged, empty, more = "Show more" }: EndProps): VNode | null {
   if (paged.problem !== undefined) return <Notice text={paged.problem.detail} />;
   if (paged.items === undefined) return <p class="hint">Loading…</p>;

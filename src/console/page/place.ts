@@ -3,7 +3,7 @@ import { escaped, unescaped } from "../bytes-text.ts";
 
 export const VIEWS = ["cluster", "keys", "changes"] as const;
 
-/** What the address shows: a view, and the key or the prefix that it is about. */
+/** The content of the address: a view, and the key or the prefix that it is about. */
 export interface Place {
   readonly view: (typeof VIEWS)[number];
   readonly at: Uint8Array | undefined;

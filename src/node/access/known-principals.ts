@@ -39,7 +39,7 @@ export class KnownPrincipals {
   }
 
   /**
-   * What a principal may prove itself with now: the secret before a rotation stays good for a while. Undefined when
+   * The verifiers that are valid for a principal now: the secret before a rotation stays good for a while. Undefined when
    * another node may know it, because this one has not applied anything yet, or has lost its state.
    */
   keysOf(id: string): readonly Uint8Array[] | undefined {

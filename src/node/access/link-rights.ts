@@ -19,7 +19,7 @@ export interface LinkRightsDeps {
   readonly insider?: Pick<Insider, "id"> | undefined;
 }
 
-/** What may be asked over each link, as of what is applied here. Undefined rights are all rights. */
+/** The rights of each link, as of the last applied slot. Undefined rights are all rights. */
 export class LinkRights {
   readonly #deps: LinkRightsDeps;
 

@@ -36,7 +36,7 @@ const STUCK_MS = 30_000;
 
 /**
  * Runs at home's leader, and brings the shards to where the map wants them: one move at a time, one request at a time.
- * That is all the pacing, since each page waits for a commit beside the clients' own.
+ * It needs no other pacing, since each page waits for a commit beside the clients' own.
  */
 export class Mover {
   readonly #shared: SharedParts;

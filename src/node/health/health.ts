@@ -5,7 +5,7 @@ import { Counters } from "./counters.ts";
 import { Measures } from "./measures.ts";
 import { Space, type SpaceLimits } from "./space.ts";
 
-/** What a node knows of its own condition, and tells operators. */
+/** A node's counters, alarms, disk space and measurements. */
 export class Health {
   readonly counters = new Counters();
   readonly alarms: Alarms;

@@ -21,7 +21,7 @@ export interface MeasuresDeps {
   readonly settings: ReadonlyMap<string, string>;
 }
 
-/** What a node measures of itself: latencies, figures, and how often the leader changed. */
+/** A node's measurements: latencies, figures, and how often the leader changed. */
 export class Measures {
   readonly #deps: MeasuresDeps;
   readonly #timings = new Timings();

@@ -22,7 +22,7 @@ export interface StatusDeps {
   readonly health: Health;
 }
 
-/** What a node tells of itself, its disk, its group and the other members. */
+/** Builds the status of a node: its disk, its groups and its links. */
 export class Status {
   readonly #deps: StatusDeps;
 

@@ -49,13 +49,13 @@ export class Agreement {
     return false;
   }
 
-  /** What a follower tells the leader; undefined while nothing is applied, as without a state. */
+  /** The hash that a follower tells the leader; undefined while nothing is applied, as without a state. */
   get own(): StatePoint | undefined {
     const { watermark, last } = this.#deps.hashes;
     return watermark > 1 ? { at: watermark, hash: last } : undefined;
   }
 
-  /** What a leader tells its followers: the last point at which a majority of the voters is known to have the same state. */
+  /** A leader's last point at which a majority of the voters is known to have the same state. */
   get agreed(): StatePoint | undefined {
     const { self, hashes } = this.#deps;
     const reached: number[] = [];

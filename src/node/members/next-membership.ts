@@ -44,7 +44,7 @@ export function nextMembership(current: Membership, step: MemberStep): Membershi
   if (step.kind === "update") return updated(current, member, step);
   const isLastVoter = member.role === "voter" && voterCount(current) === 1;
   if (!isLastVoter) return without(current, member.id);
-  const message = `${step.name} alone has a vote: without it nothing could be decided any more`;
+  const message = `${step.name} is the only voter: without it nothing could be decided any more`;
   return failure("unsafe", "not_applied", message);
 }
 

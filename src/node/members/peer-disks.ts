@@ -14,7 +14,7 @@ const REMOVED_ADVICE =
   "this node was removed from the cluster, and its id is never used again; to take part once more it comes as a new " +
   "one: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
 
-/** What this node knows of the disk of another member. */
+/** This node's record of the disk of another member. */
 interface PeerDisk {
   readonly id: NodeId;
   /** As remembered on disk; undefined until the member was met for the first time. */
@@ -23,7 +23,7 @@ interface PeerDisk {
   pending: PeerRecord | undefined;
   /** The nonce of the process whose start was noted last: no other process may use its `startCount`. */
   startNonce: Uint8Array | undefined;
-  /** What its messages said, since this process started, that its disk holds. */
+  /** Its disk holds at least this much, by the messages that this process got from it. */
   witnessPromised: number;
   witnessAccepted: number;
   witnessEnd: number;
@@ -55,7 +55,7 @@ export type PeerRefusal =
 export class PeerDisks {
   readonly #deps: PeerDisksDeps;
   readonly #disks = new Map<NodeId, PeerDisk>();
-  /** What the disk remembered of members at the start. */
+  /** The records of the members that were on disk at the start. */
   readonly #records: ReadonlyMap<NodeId, PeerRecord>;
 
   constructor(deps: PeerDisksDeps, records: readonly PeerRecord[]) {

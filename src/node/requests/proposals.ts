@@ -27,7 +27,7 @@ export interface ProposedBatch {
 }
 
 /**
- * What was proposed in a slot, now that the slot's value is known: `mine` when it is that value, `lost` when another
+ * The batch proposed in a slot, now that the slot's value is known: `mine` when it is that value, `lost` when another
  * took its place, so that these commands were not applied by this attempt.
  */
 export interface SettledBatch {
@@ -35,7 +35,7 @@ export interface SettledBatch {
   readonly proposed: ProposedBatch;
 }
 
-/** What a leader has admitted: commands in the order of arrival, and batches by the slot in which they were proposed. */
+/** A leader's pending writes: commands in the order of arrival, and batches by the slot in which they were proposed. */
 export class Proposals {
   #queue: Admitted[] = [];
   #head = 0;

@@ -33,7 +33,7 @@ export interface WritesDeps {
 }
 
 /**
- * The commands that this node has admitted as the leader of a group, until they are proposed. What arrives
+ * The commands that this node has admitted as the leader of a group, until they are proposed. All that arrives
  * during a turn of the loop is proposed together at its end.
  */
 export class Writes {

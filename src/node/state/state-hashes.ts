@@ -7,7 +7,7 @@ import { StateHash } from "../../kv/state-hash.ts";
 /** Hashes that are kept behind the last one, to compare states with members that are behind. */
 const KEPT = 4096;
 
-/** What members compare of their states. */
+/** The summary by which members compare their states. */
 export interface HashedState {
   readonly hash: number;
   /** The number of keys. */

@@ -31,7 +31,7 @@ export interface StateDeps {
 interface Loaded {
   readonly disk: StateStorage;
   readonly machine: Machine;
-  /** What is applied and not yet on disk, in front of what is. */
+  /** The applied rows that are not yet on disk, in front of the others. */
   readonly overlay: Overlay;
   readonly events: EventReader;
   readonly backlog: Backlog;
@@ -65,7 +65,7 @@ export class State {
     this.#durable = this.#loaded.disk.recovered.watermark;
   }
 
-  /** What executes commands, and knows what is not in keys: leases, principals, cluster time. */
+  /** Executes commands, and holds the state besides the keys: leases, principals, cluster time. */
   get machine(): Machine {
     return this.#loaded.machine;
   }

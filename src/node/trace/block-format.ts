@@ -37,7 +37,7 @@ export const FINGERPRINT_BYTES = 48;
 /** Stands for every empty list, so that one can count as unchanged. */
 export const EMPTY_LIST: readonly never[] = Object.freeze([]);
 
-/** What writer and reader remember of one path into the records. The items of a list share its place. */
+/** The memory that writer and reader keep of one path into the records. The items of a list share its place. */
 export class Place {
   readonly name: string;
   /** The last number, text, boolean, undefined or EMPTY_LIST here. */

@@ -44,7 +44,7 @@ export interface Part {
   readonly blocks: ByTape<Uint8Array>;
 }
 
-/** The recordings of some nodes. Its times are ms since 1970 on the clock of whoever made it. */
+/** The recordings of some nodes. Its times are ms since 1970 on the clock of the program that made it. */
 export interface Capture {
   /** The time and the group to show. The blocks may hold more. */
   readonly fromMs: number;

@@ -8,7 +8,7 @@ export type ReplicaArguments = ConstructorParameters<typeof Replica>;
 /** Call with the answer to a request, before that answer leaves. */
 export type AnswerObserver = (body: ReplyBody) => void;
 
-/** What a node needs of its recorder. All groups of the node share one. */
+/** The recorder as a node uses it. All groups of the node share one. */
 export interface NodeRecorder {
   /** Makes the replica of a group, and records its steps. */
   openReplica(group: GroupId, ...made: ReplicaArguments): Replica;

@@ -8,7 +8,7 @@ import type { Json, JsonObject, StepLine } from "./trace-line.ts";
 
 /** Up to this length bytes are recorded themselves, longer ones only by length and checksum. */
 const BYTES_RECORDED_MAX = 192;
-/** Of a longer list only the first items are recorded, and how many more there were. */
+/** A longer list is recorded as its first items and the number of the others. */
 const LIST_MAX = 32;
 
 type BallotFieldOf<T> = T extends unknown

@@ -12,7 +12,7 @@ import type { Json, Result } from "../../program/result.ts";
 import { showDuration } from "../../syntax/duration.ts";
 
 const LAST = "5m";
-/** What the leader's lease assumes of a clock. */
+/** The leader's lease assumes the same bound for a clock. */
 const DRIFT_PPM = 5000;
 const DRIFT_PPM_MAX = 500_000;
 const DRAWINGS_MAX = 3;

@@ -9,7 +9,7 @@ import { PageMaker } from "../../../kv/shards/page-maker.ts";
 import { encodedCommand } from "../../../node/requests/encoded-command.ts";
 import type { GroupState } from "./group-states.ts";
 
-/** What the map tells a mover. */
+/** The map as a mover sees it. */
 export interface Stage {
   readonly move: Move;
   readonly isSwitched: boolean;

@@ -20,7 +20,7 @@ export interface SnapshotServerDeps {
   readonly mail: Pick<Mail, "sendSnapshot">;
 }
 
-/** What is kept for a member. */
+/** A member's claim on the snapshot and the log. */
 interface Pin {
   /** The log from here on. */
   readonly from: Slot;

@@ -44,7 +44,7 @@ t.test("a dry run says what would be, and nothing is changed", async (t) => {
     stdout: /^n2 would be a member without a vote; the voters would be n1, and a majority is 1/,
   });
   t.equal(existsSync(FILE), false);
-  t.match(await member("remove", "n1", "--dry-run"), { status: 8, stderr: /n1 alone has a vote/ });
+  t.match(await member("remove", "n1", "--dry-run"), { status: 8, stderr: /n1 is the only voter/ });
   t.match(JSON.parse((await member("ls", "-o", "json")).stdout), { epoch: 2 });
 });
 
