@@ -173,7 +173,8 @@ export class Torture {
       return this.#pause(plan, paused, shown(paused));
     }
     await this.#kill(victims, plan.killGapMs);
-    const quorum = Math.floor(names.length / 2) + 1;
+    // A group has three members, so any two nodes may be its majority.
+    const quorum = target !== undefined ? names.length - 1 : Math.floor(names.length / 2) + 1;
     let up = names.length - victims.length;
     let backMs: number | undefined;
     const awaitService = async (): Promise<void> => {
