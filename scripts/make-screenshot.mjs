@@ -1,4 +1,4 @@
-// Follows the walk-through of docs/TROUBLESHOOTING.md with real nodes, and writes docs/debugger.png. Needs a build and Chromium.
+// Follows the walk-through of docs/TROUBLESHOOTING.md with real nodes, and writes docs/debugger*.png. Needs a build and Chromium.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -37,6 +37,11 @@ try {
   for (const key of ["End", "E", "w"]) await page.keyboard.press(key);
   console.log(await page.getByLabel("Causes").innerText());
   await page.screenshot({ path: "docs/debugger.png" });
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.reload();
+  await page.locator(".narrow").waitFor();
+  await page.evaluate("scrollTo(0, 0)");
+  await page.screenshot({ path: "docs/debugger-phone.png" });
 } finally {
   await browser.close();
   rmSync(dir, { recursive: true });

@@ -1,15 +1,11 @@
 import type { EventLine, JsonObject } from "../../node/trace/trace-line.ts";
 
 /** Events that a node logs although its steps show the same. */
-export const TOLD_BY_STEPS: ReadonlySet<string> = new Set([
-  "became_candidate",
-  "became_leader",
-  "serving",
-  "stepped_down",
-  "following",
-  "slow_disk",
-  "alarm",
-]);
+export const TOLD_BY_STEPS: ReadonlySet<string> = new Set(
+  ["became_candidate", "became_leader", "serving", "stepped_down", "following", "slow_disk", "alarm"].flatMap(
+    (kind) => [kind, `group_${kind}`],
+  ),
+);
 
 /** Events after which a node is another process, or none. */
 export const LIFE_EVENTS: ReadonlySet<string> = new Set(["down", "started"]);
