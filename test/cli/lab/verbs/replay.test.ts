@@ -88,3 +88,7 @@ t.test("a stretch behind the end of the run, or one of JSON, is not answered wit
   const json = await kvlab("replay", "7", "--from", "1", "--to", "2", "-o", "json");
   t.equal(json.status, 2);
 });
+
+t.test("a group can be chosen only in a run with shards", async (t) => {
+  t.match(await kvlab("replay", "1", "--group", "2"), { status: 2, stderr: /--group needs --shards/ });
+});
