@@ -5,8 +5,8 @@ import { type SimulationResult, simulate } from "../../src/lab/simulation.ts";
 import { FULL_RUN, type RunSize } from "../../src/lab/world/swarm-plan.ts";
 
 /** A shorter run than that of `kvlab run --shards`, and the same until its faults end. */
-export function runShardSeed(seed: number, faultsForMs = 15_000): Promise<SimulationResult> {
-  return simulateShards({ seed, faultsForMs, crypto: new SystemCrypto(), settle: settledPromises });
+export function runShardSeed(seed: number): Promise<SimulationResult> {
+  return simulateShards({ seed, faultsForMs: 15_000, crypto: new SystemCrypto(), settle: settledPromises });
 }
 
 export function runSeed(

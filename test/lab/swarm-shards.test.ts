@@ -1,7 +1,8 @@
 import t from "tap";
 import { runShardSeed } from "./swarm-run.ts";
 
-const SEEDS = [2, 3];
+/** Three nodes each, with absences or damaged states among their faults. */
+const SEEDS = [1016, 2006];
 /** Room for a machine that has other things to do. */
 t.setTimeout(SEEDS.length * 60_000);
 

@@ -11,7 +11,7 @@ import { ProgramError, usageError } from "../program/program-error.ts";
 import type { Result } from "../program/result.ts";
 import { VERSION } from "../version.ts";
 
-const SEED_OPTIONS = ["from", "to", "width", "without", "scenario", "html", "trace"];
+const SEED_OPTIONS = ["from", "to", "width", "without", "shards", "scenario", "html", "trace"];
 
 /** Whether the word was meant as a file rather than as a seed. */
 export function namesFile(word: string): boolean {

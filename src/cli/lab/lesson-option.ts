@@ -12,7 +12,7 @@ export const LESSON_OPTION: Readonly<Record<string, Options>> = {
 };
 
 /** A lesson has no clock, no plan of faults and no trace of Paxos steps. */
-const KVD_ONLY = ["without", "from", "to", "trace", "shards", "group"];
+const KVD_ONLY = ["without", "from", "to", "trace", "shards"];
 
 /** The lesson that `--scenario` names, if any. Throws a usage error for options that a lesson would ignore. */
 export function lessonOf(run: Run): Lesson | undefined {

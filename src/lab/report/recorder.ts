@@ -12,7 +12,7 @@ export interface RecorderOptions {
   /** Absent for a counter-example. */
   readonly seed?: number;
   /** The group whose steps are recorded; home by default. */
-  readonly group?: number;
+  readonly group?: number | undefined;
   /** Program and version, for the header. */
   readonly writer: string;
   readonly crypto: Pick<Crypto, "crc32">;

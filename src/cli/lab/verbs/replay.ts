@@ -4,7 +4,7 @@ import { storyExecution, storyText } from "../../../lab/model/story.ts";
 import { Transcript, type TranscriptOptions } from "../../../lab/report/transcript.ts";
 import { WindowLines } from "../../../lab/report/window.ts";
 import type { TraceLine } from "../../../node/trace/trace-line.ts";
-import { GROUP_OPTION } from "../../capture/capture-options.ts";
+import { GROUP_OPTION, groupOf } from "../../capture/capture-options.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
@@ -35,7 +35,6 @@ export const labReplayCommand: Command = {
     ...TRANSCRIPT_OPTIONS,
     ...WITHOUT_OPTION,
     ...SHARDS_OPTION,
-    group: { type: "string", describe: "with --shards: the group whose steps are shown [0, which is home]" },
     ...LESSON_OPTION,
     ...GROUP_OPTION,
     ...htmlOption("the run"),
@@ -52,7 +51,8 @@ export const labReplayCommand: Command = {
   ],
   run(run) {
     if (namesFile(run.args.text("seed"))) return replayCapture(run, run.args.text("seed"));
-    if (run.args.has("group")) throw usageError("--group is for a capture, not for a seed");
+    if (run.args.has("group") && !run.args.flag("shards"))
+      throw usageError("--group needs --shards or a capture: other runs have only home");
     const lesson = lessonOf(run);
     return lesson === undefined ? replay(run) : replayLesson(run, lesson);
   },
@@ -106,12 +106,6 @@ async function replay(run: Run): Promise<ExitCode> {
   });
   await page?.write(titleOf(outcome));
   return outcome.failure === undefined ? EXIT_CODES.done : EXIT_CODES.negative;
-}
-
-function groupOf({ args }: Run): number {
-  if (args.has("group") && !args.flag("shards"))
-    throw usageError("--group needs --shards: other runs have only home");
-  return args.integer("group", 0, 2 ** 32 - 1) ?? 0;
 }
 
 async function replayLesson(run: Run, lesson: Lesson): Promise<Result> {

@@ -91,4 +91,5 @@ t.test("a stretch behind the end of the run, or one of JSON, is not answered wit
 
 t.test("a group can be chosen only in a run with shards", async (t) => {
   t.match(await kvlab("replay", "1", "--group", "2"), { status: 2, stderr: /--group needs --shards/ });
+  t.match(await kvlab("replay", "1", "--shards", "--group", "x"), { status: 2, stderr: /not an integer/ });
 });
