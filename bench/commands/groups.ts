@@ -28,7 +28,7 @@ await runCommand(async () => {
       describe: "numbers of idle groups, besides 0 and 1",
     })
     .option("idle-seconds", { type: "number", default: 30, describe: "how long the idle nodes are measured" })
-    .option("settle", { type: "number", default: 45, describe: "seconds to wait before that" })
+    .option("settle", { type: "number", default: 70, describe: "seconds to wait before that" })
     .option("groups", {
       type: "string",
       default: "3,12",
