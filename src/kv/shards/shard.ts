@@ -22,8 +22,11 @@ const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const SLASH = 0x2f;
 
+const SHARD_BITS = new Array<ShardSet | undefined>(SHARD_COUNT);
+
 export function shardBit(shard: number): ShardSet {
-  return 1n << BigInt(shard);
+  SHARD_BITS[shard] ??= 1n << BigInt(shard);
+  return SHARD_BITS[shard];
 }
 
 /** The shards of a set, ascending. */
@@ -41,23 +44,38 @@ export function hasPrefix(key: Uint8Array, prefix: Uint8Array): boolean {
 
 /** The index of the brace that closes the first `{` behind the prefix; -1 without one. */
 export function closingBrace(key: Uint8Array, prefix: Uint8Array): number {
-  const open = key.indexOf(OPEN, prefix.length);
-  return open < 0 ? -1 : key.indexOf(CLOSE, open);
+  const open = indexOf(key, OPEN, prefix.length);
+  return open < 0 ? -1 : indexOf(key, CLOSE, open);
 }
 
 /** Keys with one tag stay together. It is the content of the first `{}` behind the prefix, or else the first segment. */
 export function tagOf(key: Uint8Array, prefix: Uint8Array): Uint8Array {
   const close = closingBrace(key, prefix);
-  if (close >= 0) return key.subarray(key.indexOf(OPEN, prefix.length) + 1, close);
+  return key.subarray(tagStart(key, prefix, close), tagEnd(key, prefix, close));
+}
+
+function tagStart(key: Uint8Array, prefix: Uint8Array, close: number): number {
+  return close < 0 ? prefix.length : indexOf(key, OPEN, prefix.length) + 1;
+}
+
+function tagEnd(key: Uint8Array, prefix: Uint8Array, close: number): number {
   // The search skips one byte, so that the prefix `users` does not give every `users/...` the empty tag.
-  const slash = key.indexOf(SLASH, prefix.length + 1);
-  return key.subarray(prefix.length, slash < 0 ? key.length : slash);
+  const end = close < 0 ? indexOf(key, SLASH, prefix.length + 1) : close;
+  return end < 0 ? key.length : end;
+}
+
+/** A Buffer's own `indexOf` is a native call, which costs more than this loop over a short key. */
+function indexOf(key: Uint8Array, byte: number, from: number): number {
+  for (let at = from; at < key.length; at++) if (key[at] === byte) return at;
+  return -1;
 }
 
 /** The 32-bit FNV-1a hash of the key's tag, folded to ten bits. This is part of the data format. */
 export function shardOf(key: Uint8Array, prefix: Uint8Array): number {
   let hash = 0x811c9dc5;
-  for (const byte of tagOf(key, prefix)) hash = Math.imul(hash ^ byte, 0x01000193);
+  const close = closingBrace(key, prefix);
+  for (let at = tagStart(key, prefix, close), end = tagEnd(key, prefix, close); at < end; at++)
+    hash = Math.imul(hash ^ (key[at] as number), 0x01000193);
   return (hash ^ (hash >>> 10) ^ (hash >>> 20) ^ (hash >>> 30)) & (SHARD_COUNT - 1);
 }
 
