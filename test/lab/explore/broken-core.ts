@@ -3,8 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { openCore } from "../../../src/cli/lab/open-core.ts";
-import { type OpenCore, withoutPrivacy } from "../../../src/lab/explore/core.ts";
+import type { OpenCore } from "../../../src/lab/explore/core.ts";
 
 const BUILD = fileURLToPath(new URL("../../../src/", import.meta.url));
 
@@ -28,10 +27,16 @@ export async function brokenCore(...faults: readonly Fault[]): Promise<OpenCore>
       const path = join(copy, "paxos", file);
       const parts = readFileSync(path, "utf8").split(withoutPrivacy(sound));
       assert.equal(parts.length, 2, `${file} holds once: ${sound}`);
-      writeFileSync(path, parts.join(broken));
+      writeFileSync(path, parts.join(withoutPrivacy(broken)));
     }
-    return await openCore(pathToFileURL(`${copy}/`));
+    writeFileSync(join(copy, "package.json"), '{"type":"module"}');
+    return await import(pathToFileURL(join(copy, "paxos/replica.js")).href);
   } finally {
     rmSync(copy, { recursive: true, force: true });
   }
+}
+
+/** Spells private fields as the build does. */
+function withoutPrivacy(code: string): string {
+  return code.replace(/#(?=[A-Za-z_]\w*)/g, "_");
 }

@@ -1,7 +1,7 @@
 import t from "tap";
 import { nodeId } from "../../../src/base/ids.ts";
-import { openCore } from "../../../src/cli/lab/open-core.ts";
 import { describeGraph } from "../../../src/lab/explore/object-graph.ts";
+import { Replica } from "../../../src/paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../../../src/wire/membership-codec.ts";
 import { crypto, FRESH_LOG } from "../../paxos/fixtures.ts";
 
@@ -78,8 +78,7 @@ function* leavesOf(root: object): Generator<{ readonly path: string; readonly ch
 }
 
 t.test("a change of any single field of a replica changes its description", async (t) => {
-  const core = await openCore();
-  const replica = new core.Replica(options, deps, FRESH_LOG, 0);
+  const replica = new Replica(options, deps, FRESH_LOG, 0);
   const before = describeGraph(replica);
   let leaves = 0;
   for (const { path, change } of leavesOf(replica)) {

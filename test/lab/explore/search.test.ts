@@ -1,11 +1,11 @@
 import t from "tap";
-import { openCore } from "../../../src/cli/lab/open-core.ts";
 import { SCENARIOS, withTimers } from "../../../src/lab/explore/scenarios.ts";
 import { Symmetry } from "../../../src/lab/explore/symmetry.ts";
 import { TupleTable } from "../../../src/lab/explore/tuple-table.ts";
+import { Replica } from "../../../src/paxos/replica.ts";
 import { countsOf, ONE_CANDIDATE, searchOf } from "./tiny.ts";
 
-const core = await openCore();
+const core = { Replica };
 
 const scenario = (name: string) => {
   const found = SCENARIOS.find((candidate) => candidate.name === name);

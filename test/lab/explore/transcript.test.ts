@@ -1,9 +1,9 @@
 import t from "tap";
-import { openCore } from "../../../src/cli/lab/open-core.ts";
 import type { SearchStep } from "../../../src/lab/explore/counter-example.ts";
 import { SCENARIOS } from "../../../src/lab/explore/scenarios.ts";
 import type { Search } from "../../../src/lab/explore/search.ts";
 import { transcript } from "../../../src/lab/explore/transcript.ts";
+import { Replica } from "../../../src/paxos/replica.ts";
 import { brokenCore } from "./broken-core.ts";
 import { ONE_CANDIDATE, searchOf } from "./tiny.ts";
 
@@ -47,8 +47,7 @@ t.test("a prelude is part of the counter-example, so that it can be followed fro
   t.ok(text.split("\n").every((line) => line.length <= 120));
 });
 
-t.test("the core that is loaded shows its fields, and is the one of this build", async (t) => {
-  const core = await openCore();
-  t.notMatch(core.Replica.toString(), /#/);
-  t.match(core.Replica.toString(), /_proposer/);
+t.test("the build opens the private fields of the protocol", async (t) => {
+  t.notMatch(Replica.toString(), /#/);
+  t.match(Replica.toString(), /_proposer/);
 });

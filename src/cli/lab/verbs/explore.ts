@@ -1,5 +1,5 @@
 import type { Progress, Slices } from "../../../lab/explore/breadth-first.ts";
-import type { OpenCore } from "../../../lab/explore/core.ts";
+import { Replica } from "../../../paxos/replica.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
@@ -10,7 +10,6 @@ import { ProgressLine } from "../../terminal/progress-line.ts";
 import { type Explorable, type Exploration, KVD_EXPLORABLES, LESSON_EXPLORABLES } from "../explorables.ts";
 import { type Explored, exploredResult, listResult, seconds } from "../explore-report.ts";
 import { LESSON_NAMES, refuseOptions, scenarioNamed } from "../lesson-option.ts";
-import { openCore } from "../open-core.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
 
 const STATES = 300_000;
@@ -57,7 +56,7 @@ async function explore(run: Run): Promise<Result | ExitCode> {
   const scenarios = scenariosOf(run);
   if (run.args.flag("list")) return listResult(scenarios);
   const page = await PageFile.wanted(run);
-  const core = await openCore();
+
   const line = new ProgressLine(run.terminal, () => performance.now());
   let searched = 0;
   let broken = 0;
@@ -69,7 +68,7 @@ async function explore(run: Run): Promise<Result | ExitCode> {
       isOver = true;
     });
     for (const scenario of scenarios) {
-      const explored = await exploreOne(searchFor(run, scenario, core), {
+      const explored = await exploreOne(searchFor(run, scenario), {
         scenario,
         isOver: () => isOver,
         onSlice: reporterOf(run, line, { scenario, searched, count: scenarios.length }),
@@ -96,10 +95,10 @@ async function explore(run: Run): Promise<Result | ExitCode> {
   return isCut ? EXIT_CODES.interrupted : EXIT_CODES.done;
 }
 
-function searchFor(run: Run, scenario: Explorable, core: OpenCore): Slices<Exploration> {
+function searchFor(run: Run, scenario: Explorable): Slices<Exploration> {
   const { args } = run;
   return scenario.search({
-    core,
+    core: { Replica },
     hasTimers: args.flag("timers"),
     statesMax: statesMaxOf(run),
     depthMax: args.integer("depth", 1, DEPTH_LIMIT) ?? scenario.depth ?? DEPTH_LIMIT,
