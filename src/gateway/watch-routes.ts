@@ -56,9 +56,10 @@ export const WATCH_ROUTE: Route = {
     headers: { "Last-Event-ID": "resumes after this event" },
     replies: {
       200: {
-        describe: "the changes; next is the revision at which the next poll begins, unless there is a cursor",
+        describe:
+          "the changes; next is the revision at which the next poll begins; a sharded prefix has a cursor instead",
         content: {
-          "application/json": object({ events: list(CHANGE), next: COUNT, "cursor?": TEXT }),
+          "application/json": object({ events: list(CHANGE), "next?": COUNT, "cursor?": TEXT }),
           [LINES_TYPE]: CHANGE,
           [EVENTS_TYPE]: TEXT,
         },
@@ -185,8 +186,7 @@ async function polled(
   const events = changes.slice(0, whole);
   const value = {
     events: events.map((change) => watchedFields(change, withPrevious)),
-    next,
-    cursor: watch.cursor,
+    ...(watch.cursor === undefined ? { next } : { cursor: watch.cursor }),
   };
   return { status: 200, headers: NO_STORE, body: { kind: "json", value } };
 }

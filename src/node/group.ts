@@ -1,6 +1,7 @@
 import { assert } from "../base/assert.ts";
 import type { GroupId } from "../base/ids.ts";
 import { GROUP_ZERO, NOBODY, type NodeId, type Slot } from "../base/ids.ts";
+import { ELECTION_TIMEOUT_MS_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Effects, Input, Write } from "../paxos/effects.ts";
 import type { TransportService } from "../transport/service.ts";
@@ -73,6 +74,8 @@ export class Group {
   readonly #agreement: Agreement;
   readonly #proposals = new Proposals();
   readonly #applier: Applier;
+  /** When each member last acknowledged a heartbeat of this node. */
+  readonly #ackedMs = new Map<NodeId, number>();
   readonly #notices: Notices;
   /** As the protocol was told last. */
   #leaseMs = 0;
@@ -140,6 +143,12 @@ export class Group {
     return this.consensus.view.role === "leader";
   }
 
+  /** The members that have answered this leader lately. A link stays up much longer after its other end has died. */
+  get answering(): readonly NodeId[] {
+    const sinceMs = this.#clock.nowMs() - ELECTION_TIMEOUT_MS_MAX;
+    return [...this.#ackedMs].filter(([, atMs]) => atMs > sinceMs).map(([id]) => id);
+  }
+
   /** Whether a command waits for its answer. */
   get isWriting(): boolean {
     return !this.#proposals.isEmpty;
@@ -147,6 +156,7 @@ export class Group {
 
   /** Takes what travels beside a heartbeat or its acknowledgement: cluster time, and the hash of the sender's state. */
   hear(from: NodeId, { message, state, timeMs }: Received): void {
+    if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.#clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
       this.time.hear(timeMs, message.ballot);

@@ -6,12 +6,18 @@ import { shardCount } from "./group-table.ts";
 /** The problems of the groups that serve shards. A silent node has its own finding. */
 export function groupFindings(survey: GroupSurvey | undefined): readonly Finding[] {
   if (survey === undefined) return [];
-  return groupsInUse(survey).flatMap((group) => [...outage(survey.map, group), ...lag(group)]);
+  return groupsInUse(survey).flatMap((group) => [
+    ...outage(survey.map, group),
+    ...lostCopy(group),
+    ...lag(group),
+  ]);
 }
 
 function outage(map: ShardMap, { id, replicas, hasMajority, leader }: SurveyedGroup): readonly Finding[] {
   if (leader !== undefined) return [];
-  const away = replicas.flatMap(({ name, status }) => (status === undefined ? [name] : [])).join(", ");
+  const away = replicas
+    .flatMap(({ name, status, isRemoved }) => (status === undefined && !isRemoved ? [name] : []))
+    .join(", ");
   return [
     {
       severity: "critical",
@@ -21,6 +27,19 @@ function outage(map: ShardMap, { id, replicas, hasMajority, leader }: SurveyedGr
       remedy: hasMajority
         ? `a majority elects a leader within seconds; if it lasts: kvadm failover --group ${id} --force`
         : `start ${away}; if their disks are lost for good, kvadm recover salvages the remaining data`,
+    },
+  ];
+}
+
+function lostCopy({ id, replicas }: SurveyedGroup): readonly Finding[] {
+  if (!replicas.some(({ isRemoved }) => isRemoved)) return [];
+  return [
+    {
+      severity: "warning",
+      subject: groupName(id),
+      evidence: "one of its members has left the cluster",
+      consequence: "its keys have a copy less until a new group has taken them",
+      remedy: "the cluster replaces the group by itself; kvadm shard ls shows the move",
     },
   ];
 }

@@ -11,6 +11,8 @@ import { outageOf, type Surveyed, surveyAgain, votersOf } from "./survey.ts";
 /** A member of a group, and its report on that group. */
 export interface Replica {
   readonly name: string;
+  /** Whether the node has left the cluster. */
+  readonly isRemoved: boolean;
   /** Undefined when the node does not answer, or has not opened the group yet. */
   readonly status: GroupStatus | undefined;
 }
@@ -95,6 +97,7 @@ function surveyedGroup(id: GroupId, names: readonly string[], members: readonly 
   const nodeOf = (name: string) => members.find((member) => member.name === name)?.status;
   const replicas = names.map((name) => ({
     name,
+    isRemoved: members.every((member) => member.name !== name),
     status: nodeOf(name)?.groups?.find((one) => one.id === id),
   }));
   const reports = replicas.flatMap(({ status }) => status ?? []);

@@ -38,7 +38,10 @@ export function locateTogether(prefixes: Prefixes, intervals: readonly KeyInterv
   for (const interval of intervals) {
     const other = interval === first ? location : locate(prefixes, interval);
     if (other.kind === "spread")
-      return crossShard(`the range from ${shownKey(interval.start)} spans several tags`, other.prefix);
+      return crossShard(
+        `the range from ${shownKey(interval.start)} spans several tags (only braces fix the tag of a range)`,
+        other.prefix,
+      );
     const sharded = location.kind === "home" ? other : location;
     if (interval === first || sharded.kind === "home") continue;
     const { prefix } = sharded;

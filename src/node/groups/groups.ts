@@ -83,6 +83,11 @@ export class Groups {
     return [this.#shared.node.storage.identity.node, ...this.home.mail.linked];
   }
 
+  /** The same by heartbeats, which only home's leader can tell. */
+  get answering(): readonly NodeId[] {
+    return [this.#shared.node.storage.identity.node, ...this.home.answering];
+  }
+
   get stateBytes(): number {
     let bytes = this.home.state.bytes;
     for (const { stateBytes } of this.#hosted.values()) bytes += stateBytes;

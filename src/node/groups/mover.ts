@@ -117,7 +117,7 @@ export class Mover {
     const isSteady =
       nowMs - this.#steady.sinceMs >= STEADY_MS && members.every(({ role }) => role !== "joining");
     if (!isSteady || map.groups.length >= GROUPS_MAX) return [];
-    return placementPlan(map, { members: members.map(({ id }) => id), available: this.#groups.alive });
+    return placementPlan(map, { members: members.map(({ id }) => id), available: this.#groups.answering });
   }
 
   #requestOf(errand: Errand, { epoch }: ShardMap): Request {

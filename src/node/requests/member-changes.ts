@@ -1,7 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
 import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
+import type { NodeId } from "../../base/ids.ts";
+import { NOBODY } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { ShardMap } from "../../kv/shards/map.ts";
+import type { ShardGroup, ShardMap } from "../../kv/shards/map.ts";
 import { strandedGroup } from "../../kv/shards/placement.ts";
 import type { ChangeRefusal } from "../../paxos/change-refusal.ts";
 import type { Membership } from "../../paxos/membership.ts";
@@ -25,7 +27,7 @@ export interface MemberChangesDeps {
   readonly identity: Pick<Identity, "clusterId" | "genesis" | "node">;
   readonly clock: Clock;
   readonly roster: Roster;
-  readonly groups: { readonly map: ShardMap };
+  readonly groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
   readonly group: Pick<Group, "step" | "handOver"> & {
     readonly consensus: Pick<Consensus, "changeRefusal"> & {
       readonly view: Pick<Consensus["view"], "role" | "serving">;
@@ -110,16 +112,27 @@ export class MemberChanges {
     if (epoch !== 0 && current.epoch !== epoch) return asBody(changedSince(epoch, current.epoch), false);
     const next = nextMembership(current, step);
     if ("code" in next) return asBody(next, false);
-    const stranded =
-      step.kind === "remove"
-        ? strandedGroup(
-            this.#deps.groups.map,
-            next.members.map(({ id }) => id),
-          )
-        : undefined;
+    const stranded = step.kind === "remove" && !isBegun ? this.#strandedWithout(step.name) : undefined;
     if (stranded === undefined) return this.#begin(waiting, next, nowMs);
-    const message = `group ${stranded.id} has no majority without ${step.name}: wait until kvadm shard ls shows no move, or give it other members with kvadm group members`;
-    return asBody(failure("unsafe", "not_applied", message), isBegun);
+    if (nowMs < waiting.obstaclesUntilMs) return undefined;
+    const message = `without ${step.name}, no majority of group ${stranded.id} answers: start its other members, or wait until its shards have moved (kvadm shard ls, kvadm group members)`;
+    return asBody(failure("unsafe", "not_applied", message), false);
+  }
+
+  /** A group that needs this member for a live majority. */
+  #strandedWithout(name: string): ShardGroup | undefined {
+    const {
+      roster,
+      groups: { map, answering },
+    } = this.#deps;
+    const leaving = roster.idNamed(name) ?? NOBODY;
+    const staying = roster.members
+      .map(({ id }) => id)
+      .filter((id) => id !== leaving && answering.includes(id));
+    return strandedGroup(
+      { ...map, groups: map.groups.filter(({ members }) => members.includes(leaving)) },
+      staying,
+    );
   }
 
   /** Whether the present membership is the result of the request, and not an obstacle to it. */

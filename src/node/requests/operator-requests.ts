@@ -46,7 +46,7 @@ export interface OperatorRequestsDeps {
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly rights: LinkRights;
   readonly group: Group;
-  readonly groups: Pick<Groups, "map">;
+  readonly groups: Pick<Groups, "map" | "answering">;
   readonly storage: Pick<Storage, "logReader">;
   readonly status: Pick<Status, "measured">;
   /** Absent, the node's links are plain. */

@@ -22,7 +22,7 @@ import { OperatorRequests, type OperatorRequestsDeps } from "./operator-requests
 import type { Relay } from "./relay.ts";
 
 export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
-  readonly groups: Pick<Groups, "home" | "map" | "isCurrent" | "wake">;
+  readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake">;
   readonly relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
   readonly transport: Pick<TransportService, "sendMessage" | "measure">;
   readonly counters: Pick<Counters, "add" | "addRequest">;

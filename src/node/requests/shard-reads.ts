@@ -22,7 +22,10 @@ export function readRefusal(holdings: Holdings, request: ReadRequest): Failure |
   // Only the group's own prefixes can show that the keys have one tag.
   const location = named?.kind === "spread" ? named : locate(holdings.held, interval);
   if (location.kind === "spread" && ("revision" in request || request.consistency.minRevision !== undefined))
-    return crossShard("a range that names a revision spans several tags", location.prefix);
+    return crossShard(
+      "a range that names a revision spans several tags (only braces fix the tag of a range)",
+      location.prefix,
+    );
   const isServed =
     scope !== undefined && location.kind === "spread"
       ? holdings.servesAll(scope)

@@ -20,3 +20,11 @@ t.test("a group's rate leaves out members that were silent or restarted", async 
   const after = surveyOf({ n1: { requests: 60 }, n2: { requests: 700 } });
   t.same([...groupRates(before, after, 500).values()], [0, 100]);
 });
+
+t.test("a group whose member has left the cluster gets a warning", async (t) => {
+  const survey = groupSurvey(
+    VIEW,
+    reporting({}).filter(({ name }) => name !== "n3"),
+  );
+  t.match(groupFindings(survey), [{ severity: "warning", subject: "group 1", evidence: /has left/ }]);
+});

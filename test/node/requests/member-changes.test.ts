@@ -1,5 +1,6 @@
 import t from "tap";
 import { type Failure, failure } from "../../../src/base/errors.ts";
+import type { GroupId } from "../../../src/base/ids.ts";
 import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";
 import type { Origin } from "../../../src/node/replies.ts";
 import { MemberChanges } from "../../../src/node/requests/member-changes.ts";
@@ -15,12 +16,12 @@ const ORIGIN = { link: 1, id: 7 } as unknown as Origin;
 const REMOVE: MemberStep = { kind: "remove", name: "n3" };
 const ADD: MemberStep = { kind: "add", name: "n4", address: { host: "127.0.0.1", port: 9 }, vote: true };
 
-function harness(membership: Membership = THREE) {
+function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answering: [n(1)] }) {
   const leader = new FakeLeader(membership);
   const answers: ReplyBody[] = [];
   const world: { forbidden: Failure | undefined } = { forbidden: undefined };
   const changes = new MemberChanges({
-    groups: { map: EMPTY_MAP },
+    groups,
     identity: { clusterId: new Uint8Array(32), genesis: THREE, node: leader.node },
     clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
     roster: leader.roster,
@@ -169,4 +170,20 @@ t.test("a waiting change does not start if its sender has lost the right", async
   tick();
   t.equal(leader.begun, undefined);
   t.match(answers, [failed({ code: "forbidden", outcome: "not_applied" })]);
+});
+
+t.test("a member stays while a group needs it for a live majority", async (t) => {
+  const map = {
+    ...EMPTY_MAP,
+    groups: [{ id: 1 as GroupId, members: [1, 3, 5].map(n), isPinned: false, isRetired: false }],
+  };
+  const groups = { map, answering: [1, 2, 3, 4].map(n) };
+  const { leader, answers, ask, tick } = harness(membershipOf(5), groups);
+  ask(REMOVE);
+  tick(2_000);
+  t.match(answers, [failed({ code: "unsafe", outcome: "not_applied" })]);
+  t.equal(leader.begun, undefined);
+  groups.answering.push(n(5));
+  ask(REMOVE);
+  t.match(leader.begun, { members: { length: 4 } });
 });

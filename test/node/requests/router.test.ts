@@ -137,7 +137,7 @@ class Bench {
       roster,
       peers,
       rights,
-      groups: { home: group, map: EMPTY_MAP, isCurrent: false, wake: () => group },
+      groups: { home: group, map: EMPTY_MAP, answering: [], isCurrent: false, wake: () => group },
       relay: {
         replies,
         send: note("relay"),

@@ -3,7 +3,7 @@ import { diskFindings, measureDisk } from "../../daemon/disk-probe.ts";
 import { type ClusterProbe, probeCluster } from "../../monitor/cluster-probe.ts";
 import { diagnose, doctorText, type Finding, worstFirst } from "../../monitor/findings.ts";
 import { groupFindings } from "../../monitor/group-findings.ts";
-import { surveyGroups } from "../../monitor/group-survey.ts";
+import { isSharded, surveyGroups } from "../../monitor/group-survey.ts";
 import { memberNamed, outageOf, type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
@@ -50,8 +50,9 @@ function healthTable(members: readonly Surveyed[], findings: readonly Finding[])
   ]);
   const rows = [...subjects].map((subject) => {
     const own = findings.filter((finding) => finding.subject === subject);
+    // `cluster ok` above a group without a leader would mislead.
     return [
-      subject,
+      subject === "cluster" && isSharded(members) ? "home" : subject,
       own.length === 0 ? "ok" : (own[0]?.severity ?? ""),
       own.map(({ evidence }) => evidence).join("; "),
     ];
