@@ -122,8 +122,15 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   await page.locator("dialog").waitFor({ state: "detached" });
   t.equal(await stored("app/colour"), "green\nleaf");
 
-  // A folder is deleted, and a search no longer finds its keys.
+  // The arrows lead from the tab into the tree, where "d" means the focused folder.
   await press("2");
+  await see(".folder", "app/");
+  await press("ArrowDown", "ArrowDown", "d");
+  await see("dialog button", "Delete 2 keys");
+  await press("Escape");
+  await page.locator("dialog").waitFor({ state: "detached" });
+
+  // A folder is deleted, and a search no longer finds its keys.
   await click("Delete app/");
   await see("dialog .value", MARKUP);
   await click("Delete 2 keys");

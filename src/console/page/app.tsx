@@ -5,6 +5,7 @@ import { counted, timeOfDay } from "../figures.ts";
 import type { ClusterReport } from "../reports.ts";
 import { ChangesView } from "./changes-view.tsx";
 import { ClusterView } from "./cluster-view.tsx";
+import { moveInTree } from "./keyboard.ts";
 import { KeysView } from "./keys-view.tsx";
 import { Notice } from "./notice.tsx";
 import { linkTo, type Place, usePlace, VIEWS } from "./place.ts";
@@ -74,6 +75,7 @@ function Header({ view, health }: { readonly view: Place["view"]; readonly healt
             href={linkTo(name)}
             aria-current={name === view && "page"}
             aria-keyshortcuts={`${index + 1}`}
+            onKeyDown={moveInTree}
           >
             {name}
           </a>

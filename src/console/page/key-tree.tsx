@@ -4,6 +4,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { startsWith } from "../api.ts";
 import { escaped } from "../bytes-text.ts";
 import { EditingContext } from "./editing.ts";
+import { ownShortcut } from "./keyboard.ts";
 import { ListEnd, usePages } from "./paging.tsx";
 import { linkTo } from "./place.ts";
 import { useViewer } from "./viewer.ts";
@@ -73,10 +74,17 @@ function Folder({ name, label, selected }: RowProps): VNode {
   useEffect(() => {
     if (holdsSelected) setOpen(true);
   }, [selected]);
+  const reviewDeletion = (): void => begin?.({ kind: "count", prefix: name });
   return (
     <li>
       <div class="folder">
-        <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <button
+          type="button"
+          class="entry"
+          onKeyDown={ownShortcut("d", reviewDeletion)}
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+        >
           {label}
         </button>
         {isOpen && (
@@ -89,7 +97,7 @@ function Folder({ name, label, selected }: RowProps): VNode {
             type="button"
             class="action"
             aria-label={`Delete ${escaped(name)}`}
-            onClick={() => begin({ kind: "count", prefix: name })}
+            onClick={reviewDeletion}
           >
             Delete
           </button>

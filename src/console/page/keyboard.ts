@@ -1,9 +1,11 @@
 const TYPING = "input:not([type=range]), textarea, select, dialog";
 
+const isChord = ({ ctrlKey, metaKey, altKey }: KeyboardEvent): boolean => ctrlKey || metaKey || altKey;
+
 /** Activates the control whose `aria-keyshortcuts` is the pressed key. */
 export function pressShortcut(event: KeyboardEvent): void {
-  const { target, key, ctrlKey, metaKey, altKey } = event;
-  if (ctrlKey || metaKey || altKey || (target instanceof Element && target.closest(TYPING) !== null)) return;
+  const { target, key } = event;
+  if (isChord(event) || (target instanceof Element && target.closest(TYPING) !== null)) return;
   const control = document.querySelector<HTMLElement>(`[aria-keyshortcuts="${CSS.escape(key)}"]`);
   if (control === null) return;
   event.preventDefault();
@@ -11,9 +13,20 @@ export function pressShortcut(event: KeyboardEvent): void {
   control.click();
 }
 
+/** A handler that overrides the page's shortcut while its control has the focus. */
+export function ownShortcut(key: string, act: () => void): (event: KeyboardEvent) => void {
+  return (event) => {
+    if (event.key !== key || isChord(event)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    act();
+  };
+}
+
 /** Up and down move through the search field and the rows below it. Right and left open and close a folder. */
 export function moveInTree(event: KeyboardEvent): void {
   const rows = [...document.querySelectorAll<HTMLElement>(".browser :is(input, .entry)")];
+  if (rows.length === 0) return;
   const index = rows.indexOf(event.target as HTMLElement);
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   const toggles = { ArrowRight: "false", ArrowLeft: "true" }[event.key];
