@@ -86,7 +86,7 @@ t.test("an empty group keeps its majority when nodes leave, because a later spre
     client.shards.change(() => [{ kind: "add-group", members: [3, 4, 5].map(nodeId), isPinned: false }]),
   );
   await remove("n5");
-  await t.rejects(remove("n4"), /group 1 has no majority without n4/);
+  await t.rejects(remove("n4"), /without n4, no majority of group 1/);
   await ended(client.shards.spread("p/", 1));
   await t.resolves(awaitMoves(cluster));
 });

@@ -31,6 +31,7 @@ t.test("a node reports its clock, figures, settings and timings", async (t) => {
   t.equal(wallMs, 1_700_000_000_000);
   t.same(Object.fromEntries(figures), {
     uptime_ms: 250,
+    groups_max: 256,
     leaders_lately: 0,
     founded: 1,
     snapshot_slot: 7,

@@ -37,6 +37,6 @@ t.test("a seed that passes has nothing to blame", async (t) => {
 });
 
 t.test("bad arguments are refused", async (t) => {
-  t.match(await kvlab("blame", "x"), { status: 2, stderr: /'x' is no seed/ });
+  t.match(await kvlab("blame", "x"), { status: 2, stderr: /'x' is not a seed/ });
   t.match(await kvlab("blame", "1", "--trials", "0"), { status: 2, stderr: /--trials: '0' is not/ });
 });
