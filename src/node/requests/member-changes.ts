@@ -115,7 +115,7 @@ export class MemberChanges {
     const stranded = step.kind === "remove" && !isBegun ? this.#strandedWithout(step.name) : undefined;
     if (stranded === undefined) return this.#begin(waiting, next, nowMs);
     if (nowMs < waiting.obstaclesUntilMs) return undefined;
-    const message = `without ${step.name}, no majority of group ${stranded.id} answers: start its other members, or wait until its shards have moved (kvadm shard ls, kvadm group members)`;
+    const message = `without ${step.name}, no majority of group ${stranded.id} answers: start its other members, or wait until its shards have moved (kvadm shard ls)`;
     return asBody(failure("unsafe", "not_applied", message), false);
   }
 
