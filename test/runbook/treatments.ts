@@ -109,6 +109,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     before: (host) => done(host, "mkdir -p /var/lib/kvd"),
   },
   "kvd start --config /etc/kvd/n1.yaml": { kind: "starts", node: "n1", meanwhile: startOthers },
+  "kvadm status --group ...": { kind: "seen", by: "test/e2e/shard-verbs.test.ts", as: "status --group 2" },
   "kvadm status": { kind: "runs", before: (host) => ready(host, "n1", "n2", "n3"), shows: /n1.*n2.*n3/s },
   "kvcli put greeting hello ...": { kind: "runs", shows: /hello/ },
 
