@@ -96,6 +96,8 @@ t.test("a watch continues from its cursor, or says that it cannot", (t) =>
     t.strictSame(texts, ["old", value]);
     await client.put("a", "");
     await client.compact((await client.put("a", "")).revision);
+    // Any node may serve the watch. A linearizable read waits until that node has applied the compaction.
+    for (const { host, port } of client.members) await client.principals({ endpoint: { host, port } });
     t.match(await firstOf(cursor).catch(problemOf), { code: "compacted", retryable: false });
   }),
 );
