@@ -67,8 +67,14 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
     });
     t.same((await json("shard create users/ --groups 2")).moves, []);
     t.match(await kvadm("shard ls", web), { status: 0, stdout: /^users. +1,2 +0$/m });
-    for (const line of ["group remove 1", "log ls --group 1", "snapshot save @/web.snap"])
-      t.match(await kvadm(line, web), { status: 5 }, line);
+    for (const line of ["group remove 1", "log ls --group 1", "snapshot save @/web.snap"]) {
+      // A new group hands over for an even spread. Meanwhile a verb finds no leader to refuse it.
+      const answered = await until("the group has a leader", async () => {
+        const ended = await kvadm(line, web);
+        return ended.status === 3 ? undefined : ended;
+      });
+      t.match(answered, { status: 5 }, line);
+    }
   });
 
   await t.test("mistakes are explained", async (t) => {
