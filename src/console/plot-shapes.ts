@@ -35,7 +35,7 @@ export function shapesOf(
   return { line, area };
 }
 
-/** The index of the number that is closest to `wanted`; 0 if there is none. */
+/** The index of the number that is closest to `wanted`; 0 for an empty list. */
 export function nearest(numbers: readonly number[], wanted: number): number {
   const distances = numbers.map((number) => Math.abs(number - wanted));
   return Math.max(0, distances.indexOf(Math.min(...distances)));

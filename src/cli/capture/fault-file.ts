@@ -3,7 +3,7 @@ import { Worker } from "node:worker_threads";
 import type { Capture } from "../../node/trace/capture.ts";
 import { encodeCapture } from "./capture-file.ts";
 
-/** In the data directory. There are two, so that a series of failed starts leaves the first fault's file alone. */
+/** The data directory has two such files, so that failed starts do not overwrite the capture of the first fault. */
 export const FAULT_FILES = { running: "fault.capture", starting: "fault-at-start.capture" } as const;
 
 const STARTING_SECONDS = 60;

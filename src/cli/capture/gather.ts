@@ -35,7 +35,7 @@ type ReadPage = (page: number) => Promise<Uint8Array | undefined>;
 /** Wall time that never jumps while this program runs. */
 const hereMs = (): number => performance.timeOrigin + performance.now();
 
-/** Fetches the recordings of all members that answer. Rejects without admin rights, or if there is none. */
+/** Fetches the recordings of all members that answer. Rejects without admin rights, or if no member has a recording. */
 export async function gatherCapture(
   client: Client,
   members: readonly Surveyed[],
