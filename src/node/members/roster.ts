@@ -61,11 +61,6 @@ export class Roster {
     return this.#hints;
   }
 
-  /** The names of the members that have a vote. */
-  get voters(): readonly string[] {
-    return this.members.filter(({ role }) => role === "voter").map(({ name }) => name);
-  }
-
   /** True when something is new. */
   update(membership: Membership, isSettled: boolean): boolean {
     if (membership === this.#membership && isSettled === this.#isSettled) return false;
@@ -105,10 +100,6 @@ export class Roster {
   /** The public key by which the others know the member. */
   keyOf(node: NodeId): Uint8Array | undefined {
     return this.#member(node)?.key;
-  }
-
-  isVoter(node: NodeId): boolean {
-    return this.#member(node)?.role === "voter";
   }
 
   #member(node: NodeId): Member | undefined {
