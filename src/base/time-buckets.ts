@@ -23,7 +23,7 @@ export function bucketEndMs(bucket: number): number {
  * counted. `counts` has one number per bucket, and may leave out empty buckets at the end.
  */
 export function quantileMs(counts: readonly number[], share: number): number | undefined {
-  assert(share >= 0 && share <= 1, `a share of ${share}`);
+  assert(share >= 0 && share <= 1, `the share ${share} is not in 0..1`);
   const total = countOf(counts);
   if (total === 0) return undefined;
   const rank = Math.max(1, Math.ceil(share * total));

@@ -25,7 +25,7 @@ export function withAccess(
 function addressesOf(endpoints: NonNullable<OpenOptions["endpoints"]>, where: string): readonly Address[] {
   const all = typeof endpoints === "string" ? endpoints.split(",").filter((part) => part.trim()) : endpoints;
   if (listOf(all, where).length === 0)
-    throw misuse(`a client needs an endpoint to begin with; ${where} has none`);
+    throw misuse(`a client needs at least one endpoint; ${where} has none`);
   return all.map((endpoint) => {
     const address = typeof endpoint === "string" ? parseEndpoint(endpoint) : endpoint;
     if (address === undefined) throw misuse(`${where}: ${shown(endpoint)} is not HOST or HOST:PORT`);

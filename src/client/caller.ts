@@ -120,7 +120,7 @@ export class Caller {
     return new Promise((resolve, reject) => {
       let started: Call | undefined;
       const onAbort = (): void => {
-        if (started !== undefined) this.#deps.dispatcher.abandon(started, "given up by the caller");
+        if (started !== undefined) this.#deps.dispatcher.abandon(started, "aborted by the caller");
       };
       const settle = (reply: Reply): void => {
         signal?.removeEventListener("abort", onAbort);
@@ -146,7 +146,7 @@ export class Caller {
       const giveUpMs = this.#deps.clock.nowMs() + timeoutMs;
       const begin = (): void => {
         if (signal?.aborted === true) {
-          fail(failure("timeout", "not_applied", "given up by the caller"));
+          fail(failure("timeout", "not_applied", "aborted by the caller"));
           return;
         }
         started = this.#deps.dispatcher.start({
@@ -193,6 +193,6 @@ export function expectBody<Kind extends ReplyBody["kind"]>(reply: Reply, kind: K
 }
 
 function surprising(reply: Reply): KvdError {
-  const message = `${reply.servedBy} answered with a ${reply.body.kind} that was not asked for`;
+  const message = `${reply.servedBy} sent an unexpected reply of kind ${reply.body.kind}`;
   return new KvdError(failure("bad_request", "unknown", message));
 }

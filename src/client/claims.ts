@@ -83,6 +83,6 @@ async function whenLost(deleted: Promise<boolean>, lost: AbortController): Promi
 }
 
 function lostPlace(leaseId: number): KvdError {
-  const message = `the place of lease ${leaseId} is gone: the lease has ended, or its key was deleted`;
+  const message = `lease ${leaseId} has lost its place in the queue: the lease has ended, or its key was deleted`;
   return new KvdError(failure("lease_not_found", "not_applied", message));
 }

@@ -122,7 +122,7 @@ export class Client {
 
   /** Takes ownership of `deps.network`. */
   constructor(options: ClientOptions, deps: LinksDeps, limits?: Limits) {
-    assert(options.endpoints.length > 0, "a client needs an endpoint to begin with");
+    assert(options.endpoints.length > 0, "a client needs at least one endpoint");
     this.#options = options;
     this.#deps = deps;
     this.#clock = deps.clock;

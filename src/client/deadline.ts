@@ -44,7 +44,8 @@ export class Deadline {
   /** Throws after a timeout or abort. `what` describes the wait. */
   check(what: string): void {
     if (!this.#over.signal.aborted) return;
-    const why = this.#outer?.aborted === true ? "given up by the caller" : `not within ${this.#timeoutMs} ms`;
+    const why =
+      this.#outer?.aborted === true ? "aborted by the caller" : `timed out after ${this.#timeoutMs} ms`;
     throw new KvdError(failure("timeout", "not_applied", `${what}: ${why}`));
   }
 

@@ -33,7 +33,7 @@ export async function deleteInSteps(
   const limit = limitOf(options);
   // An option that is undefined by accident must not delete every key.
   if (options.prefix === undefined && options.start === undefined && options.end === undefined)
-    throw misuse("no range is named; name a prefix, a start or an end; the prefix '' is every key");
+    throw misuse("no range is given; pass a prefix, a start or an end (the prefix '' matches every key)");
   const endMs = nowMs() + (options.timeoutMs ?? timeoutMs);
   const interval = intervalOf(options);
   let count = 0;
@@ -83,7 +83,7 @@ function limitOf({ expectedCount, limit, requestId, identity }: DeleteRangeOptio
   // A request id belongs to one request, whose content is fixed.
   if ((requestId ?? identity) !== undefined && keys > SLOT_KEYS_MAX)
     throw misuse(`a request id needs an expectedCount, or a limit of at most ${SLOT_KEYS_MAX} keys`);
-  if (keys === 0) throw misuse("a limit of 0 deletes nothing; name at least 1");
+  if (keys === 0) throw misuse("a limit of 0 deletes nothing; pass at least 1");
   return keys;
 }
 
@@ -91,6 +91,6 @@ function limitOf({ expectedCount, limit, requestId, identity }: DeleteRangeOptio
 function afterSteps(error: unknown, count: number): unknown {
   if (count === 0 || !(error instanceof KvdError)) return error;
   const { failure } = error;
-  const message = `${count} keys are deleted, and then: ${failure.message}; delete again to continue`;
+  const message = `deleted ${count} keys, then failed: ${failure.message}; delete again to continue`;
   return new KvdError({ ...failure, outcome: "unknown", message });
 }

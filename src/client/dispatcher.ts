@@ -403,7 +403,7 @@ export class Dispatcher implements LinksHandler {
     const asked = [...this.directory.nodes()].map((node) => node.endpoint).join(", ");
     // A node does not answer a key that it does not know.
     const isKeyed = this.#deps.credentials !== undefined;
-    return ` from ${asked}: is kvd running there${isKeyed ? ", and was this key not revoked" : ""}?`;
+    return ` from ${asked}: is kvd running there${isKeyed ? ", and is your key still valid" : ""}?`;
   }
 }
 

@@ -13,7 +13,7 @@ export function invalidAddressReason(address: unknown): string | undefined {
   const { host, port } = address as Readonly<Record<string, unknown>>;
   if (typeof host !== "string" || host === "") return form;
   const isPort = typeof port === "number" && Number.isInteger(port) && port >= 1 && port <= 65_535;
-  return isPort ? undefined : `an endpoint's port is a whole number from 1 to 65535; that of ${host} is not`;
+  return isPort ? undefined : `the port of ${host} must be a whole number from 1 to 65535`;
 }
 
 /** `HOST:PORT`, an IPv6 host in brackets: the form that people and scripts see. */

@@ -9,6 +9,6 @@ export function fenced<Change extends Operation & Fenced>(change: Change, { fenc
   if (fence === undefined) return change;
   objectOf(fence, "a fence");
   const token = wholeNumber(fence.token, "the fence's token");
-  if (token === 0) throw misuse("a fence's token is never 0");
+  if (token === 0) throw misuse("a fence's token must not be 0");
   return { ...change, fence: { key: bytesOf(fence.key), token } };
 }

@@ -16,7 +16,7 @@ export function consistencyOf(
   refuseUnfit("option", options, names);
   const { consistency: level = "linearizable", maxStalenessMs, minRevision = 0 } = options;
   if (maxStalenessMs !== undefined && level !== "stale")
-    throw misuse(`maxStalenessMs goes with consistency stale, not with ${level}`);
+    throw misuse(`maxStalenessMs needs consistency stale, not ${level}`);
   const floor = minRevision === 0 ? {} : { minRevision: wholeNumber(minRevision, "minRevision") };
   switch (level) {
     case "linearizable":
@@ -31,7 +31,7 @@ export function consistencyOf(
     default:
       // JavaScript callers can pass anything.
       throw misuse(
-        `consistency is '${String(level satisfies never)}', and not linearizable, sequential or stale`,
+        `consistency is '${String(level satisfies never)}'; expected linearizable, sequential or stale`,
       );
   }
 }

@@ -14,7 +14,7 @@ export function bytesOf(bytes: Bytes | undefined): Uint8Array {
   if (typeof bytes !== "string")
     throw refused(`a key or value is ${kindOf(bytes)}; pass text or a Uint8Array`);
   if (HALF_CHARACTER.test(bytes))
-    throw refused("a key or value has half of a surrogate pair, which has no UTF-8; pass its bytes");
+    throw refused("a key or value has an unpaired surrogate, which UTF-8 cannot encode; pass bytes instead");
   return encoder.encode(bytes);
 }
 
@@ -36,7 +36,7 @@ export function keyAfter(key: Uint8Array): Uint8Array {
 export function intervalOf(options: IntervalOptions): KeyInterval {
   if (options.prefix !== undefined) {
     if (options.start !== undefined || options.end !== undefined)
-      throw refused("prefix excludes start and end; name one range");
+      throw refused("prefix cannot be combined with start or end");
     // A copy: the `slice` of a Node buffer shares its memory, and the end must not be written into the start.
     const prefix = copyBytes(bytesOf(options.prefix));
     return { start: prefix, end: prefixEnd(prefix) };

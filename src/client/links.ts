@@ -191,7 +191,7 @@ export class Links implements LinkHandler {
     const nowMs = this.#deps.clock.nowMs();
     const reply = decodeHelloReply(body);
     if (typeof reply === "string" || reply.kind !== "welcome" || !this.#isOurCluster(reply)) {
-      this.lastRefusal = `${node.endpoint} ${typeof reply === "string" ? "is no kvd node" : "is of another cluster"}`;
+      this.lastRefusal = `${node.endpoint} ${typeof reply === "string" ? "is not a kvd node" : "belongs to another cluster"}`;
       this.#close(node, link, nowMs + REFUSED_MS);
       return;
     }

@@ -88,7 +88,7 @@ export class Lock {
       // The watch failed. The keep-alives still detect a lost lease.
       return;
     }
-    const message = `the key of the lock with token ${this.token} is gone: its lease has ended, or was ended`;
+    const message = `the key of the lock with token ${this.token} is gone: its lease expired or was revoked`;
     this.#lose(new KvdError(failure("lease_not_found", "not_applied", message)));
   }
 

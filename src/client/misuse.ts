@@ -25,7 +25,7 @@ export function refuseUnfit(what: string, given: unknown, names: Readonly<Record
     const [rule, value] = [names[name], values[name]];
     if (rule === true || rule === undefined || value === undefined) continue;
     const lack = lackOf(value, rule);
-    if (lack !== undefined) throw misuse(`${name} is ${shown(value)}, and not ${lack}`);
+    if (lack !== undefined) throw misuse(`${name} is ${shown(value)}; expected ${lack}`);
   }
 }
 
@@ -85,7 +85,7 @@ export function shown(value: unknown): string {
 /** A whole number from a caller; throws a `bad_request` for anything else. */
 export function wholeNumber(value: number, name: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw misuse(`${name} is ${shown(value)}, and not a whole number from 0`);
+  throw misuse(`${name} is ${shown(value)}; expected a whole number from 0`);
 }
 
 /** Revisions count from 1; throws a `bad_request` for anything else. */
@@ -102,7 +102,7 @@ export function revisionOf({ revision }: { readonly revision?: number }): { read
 /** Throws `bad_request` unless the verifier is a Uint8Array. */
 export function verifierOf(verifier: Uint8Array): Uint8Array {
   if (verifier instanceof Uint8Array) return verifier;
-  throw misuse(`a verifier is a Uint8Array; this is ${shown(verifier)}`);
+  throw misuse(`a verifier must be a Uint8Array; this is ${shown(verifier)}`);
 }
 
 /** The error for an invalid call. Nothing was sent. */

@@ -36,9 +36,9 @@ export function putAllOperation(
 ): OperationOf<"put-all"> {
   // JavaScript callers can pass anything.
   if (typeof (entries as Partial<typeof entries> | null)?.[Symbol.iterator] !== "function")
-    throw misuse(`entries are pairs of a key and a value; this is ${shown(entries)}`);
+    throw misuse(`entries must be pairs of a key and a value; this is ${shown(entries)}`);
   const made = Array.from(entries, (entry) => {
-    if (!Array.isArray(entry)) throw misuse(`an entry is [key, value]; this is ${shown(entry)}`);
+    if (!Array.isArray(entry)) throw misuse(`an entry must be [key, value]; this is ${shown(entry)}`);
     const [key, value, lifetime = {}] = entry;
     return { key: bytesOf(key), value: bytesOf(value), ...onlyLifetime(lifetime) };
   });
@@ -80,7 +80,7 @@ export function lifetimeOf({ ttlMs, leaseId, keepTtl }: LifetimeOptions): { read
 
 /** The TTL of a newly created key; 0 means no expiry. */
 export function newTtlOf(ttlMs: number | undefined): number {
-  if (ttlMs === 0) throw misuse("ttlMs is 0; leave it out for a key that stays");
+  if (ttlMs === 0) throw misuse("ttlMs is 0; leave it out for a key that never expires");
   return ttlMs ?? 0;
 }
 

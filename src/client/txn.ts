@@ -87,8 +87,8 @@ function oneOf<Name extends string>(
   const named = all.filter((name) => values[name] !== undefined);
   const [first] = named;
   if (first !== undefined && named.length === 1) return first;
-  const found = named.length === 0 ? "this names none" : `this names ${named.join(" and ")}`;
-  throw misuse(`${what} names one of ${all.join(", ")}; ${found}`);
+  const found = named.length === 0 ? "this has none" : `this has ${named.join(" and ")}`;
+  throw misuse(`${what} needs exactly one of ${all.join(", ")}; ${found}`);
 }
 
 interface CompareParts {
@@ -107,9 +107,9 @@ function compareOf(compare: CompareParts): Compare {
   const key = bytesOf(compare.key);
   const { exists, value, version, revision, createRevision, is: relation = "=" } = compare;
   if (!RELATIONS.includes(relation))
-    throw misuse(`is ${shown(relation)}, and not one of ${RELATIONS.join(" ")}`);
+    throw misuse(`a compare's 'is' is ${shown(relation)}; expected one of ${RELATIONS.join(" ")}`);
   if (exists !== undefined) {
-    if (compare.is !== undefined) throw misuse("a compare with exists takes no is");
+    if (compare.is !== undefined) throw misuse("a compare cannot have both 'exists' and 'is'");
     return { target: "exists", key, exists };
   }
   if (value !== undefined) return { target: "value", key, relation, value: bytesOf(value) };
@@ -148,7 +148,7 @@ function stepOf(step: StepParts): TxnStep {
   if (deleteRange !== undefined) {
     refuseUnfit("part of a deleteRange", deleteRange, INTERVAL);
     if (deleteRange.start === undefined && deleteRange.end === undefined)
-      throw misuse("no range is named; name a start or an end; the deletePrefix '' is every key");
+      throw misuse("no range is given; pass a start or an end (deletePrefix '' matches every key)");
     return { kind: "delete-range", ...intervalOf(deleteRange) };
   }
   if (put !== undefined) {

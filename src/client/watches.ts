@@ -69,7 +69,7 @@ function watchedInterval(options: WatchOptions): KeyInterval {
     return interval;
   }
   if (options.prefix !== undefined || options.start !== undefined || options.end !== undefined)
-    throw misuse("key excludes prefix, start and end; name one");
+    throw misuse("key cannot be combined with prefix, start or end");
   const key = bytesOf(options.key);
   refuse(invalidKeyReason(key));
   return { start: key, end: keyAfter(key) };

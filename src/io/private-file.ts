@@ -58,7 +58,7 @@ function contentOf(file: number, path: string): Uint8Array {
     const count = readSync(file, content, length, content.length - length, null);
     if (count === 0) return content.subarray(0, length);
     length += count;
-    if (length > BYTES_MAX) throw new PrivateFileError(`'${path}' is too long for a file of kvd's keys`);
+    if (length > BYTES_MAX) throw new PrivateFileError(`'${path}' is too large to be a key file`);
   }
 }
 
@@ -67,7 +67,7 @@ function explain(code: string): string {
     case "ENOENT":
       return "there is no such file";
     case "EACCES":
-      return "its owner does not let you (EACCES)";
+      return "permission denied (EACCES)";
     case "EISDIR":
       return "it is a directory";
     default:

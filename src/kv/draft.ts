@@ -123,7 +123,7 @@ export class Draft {
 
   /** Forgets the changes at `revision` and earlier. */
   compact(revision: number): void {
-    assert(revision <= this.#revision, "only what was changed is forgotten");
+    assert(revision <= this.#revision, "compaction never passes the current revision");
     this.#compacted = Math.max(this.#compacted, revision);
   }
 

@@ -47,19 +47,19 @@ export class EventHistory implements EventReader {
   }
 
   *events(from: number): Iterable<KeyEvent> {
-    assert(from > this.compacted, "what is forgotten is not asked for");
+    assert(from > this.compacted, "compacted revisions are never read");
     for (const { events } of this.#state.eventRows(from))
       for (const event of events) if (event.revision >= from && touchedKey(event) === undefined) yield event;
   }
 
   at(key: Uint8Array, revision: number, effort?: Effort): KeyEvent {
-    assert(revision > this.compacted, "what is forgotten is not asked for");
+    assert(revision > this.compacted, "compacted revisions are never read");
     const wide = this.#recall(revision);
     if (wide !== undefined) {
       effort?.spend(1);
       return present(
         wide.changes.get(keyText(key)),
-        "I18: a revision that a key's change names has one of it",
+        "I18: a revision in a key's history holds a change of that key",
       );
     }
     let looked = SEEK_COST;
@@ -75,7 +75,7 @@ export class EventHistory implements EventReader {
       // The changes of one revision may go over several rows.
       if (row.revision > revision) break;
     }
-    assert(false, "I18: a key's changes are kept back to the last that is forgotten");
+    assert(false, "I18: a key's history reaches back to the compacted revision");
   }
 
   newest(key: Uint8Array): number {

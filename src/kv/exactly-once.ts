@@ -97,7 +97,7 @@ export class ExactlyOnce {
     const held = isPresent ? history.results.get(identity.sequence)?.record : undefined;
     if (held !== undefined && timeMs <= held.keepUntilMs) return answered(repeat(held, payloadHash));
     if (isPresent && identity.sequence <= latest.acknowledged) {
-      const message = `the client said before that it needs no answer to request ${identity.sequence}`;
+      const message = `the client has already acknowledged request ${identity.sequence}, so its result is no longer kept`;
       return answered({ kind: "failure", failure: failure("acknowledged", "unknown", message) });
     }
     if (timeMs > identity.deadlineMs) return answered(expired(identity, timeMs));
@@ -287,7 +287,7 @@ function answered(outcome: CommandOutcome): Verdict {
 
 function repeat(record: ExecutedRecord, payloadHash: number): CommandOutcome {
   if (record.payloadHash === payloadHash) return repeatedOutcome(record.outcome);
-  const message = `request ${record.sequence} of this client was executed before with another content`;
+  const message = `request ${record.sequence} of this client was executed before with different content`;
   return { kind: "failure", failure: failure("sequence_reused", "not_applied", message) };
 }
 
@@ -295,6 +295,6 @@ function expired(identity: RequestIdentity, timeMs: number): CommandOutcome {
   // Within the grace a record of it would still be here, so it was surely never executed.
   const outcome: Outcome = timeMs <= identity.deadlineMs + RESULT_GRACE_MS ? "not_applied" : "unknown";
   const lateMs = timeMs - identity.deadlineMs;
-  const message = `the request's deadline passed ${lateMs} ms of cluster time before its turn came`;
+  const message = `the request's deadline passed ${lateMs} ms (cluster time) before it could be executed`;
   return { kind: "failure", failure: failure("expired", outcome, message) };
 }

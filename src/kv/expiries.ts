@@ -72,7 +72,7 @@ export class Expiries {
     this.#keys.set(text, expiry);
     if (expiry.kind === "ttl") return this.#expect({ kind: "key", atMs: expiry.expiresMs, text });
     const held = this.#leases.get(expiry.leaseId);
-    assert(held !== undefined, "I25: a key's lease is there as long as the key is");
+    assert(held !== undefined, "I25: a lease exists as long as it has keys");
     held.keys.add(text);
   }
 

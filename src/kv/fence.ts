@@ -11,6 +11,6 @@ export function fenceOf(operation: Operation): Fence | undefined {
 /** Why a fence is refused whatever the store holds. */
 export function invalidFenceReason({ key, token }: Fence): Failure | undefined {
   if (!Number.isSafeInteger(token) || token < 1)
-    return badRequest(`${token} is no token of a fence: they are whole numbers from 1 on`);
+    return badRequest(`${token} is not a fencing token: tokens are positive integers`);
   return invalidKeyReason(key);
 }

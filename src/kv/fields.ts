@@ -115,7 +115,7 @@ export function lifetime(number: number): Field<"lifetime"> {
 
 /** The lock that has to be held, or nothing is changed; takes two numbers. It is examined before all other fields. */
 export function fence(number: number): Field<"fence"> {
-  return field("fence", number, "token of a fence");
+  return field("fence", number, "fencing token");
 }
 
 /** The principal whose leases the operation finds, when that may access only some keys; absent: it finds all. */

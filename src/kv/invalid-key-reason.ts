@@ -28,7 +28,7 @@ export function invalidIntervalReason(start: Uint8Array, end: Uint8Array | undef
 export function invalidRangeReason({ start, end }: KeyInterval): Failure | undefined {
   const invalid = invalidIntervalReason(start, end);
   if (invalid !== undefined || end === undefined || compareBytes(start, end) < 0) return invalid;
-  return badRequest("the range ends where it starts, or before; its end is exclusive");
+  return badRequest("the end of the range must come after its start; the end is exclusive");
 }
 
 export function badRequest(message: string): Failure {

@@ -27,12 +27,12 @@ export function invalidNewTtlReason(newTtlMs: number): Failure | undefined {
 export function invalidTtlReason(ttlMs: number): Failure | undefined {
   if (Number.isSafeInteger(ttlMs) && ttlMs >= TTL_MS_MIN && ttlMs <= TTL_MS_MAX) return undefined;
   return badRequest(
-    `a time to live of ${ttlMs} ms is not possible; whole ms from ${TTL_MS_MIN} (ttl_ms_min) to ${TTL_MS_MAX} ` +
+    `a time to live of ${ttlMs} ms is out of range; use whole ms from ${TTL_MS_MIN} (ttl_ms_min) to ${TTL_MS_MAX} ` +
       "(ttl_ms_max, ten years)",
   );
 }
 
 export function invalidLeaseIdReason(leaseId: number): Failure | undefined {
   if (Number.isSafeInteger(leaseId) && leaseId > 0) return undefined;
-  return badRequest(`${leaseId} is no lease: ids are whole numbers from 1 on`);
+  return badRequest(`${leaseId} is not a lease id: ids are positive integers`);
 }

@@ -14,6 +14,6 @@ export function invalidIdentityReason(identity: RequestIdentity): Failure | unde
   if (identity.acknowledged < identity.sequence) return undefined;
   const { sequence, acknowledged } = identity;
   return badRequest(
-    `request ${sequence} says that all up to ${acknowledged} are acknowledged, itself included`,
+    `request ${sequence} acknowledges all requests up to ${acknowledged}, which includes itself`,
   );
 }

@@ -80,7 +80,7 @@ class JsonReader {
   document(): Json {
     const json = this.#value(0);
     this.#skipBlanks();
-    if (this.#at < this.#text.length) this.#fail("something follows the document");
+    if (this.#at < this.#text.length) this.#fail("extra text follows the document");
     return json;
   }
 
@@ -107,10 +107,10 @@ class JsonReader {
       const name = this.#string();
       if (!this.#take(":")) this.#fail("a colon is missing");
       const key = JSON.parse(name) as string;
-      if (this.#twiceNamed === "refused" && members.has(key)) this.#fail(`the name ${name} comes twice`);
+      if (this.#twiceNamed === "refused" && members.has(key)) this.#fail(`the name ${name} occurs twice`);
       members.set(key, { name, value: this.#value(depth + 1) });
     } while (this.#take(","));
-    if (!this.#take("}")) this.#fail("an object does not end");
+    if (!this.#take("}")) this.#fail("an object is not closed");
     return { kind: "object", members };
   }
 
@@ -120,7 +120,7 @@ class JsonReader {
     if (this.#take("]")) return { kind: "array", items };
     do items.push(this.#value(depth + 1));
     while (this.#take(","));
-    if (!this.#take("]")) this.#fail("an array does not end");
+    if (!this.#take("]")) this.#fail("an array is not closed");
     return { kind: "array", items };
   }
 
@@ -133,7 +133,7 @@ class JsonReader {
       if (unit < SPACE) this.#fail("a string has a control character in it");
       if (unit === BACKSLASH) this.#escape();
     }
-    return this.#fail("a string does not end");
+    return this.#fail("a string is not closed");
   }
 
   #escape(): void {

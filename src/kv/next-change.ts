@@ -44,7 +44,7 @@ export class NextChange {
       if (++steps % STEPS_UP === 0)
         this.#lowest = this.#events.at(this.#key, this.#lowest.previousRevision, effort);
     }
-    assert(false, "I18: a change is found on the way up at the latest");
+    assert(false, "I18: the forward search finds the change if the backward search does not");
   }
 
   #newest(effort: Effort): KeyEvent | undefined {

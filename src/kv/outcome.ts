@@ -32,7 +32,7 @@ export function repeatedOutcome(stored: StoredOutcome): CommandOutcome {
     case "too-large": {
       const message =
         `executed before, at revision ${stored.revision}; ` +
-        `its answer was above ${RESULT_BYTES_MAX} bytes and is not kept for a repeat`;
+        `its answer exceeded ${RESULT_BYTES_MAX} bytes and was not kept for retries`;
       return {
         kind: "failure",
         failure: { ...failure("result_too_large", "unknown", message), repeated: true },

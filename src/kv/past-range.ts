@@ -64,10 +64,7 @@ export class PastRange {
     if ((isDeleted ? known : known.modRevision) <= revision)
       return { kind: "known", record: isDeleted ? undefined : known };
     const search = this.#search ?? new PastRecord(this.#source, key, revision);
-    assert(
-      equalBytes(search.key, key),
-      "I18: a key with a change in the window is there or known as deleted",
-    );
+    assert(equalBytes(search.key, key), "I18: a key with a change in the window has a record or a tombstone");
     const found = search.run(effort);
     this.#search = found === undefined ? search : undefined;
     return found;

@@ -19,7 +19,7 @@ export interface Rights {
 /** The refusal for a principal that no longer exists; undefined while it does. */
 export function strangerRefusal({ id, role }: Rights): string | undefined {
   return role === undefined
-    ? `principal ${id} was revoked, or has another secret now: this takes a key that is valid`
+    ? `principal ${id} was revoked, or its secret was rotated: use a valid key`
     : undefined;
 }
 
@@ -28,9 +28,9 @@ export function keyRefusal(rights: Rights, { access, start, end }: KeyAccess): s
   const { id, role, prefix } = rights;
   if (role === undefined) return strangerRefusal(rights);
   if (access === "write" && role === "read-only")
-    return `principal ${id} is read-only: this takes the role read-write; ${ADVICE}`;
+    return `principal ${id} is read-only: this request needs the role read-write; ${ADVICE}`;
   if (isWithin(prefix, { start, end })) return undefined;
-  return `principal ${id} may touch only keys that start with ${shownKey(prefix)}, and this request reaches others; ${ADVICE}`;
+  return `principal ${id} may access only keys that start with ${shownKey(prefix)}, and this request reaches others; ${ADVICE}`;
 }
 
 /** Why a principal may not manage the cluster. An admin with a prefix may not. */
@@ -38,7 +38,7 @@ export function adminRefusal(rights: Rights): string | undefined {
   const { id, role, prefix } = rights;
   if (role === "admin" && prefix.length === 0) return undefined;
   if (role === undefined) return strangerRefusal(rights);
-  return `principal ${id} is no admin of the whole cluster: this takes the role admin, and no prefix; ${ADVICE}`;
+  return `principal ${id} is not an admin of the whole cluster: this request needs the role admin without a prefix; ${ADVICE}`;
 }
 
 /** Why a principal may not have this done. Leases are no keys: see `narrowed`. */

@@ -82,7 +82,7 @@ export class Replies {
     if (origin.link === OWN_LINK || this.#isSent(origin, body, freshness)) return;
     this.#deps.counters.add("reply_undeliverable");
     // Where there is no room for a long answer there may be for a short one.
-    const message = "the answers before this one have not been taken yet; ask again later";
+    const message = "too many earlier replies are still waiting for delivery; try again later";
     this.#isSent(origin, { kind: "failure", failure: failure("overloaded", "unknown", message) });
   }
 

@@ -108,7 +108,7 @@ export class Outbox {
   }
 
   reportProposed(slot: Slot): void {
-    assert(this.#proposed === undefined, "one proposal a step");
+    assert(this.#proposed === undefined, "a step makes at most one proposal");
     this.#proposed = slot;
     this.#isEmpty = false;
   }

@@ -77,7 +77,7 @@ export class Proposer {
   prepare(handOver: Ballot, nowMs: number): void {
     const { acceptor, ceiling, configuration, election, log, outbox, self } = this.#deps;
     const { quorum } = configuration;
-    assert(quorum.isVoter(self), "I13: only a voter stands");
+    assert(quorum.isVoter(self), "I13: only a voter becomes a candidate");
     this.#leave("took a higher ballot");
     const ballot = ceiling.next(self);
     acceptor.promise(ballot);
@@ -137,7 +137,7 @@ export class Proposer {
         for (const voter of this.#deps.configuration.quorum.voters) this.#pull(state, voter);
       }
     } else if (state.kind === "leading" && state.leadership.onTick()) {
-      this.stepDown("heard of no quorum for one time-out", nowMs);
+      this.stepDown("no quorum answered within the time-out", nowMs);
     }
   }
 
@@ -174,7 +174,7 @@ export class Proposer {
     if (state.kind === "idle") return true;
     const isVoter = configuration.quorum.isVoter(self);
     if (!isVoter && state.kind === "leading") state.leadership.resign();
-    if (!isVoter) this.stepDown("a chosen entry took this node's vote", nowMs);
+    if (!isVoter) this.stepDown("a chosen entry removed this node's vote", nowMs);
     else if (state.kind === "preparing") this.#startOver(state, nowMs);
     else if (!state.leadership.canGoOn) this.stepDown("a later leader has changed the membership", nowMs);
     else this.#startOver(this.#asPreparing(state.leadership), nowMs);

@@ -34,7 +34,7 @@ export class DataDirectoryError extends Error {
 
 /** Advice for a node whose log is lost. */
 export const REPLACE_NODE_ADVICE =
-  "put the right directory back, or have a new node take its place (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
+  "put the right directory back, or replace the node (kvadm member replace): an empty disk under the same name could break the promises that this node has made; " +
   "restore the only node of a cluster from its last backup (kvadm snapshot restore)";
 
 /**

@@ -107,7 +107,7 @@ function makeDirectory(path: string): string | undefined {
 
 function unmakeable(path: string, cause: unknown): DataDirectoryError {
   const code = cause instanceof Error && "code" in cause ? ` (${cause.code})` : "";
-  const message = `${path} cannot be made${code}: name a place on a disk that you may write to`;
+  const message = `${path} cannot be created${code}: choose a writable location`;
   return new DataDirectoryError("unreadable", message, { cause });
 }
 

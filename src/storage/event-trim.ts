@@ -89,7 +89,8 @@ export class EventTrim {
   #countChanges({ revision, part }: EventRow): void {
     const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
     // These rows are appended, and LMDB would silently leave out one that is not in order.
-    if (!isAbove) broken(`I18: changes of revision ${revision} after those of ${this.#revision}`);
+    if (!isAbove)
+      broken(`I18: changes of revision ${revision} are out of order: they follow revision ${this.#revision}`);
     this.#revision = revision;
     this.#part = part;
     this.#eventRows++;

@@ -69,7 +69,7 @@ export class GroupDirectory {
     this.#state = found.state;
     this.#firstNumber = found.state?.number ?? found.stateNumber;
     this.#absent = new AbsentState(found.genesis, found.fence);
-    const state = (): GroupState => present(this.#state, "I18: a snapshot is of a state that is there").state;
+    const state = (): GroupState => present(this.#state, "I18: a snapshot needs an existing state").state;
     const { clusterId } = deps.log.identity;
     this.snapshots = new LmdbSnapshots(
       { ...deps, clusterId, stateNumber: this.#firstNumber, state },

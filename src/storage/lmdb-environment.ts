@@ -284,7 +284,7 @@ export async function commitNew(
 
 function unwritable(path: string, cause: unknown): DataDirectoryError {
   const reason = cause instanceof Error ? cause.message : String(cause);
-  const message = `${path} cannot be written (${reason}): make room on that disk, or name a place on another one`;
+  const message = `${path} cannot be written (${reason}): make room on that disk, or use another one`;
   return new DataDirectoryError("unreadable", message, { cause });
 }
 

@@ -125,8 +125,8 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   /** The state that an `install` names. Throws unless it was built and not installed yet. */
   built(state: number): NewStateDirectory {
-    present(this.#received, "I19: what is installed was received").built(state);
-    return present(this.#newState, "I19: what is installed was built");
+    present(this.#received, "I19: a snapshot is received before it is installed").built(state);
+    return present(this.#newState, "I19: a state is built before it is installed");
   }
 
   /** Call when the install is durable. */

@@ -113,12 +113,12 @@ class TreeWalk {
   #visitPage(number: number, depth: number, ordered: boolean, counts: Counts): void {
     const page = this.#read(number);
     const flags = page.view.getUint16(PAGE_FLAGS, true);
-    check(page, depth >= 1 && flags === (depth === 1 ? LEAF : BRANCH), "is of another kind");
+    check(page, depth >= 1 && flags === (depth === 1 ? LEAF : BRANCH), "has the wrong type");
     // All positions within a page count from the end of its header.
     const lower = PAGE_HEADER_BYTES + page.view.getUint16(PAGE_LOWER, true);
     const upper = PAGE_HEADER_BYTES + page.view.getUint16(PAGE_UPPER, true);
     // An emptied tree may keep one page without nodes.
-    check(page, lower % 2 === 0 && lower <= upper, "has bounds that cross");
+    check(page, lower % 2 === 0 && lower <= upper, "has invalid bounds");
     if (depth === 1) counts.leaves++;
     else counts.branches++;
     let before: Uint8Array | undefined;
@@ -145,18 +145,18 @@ class TreeWalk {
     const fits = (length: number): boolean => data + length <= this.#file.pageBytes;
     switch (flags) {
       case 0:
-        check(page, fits(dataBytes), "has a value that leaves it");
+        check(page, fits(dataBytes), "has a value that runs past its end");
         return;
       case NODE_IS_LARGE:
-        check(page, fits(LARGE_RECORD_BYTES), "has a value that leaves it");
+        check(page, fits(LARGE_RECORD_BYTES), "has a value that runs past its end");
         counts.overflows += this.#visitOverflow(readNumber(view, data), dataBytes);
         return;
       case NODE_IS_TREE:
-        check(page, dataBytes === TREE_RECORD_BYTES && fits(dataBytes), "has a table that leaves it");
+        check(page, dataBytes === TREE_RECORD_BYTES && fits(dataBytes), "has a table that runs past its end");
         this.visitTree(readTreeRecord(view, data), true);
         return;
       default:
-        check(page, false, "has a value of another kind");
+        check(page, false, "has a value of an unknown type");
     }
   }
 
@@ -164,11 +164,11 @@ class TreeWalk {
   #visitOverflow(number: number, dataBytes: number): number {
     const page = this.#read(number);
     const count = page.view.getUint32(OVERFLOW_COUNT, true);
-    check(page, page.view.getUint16(PAGE_FLAGS, true) === OVERFLOW, "is of another kind");
+    check(page, page.view.getUint16(PAGE_FLAGS, true) === OVERFLOW, "has the wrong type");
     check(
       page,
       count === Math.ceil((PAGE_HEADER_BYTES + dataBytes) / this.#file.pageBytes),
-      "has another length",
+      "has the wrong length",
     );
     for (let next = number + 1; next < number + count; next++) this.#take(next);
     return count;
@@ -180,8 +180,8 @@ class TreeWalk {
     const bytes = new Uint8Array(pageBytes);
     readSync(file, bytes, 0, pageBytes, number * pageBytes);
     const page = { number, bytes, view: new DataView(bytes.buffer) };
-    check(page, readNumber(page.view, 0) === number, "bears another number");
-    check(page, readNumber(page.view, PAGE_TRANSACTION) <= transaction, "is of a later transaction");
+    check(page, readNumber(page.view, 0) === number, "has the wrong page number");
+    check(page, readNumber(page.view, PAGE_TRANSACTION) <= transaction, "belongs to a later transaction");
     return page;
   }
 

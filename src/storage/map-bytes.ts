@@ -21,7 +21,7 @@ export function mapBytes(spaceBytes: number = freeAddressSpace()): number {
   if (share >= MAP_BYTES_MIN) return Math.min(MAP_BYTES_MAX, share);
   const mebibytes = Math.floor(Math.max(0, spaceBytes) / 2 ** 20);
   throw new Error(
-    `this process may use ${mebibytes} MiB more of address space, which is too little: raise ulimit -v`,
+    `this process has only ${mebibytes} MiB of address space left, which is too little: raise ulimit -v`,
   );
 }
 

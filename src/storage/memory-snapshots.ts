@@ -113,7 +113,7 @@ export class MemorySnapshots implements SnapshotStorage {
 
   /** Throws unless that state was built and not installed yet. */
   checkInstall(state: number): void {
-    present(this.#received, "I19: what is installed was received").built(state);
+    present(this.#received, "I19: a snapshot is received before it is installed").built(state);
   }
 
   /** Call when the install is durable. */

@@ -42,7 +42,7 @@ export class MemoryStateBuild {
     const [revision, part] = [readRevision(key), readChunk(key)];
     const { events } = this.#state;
     const at = events.findIndex((row) => row.revision === revision && row.part === part);
-    if (at < 0) throw new LayoutError("changes are removed that are not there");
+    if (at < 0) throw new LayoutError("the snapshot removes a row of changes that does not exist");
     events.splice(at, 1);
   }
 }

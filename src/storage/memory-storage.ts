@@ -188,7 +188,7 @@ export class MemoryStorage implements Storage {
   }
 
   #groupState(group: GroupId): MemoryGroupState {
-    assert(!this.#lost.has(group), "I18: nothing is made of a state that is lost");
+    assert(!this.#lost.has(group), "I18: a lost state is never used");
     const known = this.#states.get(group);
     if (known !== undefined) return known;
     let trimmed: Trimmed = { events: [], tombstones: [] };
@@ -244,7 +244,7 @@ export class MemoryStorage implements Storage {
     const finish = (): void => {
       // The storage crashed before the commit ended.
       if (this.#pending.get(name) !== commit) return;
-      assert(!commit.isRefused, "a refused commit does not end");
+      assert(!commit.isRefused, "a refused commit never completes");
       this.#pending.delete(name);
       commit.apply(this.#disk);
       done();
@@ -307,7 +307,7 @@ function makeState(disk: MemoryDisk, group: GroupId, crypto: Crypto): boolean {
 }
 
 function unusableState(): DataDirectoryError {
-  const message = `the state is not usable and the log no longer holds all that it came from: ${RESTORE_ADVICE}`;
+  const message = `the state is not usable, and the log no longer has all slots needed to rebuild it: ${RESTORE_ADVICE}`;
   return new DataDirectoryError("damaged", message);
 }
 
@@ -323,7 +323,7 @@ function applyLog(disk: MemoryDisk, writes: readonly LogWrite[]): void {
   for (const { group, state } of installsOf(writes)) {
     disk.states.set(
       group,
-      present(disk.unusedStates.get(`${group}/${state}`), "I19: what is installed was built"),
+      present(disk.unusedStates.get(`${group}/${state}`), "I19: a state is built before it is installed"),
     );
     disk.unusedStates.delete(`${group}/${state}`);
   }

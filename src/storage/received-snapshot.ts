@@ -71,7 +71,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
     const stage = this.#stage;
     assert(
       stage.kind === "built" && stage.state.number === state,
-      "I19: a state that was built is installed",
+      "I19: only the state that was built is installed",
     );
     return stage.state;
   }
@@ -89,7 +89,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   }
 
   add(index: number, chunk: Uint8Array, done: () => void): boolean {
-    assert(this.#stage.kind === "receiving", "chunks are taken while some are missing");
+    assert(this.#stage.kind === "receiving", "chunks arrive only while the snapshot is being received");
     if (index >= this.manifest.chunks || this.#taken.has(index)) return false;
     if (openChunk(this.#deps.crypto, index, chunk) === undefined) return false;
     this.#taken.add(index);

@@ -161,7 +161,7 @@ export class RowJoiner {
       const end = keyAt + keyBytes + recordBytes;
       if (end > bytes.length) break;
       const table = ROW_TABLES[view.getUint8(at)];
-      if (table === undefined) throw new LayoutError("a row of a snapshot is of no table");
+      if (table === undefined) throw new LayoutError("a row of a snapshot belongs to an unknown table");
       const value = view.getUint8(at + 1) === 0 ? undefined : bytes.slice(keyAt + keyBytes, end);
       rows.push({ table, key: bytes.slice(keyAt, keyAt + keyBytes), value });
       at = end;

@@ -126,7 +126,7 @@ export class SnapshotFileReader {
 
   #take(): SnapshotFileItem | undefined {
     if (this.#isEnded) {
-      if (this.#rest.length > 0) throw damaged("bytes follow its end");
+      if (this.#rest.length > 0) throw damaged("it has extra bytes at its end");
       return undefined;
     }
     return this.#manifest === undefined ? this.#takeManifest() : this.#takeChunk(this.#manifest);
@@ -187,7 +187,7 @@ export class SnapshotFileReader {
     if (!isRight) throw damaged("its hash does not match its content");
     this.#isEnded = true;
     this.#rest = bytes.subarray(LENGTH_BYTES + HASH_BYTES);
-    if (this.#rest.length > 0) throw damaged("bytes follow its end");
+    if (this.#rest.length > 0) throw damaged("it has extra bytes at its end");
     return undefined;
   }
 }
@@ -212,7 +212,7 @@ function lengthBytes(length: number): Uint8Array {
 }
 
 function damaged(why: string): SnapshotFileError {
-  return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; take another copy`);
+  return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
 }
 
 function notASnapshot(): SnapshotFileError {

@@ -33,7 +33,7 @@ export function decodeManifest(crypto: Pick<Crypto, "sha256">, bytes: Uint8Array
   const mark = readStateMark(reader);
   reader.finish();
   if (clusterId.length !== HASH_BYTES || chain.length !== HASH_BYTES || chunks >= CHUNKS_MAX) {
-    throw new LayoutError("this is no manifest of a snapshot");
+    throw new LayoutError("this is not a snapshot manifest");
   }
   return { ...mark, clusterId, chunks, bytes: total, chain, encoded, hash: crypto.sha256(encoded) };
 }

@@ -24,7 +24,7 @@ export async function openSnapshotSource(
   const first = await items.next();
   if (first.done === true || first.value.kind !== "manifest") {
     // Without a manifest the reader's `end` has thrown already.
-    throw new SnapshotFileError("damaged", "the snapshot has no manifest; take another copy");
+    throw new SnapshotFileError("damaged", "the snapshot has no manifest; use another copy");
   }
   return { manifest: first.value.manifest, rows: () => rowsOf(crypto, items) };
 }
@@ -63,5 +63,5 @@ function attempt<Result>(join: () => Result): Result {
 }
 
 function unsound(why: string): SnapshotFileError {
-  return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; take another copy`);
+  return new SnapshotFileError("damaged", `the snapshot is damaged: ${why}; use another copy`);
 }

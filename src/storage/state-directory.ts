@@ -209,7 +209,7 @@ function miscounted(environment: LmdbEnvironment, { machine }: StateMark): Snaps
   ] as const) {
     const rows = environment.rows(table);
     if (rows === expected) continue;
-    const message = `the snapshot holds ${rows} ${table} instead of ${expected}: it is damaged; take another copy`;
+    const message = `the snapshot holds ${rows} ${table} instead of ${expected}: it is damaged; use another copy`;
     return new SnapshotFileError("damaged", message);
   }
   return undefined;

@@ -79,7 +79,7 @@ export function readStateMark(reader: FieldReader): StateMark {
     leaderLeaseMs: reader.safeInteger(),
   };
   const counts = { eventRows: reader.safeInteger(), tombstones: reader.safeInteger() };
-  if (!isSlot(watermark)) throw new LayoutError("the watermark is no slot");
+  if (!isSlot(watermark)) throw new LayoutError("the watermark is not a valid slot");
   const membership = readMembership(reader);
   const sharded = reader.isAtEnd ? {} : { sharding: copyBytes(reader.bytes()) };
   return { watermark, digest, stateHash, membership, machine: { ...machine, ...sharded }, counts };
@@ -87,7 +87,7 @@ export function readStateMark(reader: FieldReader): StateMark {
 
 function readBallot(reader: FieldReader): Ballot {
   const value = reader.safeInteger();
-  if (!isBallot(value)) throw new LayoutError("the stored ballot of a leader is no ballot");
+  if (!isBallot(value)) throw new LayoutError("the stored ballot of the leader is invalid");
   return value;
 }
 

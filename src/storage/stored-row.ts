@@ -57,7 +57,7 @@ export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row {
     case "tombstones":
       return { table, key: readUserKey(key), revision: body && decodeTombstone(body) };
     case "events":
-      if (body === undefined) throw new LayoutError("a row of changes is removed");
+      if (body === undefined) throw new LayoutError("a row of changes has no body");
       return { table, revision: readRevision(key), part: readChunk(key), events: decodeEvents(body) };
     default:
       return unreachable(table);

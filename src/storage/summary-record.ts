@@ -46,12 +46,12 @@ export function decodeSummary(body: Uint8Array): SummaryRecord {
 
 function readBallot(reader: FieldReader): Ballot {
   const ballot = reader.safeInteger();
-  if (!isBallot(ballot)) throw new LayoutError(`${ballot} is no ballot`);
+  if (!isBallot(ballot)) throw new LayoutError(`${ballot} is not a valid ballot`);
   return ballot;
 }
 
 function readSlot(reader: FieldReader): Slot {
   const slot = reader.safeInteger();
-  if (!isSlot(slot)) throw new LayoutError(`${slot} is no slot`);
+  if (!isSlot(slot)) throw new LayoutError(`${slot} is not a valid slot`);
   return slot;
 }

@@ -49,7 +49,10 @@ export class FragmentSender {
 
   /** Messages that start from now on are cut into pieces of this size. */
   resize(pieceBytes: number): void {
-    assert(pieceBytes > 0 && pieceBytes <= MEDIUM_BYTES_MAX, `pieces of ${pieceBytes} bytes`);
+    assert(
+      pieceBytes > 0 && pieceBytes <= MEDIUM_BYTES_MAX,
+      `a piece size of ${pieceBytes} bytes is out of range`,
+    );
     this.#pieceBytes = pieceBytes;
   }
 

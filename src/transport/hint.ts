@@ -18,22 +18,22 @@ export type Hint = (typeof HINT)[keyof typeof HINT];
 export function hintText(detail: Uint8Array): string {
   switch (detail[0]) {
     case HINT.encryptedOnly:
-      return "takes encrypted links only: a client names its key with --key-file or KVD_KEY_FILE, a node needs keys in its data directory";
+      return "accepts only encrypted links: a client passes its key with --key-file or KVD_KEY_FILE, a node needs keys in its data directory";
     case HINT.plainOnly:
-      return "takes plain links only, for its data directory has no keys: connect without a key";
+      return "accepts only plain links, because its data directory has no keys: connect without a key";
     case HINT.clusterKey:
       return "has another cluster key: it belongs to another cluster, or the key was rotated while one of the two was away; stop the node that `kvadm member ls` lacks";
     case HINT.nodeKey:
-      return "does not have the key that the membership names for it: another node answers there, or its key was replaced; `kvadm member ls` shows who is where";
+      return "does not have the key that the membership names for it: another node answers there, or its key was replaced; `kvadm member ls` shows the addresses";
     case HINT.unknownPrincipal:
       return "does not know the id of your key: it was revoked, or belongs to another cluster; an admin makes a new one with `kvadm key create`";
     case HINT.wrongSecret:
-      return "knows the id of your key with another secret: the key was rotated, its file was changed, or it is for another cluster; ask an admin for the present one";
+      return "has a different secret for your key: the key was rotated, its file was changed, or it is for another cluster; ask an admin for the current one";
     case HINT.version:
       return "speaks another version of the protocol: upgrade the older side";
     case HINT.noPrincipalsYet:
-      return "has no state yet, and knows no client's key until it has fetched one: ask another node as well";
+      return "has no state yet, and cannot check client keys until it has fetched one: try another node";
     default:
-      return `does not take this link, for a reason that this version does not know (${detail[0]}): upgrade it`;
+      return `refuses this link for a reason that this version does not know (${detail[0]}): upgrade it`;
   }
 }

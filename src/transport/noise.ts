@@ -136,7 +136,7 @@ export class NoiseHandshake {
     this.#pattern = pattern;
     this.#keys = keys;
     const name = new Uint8Array(KEY_BYTES);
-    assert(pattern.name.length <= KEY_BYTES, "a name as long as a hash, or shorter, is not hashed");
+    assert(pattern.name.length <= KEY_BYTES, "the protocol name is short enough to need no hashing");
     for (let index = 0; index < pattern.name.length; index++) name[index] = pattern.name.charCodeAt(index);
     this.#state = new SymmetricState(crypto, name, name);
     this.#state.mixHash(prologue);

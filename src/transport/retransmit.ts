@@ -162,7 +162,7 @@ export class SentPackets {
     assert(at < this.#records.length, "only a packet that was sent is acknowledged or lost");
     const packet = this.#records.get(at);
     if (packet === undefined || packet === ACKED) return undefined;
-    assert(packet.number === number, "a sent packet lies at its number");
+    assert(packet.number === number, "a sent packet is stored under its number");
     this.#records.set(at, successor);
     this.#bytes -= packet.bytes;
     this.#charge -= packet.charge;

@@ -18,6 +18,6 @@ export class SendMemory {
 
   giveBack(bytes: number): void {
     this.#bytes -= bytes;
-    assert(this.#bytes >= 0, "no more is given back than was taken");
+    assert(this.#bytes >= 0, "released bytes never exceed reserved bytes");
   }
 }

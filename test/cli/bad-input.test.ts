@@ -65,7 +65,7 @@ const OF_KVCLI: readonly Row[] = [
   [["cas", "a", "--from", "1"], 2, /argument: to/],
   [["mput"], 2, /nothing to put; name KEY=VALUE/],
   [["mput", "a"], 2, /'a' is not KEY=VALUE/],
-  [["mput", "a=1", "a=2", ...NOBODY], 2, /a key stands there twice/],
+  [["mput", "a=1", "a=2", ...NOBODY], 2, /a key is listed twice/],
   [["mput", "-f", "/no/such"], 9, /ENOENT/],
   [["txn", ""], 2, /line 1, character 1: expected 'if' or 'then'/],
   [["txn", "if rev(a)= then put a 1"], 2, /line 1, character 12: expected a whole number/],

@@ -96,7 +96,7 @@ t.test(
         failure: { code: "bad_request", outcome: "not_applied" },
       });
     for (const options of [{}, { limit: 5 }])
-      t.match(await errorOf(untouched.run(options)), { message: /no range is named/ });
+      t.match(await errorOf(untouched.run(options)), { message: /no range is given/ });
     t.equal(untouched.asked.length, 0);
   },
 );
@@ -109,6 +109,6 @@ t.test("once a step has deleted something, no error says that nothing was change
   t.match(await errorOf(store(25_000, 2).run({ prefix: "" })), {
     requestId: undefined,
     failure: { code: "no_leader", outcome: "unknown", retryable: true },
-    message: /10000 keys are deleted.*nobody leads.*delete again/,
+    message: /deleted 10000 keys.*nobody leads.*delete again/,
   });
 });

@@ -13,9 +13,9 @@ type Calls = readonly (readonly [() => Promise<unknown>, RegExp])[];
 
 /** Calls that would otherwise be misread, or throw something other than a KvdError. */
 function unfit(client: Unchecked): Calls {
-  const either = /prefix excludes start and end; name one range/;
-  const one = /names one of exists, value, version, revision, createRevision; this names/;
-  const patience = /timeoutMs is .*, and not a number of ms above 0/;
+  const either = /prefix cannot be combined with start or end/;
+  const one = /needs exactly one of exists, value, version, revision, createRevision; this has/;
+  const patience = /timeoutMs is .*; expected a number of ms above 0/;
   const [to, every] = [
     { host: "n1", port: 7400 },
     { prefix: "z", start: "a" },
@@ -27,44 +27,44 @@ function unfit(client: Unchecked): Calls {
     [() => first(client, "scan", every), either],
     [() => first(client, "pages", { prefix: "z", end: "" }), either],
     [async () => client.watch(every), either],
-    [async () => client.watch({ prefix: "z", key: "a" }), /key excludes prefix, start and end/],
+    [async () => client.watch({ prefix: "z", key: "a" }), /key cannot be combined with prefix, start or end/],
     [() => client.txn({ if: [{ key: "a", exists: true, value: "9" }] }), one],
     [() => client.txn({ if: [{ key: "a", version: 1, revision: 1 }] }), one],
     [() => client.txn({ if: [{ key: "a", value: undefined }] }), one],
     [
       () => client.txn({ if: [{ key: "a", exists: "no" }] }),
-      /exists is the text 'no', and not true or false/,
+      /exists is the text 'no'; expected true or false/,
     ],
-    [() => client.txn({ if: [{ key: "a", exists: true, is: "=" }] }), /exists takes no is/],
-    [() => client.txn({ if: [{ key: "a", value: "b", is: "~" }] }), /is the text '~', and not one of =/],
-    [() => client.txn({ do: [{ put: "a", value: "b", get: "c" }] }), /this names put and get/],
-    [() => client.txn({ do: [{ deleteRange: {} }] }), /no range is named/],
+    [() => client.txn({ if: [{ key: "a", exists: true, is: "=" }] }), /cannot have both 'exists' and 'is'/],
+    [() => client.txn({ if: [{ key: "a", value: "b", is: "~" }] }), /is the text '~'; expected one of =/],
+    [() => client.txn({ do: [{ put: "a", value: "b", get: "c" }] }), /this has put and get/],
+    [() => client.txn({ do: [{ deleteRange: {} }] }), /no range is given/],
     [
       () => client.txn({ do: [{ put: "a", value: "b", previous: 1 }] }),
-      /previous is 1, and not true or false/,
+      /previous is 1; expected true or false/,
     ],
     ...(["ifAbsent", "previous"] as const).flatMap(
       (name): Calls =>
         [1, 0, "true", null, {}].map((value) => [
           () => client.put("a", "b", { [name]: value }),
-          new RegExp(`${name} is .*, and not true or false`),
+          new RegExp(`${name} is .*; expected true or false`),
         ]),
     ),
     [() => client.delete("a", { ifAbsent: 0 }), /ifAbsent is 0/],
-    [() => client.modify("a", { op: "incr" }, { value: 0 }), /value is 0, and not true or false/],
+    [() => client.modify("a", { op: "incr" }, { value: 0 }), /value is 0; expected true or false/],
     [() => client.modify("a", { op: "incr" }, { previous: "no" }), /previous is the text 'no'/],
     [() => client.range({ keysOnly: 1 }), /keysOnly is 1/],
     [async () => client.watch({ progress: 1 }), /progress is 1/],
     ...[0, -1, Number.NaN, Number.POSITIVE_INFINITY, "5"].flatMap(
       (limit): Calls => [
-        [() => client.range({ limit }), /limit is .*, and not a whole number from 1/],
-        [() => client.range({ bytesMax: limit }), /bytesMax is .*, and not a whole number from 1/],
-        [() => client.leases({ limit }), /limit is .*, and not a whole number from 1/],
+        [() => client.range({ limit }), /limit is .*; expected a whole number from 1/],
+        [() => client.range({ bytesMax: limit }), /bytesMax is .*; expected a whole number from 1/],
+        [() => client.leases({ limit }), /limit is .*; expected a whole number from 1/],
       ],
     ),
-    [() => client.leases({ from: "7" }), /from is the text '7', and not a whole number/],
-    [() => client.lease(undefined), /a lease's id is undefined, and not a whole number/],
-    [() => client.claimLock("a"), /a lease's id is undefined, and not a whole number/],
+    [() => client.leases({ from: "7" }), /from is the text '7'; expected a whole number/],
+    [() => client.lease(undefined), /a lease's id is undefined; expected a whole number/],
+    [() => client.claimLock("a"), /a lease's id is undefined; expected a whole number/],
     [async () => client.watch({ previous: 1 }), /previous is 1/],
     ...[Number.POSITIVE_INFINITY, Number.NaN, 0, -1, "5", null, 2 ** 31].flatMap(
       (timeoutMs): Calls => [
@@ -79,10 +79,10 @@ function unfit(client: Unchecked): Calls {
         [() => openClient({ endpoints: [to], timeoutMs } as never), patience],
       ],
     ),
-    [() => client.claimLock("a", 7, { waitMs: Number.NaN }), /waitMs is NaN, and not a number of ms from 0/],
+    [() => client.claimLock("a", 7, { waitMs: Number.NaN }), /waitMs is NaN; expected a number of ms from 0/],
     [() => client.claimLock("a", 7, { waitMs: -1 }), /waitMs is -1/],
     [() => client.grantLease({ ttlMs: Number.POSITIVE_INFINITY }), /time to live of Infinity ms/],
-    [() => client.touch("a", "5"), /time to live of 5 ms is not possible/],
+    [() => client.touch("a", "5"), /time to live of 5 ms is out of range/],
     [() => client.put("a", "b", { identity: { client: new Uint8Array(16), sequence: 0 } }), /counts from 1/],
     [
       () => client.put("a", "b", { requestId: "1:2:3" }),
@@ -124,11 +124,14 @@ function nothings(client: Unchecked): Calls {
     [() => client.txn({ if: {} }), /if must be an array; this is an object/],
     [() => client.modify("a", null), /a modification must be an object; this is null/],
     [() => client.putAll(null), /pairs of a key and a value; this is null/],
-    [() => client.putAll([null]), /an entry is \[key, value\]; this is null/],
-    [() => client.putAll(["ab"]), /an entry is \[key, value\]; this is the text 'ab'/],
+    [() => client.putAll([null]), /an entry must be \[key, value\]; this is null/],
+    [() => client.putAll(["ab"]), /an entry must be \[key, value\]; this is the text 'ab'/],
     [() => client.put("a", "b", { fence: null }), /a fence must be an object; this is null/],
-    [() => client.get("a", { signal: {} }), /signal is an object, and not an AbortSignal/],
-    [() => client.createPrincipal("a", { role: "writer" }), /a verifier is a Uint8Array; this is undefined/],
+    [() => client.get("a", { signal: {} }), /signal is an object; expected an AbortSignal/],
+    [
+      () => client.createPrincipal("a", { role: "writer" }),
+      /a verifier must be a Uint8Array; this is undefined/,
+    ],
   ];
 }
 
@@ -137,13 +140,13 @@ function endpoints(client: Unchecked): Calls {
   const form = /an endpoint is \{ host, port \}/;
   const typed = /is not HOST or HOST:PORT/;
   return [
-    [() => open(), /a client needs an endpoint/],
+    [() => open(), /a client needs at least one endpoint/],
     [() => openClient({ endpoints: 7400 } as never), /endpoints must be an array; this is 7400/],
-    [() => openClient({ endpoints: " , " }), /a client needs an endpoint/],
+    [() => openClient({ endpoints: " , " }), /a client needs at least one endpoint/],
     [() => openClient({ endpoints: "127.0.0.1:7400,46119" }), typed],
     [() => open("db1.example:x"), typed],
     [() => open(7400), form],
-    [() => open({ host: "127.0.0.1" }), /port is a whole number from 1 to 65535/],
+    [() => open({ host: "127.0.0.1" }), /port of \S+ must be a whole number from 1 to 65535/],
     [() => open({ host: "127.0.0.1", port: 7400 }, { host: "::1", port: 65_536 }), /from 1 to 65535/],
     [() => client.status(), form],
     [() => client.ping("127.0.0.1:7400"), form],
@@ -168,8 +171,8 @@ t.test("ill-typed arguments are refused before anything is sent", async (t) => {
     [() => unchecked.get(undefined), /a key or value is undefined/],
     [() => unchecked.put("a", 5), /a key or value is of type number/],
     [() => unchecked.put(null, "x"), /a key or value is null/],
-    [() => client.put("a", pair), /half of a surrogate pair/],
-    [() => client.get(`a${pair}`), /half of a surrogate pair/],
+    [() => client.put("a", pair), /an unpaired surrogate/],
+    [() => client.get(`a${pair}`), /an unpaired surrogate/],
     [() => unchecked.put("a", "x", { ifAbsnt: true }), /unknown option ifAbsnt; did you mean ifAbsent\?/],
     [() => unchecked.put("a", "x", { ifAbsnt: true, fence: { key: "l", token: 1 } }), /ifAbsnt/],
     [() => unchecked.delete("a", { ttlMs: 5_000 }), /unknown option ttlMs/],
@@ -181,7 +184,7 @@ t.test("ill-typed arguments are refused before anything is sent", async (t) => {
       () => unchecked.txn({ do: [{ put: "a", value: "x", ttl: 5 }] }),
       /part of a put ttl; did you mean ttlMs\?/,
     ],
-    [() => unchecked.txn({ do: [{ del: "a" }] }), /names one of put, delete/],
+    [() => unchecked.txn({ do: [{ del: "a" }] }), /needs exactly one of put, delete/],
     [() => unchecked.txn({ do: [{ deleteRange: { prefix: "a" } }] }), /part of a deleteRange prefix/],
     [() => unchecked.txn({ if: [{ key: "a", equals: "x" }] }), /unknown part of a compare equals/],
     [() => unchecked.modify("a", { op: "incr", arg: 5 }), /unknown part of a modification arg/],

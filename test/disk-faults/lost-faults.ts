@@ -29,7 +29,11 @@ export const LOST_FAULTS: readonly Fault[] = [
       rmSync(dir, { recursive: true });
       const cluster = join(bench.directory, "nodes", "cluster.yaml");
       await runToEnd("kvd", ["init", "--cluster", cluster, "--node", name, "--data-dir", dir]);
-      const seen = await bench.ends(bench.start(name), 7, /fatal .*(another disk|not on its disk)/);
+      const seen = await bench.ends(
+        bench.start(name),
+        7,
+        /fatal .*(another disk|a different disk|not on its disk)/,
+      );
       await bench.ends(bench.start(name), 7, /is retired/);
       return `${seen}; ${await putBack(bench, name, saved)}`;
     },

@@ -68,10 +68,10 @@ t.test(
   "a client with a missing or outdated key gets the cause and advice",
   { timeout: 300_000 },
   async (t) => {
-    t.match(await kvcli("get a"), { status: 5, stderr: /takes encrypted links only: .*--key-file/ });
+    t.match(await kvcli("get a"), { status: 5, stderr: /accepts only encrypted links: .*--key-file/ });
     const forged = join(dir, "forged.key");
     writeFileSync(forged, formatToken(newToken("admin")), { mode: 0o600 });
-    t.match(await kvcli(`--key-file ${forged} get a`), { status: 5, stderr: /with another secret/ });
+    t.match(await kvcli(`--key-file ${forged} get a`), { status: 5, stderr: /has a different secret/ });
     const reader = join(dir, "reader.key");
     t.match(await kvadm(`key create --id reader --role read-only --out ${reader}`), { status: 0 });
     t.match(await kvcli(`--key-file ${reader} get a`), { status: 0 });
@@ -86,7 +86,7 @@ t.test("a key at a plain node is one too many, and the message says so", { timeo
   const plain = await DevCluster.up({ dir: join(dir, "plain"), nodes: 1 });
   try {
     const words = `kvcli -E ${plain.endpoints()[0]} --key-file ${KEY_FILE} --timeout 20s get a`;
-    t.match(await line(words), { status: 5, stderr: /takes plain links only.*without a key/ });
+    t.match(await line(words), { status: 5, stderr: /accepts only plain links.*without a key/ });
   } finally {
     await plain.down();
   }

@@ -83,10 +83,7 @@ t.test(
 
     await cluster.restart("n3");
     const status = await client.status(address);
-    t.match(
-      status.alarms.join("; "),
-      /^fenced: the state differs from what a majority made .* 'kvadm refetch'/,
-    );
+    t.match(status.alarms.join("; "), /^fenced: the state differs from the majority's .* 'kvadm refetch'/);
     t.match(await kvadm("doctor"), {
       status: 7,
       stdout: /critical +n3: fenced: .*\n.*\n +do: .*kvadm refetch n3\n/,

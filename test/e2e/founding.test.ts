@@ -46,7 +46,8 @@ t.test(
         await until("they say for whom they wait", async () => {
           const alarms = [...(await statusOf(0)).alarms, ...(await statusOf(1)).alarms];
           return (
-            alarms.filter((alarm) => /nothing is served.*n3.*do not make it anew/.test(alarm)).length === 2
+            alarms.filter((alarm) => /nothing is served.*n3.*do not initialise that member again/.test(alarm))
+              .length === 2
           );
         });
         for (const attempt of [

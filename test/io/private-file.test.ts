@@ -24,7 +24,7 @@ t.test("an invalid key is refused with the file's name", async (t) => {
   for (const saved of ["", "admin", `${text}\n${text}`, text.slice(1, -1), "x".repeat(2_000_000)]) {
     writeFileSync(path, saved, { mode: 0o600 });
     t.throws(() => readKeyFile(path), PrivateFileError);
-    t.throws(() => readKeyFile(path), { message: /admin\.key' (holds no key|is too long)/ });
+    t.throws(() => readKeyFile(path), { message: /admin\.key' (holds no key|is too large)/ });
   }
   t.throws(() => readKeyFile(join(dir, "none")), { message: /none': there is no such file/ });
   t.throws(() => readKeyFile(dir), { message: /it is a directory/ });

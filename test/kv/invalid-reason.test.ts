@@ -35,7 +35,7 @@ const CASES: readonly (readonly [title: string, operation: Operation, reason: Re
   [
     "a range up to no key",
     delRange("a", "b", { kind: "up-to", keys: 0 }),
-    /at most 10000 keys.*further requests/,
+    /at most 10000 keys.*several requests/,
   ],
   ["a range up to 10,000", delRange("a", "b", { kind: "up-to", keys: 10_000 }), undefined],
   ["a range up to 10,001", delRange("a", "b", { kind: "up-to", keys: 10_001 }), /not 10001/],

@@ -29,14 +29,14 @@ interface Refused {
 }
 
 const REFUSED: readonly Refused[] = [
-  { says: /encrypted links only.*--key-file/ },
-  { says: /plain links only/, credentials: MEMBER, isResponderPlain: true },
+  { says: /only encrypted links.*--key-file/ },
+  { says: /only plain links/, credentials: MEMBER, isResponderPlain: true },
   { says: /another cluster key/, credentials: MEMBER, initiator: { clusterKeys: [NOTHING] } },
   { says: /not have the key that the membership names/, credentials: { kind: "node", key: OTHER.publicKey } },
   { says: /does not know the id of your key/, credentials: { ...PRINCIPAL, id: "nobody" } },
-  { says: /another secret/, credentials: { ...PRINCIPAL, secret: new Uint8Array(32) } },
+  { says: /a different secret/, credentials: { ...PRINCIPAL, secret: new Uint8Array(32) } },
   {
-    says: /no state yet.*ask another node/,
+    says: /no state yet.*try another node/,
     credentials: PRINCIPAL,
     responder: { principalKeys: () => undefined },
   },

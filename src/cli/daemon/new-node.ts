@@ -79,7 +79,7 @@ export async function newNodeOf(run: Run): Promise<NewNode> {
   const member = plan.genesis.members.find((candidate) => candidate.name === name);
   if (member === undefined) {
     const names = plan.genesis.members.map((candidate) => candidate.name).join(", ");
-    throw usageError(`--node: the cluster has no member '${name}': there are ${names}`);
+    throw usageError(`--node: the cluster has no member '${name}'; the members are ${names}`);
   }
   const { clusterId, genesis } = plan;
   const identity = { clusterId, genesis, node: member.id, incarnation: random.bytes(INCARNATION_BYTES) };

@@ -88,7 +88,9 @@ export function memberNamed<Member extends Pick<Surveyed, "name">>(
 ): Member {
   const found = members.find((member) => member.name === name);
   if (found !== undefined) return found;
-  throw usageError(`no member is called '${name}': there are ${members.map((one) => one.name).join(", ")}`);
+  throw usageError(
+    `no member is called '${name}'; the members are ${members.map((one) => one.name).join(", ")}`,
+  );
 }
 
 /** The serving leader. If two members claim to lead, the higher ballot wins. */

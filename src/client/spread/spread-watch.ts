@@ -148,7 +148,7 @@ export class SpreadWatch {
       .filter(({ from }) => from > 1)
       .map((mark) => ({ ...mark, from: mark.from - 1 }));
     if (placedMarks(map, before).every(({ group }) => group === GROUP_ZERO)) return;
-    const message = `${shownKey(prefix)} is sharded, and each group counts its own revisions: go on from the cursor of a watch, not from a revision`;
+    const message = `${shownKey(prefix)} is sharded, and each group counts its own revisions: resume from the cursor of a watch, not from a revision`;
     throw new KvdError(failure("cross_shard", "not_applied", message));
   }
 

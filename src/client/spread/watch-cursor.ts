@@ -79,6 +79,6 @@ function* runsOf(text: string): Iterable<{ readonly shards: ShardSet; readonly f
 
 function foreignCursor(): KvdError {
   return misuse(
-    "this is no cursor of a watch of these keys; pass the whole cursor, with the same prefix or range",
+    "the cursor does not belong to a watch of these keys; pass the whole cursor, with the same prefix or range",
   );
 }

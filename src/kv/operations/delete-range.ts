@@ -40,7 +40,7 @@ export const deleteRange = operation({
 function invalidExtentReason({ kind, keys }: Extent): Failure | undefined {
   if (keys >= (kind === "up-to" ? 1 : 0) && keys <= SLOT_KEYS_MAX) return undefined;
   return badRequest(
-    `one request deletes at most ${SLOT_KEYS_MAX} keys of a range, not ${keys}; go on with further requests`,
+    `one request deletes at most ${SLOT_KEYS_MAX} keys of a range, not ${keys}; use several requests`,
   );
 }
 
@@ -59,7 +59,7 @@ export function wrongCount(count: number, expected: number): Failure {
 /** The values of the range are more than may be read in one slot. */
 export function tooLargeRange(): Failure {
   const message =
-    `the values of the range are above ${RANGE_READ_BYTES_MAX} bytes; ` +
-    "delete it in steps, without a count that must match";
+    `the values of the range exceed ${RANGE_READ_BYTES_MAX} bytes; ` +
+    "delete it in steps, without an expected count";
   return failure("bad_value", "not_applied", message);
 }

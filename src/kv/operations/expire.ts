@@ -47,7 +47,7 @@ export function endLease(draft: Draft, id: number, allowance: Allowance): void {
 
 function endKey(draft: Draft, key: Uint8Array, allowance: Allowance): void {
   const record = draft.delete(key);
-  assert(record !== undefined, "I25: what ends by itself is there until then");
+  assert(record !== undefined, "I25: a key that is due to expire exists");
   allowance.count--;
   allowance.bytes -= record.value.length;
 }

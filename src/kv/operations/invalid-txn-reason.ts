@@ -30,7 +30,7 @@ export function invalidTxnReason(txn: Txn): Failure | undefined {
   if (invalid !== undefined) return invalid;
   if (changesTwice(steps) || changesTwice(otherwise))
     return badRequest(
-      "a key is changed twice in one list of operations; one revision has one change of a key",
+      "a key is changed twice in one list of operations; a revision can change a key only once",
     );
   const bytes = txnBytes(txn);
   return bytes <= TXN_BYTES_MAX ? undefined : tooLarge("transaction", bytes, TXN_BYTES_MAX, "txn_bytes_max");

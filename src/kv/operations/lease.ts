@@ -24,7 +24,7 @@ export const leaseGrant = operation({
     const { expiries, timeMs, revision } = draft;
     const leaseId = wanted === 0 ? draft.nextLeaseId() : wanted;
     if (expiries.lease(leaseId) !== undefined) {
-      const message = `there is a lease ${leaseId} already; name another id, or none`;
+      const message = `lease ${leaseId} already exists; choose another id, or leave it out`;
       return { kind: "failure", failure: failure("lease_exists", "not_applied", message) };
     }
     const lease = { ttlMs, expiresMs: timeMs + ttlMs };

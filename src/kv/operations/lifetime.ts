@@ -38,5 +38,5 @@ function ttlExpiry(ttlMs: number, { timeMs }: Draft): Expiry {
 }
 
 export function leaseNotFound(leaseId: number): Failure {
-  return failure("lease_not_found", "not_applied", `there is no lease ${leaseId}, or its time is over`);
+  return failure("lease_not_found", "not_applied", `there is no lease ${leaseId}, or it has expired`);
 }

@@ -109,7 +109,7 @@ function nextNumber(
   if (kind === "incr") {
     const sum = within64Bits((stored ?? 0n) + given);
     return sum === undefined
-      ? badValue(`${stored ?? 0n} and ${given} are more than a signed 64-bit integer holds`)
+      ? badValue(`the sum of ${stored ?? 0n} and ${given} overflows a signed 64-bit integer`)
       : { kind: "value", value: decimalText(sum) };
   }
   if (present === undefined || stored === undefined) return { kind: "value", value: decimalText(given) };

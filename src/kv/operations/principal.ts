@@ -76,7 +76,7 @@ function principalId(number: number): Field<"principalId"> {
   return field("principalId", number, "principal's id", (id) =>
     ID_PATTERN.test(id)
       ? undefined
-      : badRequest("a principal's id is 1 to 64 letters, digits, '_' and '-': this one is not"),
+      : badRequest("a principal's id must be 1 to 64 letters, digits, '_' and '-'"),
   );
 }
 
@@ -97,12 +97,12 @@ function invalidPrefixReason(prefix: Uint8Array): Failure | undefined {
 function invalidGraceReason(graceMs: number): Failure | undefined {
   if (Number.isSafeInteger(graceMs) && graceMs >= 0 && graceMs <= ROTATION_GRACE_MS_MAX) return undefined;
   return badRequest(
-    `a grace of ${graceMs} ms is not possible; whole ms up to ${ROTATION_GRACE_MS_MAX} (rotation_grace_ms_max, 30 days)`,
+    `a grace period of ${graceMs} ms is out of range; use whole ms up to ${ROTATION_GRACE_MS_MAX} (rotation_grace_ms_max, 30 days)`,
   );
 }
 
 function exists(id: string): Failure {
-  const message = `there is a principal ${id} already; name another id, or rotate it`;
+  const message = `principal ${id} already exists; choose another id, or rotate its key`;
   return failure("principal_exists", "not_applied", message);
 }
 

@@ -48,6 +48,6 @@ function invalidEntriesReason(entries: readonly Entry[]): Failure | undefined {
     bytes += 2 * ITEM_BYTES + key.length + value.length;
     seen.add(keyText(key));
   }
-  if (seen.size < entries.length) return badRequest("a key stands there twice; it can have one value");
+  if (seen.size < entries.length) return badRequest("a key is listed twice; give each key one value");
   return bytes <= TXN_BYTES_MAX ? undefined : tooLarge("request", bytes, TXN_BYTES_MAX, "txn_bytes_max");
 }

@@ -38,7 +38,7 @@ export const changeMap = operation({
         continue;
       return refused(
         badRequest(
-          `keys under ${shownKey(prefix)} belong to leases or locks, which stay in home: put them anew with --ttl, or shard another prefix`,
+          `keys under ${shownKey(prefix)} belong to leases or locks, which stay in home: put them again with --ttl, or shard another prefix`,
         ),
       );
     }

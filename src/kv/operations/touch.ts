@@ -18,7 +18,7 @@ export const touch = operation({
     const { expiries, timeMs } = draft;
     const expiry = expiries.of(keyText(key));
     if (expiry?.kind === "lease") {
-      const message = `the key lives as long as lease ${expiry.leaseId}: keep that alive, or put the key anew`;
+      const message = `the key belongs to lease ${expiry.leaseId}: renew the lease, or put the key again`;
       return { kind: "failure", failure: failure("bad_value", "not_applied", message) };
     }
     const isOver = expiry !== undefined && expiry.expiresMs <= timeMs;

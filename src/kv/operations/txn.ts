@@ -160,10 +160,10 @@ function failureOf(answer: Performed, keysLeft: number, bytesLeft: number): Fail
   if (answer.kind === "too-large") return tooLargeRange();
   if (keysLeft < 0) return refused(`it would change more than ${SLOT_KEYS_MAX} keys; delete ranges in steps`);
   if (bytesLeft < 0)
-    return refused(`its answer is above ${TXN_BYTES_MAX} bytes; read less in it (txn_bytes_max)`);
+    return refused(`its answer exceeds ${TXN_BYTES_MAX} bytes; read less in it (txn_bytes_max)`);
   return undefined;
 }
 
 function refused(reason: string): Failure {
-  return failure("bad_value", "not_applied", `the transaction is not done: ${reason}`);
+  return failure("bad_value", "not_applied", `the transaction was not applied: ${reason}`);
 }

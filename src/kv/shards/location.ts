@@ -60,7 +60,7 @@ export function locateTogether(prefixes: Prefixes, intervals: readonly KeyInterv
 
 export function crossShard(what: string, prefix: Uint8Array): Failure {
   const rule =
-    "one request takes only keys with the same tag, which is the text in the first {} behind the prefix, or else the first path segment behind it";
+    "all keys of a request need the same tag, which is the text in the first {} after the prefix, or else the first path segment after it";
   return failure("cross_shard", "not_applied", `${what}, and ${shownKey(prefix)} is sharded: ${rule}`);
 }
 

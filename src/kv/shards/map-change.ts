@@ -86,7 +86,7 @@ function afterChange(map: ShardMap, change: MapChange): ShardMap | string {
     case "switch-owner":
       return withNewOwner(map, change);
     case "end-move":
-      return hasSwitched(map) ? { ...map, move: undefined } : "no move is about to end";
+      return hasSwitched(map) ? { ...map, move: undefined } : "no move is ready to end";
     default:
       return unreachable(change);
   }
@@ -136,7 +136,7 @@ function withMove(map: ShardMap): ShardMap | string {
     const shards = (shardsByGroup(owners).get(from) ?? 0n) & (shardsByGroup(targets).get(to) ?? 0n);
     return { ...map, move: { prefix, shards, epoch: map.epoch, from, to } };
   }
-  return "every shard is in its place";
+  return "no shard needs to move";
 }
 
 function withNewOwner(map: ShardMap, { releasedAt, adoptedAt }: Handoff): ShardMap | string {

@@ -12,7 +12,8 @@ const STATE_LOST = /^the state is lost/;
  * Expected alarm: a hello that was under way while its sender was killed and started again looks like one
  * from a copied disk.
  */
-const STALE_HELLO = /^refused: \S+ has started \d+ times before, this is an old copy of its disk: kvadm /;
+const STALE_HELLO =
+  /^refused: \S+ has started \d+ times before, so this is an old copy of its disk: use kvadm /;
 
 /** Checks the rules that need the whole history. */
 export function judge(world: SwarmWorld, size: RunSize): void {

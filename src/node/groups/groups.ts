@@ -19,7 +19,7 @@ const GROUP_TICK_MS = HEARTBEAT_MS + 2;
 export const HOME_IS_AWAY = failure(
   "no_leader",
   "not_applied",
-  "this node has not heard from home lately, so it serves no shards; try another node, or see kvadm status",
+  "this node has not heard from home recently, so it serves no shards; try another node, or see kvadm status",
 );
 
 /** The groups at this node: home, and those of which the map makes it a member. */

@@ -81,10 +81,14 @@ export class Space {
       return failure(
         "no_space",
         "not_applied",
-        "the leader's disk is nearly full; delete, or make room on it",
+        "the leader's disk is nearly full; delete keys, or free space on it",
       );
     if (!this.#isFull) return undefined;
-    return failure("no_space", "not_applied", "the leader's quota is used up; delete, or raise disk.quota");
+    return failure(
+      "no_space",
+      "not_applied",
+      "the leader's quota is used up; delete keys, or raise disk.quota",
+    );
   }
 
   /** Whether new files of so many bytes would leave the reserve free. */
@@ -124,7 +128,7 @@ export class Space {
     this.#isExhausted = freeBytes < (this.#isExhausted ? floor * CLEARANCE : floor);
     if (!this.#isLow) return alarms.clear("disk");
     const what = this.#isExhausted
-      ? "writes are refused, and nothing is accepted any more"
+      ? "writes are refused, and this node accepts no more log entries"
       : "writes are refused while this node leads";
     // The text does not say how much is free now, since each change of it is a line in the log.
     alarms.raise("disk", `less than ${mebibytes(reserve)} are free on the disk: ${what}`);

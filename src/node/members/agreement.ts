@@ -91,7 +91,7 @@ export class Agreement {
     if (own === undefined || own.hash === hash) return;
     const hashes = `${formatStateHash(own.hash)} instead of ${formatStateHash(hash)}`;
     this.#deps.fence(
-      `the state differs from what a majority made of the slots below ${at}: its hash is ${hashes}`,
+      `the state differs from the majority's after the slots below ${at}: its hash is ${hashes}`,
     );
   }
 

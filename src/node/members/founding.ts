@@ -51,7 +51,7 @@ export class Founding {
     const missing = this.#missing();
     return missing === ""
       ? "the cluster is about to be founded; try again"
-      : `the cluster is not founded yet: that takes all of its members, and ${missing} did not answer`;
+      : `the cluster is not founded yet: founding needs all of its members, and ${missing} did not answer`;
   }
 
   /** The membership with all disks, when this node is to propose it now. */
@@ -87,7 +87,7 @@ export class Founding {
     if (stranger === undefined) return true;
     alarms.raise(
       stranger.name,
-      `${stranger.name} is to found the cluster with another disk than this node has met`,
+      `the founding entry names a different disk for ${stranger.name} than the one this node has seen`,
     );
     return false;
   }
@@ -99,10 +99,7 @@ export class Founding {
     alarms.clear(SUBJECT);
     const disk = roster.diskOf(identity.node);
     if (disk === undefined || equalBytes(disk, identity.incarnation)) return;
-    retire(
-      "forgotten",
-      `the cluster was founded with another disk of ${roster.nameOf(identity.node)} than this one`,
-    );
+    retire("forgotten", `the cluster was founded with a different disk of ${roster.nameOf(identity.node)}`);
   }
 
   /** The names of the members that no link reaches. */
@@ -116,8 +113,8 @@ export class Founding {
 
 function waitingText(missing: string): string {
   return (
-    `nothing is served: this disk knows of no founded cluster, and to found one takes all members once; ${missing} did ` +
-    "not answer, start it. If the cluster held data before, this disk was wiped, and the missing one may be the last to " +
-    "hold them: do not make it anew"
+    `nothing is served: this disk knows of no founded cluster, and founding needs all members once; ${missing} did ` +
+    "not answer, start it. If the cluster held data before, this disk was wiped, and the missing member may have the " +
+    "last copy: do not initialise that member again"
   );
 }

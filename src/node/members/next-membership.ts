@@ -38,13 +38,13 @@ export function nextMembership(current: Membership, step: MemberStep): Membershi
   const member = memberNamed(current, step.name);
   if (member === undefined) {
     const names = current.members.map(({ name }) => name).join(", ");
-    return refused(`no member is called '${step.name}': there are ${names}`);
+    return refused(`no member is called '${step.name}'; the members are ${names}`);
   }
   if (step.kind === "promote") return withVote(current, member.id);
   if (step.kind === "update") return updated(current, member, step);
   const isLastVoter = member.role === "voter" && voterCount(current) === 1;
   if (!isLastVoter) return without(current, member.id);
-  const message = `${step.name} is the only voter: without it nothing could be decided any more`;
+  const message = `${step.name} is the only voter: the cluster cannot work without it`;
   return failure("unsafe", "not_applied", message);
 }
 
@@ -57,14 +57,16 @@ function added(current: Membership, { name, address, vote, key }: AddStep): Memb
   if (invalid !== undefined) return refused(invalid);
   const namesake = memberNamed(current, name);
   if (namesake !== undefined) {
-    return refused(`a member is called ${name} already, at ${textOf(namesake.address)}: take another name`);
+    return refused(
+      `a member called ${name} already exists at ${textOf(namesake.address)}: choose another name`,
+    );
   }
   const neighbour = current.members.find((member) => isSamePlace(member.address, address));
   if (neighbour !== undefined) return taken(neighbour);
   if (current.members.length >= MEMBERS_MAX) {
     return refused(`a cluster has at most ${MEMBERS_MAX} members: remove one first`);
   }
-  if (!hasFreeNodeId(current)) return refused("every id that there is for a node was given away once");
+  if (!hasFreeNodeId(current)) return refused("all node ids are used up; an id is never reused");
   const joining = { name, address, incarnation: EMPTY_BYTES, ...(key && { key }) };
   return withLearner(current, joining, vote ? "joining" : "learner");
 }
@@ -81,7 +83,7 @@ function voterCount({ members }: Membership): number {
 }
 
 function taken({ name, address }: Member): Failure {
-  return refused(`${textOf(address)} is the address of ${name} already: take another one`);
+  return refused(`${textOf(address)} is already the address of ${name}: choose another one`);
 }
 
 function textOf({ host, port }: Address): string {

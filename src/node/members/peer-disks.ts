@@ -11,8 +11,8 @@ import type { Consensus } from "../consensus.ts";
 import type { Roster } from "./roster.ts";
 
 const REMOVED_ADVICE =
-  "this node was removed from the cluster, and its id is never used again; to take part once more it comes as a new " +
-  "one: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
+  "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
+  "node: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
 
 /** This node's record of the disk of another member. */
 interface PeerDisk {
@@ -86,7 +86,8 @@ export class PeerDisks {
         `this is a member of cluster ${shortId(identity.clusterId)}, not of ${shortId(hello.clusterId)}`,
       );
     }
-    if (hello.node === identity.node) return refused("unknown_node", "no other member has this node's id");
+    if (hello.node === identity.node)
+      return refused("unknown_node", "both ends of the link claim the same node id");
     if (this.#deps.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
     const stranger = this.#strangerReason(hello.node, remote);
     if (stranger !== undefined) return stranger;
@@ -179,17 +180,17 @@ export class PeerDisks {
       case "no-key":
         return refused(
           "unknown_node",
-          `a member proves itself by its key, and who says that it is ${name} has not`,
+          `a node claims to be ${name}, but has not authenticated with a member's key`,
         );
       case "other-key":
         return refused(
           "unknown_node",
-          `${name} has another key in the membership: give it its own again, or tell the others: kvadm member update`,
+          `${name} has another key in the membership: restore its key, or register the new one with kvadm member update`,
         );
       case "key-of-another":
         return refused(
           "unknown_node",
-          `who says that it is ${name} has the key of another member, or of a former one`,
+          `a node claims to be ${name}, but has the key of another member, or of a former one`,
         );
       default:
         return unreachable(problem);
@@ -203,7 +204,7 @@ export class PeerDisks {
     if (holdsBallots && hello.witnessEnd <= own.end) return undefined;
     return (
       `member ${hello.node} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
-      "old copy or lost writes; put the right one back, or have a new node take this one's place: kvadm member replace"
+      "old copy or lost writes; put the right one back, or replace this node: kvadm member replace"
     );
   }
 
@@ -270,12 +271,12 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
   const known = disk.pending ?? disk.record;
   if (known === undefined) return undefined;
   if (!equalBytes(known.incarnation, hello.incarnation)) {
-    return refused("amnesia", wipedReason(name, "when it was met before"));
+    return refused("amnesia", wipedReason(name, "when it last connected"));
   }
   if (hello.startCount < known.startCount) {
     return refused(
       "stale_start",
-      `${name} has started ${known.startCount} times before, this is an old copy of its disk: kvadm member replace ${name} helps`,
+      `${name} has started ${known.startCount} times before, so this is an old copy of its disk: use kvadm member replace ${name}`,
     );
   }
   const isOtherProcess = disk.startNonce !== undefined && !equalBytes(disk.startNonce, hello.nonce);
@@ -288,7 +289,7 @@ function identityReason(disk: PeerDisk, hello: PeerHello, name: string): PeerRef
 function wipedReason(name: string, when: string): string {
   return (
     `${name} had another disk ${when}; a wiped member cannot vote: put its disk back, or ` +
-    `have a new node take its place: kvadm member replace ${name} NEW HOST:PORT; when a majority has lost its disks, ` +
+    `replace the node: kvadm member replace ${name} NEW HOST:PORT; when a majority has lost its disks, ` +
     "leave this one as it is, and use kvadm recover"
   );
 }

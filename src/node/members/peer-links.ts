@@ -140,7 +140,7 @@ export class PeerLinks {
   onUp(link: LinkId, hello: PeerHello, initiator: boolean): PeerRefusal | undefined {
     const peer = this.#peers.get(hello.node);
     if (peer === undefined || (initiator && this.#byLink.get(link) !== peer)) {
-      const message = `member ${hello.node} answered in another's place`;
+      const message = `member ${hello.node} answered, but another node was expected`;
       return { kind: "refused", code: "unknown_node", message };
     }
     const { disks, transport } = this.#deps;

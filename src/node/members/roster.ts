@@ -122,7 +122,10 @@ function newer(joined: Membership | undefined, recovered: Membership): Membershi
 
 /** This node as it became a member: its name stays, its address may change. */
 export function ownMember({ node, genesis, joined }: Omit<Identity, "startCount">): Member {
-  return present(memberOf(joined ?? genesis, node), "I35: a node is a member of what it was made from");
+  return present(
+    memberOf(joined ?? genesis, node),
+    "I35: a node belongs to the membership that it was initialised with",
+  );
 }
 
 function hintOf({ name, address }: Member): LeaderHint {

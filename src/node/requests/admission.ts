@@ -38,12 +38,12 @@ export function admissionRefusal({ identity, operation }: Command, load: Load): 
     return overloaded("the leader has too much work waiting; try again later");
   }
   if (load.expiries >= EXPIRIES_MAX && addsExpiries(operation)) {
-    return overloaded(`the cluster holds ${EXPIRIES_MAX} leases and keys that end by themselves, its limit`);
+    return overloaded(`the cluster has reached its limit of ${EXPIRIES_MAX} leases and expiring keys`);
   }
   if (load.noSpace !== undefined && needsSpace(operation)) return load.noSpace;
   if (load.principals >= PRINCIPALS_MAX && operation.kind === "principal-create") {
     return overloaded(
-      `there are ${PRINCIPALS_MAX} principals, as many as a cluster has; revoke what is not used`,
+      `the cluster has reached its limit of ${PRINCIPALS_MAX} principals; revoke unused ones`,
     );
   }
   return undefined;

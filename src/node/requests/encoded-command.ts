@@ -13,7 +13,7 @@ export interface EncodedCommand {
 export function encodedCommand(identity: RequestIdentity, operation: Operation): EncodedCommand {
   const bytes = encodeCommand(identity, operation);
   const command = decodeCommand(bytes);
-  assert(typeof command !== "string", "a node can read what it writes");
+  assert(typeof command !== "string", "a command that this node encoded decodes");
   return { bytes, command };
 }
 

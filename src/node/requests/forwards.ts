@@ -56,7 +56,7 @@ export class Forwards {
       this.#byId.set(id, { origin, leaderLink, deadlineMs: clock.nowMs() + timeoutMs });
       return;
     }
-    const message = "too much waits on the way to the leader; try again later";
+    const message = "the send queue to the leader is full; try again later";
     replies.refuse(origin, failure("overloaded", "not_applied", message));
   }
 
@@ -73,7 +73,11 @@ export class Forwards {
     if (this.#byId.size === 0) return;
     const nowMs = this.#deps.clock.nowMs();
     const leaderNow = this.#leaderLink;
-    const reason = failure("timeout", "unknown", "the leader that this was forwarded to has not answered");
+    const reason = failure(
+      "timeout",
+      "unknown",
+      "the request was forwarded to the leader, which has not answered",
+    );
     for (const [id, { origin, leaderLink, deadlineMs }] of this.#byId) {
       if (deadlineMs > nowMs && leaderLink === leaderNow) continue;
       this.#byId.delete(id);

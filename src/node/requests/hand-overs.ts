@@ -48,7 +48,7 @@ export class HandOvers {
     const target = to === "" ? undefined : roster.idNamed(to);
     if (to !== "" && target === undefined) return this.#refuse(origin, `no member is named ${to}`);
     if (target !== undefined && !group.voters.includes(to)) {
-      const why = group.id === GROUP_ZERO ? "is a learner" : `is no member of group ${group.id}`;
+      const why = group.id === GROUP_ZERO ? "is a learner" : `is not a member of group ${group.id}`;
       return this.#refuse(origin, `${to} ${why}: without a vote it cannot lead`);
     }
     if (to === name) return replies.answer(origin, { kind: "handed-over", to });
@@ -77,7 +77,7 @@ export class HandOvers {
       if (isLed && view.ballot > ballot && (mayBeSelf || !leadsSelf)) {
         replies.answer(origin, { kind: "handed-over", to: roster.nameOf(view.leader) });
       } else if (nowMs >= deadlineMs) {
-        const message = "nobody has taken the leadership over in time";
+        const message = "no member took over the leadership in time";
         replies.refuse(origin, failure("timeout", "unknown", message));
       } else return true;
       return false;

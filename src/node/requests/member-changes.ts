@@ -71,7 +71,7 @@ export class MemberChanges {
 
   ask(origin: Origin, request: ChangeMembersRequest): void {
     if (this.#waiting.length >= WAITING_MAX) {
-      const message = "too many changes of the members wait; try again later";
+      const message = "too many membership changes are waiting; try again later";
       return this.#refuse(origin, failure("overloaded", "not_applied", message));
     }
     const nowMs = this.#deps.clock.nowMs();
@@ -160,14 +160,14 @@ export class MemberChanges {
   #handOver({ dryRun, step }: ChangeMembersRequest, next: Membership): ReplyBody {
     if (dryRun) return this.#viewOf(next);
     this.#deps.group.handOver();
-    const message = `${step.name} leads, and hands over before it is removed`;
+    const message = `${step.name} is the leader, and must hand over before it is removed`;
     return asBody(failure("not_leader", "not_applied", message), false);
   }
 
   #late({ request, deadlineMs, isBegun }: Waiting, nowMs: number): ReplyBody | undefined {
     if (nowMs < deadlineMs) return undefined;
     const message = isBegun
-      ? `the change of ${request.step.name} is not settled yet: kvadm member ls shows what becomes of it`
+      ? `the change of ${request.step.name} is not settled yet: kvadm member ls shows its progress`
       : "the members could not be changed in time; try again";
     return asBody(failure("timeout", "not_applied", message), isBegun);
   }
@@ -179,7 +179,7 @@ export class MemberChanges {
     }
     return serving
       ? undefined
-      : failure("no_leader", "not_applied", "the leader is about to begin; try again");
+      : failure("no_leader", "not_applied", "the new leader is not ready yet; try again");
   }
 
   /** With the keys that a node's directory is made with, after a step that needs one. */
@@ -212,7 +212,7 @@ function asBody(reason: Failure, isBegun: boolean): ReplyBody {
 }
 
 function changedSince(seen: number, now: number): Failure {
-  const message = `the members have changed meanwhile (epoch ${now}, not ${seen}): look again, and ask again`;
+  const message = `the members have changed meanwhile (epoch ${now}, not ${seen}): check them, and try again`;
   return failure("condition_failed", "not_applied", message);
 }
 
@@ -237,26 +237,26 @@ function refusalOf(refusal: ChangeRefusal, next: Membership, { step }: ChangeMem
   const refused = (code: ErrorCode, message: string): Failure => failure(code, "not_applied", message);
   switch (refusal) {
     case "not-serving":
-      return refused("no_leader", "the leader is about to begin; try again");
+      return refused("no_leader", "the new leader is not ready yet; try again");
     case "busy":
     case "unsettled":
-      return refused("unavailable", "another change of the members, or a hand-over, is under way; try again");
+      return refused("unavailable", "another membership change or a hand-over is under way; try again");
     case "behind":
       return refused(
         "unsafe",
-        `${step.name} has not caught up, or does not answer: with its vote the cluster would wait for it; kvadm status shows how far it is`,
+        `${step.name} has not caught up, or does not answer: as a voter it would delay the cluster; kvadm status shows its progress`,
       );
     case "no-quorum": {
       const voters = next.members.filter(({ role }) => role === "voter");
       const names = voters.map(({ name }) => name).join(", ");
       return refused(
         "unsafe",
-        `of the voters that there would be (${names}) no majority answers: nothing could be decided any more`,
+        `no majority of the resulting voters (${names}) answers: the change would stop the cluster`,
       );
     }
     case "no-step":
     case "removes-leader":
-      return refused("unavailable", "the members cannot be changed so now; try again");
+      return refused("unavailable", "this membership change is not possible right now; try again");
     default:
       return unreachable(refusal);
   }

@@ -129,7 +129,7 @@ function outsideReason(revision: number, events: EventReader, consistency: Consi
 
 /** A replica that lags may still reach the revision. After a linearizable read no replica has it. */
 function aheadReason(revision: number, events: EventReader, { level }: Consistency): Failure {
-  const message = `revision ${revision} is not reached; the store stands at ${events.revision}`;
+  const message = `revision ${revision} does not exist yet; the current revision is ${events.revision}`;
   return level === "linearizable" ? badRequest(message) : failure("behind", "not_applied", message);
 }
 

@@ -42,7 +42,8 @@ export class PastReads {
   /** To be answered in this turn's `run` or later. */
   add(read: PastRead): void {
     if (this.#reads.length < PAST_READS_MAX) this.#reads.push(read);
-    else this.#refuse(read, "overloaded", "too many reads of the past wait at this node; try another node");
+    else
+      this.#refuse(read, "overloaded", "too many history reads are waiting at this node; try another node");
   }
 
   /** At the end of a turn: whether there is more to do. */
@@ -65,7 +66,7 @@ export class PastReads {
     if (this.#reads.length === 0) return;
     this.#reads = this.#reads.filter((read) => {
       if (read.deadlineMs > nowMs) return true;
-      this.#refuse(read, "timeout", "the past was not found in time; ask for fewer keys, or allow more time");
+      this.#refuse(read, "timeout", "the history read timed out; ask for fewer keys, or allow more time");
       return false;
     });
   }
@@ -81,7 +82,7 @@ export class PastReads {
 
   /** The state that they were reading is gone. */
   refuseAll(): void {
-    const message = "this node has taken over a snapshot meanwhile; try again";
+    const message = "this node installed a snapshot during the read; try again";
     for (const read of this.#reads.splice(0)) this.#refuse(read, "behind", message);
   }
 

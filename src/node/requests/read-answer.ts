@@ -37,7 +37,7 @@ export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
 /** Why a read is invalid, whatever the store holds. */
 export function invalidReadReason(request: ReadRequest): Failure | undefined {
   if (request.scope !== undefined && "start" in request && !isWithin(request.scope.prefix, request))
-    return badRequest("the range reaches beyond the prefix whose shards it names");
+    return badRequest("the range extends beyond the sharded prefix of the request");
   switch (request.kind) {
     case "get":
     case "history":

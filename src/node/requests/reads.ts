@@ -107,7 +107,7 @@ export class Reads {
         ? failure(
             "behind",
             "not_applied",
-            "this replica has not applied what the read must see; try again or another node",
+            "this replica is too far behind for the read; try again, or try another node",
           )
         : failure("timeout", "not_applied", "no quorum confirmed the read in time");
       this.#deps.replies.refuse(read.origin, reason);

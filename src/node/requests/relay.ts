@@ -62,12 +62,12 @@ export class Relay {
     const to = leader ?? this.#memberOf(group);
     const link = members.peers.linkTo(to);
     if (link === undefined) {
-      const message = `this node reaches no leader of group ${group}; try again`;
+      const message = `this node cannot reach a leader of group ${group}; try again`;
       return this.replies.refuse(origin, failure("no_leader", "not_applied", message));
     }
     const id = this.#nextId++;
     if (this.#byId.size >= RELAYED_MAX || !transport.sendMessage(link, encodeRequest({ ...request, id }))) {
-      const message = `too much waits on the way to group ${group}; try again later`;
+      const message = `the send queue to group ${group} is full; try again later`;
       return this.replies.refuse(origin, failure("overloaded", "not_applied", message));
     }
     const nowMs = node.clock.nowMs();
@@ -128,7 +128,7 @@ export class Relay {
         failure(
           "timeout",
           "unknown",
-          `the member of group ${group} that this was sent on to has not answered`,
+          `the request was forwarded to a member of group ${group}, which has not answered`,
         ),
       );
     }

@@ -124,11 +124,11 @@ export class Router {
     const { role, leader } = group.consensus.view;
     const isLeading = role === "leader";
     if (forwarded && !known.isMember(origin.link)) {
-      const message = "only members forward requests, and this node knows of none here";
+      const message = "only members may forward requests, and the sender is not a known member";
       return group.replies.refuse(origin, failure("unavailable", "not_applied", message));
     }
     if (forwarded && !isLeading) {
-      const message = "the node that this was forwarded to does not lead";
+      const message = "the request was forwarded to a node that is not the leader";
       return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
     const rights = forwarded && principal !== undefined ? known.named(principal) : linkRights;

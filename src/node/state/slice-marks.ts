@@ -60,7 +60,7 @@ export class SliceMarks {
 
   #membershipAt(watermark: Slot): Membership {
     const governing = this.#memberships.findLast(({ since }) => since <= watermark);
-    assert(governing !== undefined, "I11: no slice ends below the last one");
+    assert(governing !== undefined, "I11: a slice never ends before the previous one");
     return governing.membership;
   }
 }

@@ -194,7 +194,7 @@ export class State {
 
   /** Another state is about to take the place of the one on disk: from now on this one is only read. */
   beginReplacement(): void {
-    assert(!this.isFlushing, "I19: nothing is written to a state whose place is taken");
+    assert(!this.isFlushing, "I19: no flush runs while the state is replaced");
     this.#isReplaced = true;
   }
 

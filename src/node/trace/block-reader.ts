@@ -81,7 +81,7 @@ export class BlockReader {
       case TAG.knownText:
         return this.#texts[this.#count()];
       default:
-        throw new RangeError(`no value begins with ${tag}`);
+        throw new RangeError(`unknown value tag ${tag}`);
     }
   }
 

@@ -107,13 +107,13 @@ function wrongField(line: object): string | undefined {
   const fields = new Map<string, unknown>(Object.entries(line));
   const type = fields.get("type");
   const wanted = Object.entries(FIELDS).find(([known]) => known === type)?.[1];
-  if (wanted === undefined) return "its type is no string";
+  if (wanted === undefined) return "its type is not a string";
   for (const [name, fieldType] of Object.entries(wanted)) {
     const value = fields.get(name);
-    if (typeof value !== fieldType || value === null) return `its ${name} is no ${fieldType}`;
+    if (typeof value !== fieldType || value === null) return `its ${name} is not of type ${fieldType}`;
   }
   if (type === "trace" && fields.get("version") !== TRACE_VERSION) {
-    return `it opens a trace of version ${String(fields.get("version"))}, and ${TRACE_VERSION} is what can be read`;
+    return `the trace has version ${String(fields.get("version"))}, but this kvd reads version ${TRACE_VERSION}`;
   }
   return undefined;
 }

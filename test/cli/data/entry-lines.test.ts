@@ -28,7 +28,7 @@ t.test("each line is an entry, as text or as bytes", async (t) => {
 t.test("an invalid line is refused with its number, and nothing is guessed", async (t) => {
   for (const [line, flaw] of [
     ["{", "is not JSON"],
-    ['{"key":"a","value":"b"},', "is not JSON: something follows the document, at character 24"],
+    ['{"key":"a","value":"b"},', "is not JSON: extra text follows the document, at character 24"],
     ["[]", "is not a JSON object"],
     ["null", "is not a JSON object"],
     ['{"key":"a"}', "needs value or value_b64"],

@@ -71,7 +71,7 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     ['{"key":"a","value":"1"}\n{"key":"b","value":NaN}\n', /line 2 is not JSON: .*character/],
     ['[\n{"key":"a","value":"1"},\n]', /not JSON: .*at line 3, character 1/],
     ["hello\n", /line 1 is not JSON.*--format.*etcdctl needs -w json/],
-    ['[{"key":"a","value":"1"}', /not JSON: an array does not end.*cut off/],
+    ['[{"key":"a","value":"1"}', /not JSON: an array is not closed.*cut off/],
     ['{"items":[{"key":"a","value":"1"}],"more":true}', /export is incomplete/],
     ['{"header":{},"kvs":[{"key":"YQ=="}],"count":1}', /none of the keys has a value: omit --keys-only/],
     ["a,1\nb\n", /cannot find the key and value columns|a key and a value are needed/],

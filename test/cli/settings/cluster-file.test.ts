@@ -47,6 +47,6 @@ t.test("names and endpoints are used once, and names can be typed", async (t) =>
     /two members have the endpoint/,
   );
   for (const name of ["", "1", "a b", "a/b", "-x", "x".repeat(64)]) {
-    t.throws(() => planCluster([{ ...first, name }], seed(1), crypto), /is no node name/, name);
+    t.throws(() => planCluster([{ ...first, name }], seed(1), crypto), /is not a valid node name/, name);
   }
 });

@@ -91,6 +91,6 @@ t.test("a damaged cursor, or one of other keys, is refused", async (t) => {
     "c752f.752f.sg-0",
     "c752f.61.sg-1",
   ])
-    t.throws(() => parseCursor(bad, UNDER), /no cursor of a watch/, bad);
-  t.throws(() => parseCursor(cursor, EVERYTHING), /no cursor of a watch/);
+    t.throws(() => parseCursor(bad, UNDER), /cursor does not belong to a watch/, bad);
+  t.throws(() => parseCursor(cursor, EVERYTHING), /cursor does not belong to a watch/);
 });

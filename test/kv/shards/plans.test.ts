@@ -67,7 +67,7 @@ t.test("a change that would lose shards is refused with its reason", async (t) =
       { kind: "assign", prefix: text("q/"), targets: ALL_HOME.with(0, 9 as GroupId) },
       /group 9 does not exist/,
     ],
-    [{ kind: "begin-move" }, /in its place/],
+    [{ kind: "begin-move" }, /no shard needs to move/],
     [{ kind: "switch-owner", releasedAt: 1, adoptedAt: 2 }, /no move/],
     [{ kind: "end-move" }, /no move/],
   ];

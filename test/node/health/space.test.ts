@@ -38,7 +38,7 @@ t.test("below the reserve writes are refused, well above it they are taken again
   t.same(look({ freeBytes: 125 * MIB }), { code: undefined, exhausted: false, alarms: 0 });
   t.match(
     lines,
-    [/less than 100 MiB .* refused/, /nothing is accepted/, /refused/],
+    [/less than 100 MiB .* refused/, /accepts no more log entries/, /refused/],
     "each change is one line",
   );
 });

@@ -67,7 +67,7 @@ t.test("a waiting node names the missing member, and says that it may hold the d
   t.same(alarms.texts, [], "the others may be about to start");
   leader.nowMs = 10_000;
   founding.tick();
-  t.match(alarms.texts, [/^nothing is served: .*n3 did not answer.*do not make it anew/]);
+  t.match(alarms.texts, [/^nothing is served: .*n3 did not answer.*do not initialise that member again/]);
   t.match(founding.reason, /not founded yet: .* n3 did not answer/);
   t.equal(founding.tick(), undefined);
   linked.add(3);
@@ -83,7 +83,7 @@ t.test("nothing is accepted that names another disk than this node has met", asy
     founding.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 2 ? 9 : id)) as Membership)),
     false,
   );
-  t.match(alarms.texts, [/n2 .* another disk/]);
+  t.match(alarms.texts, [/a different disk for n2/]);
   t.equal(
     founding.allows(entryFor(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership)),
     false,
@@ -95,7 +95,7 @@ t.test("a node whose former disk founded the cluster ends", async (t) => {
   roster.update(withDisks(GENESIS, (id) => diskOf(id === 1 ? 9 : id)) as Membership, true);
   leader.isFounded = true;
   t.throws(() => founding.tick(), /ended/);
-  t.match(retired, [/another disk of n1/]);
+  t.match(retired, [/a different disk of n1/]);
 });
 
 t.test("a node that joins waits for no founder", async (t) => {

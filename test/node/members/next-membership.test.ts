@@ -36,9 +36,14 @@ t.test("names and addresses are one member's, and a name can be typed", async (t
   });
   const [, second] = THREE.members;
   const taken = { ...ADD, address: second?.address ?? ADD.address };
-  t.match(nextMembership(THREE, taken), { code: "bad_request", message: /is the address of n2/ });
-  t.match(nextMembership(THREE, { ...ADD, name: "4" }), { code: "bad_request", message: /no node name/ });
-  t.match(nextMembership(THREE, { kind: "remove", name: "n9" }), { message: /'n9': there are n1, n2, n3/ });
+  t.match(nextMembership(THREE, taken), { code: "bad_request", message: /is already the address of n2/ });
+  t.match(nextMembership(THREE, { ...ADD, name: "4" }), {
+    code: "bad_request",
+    message: /not a valid node name/,
+  });
+  t.match(nextMembership(THREE, { kind: "remove", name: "n9" }), {
+    message: /'n9'; the members are n1, n2, n3/,
+  });
   t.match(nextMembership(THREE, { kind: "promote", name: "n9" }), { code: "bad_request" });
 });
 
@@ -51,7 +56,7 @@ t.test("a member moves to an address that is free, and keeps all else", async (t
   t.same(moved.members, [{ ...first, address }, ...THREE.members.slice(1)]);
   t.same([isAsWanted(THREE, move), isAsWanted(moved, move)], [false, true]);
   const taken = { ...move, address: second?.address ?? address };
-  t.match(nextMembership(THREE, taken), { code: "bad_request", message: /is the address of n2/ });
+  t.match(nextMembership(THREE, taken), { code: "bad_request", message: /is already the address of n2/ });
 });
 
 t.test("a member's key changes with its address, or by itself", async (t) => {
@@ -73,7 +78,7 @@ t.test("the last voter stays, a learner may go", async (t) => {
 t.test("members and ids come to an end", async (t) => {
   const many = membershipOf(MEMBERS_MAX);
   t.match(nextMembership(many, { ...ADD, name: "more" }), { message: /at most 30 members/ });
-  t.match(nextMembership({ ...THREE, nextNodeId: 1024 }, ADD), { message: /given away once/ });
+  t.match(nextMembership({ ...THREE, nextNodeId: 1024 }, ADD), { message: /ids are used up/ });
 });
 
 t.test("a step that is already done is distinguished from a new one", async (t) => {

@@ -28,11 +28,14 @@ t.test("an invalid trace line is refused with its reason", async (t) => {
   t.equal(reasonOf('{"type":"st'), "it is not JSON");
   t.equal(reasonOf("7"), "it is not an object");
   t.equal(reasonOf("null"), "it is not an object");
-  t.equal(reasonOf("{}"), "its type is no string");
+  t.equal(reasonOf("{}"), "its type is not a string");
   t.equal(reasonOf('{"type":"toString"}'), "its type 'toString' is unknown");
-  t.equal(reasonOf('{"type":"clock","at":1}'), "its wallMs is no number");
-  t.equal(reasonOf('{"type":"event","at":"1"}'), "its at is no number");
-  t.match(reasonOf('{"type":"trace","version":2,"writer":"","members":{},"at":0}'), /version 2, and 1 is/);
+  t.equal(reasonOf('{"type":"clock","at":1}'), "its wallMs is not of type number");
+  t.equal(reasonOf('{"type":"event","at":"1"}'), "its at is not of type number");
+  t.match(
+    reasonOf('{"type":"trace","version":2,"writer":"","members":{},"at":0}'),
+    /version 2, but this kvd reads version 1/,
+  );
 });
 
 t.test("a line without one of its fields never passes", async (t) => {

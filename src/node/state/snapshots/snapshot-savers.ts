@@ -62,12 +62,16 @@ export class SnapshotSavers {
       return { kind: "snapshot", offered: { manifest, hash, chunks } };
     }
     if (state.isLost || consensus.view.chosen < least) {
-      const reason = failure("behind", "not_applied", "this node has not learned so much yet; ask another");
+      const reason = failure(
+        "behind",
+        "not_applied",
+        "this node has not reached the requested slot yet; ask another node",
+      );
       return { kind: "failure", failure: reason };
     }
     if (!maker.hasRoom) {
       const message =
-        "the disk of this node has no room for a new snapshot: make room on it, ask another node, or take one that is older";
+        "the disk of this node has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };
     }
     maker.want(least);

@@ -132,12 +132,13 @@ export class Snapshots {
   #reportLost(nowMs: number): void {
     const { state, alarms } = this.#deps;
     if (state.fence !== undefined && this.#isFenced) {
-      const how = "it votes, and answers no reads, until 'kvadm refetch' has it take the state of the others";
+      const how =
+        "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
       return alarms.raise("state", `fenced: ${state.fence}; ${how}`);
     }
-    const what = "the state is lost: this node votes, and answers no reads";
+    const what = "the state is lost: this node votes, but answers no reads";
     const outlook = this.#fetch.isInVain(nowMs)
-      ? "no member gives a snapshot: start those that have a state, or restore a backup"
+      ? "no member offers a snapshot: start the members that have a state, or restore a backup"
       : "it fetches a snapshot from another member";
     alarms.raise("state", `${what}; ${outlook}`);
   }

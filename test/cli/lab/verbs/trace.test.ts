@@ -120,17 +120,17 @@ t.test("a line without what it must have is damage, the last one too, and the re
   const shown = await kvlab(nameless, "-o", "json");
   t.match(shown, { status: 9, stdout: /"kind":"one"/ });
   t.strictSame(JSON.parse(shown.stderr), {
-    error: { code: "trace", message: `${nameless}:3: its node is no string` },
+    error: { code: "trace", message: `${nameless}:3: its node is not a string` },
   });
   const torn = file("nameless-torn", [header("n1", 0, WALL_MS)], `${step}\n{"type":"ev`);
-  t.equal((await kvlab(torn)).stderr, `kvlab: ${torn}:2: its node is no string\n`);
+  t.equal((await kvlab(torn)).stderr, `kvlab: ${torn}:2: its node is not a string\n`);
 });
 
 t.test("a line of a type that is not known is passed over", async (t) => {
   const later = file("later", [header("n1", 0, WALL_MS)], `{"type":"later","at":1}\n`);
   t.match(await kvlab(later), { status: 0, stderr: "" });
   const typeless = file("typeless", [header("n1", 0, WALL_MS)], `{"at":1}\n`);
-  t.match(await kvlab(typeless), { status: 9, stderr: /:2: its type is no string/ });
+  t.match(await kvlab(typeless), { status: 9, stderr: /:2: its type is not a string/ });
 });
 
 t.test("a file that is not a trace is refused by name", async (t) => {

@@ -71,15 +71,15 @@ t.test("adding a member writes the file from which its directory is made", async
 
 t.test("an impossible change is refused with its reason", async (t) => {
   const refusals: readonly (readonly [readonly string[], number, RegExp])[] = [
-    [["add", "n2", "127.0.0.1:2"], 2, /a member is called n2 already/],
-    [["add", "n3", THERE], 2, /is the address of n2 already/],
-    [["add", "3", "127.0.0.1:2"], 2, /no node name/],
+    [["add", "n2", "127.0.0.1:2"], 2, /a member called n2 already exists/],
+    [["add", "n3", THERE], 2, /is already the address of n2/],
+    [["add", "3", "127.0.0.1:2"], 2, /not a valid node name/],
     [["add", "n3", "127.0.0.1:x"], 2, /is not HOST:PORT/],
     [["add", "n3", "127.0.0.1:2", "--learner", "--wait"], 2, /--learner/],
     [["add", "n3", "::1"], 2, /brackets/],
-    [["rotate-key", "n9"], 2, /no member is called 'n9': there are n1, n2/],
-    [["promote", "n9"], 2, /'n9': there are n1, n2/],
-    [["promote", "n2"], 8, /n2 has not caught up|no majority answers/],
+    [["rotate-key", "n9"], 2, /no member is called 'n9'; the members are n1, n2/],
+    [["promote", "n9"], 2, /'n9'; the members are n1, n2/],
+    [["promote", "n2"], 8, /n2 has not caught up|no majority of the resulting voters \(.*\) answers/],
     [["remove", "n9"], 2, /'n9'/],
     [["replace", "n1", "n1"], 2, /a name of its own/],
     [["replace", "n9", "n8", "127.0.0.1:3"], 2, /nothing to replace/],

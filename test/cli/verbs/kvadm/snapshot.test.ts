@@ -92,7 +92,7 @@ t.test("verify detects a flipped bit, a truncated file and a foreign file, with 
   t.match(await refusal(flipped), {
     status: 7,
     stdout: "",
-    stderr: /harmed\.snap: the snapshot is damaged: .*; take another copy\n$/,
+    stderr: /harmed\.snap: the snapshot is damaged: .*; use another copy\n$/,
   });
   t.match(await refusal(sound.subarray(0, middle)), { status: 7, stderr: /cut off/ });
   t.match(await refusal(new Uint8Array(0)), { status: 7, stderr: /the snapshot is damaged: it is empty/ });

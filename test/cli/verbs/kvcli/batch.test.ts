@@ -113,7 +113,7 @@ t.test("ranges are shown as they were, and exported so", async (t) => {
       { key: "past/c", value: "3" },
     ],
   );
-  t.match(await kvcli("ls", "past/", "--rev", "1000000"), { status: 2, stderr: /not reached/ });
+  t.match(await kvcli("ls", "past/", "--rev", "1000000"), { status: 2, stderr: /does not exist yet/ });
   t.match(await kvcli("ls", "past/", "--rev", "0"), { status: 2, stderr: /--rev/ });
 });
 
@@ -201,7 +201,7 @@ t.test("an import behind a fence puts its keys while the lock is held, and none 
 t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
   const good = '{"key":"damage/a","value":"1"}\n';
   for (const [bad, why] of [
-    ['{"key":"x"\n', /line 2 is not JSON: an object does not end/],
+    ['{"key":"x"\n', /line 2 is not JSON: an object is not closed/],
     ['{"key":"x","value":"y","other":1}\n', /line 2 has a field 'other'/],
     ['{"key":"x","value_b64":"***"}\n', /line 2 has a value_b64 that is not base64/],
     ['{"key":"x","value":"y","ttl_ms":5,"lease":1}\n', /line 2: ttl_ms and lease exclude/],

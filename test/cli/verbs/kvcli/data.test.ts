@@ -88,7 +88,7 @@ t.test("kvadm names the leader and its ballot, and recognises a node that does n
   const leader = JSON.parse((await kvadm("leader", "-o", "json")).stdout);
   t.match(leader, { node: "n1", endpoint: cluster.endpoints()[0], ballot: /^\d+\.1$/ });
   t.match(await kvadm("is-leader", "n1", "-q"), { status: 0, stdout: "" });
-  t.match(await kvadm("is-leader", "n7"), { status: 2, stderr: /there are n1/ });
+  t.match(await kvadm("is-leader", "n7"), { status: 2, stderr: /the members are n1/ });
   t.match((await kvadm("status")).stdout, /^NODE +ADDR.*\nn1 +127.*leader/);
   t.match(await kvadm("failover", "--to", "n7"), { status: 2 });
   t.match((await kvcli("ping", "-o", "json")).stdout, /"node":"n1"/);

@@ -28,7 +28,7 @@ t.test("a lease is granted, holds keys, is kept alive, shown and revoked", async
   t.match(shown, { kind: "lease", v: 1, id: 70, ttl_ms: 93_600_000, keys: [{ key: "app/worker" }] });
   t.match((await kvcli("lease", "ls")).stdout, /^LEASE +TTL +LEFT +KEYS\n1 .*\n70 +26h .* 1\n$/);
   t.match(await kvcli("ttl", "app/worker"), { stdout: /^app\/worker {2}ttl=2[56]h.* {2}lease=70\n$/ });
-  t.match(await kvcli("touch", "app/worker", "5s"), { status: 5, stderr: /lives as long as lease 70/ });
+  t.match(await kvcli("touch", "app/worker", "5s"), { status: 5, stderr: /belongs to lease 70/ });
   t.match(await kvcli("lease", "revoke", "70"), {
     status: 0,
     stdout: /^lease 70 revoked {2}rev=\d+ {2}deleted=1\n$/,

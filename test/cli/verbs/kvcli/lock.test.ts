@@ -50,7 +50,7 @@ t.test("a lock that another holds is waited for, or not", async (t) => {
   t.match(await kvcli("lock", "busy", "--wait", "0", "--", "true"), { status: 1, stderr: /held by another/ });
   t.match(await kvcli("lock", "busy", "--wait", "1s", "--", "true"), {
     status: 3,
-    stderr: /not within 1000 ms/,
+    stderr: /timed out after 1000 ms/,
   });
   const shown = await kvcli("lock", "busy", "--show", "-o", "json");
   t.match(JSON.parse(shown.stdout), { holder: { token: lock.token, value: "test" }, waiters: 0 });

@@ -201,7 +201,7 @@ t.test("the past of a key is listed, and read", async (t) => {
   t.match(await kvcli("get", "past", "--rev", `${deleted.revision}`), { status: 1, stderr: /not found/ });
   t.match((await kvcli("history", "past", "--before", `${first.revision}`)).status, 1);
   const ahead = await kvcli("get", "past", "--rev", "999999");
-  t.match(ahead, { status: 2, stderr: /not reached; the store stands at \d+/ });
+  t.match(ahead, { status: 2, stderr: /does not exist yet; the current revision is \d+/ });
   t.match(await kvcli("history", "nothing"), { status: 1, stderr: /no changes found/ });
 });
 

@@ -175,7 +175,7 @@ t.test("a cluster file makes its members' directories, and no others", async (t)
   );
   t.equal(await runProgram(KVADM, ["cluster", "new", "n1"], terminal), 2);
   const stranger = await kvd("init", "--cluster", file, "--node", "n3", "--data-dir", join(dir, "n3"));
-  t.match(stranger, { status: 2, stderr: /no member 'n3': there are n1, n2/ });
+  t.match(stranger, { status: 2, stderr: /no member 'n3'; the members are n1, n2/ });
   t.notOk(existsSync(join(dir, "n3")));
   t.match(await kvd("init", "--cluster", file, "--node", "n2", "--data-dir", join(dir, "n2")), { status: 0 });
 });
