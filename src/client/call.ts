@@ -2,7 +2,8 @@ import type { ErrorCode, Failure } from "../base/errors.ts";
 import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
-import type { Reply, Request } from "../wire/client-messages.ts";
+import type { Reply } from "../wire/reply-messages.ts";
+import type { Request } from "../wire/request-messages.ts";
 import type { KnownNode } from "./directory.ts";
 import type { Target } from "./target.ts";
 

@@ -1,6 +1,6 @@
 import { concatBytes } from "../base/bytes.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
-import type { RangeItem } from "../wire/client-messages.ts";
+import type { RangeItem } from "../wire/reply-messages.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse } from "./misuse.ts";
 import type { Bytes } from "./options.ts";

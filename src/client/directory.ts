@@ -5,9 +5,9 @@ import type { Address } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
 import { EMPTY_MAP, groupOf } from "../kv/shards/map.ts";
 import type { LinkId } from "../transport/service.ts";
-import type { LeaderHint } from "../wire/client-messages.ts";
 import type { ShardView } from "../wire/shard-codec.ts";
 import { SHARD_VIEW } from "../wire/shard-codec.ts";
+import type { LeaderHint } from "../wire/status-messages.ts";
 import { formatEndpoint } from "./endpoint-text.ts";
 import type { Target } from "./target.ts";
 

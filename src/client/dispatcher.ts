@@ -8,7 +8,7 @@ import { SerialMap } from "../base/serial-map.ts";
 import { Ticker } from "../base/ticker.ts";
 import type { LinkId } from "../transport/service.ts";
 import { encodeRequest } from "../wire/client-codec.ts";
-import type { Reply } from "../wire/client-messages.ts";
+import type { Reply } from "../wire/reply-messages.ts";
 import { LINEARIZABLE, routedPayload } from "../wire/shard-codec.ts";
 import { backOffMs } from "./back-off.ts";
 import type { Call, CallOptions } from "./call.ts";

@@ -1,5 +1,6 @@
 import type { Slot } from "../base/ids.ts";
-import type { Consistency, Reply } from "../wire/client-messages.ts";
+import type { Reply } from "../wire/reply-messages.ts";
+import type { Consistency } from "../wire/request-messages.ts";
 import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { READ_NAMES } from "./option-names.ts";
 import type { ReadOptions } from "./options.ts";

@@ -3,7 +3,7 @@ import type { Slot } from "../base/ids.ts";
 import { LEASES_PAGE_MAX } from "../base/limits.ts";
 import type { Clock, Timers } from "../base/seams.ts";
 import { leaseOwner, mayRead, type Rights } from "../kv/rights.ts";
-import type { Request } from "../wire/client-messages.ts";
+import type { Request } from "../wire/request-messages.ts";
 import { type Caller, expectBody } from "./caller.ts";
 import { answeredAs, consistencyOf, readTarget } from "./freshness.ts";
 import { HeldLease } from "./held-lease.ts";

@@ -13,8 +13,10 @@ import type {
   TransportService,
 } from "../transport/service.ts";
 import { decodeReply, encodeRequest } from "../wire/client-codec.ts";
-import type { HelloReply, LeaderHint, Reply } from "../wire/client-messages.ts";
 import { decodeHelloReply, encodeHello } from "../wire/hello-codec.ts";
+import type { HelloReply } from "../wire/hello-messages.ts";
+import type { Reply } from "../wire/reply-messages.ts";
+import type { LeaderHint } from "../wire/status-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 

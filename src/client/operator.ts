@@ -1,7 +1,9 @@
 import type { Slot } from "../base/ids.ts";
 import type { Address, Timers } from "../base/seams.ts";
-import type { HashAnswer, KeyChange, LogPage, NodeStatus, Request } from "../wire/client-messages.ts";
 import type { MemberStep, MembersView } from "../wire/member-messages.ts";
+import type { HashAnswer, LogPage } from "../wire/reply-messages.ts";
+import type { KeyChange, Request } from "../wire/request-messages.ts";
+import type { NodeStatus } from "../wire/status-messages.ts";
 import { type Caller, expectBody } from "./caller.ts";
 import { type Names, refuseUnfit } from "./misuse.ts";
 import { REQUEST_NAMES } from "./option-names.ts";

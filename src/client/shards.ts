@@ -7,7 +7,7 @@ import { misplacedCount } from "../kv/shards/map.ts";
 import type { MapChange } from "../kv/shards/map-change.ts";
 import { changedMap, MAP_CHANGES } from "../kv/shards/map-change.ts";
 import { GROUP_SIZE, spreadPlan } from "../kv/shards/plans.ts";
-import type { Request } from "../wire/client-messages.ts";
+import type { Request } from "../wire/request-messages.ts";
 import type { ShardView } from "../wire/shard-codec.ts";
 import { LINEARIZABLE } from "../wire/shard-codec.ts";
 import { type Caller, expectBody } from "./caller.ts";

@@ -2,7 +2,8 @@ import { failure, KvdError } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
 import { CHUNKS_ASKED_MAX } from "../base/limits.ts";
 import type { Address, Timers } from "../base/seams.ts";
-import type { OfferedSnapshot, Request } from "../wire/client-messages.ts";
+import type { OfferedSnapshot } from "../wire/reply-messages.ts";
+import type { Request } from "../wire/request-messages.ts";
 import { type Caller, expectBody } from "./caller.ts";
 import type { RequestOptions } from "./options.ts";
 

@@ -2,14 +2,8 @@ import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../base/limits.ts";
 import type { Timers } from "../base/seams.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import type { ShardMap } from "../kv/shards/map.ts";
-import type {
-  Consistency,
-  EventItem,
-  ReplyBody,
-  Request,
-  Routing,
-  WatchRequest,
-} from "../wire/client-messages.ts";
+import type { EventItem, ReplyBody } from "../wire/reply-messages.ts";
+import type { Consistency, Request, Routing, WatchRequest } from "../wire/request-messages.ts";
 import type { KeyChange, WatchEvent } from "./replies.ts";
 import type { WatchPosition } from "./spread/watch-position.ts";
 

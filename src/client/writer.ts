@@ -1,8 +1,8 @@
 import type { Failure, Outcome } from "../base/errors.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Operation } from "../kv/command.ts";
-import type { Request } from "../wire/client-messages.ts";
 import { encodeCommand } from "../wire/command-codec.ts";
+import type { Request } from "../wire/request-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { ChangeOptions, ChosenIdentity } from "./options.ts";
 import type { RequestId } from "./request-id.ts";

@@ -7,7 +7,7 @@ import type { ChangeRefusal } from "../paxos/change-refusal.ts";
 import type { Membership } from "../paxos/membership.ts";
 import type { Keyring } from "../transport/keyring.ts";
 import type { LinkId, TransportService } from "../transport/service.ts";
-import type { NodeStatus } from "../wire/client-messages.ts";
+import type { NodeStatus } from "../wire/status-messages.ts";
 import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
 import { LinkRights } from "./access/link-rights.ts";
 import { NodeKeyring } from "./access/node-keyring.ts";

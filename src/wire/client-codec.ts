@@ -1,7 +1,6 @@
 import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../base/assert.ts";
 import { LEASES_PAGE_MAX, PRINCIPALS_MAX } from "../base/limits.ts";
-import type { Reply, Request } from "./client-messages.ts";
 import { eventsBody, historyBody, readEvents, readHistoryReply } from "./event-fields.ts";
 import {
   bytesField,
@@ -31,7 +30,9 @@ import {
   withFreshness,
   withHead,
 } from "./reply-fields.ts";
+import type { Reply } from "./reply-messages.ts";
 import { KEY_BYTES } from "./request-fields.ts";
+import type { Request } from "./request-messages.ts";
 import { declarationOf, REQUESTS } from "./requests.ts";
 import { RESULT_REPLY, readResultReply } from "./result-fields.ts";
 import { kvd } from "./schema.generated.js";

@@ -1,9 +1,9 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EVENTS_PAGE_MAX } from "../base/limits.ts";
-import type { EventItem, ReplyBody } from "./client-messages.ts";
 import { bytesField, countField, malformed, positiveField, refuseCrowded } from "./fields.ts";
 import { recordField } from "./record-fields.ts";
 import type { ReplyHead } from "./reply-fields.ts";
+import type { EventItem, ReplyBody } from "./reply-messages.ts";
 import { kvd } from "./schema.generated.js";
 
 type EventsAnswer = Extract<ReplyBody, { kind: "events" }>;

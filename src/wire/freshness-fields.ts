@@ -1,5 +1,6 @@
-import type { Freshness, ReadLevel } from "./client-messages.ts";
 import { amountField, wordField, wordNumber } from "./fields.ts";
+import type { Freshness } from "./reply-messages.ts";
+import type { ReadLevel } from "./request-messages.ts";
 
 export const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
 

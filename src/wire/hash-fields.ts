@@ -1,6 +1,6 @@
-import type { ReplyBody } from "./client-messages.ts";
 import { countField, slotField } from "./fields.ts";
 import type { ReplyHead } from "./reply-fields.ts";
+import type { ReplyBody } from "./reply-messages.ts";
 import type { kvd } from "./schema.generated.js";
 
 type HashBody = Extract<ReplyBody, { kind: "state-hash" }>;

@@ -1,7 +1,6 @@
 import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../base/assert.ts";
 import { NODE_ID_MAX } from "../base/ids.ts";
-import type { Hello, HelloReply, PeerHello, RefusalCode } from "./client-messages.ts";
 import {
   amountField,
   ballotField,
@@ -14,6 +13,7 @@ import {
   slotField,
   textField,
 } from "./fields.ts";
+import type { Hello, HelloReply, PeerHello, RefusalCode } from "./hello-messages.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX, presentHint } from "./leader-hint.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "./payload.ts";
 import { kvd } from "./schema.generated.js";

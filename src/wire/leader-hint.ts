@@ -1,6 +1,6 @@
-import type { LeaderHint } from "./client-messages.ts";
 import { malformed, portField, textField } from "./fields.ts";
 import type { kvd } from "./schema.generated.js";
+import type { LeaderHint } from "./status-messages.ts";
 
 /** Names of nodes, and hosts in text: no DNS name is longer. */
 export const NAME_CHARACTERS_MAX = 255;

@@ -1,6 +1,6 @@
 import type { Lifetime } from "../kv/operation-parts.ts";
-import type { LeaseItem } from "./client-messages.ts";
 import { bytesField, countField, malformed, positiveField, textField } from "./fields.ts";
+import type { LeaseItem } from "./reply-messages.ts";
 import type { kvd } from "./schema.generated.js";
 
 interface LifetimeBody {

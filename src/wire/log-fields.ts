@@ -1,6 +1,5 @@
 import type protobuf from "protobufjs/minimal.js";
 import { LOG_PAGE_SLOTS_MAX } from "../base/limits.ts";
-import type { ReplyBody, SlotItem } from "./client-messages.ts";
 import {
   ballotField,
   countField,
@@ -14,6 +13,7 @@ import {
 } from "./fields.ts";
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import type { ReplyHead } from "./reply-fields.ts";
+import type { ReplyBody, SlotItem } from "./reply-messages.ts";
 import { kvd } from "./schema.generated.js";
 
 type LogAnswer = Extract<ReplyBody, { kind: "log" }>;

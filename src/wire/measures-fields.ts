@@ -1,8 +1,8 @@
 import { TIME_BUCKETS } from "../base/time-buckets.ts";
-import type { NodeMeasures } from "./client-messages.ts";
 import { amountField, countField, malformed, textField } from "./fields.ts";
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import type { kvd } from "./schema.generated.js";
+import type { NodeMeasures } from "./status-messages.ts";
 
 const LIST_MAX = 256;
 

@@ -1,7 +1,6 @@
 import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../base/assert.ts";
 import type { Address } from "../base/seams.ts";
-import type { ReplyBody } from "./client-messages.ts";
 import {
   amountField,
   countField,
@@ -16,6 +15,7 @@ import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import type { ChangeMembersRequest, MemberStep } from "./member-messages.ts";
 import { keyField, membershipBody, membershipField } from "./membership-codec.ts";
 import type { ReplyHead } from "./reply-fields.ts";
+import type { ReplyBody } from "./reply-messages.ts";
 import { kvd } from "./schema.generated.js";
 
 const STEPS: readonly MemberStep["kind"][] = ["add", "promote", "remove", "update"];

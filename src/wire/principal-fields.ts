@@ -1,6 +1,6 @@
 import { ROLES } from "../kv/principal.ts";
-import type { PrincipalItem } from "./client-messages.ts";
 import { bytesField, countField, textField, wordField, wordNumber } from "./fields.ts";
+import type { PrincipalItem } from "./reply-messages.ts";
 import type { kvd } from "./schema.generated.js";
 
 /** More than any id may have: its rule is explained elsewhere. */

@@ -1,6 +1,5 @@
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import type { Conflict, ErrorCode, Failure, Outcome } from "../base/errors.ts";
-import type { LeaderHint, RangeItem, Reply, ReplyBody } from "./client-messages.ts";
 import {
   countField,
   isWord,
@@ -14,7 +13,9 @@ import {
 import { type FreshnessBody, freshnessField } from "./freshness-fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { presentRecord } from "./record-fields.ts";
+import type { RangeItem, Reply, ReplyBody } from "./reply-messages.ts";
 import type { kvd } from "./schema.generated.js";
+import type { LeaderHint } from "./status-messages.ts";
 
 type RecordAnswer = Extract<ReplyBody, { kind: "record" }>;
 

@@ -3,7 +3,6 @@ import { unreachable } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { SNAPSHOT_HASH_BYTES } from "../base/limits.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
-import type { ChangeKeysRequest, Consistency, KeyChange, Request, WatchRequest } from "./client-messages.ts";
 import {
   amountField,
   bytesField,
@@ -19,6 +18,7 @@ import {
 import { READ_LEVELS } from "./freshness-fields.ts";
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { principalIdField } from "./principal-fields.ts";
+import type { ChangeKeysRequest, Consistency, KeyChange, Request, WatchRequest } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
 
 /** The length of an X25519 key and of a cluster key. */

@@ -1,7 +1,7 @@
 import { type Failure, failure } from "../base/errors.ts";
 import type { Operation } from "../kv/command.ts";
 import { operationRefusal, type Rights } from "../kv/rights.ts";
-import type { Request } from "./client-messages.ts";
+import type { Request } from "./request-messages.ts";
 import { declarationOf } from "./requests.ts";
 
 /** Why these rights do not allow a request. `forbiddenChange` checks the operation of a write. */

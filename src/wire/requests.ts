@@ -2,7 +2,6 @@ import type protobuf from "protobufjs/minimal.js";
 import { keyAccess } from "../kv/key-access.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/rights.ts";
-import type { Request } from "./client-messages.ts";
 import { changeMembersBody, readChangeMembers } from "./member-fields.ts";
 import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
 import {
@@ -29,6 +28,7 @@ import {
   readWatch,
   watchBody,
 } from "./request-fields.ts";
+import type { Request } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
 import { copyPageBody, readCopyPageRequest, readMapRequest } from "./shard-codec.ts";
 

@@ -4,11 +4,11 @@ import type { Result } from "../kv/command.ts";
 import { flag } from "../kv/fields.ts";
 import { OPERATIONS } from "../kv/operations/all.ts";
 import { put } from "../kv/operations/put.ts";
-import type { ReplyBody } from "./client-messages.ts";
 import { DeclaredFields } from "./declared-fields.ts";
 import { countField, malformed, positiveField } from "./fields.ts";
 import { recordField } from "./record-fields.ts";
 import type { ReplyHead } from "./reply-fields.ts";
+import type { ReplyBody } from "./reply-messages.ts";
 import { kvd } from "./schema.generated.js";
 
 type ResultAnswer = Extract<ReplyBody, { kind: "result" }>;

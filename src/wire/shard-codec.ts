@@ -7,7 +7,6 @@ import type { ShardMap } from "../kv/shards/map.ts";
 import { NODE_ID, SHARD_MAP } from "../kv/shards/map.ts";
 import { COPY_CURSOR } from "../kv/shards/page.ts";
 import { SCOPE } from "../kv/shards/shard.ts";
-import type { GroupStatus, LeaderHint, Request, Routing } from "./client-messages.ts";
 import {
   amountField,
   ballotField,
@@ -19,7 +18,9 @@ import {
 } from "./fields.ts";
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "./payload.ts";
+import type { Request, Routing } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
+import type { GroupStatus, LeaderHint } from "./status-messages.ts";
 
 /** The messages of a cluster with several groups. */
 

@@ -1,7 +1,7 @@
 import { CHUNK_BYTES_MAX, SNAPSHOT_HASH_BYTES } from "../base/limits.ts";
-import type { ReplyBody } from "./client-messages.ts";
 import { bytesField, malformed, positiveField, sizedField } from "./fields.ts";
 import type { ReplyHead } from "./reply-fields.ts";
+import type { ReplyBody } from "./reply-messages.ts";
 import type { kvd } from "./schema.generated.js";
 
 type SnapshotBody = Extract<ReplyBody, { kind: "snapshot" }>;

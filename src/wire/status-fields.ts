@@ -1,4 +1,3 @@
-import type { NodeStatus, PathStatus, PeerStatus } from "./client-messages.ts";
 import {
   amountField,
   countField,
@@ -14,6 +13,7 @@ import { leaderHintField, NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { measuresBody, measuresField } from "./measures-fields.ts";
 import type { kvd } from "./schema.generated.js";
 import { groupStatusField } from "./shard-codec.ts";
+import type { NodeStatus, PathStatus, PeerStatus } from "./status-messages.ts";
 
 const ROLES: readonly NodeStatus["role"][] = ["follower", "candidate", "leader"];
 const CLUSTER_ID_BYTES = 32;

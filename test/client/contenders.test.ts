@@ -7,7 +7,7 @@ import {
   inOrder,
   lockName,
 } from "../../src/client/contenders.ts";
-import type { RangeItem } from "../../src/wire/client-messages.ts";
+import type { RangeItem } from "../../src/wire/reply-messages.ts";
 
 const NAME = lockName("job");
 

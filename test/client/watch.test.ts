@@ -4,7 +4,7 @@ import { compacted, failure, KvdError } from "../../src/base/errors.ts";
 import { Watch } from "../../src/client/watch.ts";
 import type { Poll, WatchPage, WatchPlan } from "../../src/client/watch-poll.ts";
 import { EMPTY_MAP } from "../../src/kv/shards/map.ts";
-import type { WatchRequest } from "../../src/wire/client-messages.ts";
+import type { WatchRequest } from "../../src/wire/request-messages.ts";
 import { text } from "../kv/test-state.ts";
 
 interface Asked {

@@ -28,16 +28,11 @@ import { Watches } from "../../src/node/requests/watches.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
 import type { LinkId } from "../../src/transport/service.ts";
 import { decodeRequest, encodeReply } from "../../src/wire/client-codec.ts";
-import type {
-  LeaderHint,
-  NodeStatus,
-  OfferedSnapshot,
-  Reply,
-  ReplyBody,
-  Request,
-} from "../../src/wire/client-messages.ts";
 import { decodeCommand } from "../../src/wire/command-codec.ts";
 import { encodeHelloReply } from "../../src/wire/hello-codec.ts";
+import type { OfferedSnapshot, Reply, ReplyBody } from "../../src/wire/reply-messages.ts";
+import type { Request } from "../../src/wire/request-messages.ts";
+import type { LeaderHint, NodeStatus } from "../../src/wire/status-messages.ts";
 import { batch, TestState, testCrypto } from "../kv/test-state.ts";
 
 const DELAY_MS = 1;

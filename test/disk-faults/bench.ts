@@ -7,7 +7,7 @@ import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { NodeStatus } from "../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../src/wire/status-messages.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { Daemon, type DaemonOptions, type Ending } from "./daemon.ts";
 import { Deviation } from "./fault.ts";

@@ -5,7 +5,7 @@ import { slot } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster, type DevNode } from "../../src/dev/cluster.ts";
-import type { NodeStatus } from "../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../src/wire/status-messages.ts";
 import { servingLeader } from "../torture/failover.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { until } from "../until.ts";

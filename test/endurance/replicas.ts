@@ -4,7 +4,8 @@ import { slot } from "../../src/base/ids.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
-import type { NodeStatus, RangeItem } from "../../src/wire/client-messages.ts";
+import type { RangeItem } from "../../src/wire/reply-messages.ts";
+import type { NodeStatus } from "../../src/wire/status-messages.ts";
 import { runProgram } from "../e2e/programs.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 

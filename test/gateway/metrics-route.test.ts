@@ -4,7 +4,7 @@ import { metricsRoute } from "../../src/gateway/metrics-route.ts";
 import { nodeMetrics } from "../../src/gateway/node-metrics.ts";
 import { ProcessMetrics } from "../../src/gateway/process-metrics.ts";
 import type { Notice } from "../../src/paxos/effects.ts";
-import type { NodeStatus } from "../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../src/wire/status-messages.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
 t.test("node and HTTP metrics are served without a token", async (t) => {

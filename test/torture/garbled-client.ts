@@ -12,9 +12,9 @@ import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
 import type { LinkId } from "../../src/transport/service.ts";
 import { encodeRequest } from "../../src/wire/client-codec.ts";
-import type { Request } from "../../src/wire/client-messages.ts";
 import { encodeCommand } from "../../src/wire/command-codec.ts";
 import { encodeHello } from "../../src/wire/hello-codec.ts";
+import type { Request } from "../../src/wire/request-messages.ts";
 
 const PAYLOAD_TYPE_MAX = 128;
 /** How many messages are sent per turn. More would only wait in the link's queue. */

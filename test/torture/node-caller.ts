@@ -13,8 +13,9 @@ import type { Operation } from "../../src/kv/command.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { ownerOf } from "../../src/kv/shards/map.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { Consistency, RangeItem, Reply, Request } from "../../src/wire/client-messages.ts";
 import { encodeCommand } from "../../src/wire/command-codec.ts";
+import type { RangeItem, Reply } from "../../src/wire/reply-messages.ts";
+import type { Consistency, Request } from "../../src/wire/request-messages.ts";
 
 const PAGE_BYTES = 1024 * 1024;
 

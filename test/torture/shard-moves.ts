@@ -3,7 +3,7 @@ import type { Client } from "../../src/client/client.ts";
 import { keyText } from "../../src/kv/key-text.ts";
 import { isInUse } from "../../src/kv/shards/map.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { NodeStatus } from "../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../src/wire/status-messages.ts";
 
 /** The keys of the workloads are `c1/...` and `store/{1}/...`. */
 const PREFIXES = ["c", "store/"] as const;

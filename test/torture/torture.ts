@@ -10,7 +10,7 @@ import { History, historyLines } from "../../src/lab/oracles/history.ts";
 import { checkKey } from "../../src/lab/oracles/key-checker.ts";
 import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import type { NodeStatus } from "../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../src/wire/status-messages.ts";
 import { faultOfCheck } from "../endurance/replicas.ts";
 import { unexplainedKeys } from "./exported-history.ts";
 import { NodeCaller } from "./node-caller.ts";

@@ -9,18 +9,16 @@ import { OPERATIONS } from "../../src/kv/operations/all.ts";
 import { ROLES } from "../../src/kv/principal.ts";
 import { firstCursor } from "../../src/kv/shards/page.ts";
 import type { Value } from "../../src/paxos/value.ts";
+import type { MemberStep } from "../../src/wire/member-messages.ts";
 import type {
-  Consistency,
   EventItem,
   Freshness,
-  KeyChange,
   RangeItem,
   Reply,
   ReplyBody,
-  Request,
   SlotItem,
-} from "../../src/wire/client-messages.ts";
-import type { MemberStep } from "../../src/wire/member-messages.ts";
+} from "../../src/wire/reply-messages.ts";
+import type { Consistency, KeyChange, Request } from "../../src/wire/request-messages.ts";
 import { LINEARIZABLE } from "../../src/wire/shard-codec.ts";
 import { membershipOf } from "../paxos/fixtures.ts";
 

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import type { Hello, HelloReply, PeerHello, RefusalCode } from "../../src/wire/client-messages.ts";
+import type { Hello, HelloReply, PeerHello, RefusalCode } from "../../src/wire/hello-messages.ts";
 import { amount, ballot, bytes, hint, name, node, positive, shape, slot } from "./arbitraries.ts";
 
 const clusterId = bytes({ minLength: 32, maxLength: 32 });

@@ -2,7 +2,7 @@ import t from "tap";
 import { BALLOT_ZERO, slot } from "../../src/base/ids.ts";
 import { LOG_PAGE_SLOTS_MAX } from "../../src/base/limits.ts";
 import { decodeReply, encodeReply } from "../../src/wire/client-codec.ts";
-import type { SlotItem } from "../../src/wire/client-messages.ts";
+import type { SlotItem } from "../../src/wire/reply-messages.ts";
 
 const ITEM: SlotItem = {
   slot: slot(1),

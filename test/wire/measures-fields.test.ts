@@ -1,8 +1,8 @@
 import t from "tap";
 import { TIME_BUCKETS } from "../../src/base/time-buckets.ts";
-import type { NodeMeasures } from "../../src/wire/client-messages.ts";
 import { measuresBody, measuresField } from "../../src/wire/measures-fields.ts";
 import { kvd } from "../../src/wire/schema.generated.js";
+import type { NodeMeasures } from "../../src/wire/status-messages.ts";
 
 const MEASURES: NodeMeasures = {
   wallMs: 1_700_000_000_000.5,

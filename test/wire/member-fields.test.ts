@@ -1,7 +1,8 @@
 import t from "tap";
 import type { Slot } from "../../src/base/ids.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
-import type { Reply, Request } from "../../src/wire/client-messages.ts";
+import type { Reply } from "../../src/wire/reply-messages.ts";
+import type { Request } from "../../src/wire/request-messages.ts";
 import { membershipOf } from "../paxos/fixtures.ts";
 
 const ADD = { kind: "add", name: "n4", address: { host: "127.0.0.1", port: 7404 }, vote: true } as const;

@@ -2,7 +2,7 @@ import t from "tap";
 import type { Slot } from "../../src/base/ids.ts";
 import { CHUNK_BYTES_MAX } from "../../src/base/limits.ts";
 import { decodeReply, encodeReply } from "../../src/wire/client-codec.ts";
-import type { ReplyBody } from "../../src/wire/client-messages.ts";
+import type { ReplyBody } from "../../src/wire/reply-messages.ts";
 
 function passed(body: ReplyBody): unknown {
   const head = { id: 1, applied: 0 as Slot, revision: 0, leader: undefined, servedBy: "n1" };

@@ -1,7 +1,8 @@
 import t from "tap";
 import type { NodeId, Slot } from "../../src/base/ids.ts";
 import { decodeReply, encodeReply } from "../../src/wire/client-codec.ts";
-import type { NodeStatus, Reply } from "../../src/wire/client-messages.ts";
+import type { Reply } from "../../src/wire/reply-messages.ts";
+import type { NodeStatus } from "../../src/wire/status-messages.ts";
 
 const at = (value: number): Slot => value as Slot;
 const STATUS: NodeStatus = {

@@ -1,6 +1,6 @@
 import type { Clock } from "../../base/seams.ts";
 import type { HistoryReport, Series } from "../../console/reports.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { type Rates, ratesOf } from "../monitor/activity.ts";
 
 export const SAMPLE_MS = 5_000;

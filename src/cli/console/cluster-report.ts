@@ -1,7 +1,7 @@
 import type { Address } from "../../base/seams.ts";
 import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { activityOf, type NodeActivity } from "../monitor/activity.ts";
 import { findingsOf } from "../monitor/cluster-probe.ts";
 import { answeredOf, type Finding, worstFirst } from "../monitor/findings.ts";

@@ -4,7 +4,7 @@ import { openClient } from "../../client/open.ts";
 import type { ClusterReport, HistoryReport } from "../../console/reports.ts";
 import type { ConsoleSource } from "../../gateway/console-routes.ts";
 import { SystemClock } from "../../io/system-clock.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { ActivityHistory, SAMPLE_MS } from "./activity-history.ts";
 import { clusterReport, loneReport } from "./cluster-report.ts";
 import { SharedSurvey } from "./shared-survey.ts";

@@ -10,7 +10,7 @@ import { SystemRandom } from "../../io/system-random.ts";
 import { SystemTimers } from "../../io/system-timers.ts";
 import type { PrincipalTable } from "../../kv/principal.ts";
 import type { Log } from "../../node/log.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { ConsoleService } from "../console/console-service.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";

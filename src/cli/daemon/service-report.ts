@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
 import type { ServiceManager } from "../../io/sd-notify.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 
 /** The interval between status checks. */
 const LOOK_MS = 1_000;

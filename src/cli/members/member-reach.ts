@@ -1,5 +1,5 @@
 import type { Client } from "../../client/client.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { NODE_TIMEOUT_MS, type Surveyed, surveyAgain } from "../monitor/survey.ts";
 
 /** Whether the target of a hand-over is reachable. */

@@ -1,5 +1,5 @@
 import { countOf, countsSince, countsTogether, quantileMs } from "../../base/time-buckets.ts";
-import type { NodeMeasures, NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeMeasures, NodeStatus } from "../../wire/status-messages.ts";
 import { roleOf } from "./status-table.ts";
 import { leaderOf, outageOf, type Surveyed } from "./survey.ts";
 

@@ -1,5 +1,5 @@
 import { equalBytes } from "../../base/bytes.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { hasMajority, leaderOf, outageOf, type Surveyed } from "./survey.ts";
 
 /**

@@ -4,8 +4,8 @@ import type { Client } from "../../client/client.ts";
 import type { Operator } from "../../client/operator.ts";
 import type { RequestOptions } from "../../client/options.ts";
 import { isInUse, type ShardMap } from "../../kv/shards/map.ts";
-import type { GroupStatus } from "../../wire/client-messages.ts";
 import type { ShardView } from "../../wire/shard-codec.ts";
+import type { GroupStatus } from "../../wire/status-messages.ts";
 import { outageOf, type Surveyed, surveyAgain, votersOf } from "./survey.ts";
 
 /** A member of a group, and its report on that group. */

@@ -1,6 +1,6 @@
 import { toHex } from "../../base/bytes.ts";
 import { countOf, quantileMs } from "../../base/time-buckets.ts";
-import type { NodeMeasures, PathStatus } from "../../wire/client-messages.ts";
+import type { NodeMeasures, PathStatus } from "../../wire/status-messages.ts";
 import type { Surveyed } from "./survey.ts";
 
 /** A member's full status as JSON. Names of times and sizes include their unit. */

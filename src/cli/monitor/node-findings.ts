@@ -1,5 +1,5 @@
 import { countOf, quantileMs } from "../../base/time-buckets.ts";
-import type { NodeMeasures } from "../../wire/client-messages.ts";
+import type { NodeMeasures } from "../../wire/status-messages.ts";
 import type { Answered, Finding } from "./findings.ts";
 import { formatBytes } from "./status-table.ts";
 

@@ -1,4 +1,4 @@
-import type { PathStatus } from "../../wire/client-messages.ts";
+import type { PathStatus } from "../../wire/status-messages.ts";
 import { type Answered, answeredOf, type Finding } from "./findings.ts";
 import type { Surveyed } from "./survey.ts";
 

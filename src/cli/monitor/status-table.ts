@@ -1,4 +1,4 @@
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { showDuration } from "../syntax/duration.ts";
 import { formatTable } from "../terminal/table.ts";
 import type { Surveyed } from "./survey.ts";

@@ -1,7 +1,7 @@
 import type { Address } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { usageError } from "../program/program-error.ts";
 
 /** A member and its status, which is undefined if it did not answer in time. */

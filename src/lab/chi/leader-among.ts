@@ -1,4 +1,4 @@
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 
 /**
  * The name of the node that serves as leader. Of several, only the one with the highest ballot can be right.

@@ -6,7 +6,9 @@ import type { LinksDeps } from "../../client/links.ts";
 import { Writer } from "../../client/writer.ts";
 import type { Operation } from "../../kv/command.ts";
 import { invalidReason } from "../../kv/invalid-reason.ts";
-import type { NodeStatus, ReplyBody, Request } from "../../wire/client-messages.ts";
+import type { ReplyBody } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Question } from "./script.ts";
 

@@ -5,17 +5,9 @@ import type { Slot } from "../../base/ids.ts";
 import type { Batch, RequestIdentity, Result } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
-import type {
-  Consistency,
-  LeaseItem,
-  PrincipalItem,
-  RangeItem,
-  ReadLevel,
-  Reply,
-  ReplyBody,
-  Request,
-} from "../../wire/client-messages.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
+import type { LeaseItem, PrincipalItem, RangeItem, Reply, ReplyBody } from "../../wire/reply-messages.ts";
+import type { Consistency, ReadLevel, Request } from "../../wire/request-messages.ts";
 import type { Asked, ClientListener } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
 import { checkForgetting } from "./forgetting.ts";

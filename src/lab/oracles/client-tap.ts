@@ -1,6 +1,7 @@
 import type { LinkHandler, LinkId, TransportFactory, TransportService } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
-import type { Reply, Request } from "../../wire/client-messages.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import type { ClockReadings } from "./stale-bounds.ts";
 
 /** Observes the requests of one client, and the replies that it gets. */

@@ -1,8 +1,8 @@
 import { GROUP_ZERO, type NodeId, type Slot } from "../../base/ids.ts";
 import type { Step } from "../../node/trace/step.ts";
 import type { Value } from "../../paxos/value.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { Answers } from "./answers.ts";
 import type { ClientListener } from "./client-tap.ts";
 import { checkEvents } from "./event-oracle.ts";

@@ -1,6 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
 import { keyText } from "../../kv/key-text.ts";
-import type { EventItem, Reply, Request } from "../../wire/client-messages.ts";
+import type { EventItem, Reply } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import { equalRecords, type Model } from "./model.ts";
 import { demand } from "./violation.ts";
 

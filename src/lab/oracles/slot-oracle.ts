@@ -5,7 +5,7 @@ import { ChainDigest } from "../../paxos/digest.ts";
 import type { LogEntry } from "../../paxos/log-reader.ts";
 import { equalValues, type Value } from "../../paxos/value.ts";
 import type { MemoryDisk } from "../../storage/memory-disk.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { GoverningHistory, votersOf } from "./governing-history.ts";
 import { demand } from "./violation.ts";
 

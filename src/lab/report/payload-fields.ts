@@ -1,9 +1,10 @@
 import { commandFields, printableKey } from "../../node/trace/command-fields.ts";
 import type { JsonObject } from "../../node/trace/trace-line.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
-import type { Reply, Request } from "../../wire/client-messages.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import { payloadKind } from "../../wire/payload.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import { payloadName } from "../world/payload-names.ts";
 import { operationText, shortWord } from "./value-text.ts";
 

@@ -2,7 +2,8 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
 import { Dispatcher } from "../../client/dispatcher.ts";
 import type { LinksDeps } from "../../client/links.ts";
-import type { Reply, Request } from "../../wire/client-messages.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import type { Asked, ClientListener } from "../oracles/client-tap.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 

@@ -14,7 +14,7 @@ import { MemoryDisk } from "../../storage/memory-disk.ts";
 import type { MemoryStorage } from "../../storage/memory-storage.ts";
 import type { Identity } from "../../storage/storage.ts";
 import type { TransportFactory } from "../../transport/service.ts";
-import type { NodeStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import { LAB_WINDOW } from "../oracles/forgetting.ts";
 import type { SlotOracle } from "../oracles/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";

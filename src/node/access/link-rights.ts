@@ -2,7 +2,7 @@ import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { Rights } from "../../kv/rights.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
-import type { Request } from "../../wire/client-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenRequest } from "../../wire/request-rights.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 import { OWN_LINK } from "../replies.ts";

@@ -3,7 +3,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Crypto, Random } from "../../base/seams.ts";
 import type { KeyPair, Keyring } from "../../transport/keyring.ts";
-import type { KeyChange } from "../../wire/client-messages.ts";
+import type { KeyChange } from "../../wire/request-messages.ts";
 import type { Roster } from "../members/roster.ts";
 import type { KnownPrincipals } from "./known-principals.ts";
 import type { NodeKeys } from "./node-keys.ts";

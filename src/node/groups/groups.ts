@@ -8,7 +8,7 @@ import type { ShardGroup, ShardMap } from "../../kv/shards/map.ts";
 import { groupOf } from "../../kv/shards/map.ts";
 import { preferredLeaders } from "../../kv/shards/placement.ts";
 import type { Member, Membership } from "../../paxos/membership.ts";
-import type { GroupStatus } from "../../wire/client-messages.ts";
+import type { GroupStatus } from "../../wire/status-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group, SharedParts } from "../group.ts";
 import { HostedGroup } from "./hosted-group.ts";

@@ -2,7 +2,7 @@ import { GROUPS_MAX } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
 import { bucketOf } from "../../base/time-buckets.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
-import type { NodeMeasures } from "../../wire/client-messages.ts";
+import type { NodeMeasures } from "../../wire/status-messages.ts";
 import type { Space } from "./space.ts";
 
 /** Changes of the leader are remembered this long. */

@@ -1,6 +1,6 @@
 import { formatBallot } from "../../base/ids.ts";
 import type { LinkStats, TransportService } from "../../transport/service.ts";
-import type { NodeStatus, PeerStatus } from "../../wire/client-messages.ts";
+import type { NodeStatus, PeerStatus } from "../../wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
 import type { Founding } from "../members/founding.ts";

@@ -4,7 +4,7 @@ import type { NodeId } from "../../base/ids.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { Identity, PeerRecord } from "../../storage/storage.ts";
 import type { Remote } from "../../transport/keyring.ts";
-import type { HelloReply, PeerHello, RefusalCode } from "../../wire/client-messages.ts";
+import type { HelloReply, PeerHello, RefusalCode } from "../../wire/hello-messages.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { CommitQueue } from "../commit-queue.ts";
 import type { Consensus } from "../consensus.ts";

@@ -4,7 +4,7 @@ import type { Address } from "../../base/seams.ts";
 import type { Member, Membership } from "../../paxos/membership.ts";
 import { memberOf } from "../../paxos/membership-step.ts";
 import type { Identity } from "../../storage/storage.ts";
-import type { LeaderHint } from "../../wire/client-messages.ts";
+import type { LeaderHint } from "../../wire/status-messages.ts";
 
 /** The members by id and by name: the protocol speaks of ids, people type names. */
 export class Roster {

@@ -1,7 +1,7 @@
 import { failure } from "../../base/errors.ts";
 import { type Ballot, GROUP_ZERO, NOBODY } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { Request } from "../../wire/client-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import type { Group } from "../group.ts";
 import type { Roster } from "../members/roster.ts";
 import type { Origin, Replies } from "../replies.ts";

@@ -3,8 +3,9 @@ import { LOG_PAGE_BYTES_MAX, LOG_PAGE_SLOTS_MAX } from "../../base/limits.ts";
 import type { Operation } from "../../kv/command.ts";
 import type { ReplicaView } from "../../paxos/effects.ts";
 import type { LogEntry, LogReader } from "../../paxos/log-reader.ts";
-import type { LogPage, LogRequest, SlotItem } from "../../wire/client-messages.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";
+import type { LogPage, SlotItem } from "../../wire/reply-messages.ts";
+import type { LogRequest } from "../../wire/request-messages.ts";
 
 const NO_OPERATIONS: ReadonlyMap<string, number> = new Map();
 

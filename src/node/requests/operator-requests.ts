@@ -3,7 +3,7 @@ import { GROUP_ZERO, type Slot, slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Identity, Storage } from "../../storage/storage.ts";
 import type { TransportService } from "../../transport/service.ts";
-import type { KeyChange, Request } from "../../wire/client-messages.ts";
+import type { KeyChange, Request } from "../../wire/request-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import type { NodeKeyring } from "../access/node-keyring.ts";
 import type { Group } from "../group.ts";

@@ -12,7 +12,8 @@ import { badRequest } from "../../kv/invalid-key-reason.ts";
 import { PastChanges } from "../../kv/past-changes.ts";
 import { type KnownKeys, PastRange } from "../../kv/past-range.ts";
 import { PastRecord, type PastSource } from "../../kv/past-record.ts";
-import type { Consistency, EventItem, ReplyBody } from "../../wire/client-messages.ts";
+import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
+import type { Consistency } from "../../wire/request-messages.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 import { eventBytes } from "./watch-page.ts";
 

@@ -1,7 +1,7 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import { Effort } from "../../kv/effort.ts";
 import type { LinkId } from "../../transport/service.ts";
-import type { Freshness } from "../../wire/client-messages.ts";
+import type { Freshness } from "../../wire/reply-messages.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { PastAnswer, PastRequest } from "./past-answer.ts";
 

@@ -3,7 +3,7 @@ import type { Slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import { type Holdings, movedAway } from "../../kv/shards/holdings.ts";
 import type { LinkId } from "../../transport/service.ts";
-import type { Request, WatchRequest } from "../../wire/client-messages.ts";
+import type { Request, WatchRequest } from "../../wire/request-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Consensus } from "../consensus.ts";

@@ -18,7 +18,7 @@ import { COPY_PAGE } from "../../kv/shards/page.ts";
 import type { Giver } from "../../kv/shards/page-maker.ts";
 import { PageMaker } from "../../kv/shards/page-maker.ts";
 import type { AppliedState, Expiry } from "../../kv/state.ts";
-import type { LeaseItem, PrincipalItem, ReplyBody } from "../../wire/client-messages.ts";
+import type { LeaseItem, PrincipalItem, ReplyBody } from "../../wire/reply-messages.ts";
 import { SHARD_VIEW } from "../../wire/shard-codec.ts";
 import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
 

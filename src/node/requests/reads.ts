@@ -2,7 +2,7 @@ import { type Failure, failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { Freshness } from "../../wire/client-messages.ts";
+import type { Freshness } from "../../wire/reply-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";

@@ -8,7 +8,7 @@ import type { KeyInterval } from "../../kv/key-record.ts";
 import { type Holdings, movedAway } from "../../kv/shards/holdings.ts";
 import { crossShard, locate } from "../../kv/shards/location.ts";
 import { ALL_SHARDS, entryFor, shardBit } from "../../kv/shards/shard.ts";
-import type { WatchRequest } from "../../wire/client-messages.ts";
+import type { WatchRequest } from "../../wire/request-messages.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
 
 /** Which reads a group may answer, given its shards. Ask right before the state is read. */

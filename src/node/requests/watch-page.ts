@@ -1,6 +1,7 @@
 import type { KeyEvent } from "../../kv/event.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
-import type { EventItem, ReplyBody, WatchRequest } from "../../wire/client-messages.ts";
+import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
+import type { WatchRequest } from "../../wire/request-messages.ts";
 
 /** The bytes of an event in a reply besides its key and values, roughly. */
 const EVENT_BYTES = 64;

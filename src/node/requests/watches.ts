@@ -8,7 +8,7 @@ import { keyText } from "../../kv/key-text.ts";
 import type { Machine } from "../../kv/machine.ts";
 import { isInScope } from "../../kv/shards/shard.ts";
 import type { LinkId } from "../../transport/service.ts";
-import type { WatchRequest } from "../../wire/client-messages.ts";
+import type { WatchRequest } from "../../wire/request-messages.ts";
 import type { Consensus } from "../consensus.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";

@@ -1,7 +1,8 @@
 import type { GroupId } from "../../base/ids.ts";
 import type { Replica } from "../../paxos/replica.ts";
 import type { LinkId } from "../../transport/service.ts";
-import type { ReplyBody, Request } from "../../wire/client-messages.ts";
+import type { ReplyBody } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 
 export type ReplicaArguments = ConstructorParameters<typeof Replica>;
 

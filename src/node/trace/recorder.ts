@@ -4,7 +4,7 @@ import type { Clock, Crypto } from "../../base/seams.ts";
 import type { Replica } from "../../paxos/replica.ts";
 import type { Identity } from "../../storage/storage.ts";
 import type { LinkId } from "../../transport/service.ts";
-import type { Request } from "../../wire/client-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import type { Log } from "../log.ts";
 import {
   type ByTape,

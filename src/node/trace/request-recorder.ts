@@ -1,8 +1,9 @@
 import type { GroupId } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { LinkId } from "../../transport/service.ts";
-import type { ReplyBody, Request } from "../../wire/client-messages.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
+import type { ReplyBody } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import { type CommandFields, commandFields, commandsIn, printableKey } from "./command-fields.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
 import type { Sighting, TapeRecords } from "./records.ts";

@@ -1,4 +1,4 @@
-import type { Request } from "../../wire/client-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 
 const PERIOD_MS = 1000;
 /** The first requests of a period are taken whatever their keys, so that a load on one key shows too. */

@@ -2,7 +2,7 @@ import t from "tap";
 import { present } from "../../../src/base/assert.ts";
 import { reachOf } from "../../../src/cli/members/member-reach.ts";
 import type { Surveyed } from "../../../src/cli/monitor/survey.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 import { pathTo, surveyed } from "../monitor/surveyed.ts";
 
 interface Seen {

@@ -2,7 +2,7 @@ import t from "tap";
 import { knownMembers, memberLines, memberRows } from "../../../src/cli/members/member-table.ts";
 import type { Surveyed } from "../../../src/cli/monitor/survey.ts";
 import { withLearner } from "../../../src/paxos/membership-step.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 import { joining, membershipOf } from "../../paxos/fixtures.ts";
 
 const VIEW = {

@@ -1,7 +1,7 @@
 import t from "tap";
 import { jsonActivity } from "../../../src/cli/monitor/activity-json.ts";
 import { ActivityView } from "../../../src/cli/monitor/activity-view.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 import { surveyed } from "./surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];

@@ -1,7 +1,7 @@
 import t from "tap";
 import { bucketEndMs, bucketOf, TIME_BUCKETS } from "../../../src/base/time-buckets.ts";
 import { activityOf } from "../../../src/cli/monitor/activity.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 import { surveyed } from "./surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];

@@ -1,7 +1,7 @@
 import t from "tap";
 import { diagnose } from "../../../src/cli/monitor/findings.ts";
 import type { Surveyed } from "../../../src/cli/monitor/survey.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 
 const WELL: Partial<NodeStatus> = {
   clusterId: new Uint8Array(32),

@@ -1,7 +1,7 @@
 import t from "tap";
 import { bucketOf, TIME_BUCKETS } from "../../../src/base/time-buckets.ts";
 import { nodeFindings } from "../../../src/cli/monitor/node-findings.ts";
-import type { NodeMeasures, NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeMeasures, NodeStatus } from "../../../src/wire/status-messages.ts";
 import { surveyed } from "./surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];

@@ -1,6 +1,6 @@
 import t from "tap";
 import { statusTable } from "../../../src/cli/monitor/status-table.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 import { surveyed } from "./surveyed.ts";
 
 const slot = (value: number) => value as NodeStatus["chosen"];

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Surveyed } from "../../../src/cli/monitor/survey.ts";
 import { leaderOf, outageOf, votersOf } from "../../../src/cli/monitor/survey.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 
 type Answer = Partial<NodeStatus> | undefined;
 

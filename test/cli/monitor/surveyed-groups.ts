@@ -2,8 +2,8 @@ import type { GroupId, NodeId } from "../../../src/base/ids.ts";
 import type { Surveyed } from "../../../src/cli/monitor/survey.ts";
 import { textBytes } from "../../../src/kv/key-text.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../src/kv/shards/map.ts";
-import type { GroupStatus } from "../../../src/wire/client-messages.ts";
 import type { ShardView } from "../../../src/wire/shard-codec.ts";
+import type { GroupStatus } from "../../../src/wire/status-messages.ts";
 import { surveyed } from "./surveyed.ts";
 
 const ONE = 1 as GroupId;

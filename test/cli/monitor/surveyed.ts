@@ -1,5 +1,5 @@
 import type { Surveyed } from "../../../src/cli/monitor/survey.ts";
-import type { NodeMeasures, NodeStatus, PathStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeMeasures, NodeStatus, PathStatus } from "../../../src/wire/status-messages.ts";
 
 const MEASURES: NodeMeasures = { wallMs: 0, figures: new Map(), settings: new Map(), timings: new Map() };
 

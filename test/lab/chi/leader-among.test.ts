@@ -1,6 +1,6 @@
 import t from "tap";
 import { leaderAmong } from "../../../src/lab/chi/leader-among.ts";
-import type { NodeStatus } from "../../../src/wire/client-messages.ts";
+import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 
 function status(name: string, ballot: string, serving: boolean): NodeStatus {
   return { name, ballot, serving } as NodeStatus;

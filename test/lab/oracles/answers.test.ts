@@ -6,7 +6,8 @@ import { Answers } from "../../../src/lab/oracles/answers.ts";
 import type { Asked } from "../../../src/lab/oracles/client-tap.ts";
 import { Model } from "../../../src/lab/oracles/model.ts";
 import { StaleBounds } from "../../../src/lab/oracles/stale-bounds.ts";
-import type { Freshness, Reply, ReplyBody, Request } from "../../../src/wire/client-messages.ts";
+import type { Freshness, Reply, ReplyBody } from "../../../src/wire/reply-messages.ts";
+import type { Request } from "../../../src/wire/request-messages.ts";
 import { apply, commandBytes, type RequestShape } from "./commands.ts";
 
 const encoder = new TextEncoder();

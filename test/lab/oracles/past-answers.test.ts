@@ -3,7 +3,8 @@ import { compacted, type Failure, failure } from "../../../src/base/errors.ts";
 import { slot } from "../../../src/base/ids.ts";
 import { Model } from "../../../src/lab/oracles/model.ts";
 import { checkHistory, checkPastRefusal } from "../../../src/lab/oracles/past-answers.ts";
-import type { EventItem, Reply, Request } from "../../../src/wire/client-messages.ts";
+import type { EventItem, Reply } from "../../../src/wire/reply-messages.ts";
+import type { Request } from "../../../src/wire/request-messages.ts";
 import { batch, command, del, put, text } from "../../kv/test-state.ts";
 
 const LINEARIZABLE = { level: "linearizable" } as const;

@@ -1,7 +1,7 @@
 import t from "tap";
 import { changedKeys } from "../../../src/node/access/node-keyring.ts";
 import type { NodeKeys } from "../../../src/node/access/node-keys.ts";
-import type { KeyChange } from "../../../src/wire/client-messages.ts";
+import type { KeyChange } from "../../../src/wire/request-messages.ts";
 
 const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
 const pair = (fill: number) => ({ publicKey: key(fill), privateKey: key(fill) });

@@ -9,7 +9,7 @@ import { withLearner, without } from "../../../src/paxos/membership-step.ts";
 import type { PeerRecord } from "../../../src/storage/storage.ts";
 import { HostNames } from "../../../src/transport/host-names.ts";
 import type { LinkId, TransportService } from "../../../src/transport/service.ts";
-import type { PeerHello } from "../../../src/wire/client-messages.ts";
+import type { PeerHello } from "../../../src/wire/hello-messages.ts";
 import { joining, membershipOf, unfounded } from "../../paxos/fixtures.ts";
 
 const CLUSTER = new Uint8Array(32).fill(7);

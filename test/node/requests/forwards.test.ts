@@ -3,7 +3,8 @@ import { type NodeId, nodeId } from "../../../src/base/ids.ts";
 import { Forwards } from "../../../src/node/requests/forwards.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import { decodeRequest } from "../../../src/wire/client-codec.ts";
-import type { Reply, Request } from "../../../src/wire/client-messages.ts";
+import type { Reply } from "../../../src/wire/reply-messages.ts";
+import type { Request } from "../../../src/wire/request-messages.ts";
 
 const [LEADER, OTHER, CLIENT] = [1 as LinkId, 2 as LinkId, 3 as LinkId];
 const ORIGIN = { link: CLIENT, id: 9 };

@@ -6,8 +6,8 @@ import type { Origin } from "../../../src/node/replies.ts";
 import { MemberChanges } from "../../../src/node/requests/member-changes.ts";
 import type { Membership } from "../../../src/paxos/membership.ts";
 import { withLearner, without } from "../../../src/paxos/membership-step.ts";
-import type { ReplyBody } from "../../../src/wire/client-messages.ts";
 import type { ChangeMembersRequest, MemberStep } from "../../../src/wire/member-messages.ts";
+import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
 import { joining, membershipOf, n } from "../../paxos/fixtures.ts";
 import { FakeLeader } from "./fake-leader.ts";
 

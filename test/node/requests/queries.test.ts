@@ -6,7 +6,7 @@ import { GROUP_ZERO } from "../../../src/base/ids.ts";
 import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { Queries, type QueriesDeps } from "../../../src/node/requests/queries.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
-import type { ReplyBody } from "../../../src/wire/client-messages.ts";
+import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
 import { text } from "../../kv/test-state.ts";
 import { EventLog } from "../health/event-log.ts";
 

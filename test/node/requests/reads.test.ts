@@ -4,7 +4,8 @@ import { GROUP_ZERO, type Slot, slot } from "../../../src/base/ids.ts";
 import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { Reads, type ReadsDeps } from "../../../src/node/requests/reads.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
-import type { Consistency, Freshness } from "../../../src/wire/client-messages.ts";
+import type { Freshness } from "../../../src/wire/reply-messages.ts";
+import type { Consistency } from "../../../src/wire/request-messages.ts";
 
 type Told = Freshness | string;
 

@@ -17,7 +17,7 @@ import { SNAPSHOT_PERIOD } from "../../../src/node/state/snapshots/snapshot-make
 import { LOG_TAIL } from "../../../src/paxos/log-tail.ts";
 import type { Membership } from "../../../src/paxos/membership.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
-import type { Reply } from "../../../src/wire/client-messages.ts";
+import type { Reply } from "../../../src/wire/reply-messages.ts";
 
 const KEY = new TextEncoder().encode("count");
 const NAMES = ["n1", "n2", "n3"];

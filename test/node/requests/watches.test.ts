@@ -4,7 +4,8 @@ import { GROUP_ZERO, NOBODY, nodeId } from "../../../src/base/ids.ts";
 import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { EVENTS_PER_TURN_MAX, WATCHES_MAX, Watches } from "../../../src/node/requests/watches.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
-import type { ReplyBody, WatchRequest } from "../../../src/wire/client-messages.ts";
+import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
+import type { WatchRequest } from "../../../src/wire/request-messages.ts";
 import { text } from "../../kv/test-state.ts";
 import { EventLog } from "../health/event-log.ts";
 

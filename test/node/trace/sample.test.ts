@@ -1,7 +1,7 @@
 import t from "tap";
 import { Sample } from "../../../src/node/trace/sample.ts";
-import type { Request } from "../../../src/wire/client-messages.ts";
 import { encodeCommand } from "../../../src/wire/command-codec.ts";
+import type { Request } from "../../../src/wire/request-messages.ts";
 
 const keyOf = (number: number) => Buffer.from(`${number}`.padStart(number % 200, "k"));
 

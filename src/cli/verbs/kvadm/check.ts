@@ -3,7 +3,7 @@ import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../../base/ids.ts"
 import type { Operator } from "../../../client/operator.ts";
 import { pause } from "../../../io/system-timers.ts";
 import { formatStateHash } from "../../../kv/state-hash.ts";
-import type { HashAnswer } from "../../../wire/client-messages.ts";
+import type { HashAnswer } from "../../../wire/reply-messages.ts";
 import {
   type AskedGroup,
   askGroup,

@@ -3,7 +3,7 @@ import type { Address } from "../../../base/seams.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Operator } from "../../../client/operator.ts";
 import { pause } from "../../../io/system-timers.ts";
-import type { NodeStatus } from "../../../wire/client-messages.ts";
+import type { NodeStatus } from "../../../wire/status-messages.ts";
 import {
   type AskedGroup,
   askGroup,

@@ -5,7 +5,7 @@ import { formatToken, newToken, verifierOf } from "../../../io/principal-token.t
 import { SystemRandom } from "../../../io/system-random.ts";
 import type { Role } from "../../../kv/principal.ts";
 import { ROLES } from "../../../kv/principal.ts";
-import type { PrincipalItem } from "../../../wire/client-messages.ts";
+import type { PrincipalItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { tableText } from "../../program/output.ts";

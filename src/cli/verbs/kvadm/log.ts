@@ -1,6 +1,6 @@
 import { formatBallot, type Slot, slot } from "../../../base/ids.ts";
 import type { Operator } from "../../../client/operator.ts";
-import type { LogPage, SlotItem } from "../../../wire/client-messages.ts";
+import type { LogPage, SlotItem } from "../../../wire/reply-messages.ts";
 import { leaderOf, memberNamed, type Surveyed } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";

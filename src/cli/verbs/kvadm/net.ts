@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/client.ts";
-import type { NodeStatus, PeerStatus } from "../../../wire/client-messages.ts";
+import type { NodeStatus, PeerStatus } from "../../../wire/status-messages.ts";
 import { jsonPath } from "../../monitor/member-json.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
 import { type Surveyed, surveyMembers } from "../../monitor/survey.ts";

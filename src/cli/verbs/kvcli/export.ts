@@ -1,4 +1,4 @@
-import type { RangeItem } from "../../../wire/client-messages.ts";
+import type { RangeItem } from "../../../wire/reply-messages.ts";
 import { lineOfEntry } from "../../data/entry.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";

@@ -1,5 +1,5 @@
 import type { FreshAnswer, RangePage } from "../../../client/replies.ts";
-import type { RangeItem } from "../../../wire/client-messages.ts";
+import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Run } from "../../program/command.ts";
 import { jsonLine, namedFormat, print } from "../../program/output.ts";
 import type { Json } from "../../program/result.ts";

@@ -1,5 +1,5 @@
 import type { FreshAnswer } from "../../../client/replies.ts";
-import type { LeaseItem } from "../../../wire/client-messages.ts";
+import type { LeaseItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { tableText } from "../../program/output.ts";
 import { notFound, usageError } from "../../program/program-error.ts";

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import type { RangeItem } from "../../../wire/client-messages.ts";
+import type { RangeItem } from "../../../wire/reply-messages.ts";
 import { KeyTree } from "../../data/key-tree.ts";
 import { jsonMetadata } from "../../data/record-text.ts";
 import type { Arguments, Command, Run } from "../../program/command.ts";

@@ -2,7 +2,7 @@ import t from "tap";
 import type { Slot } from "../../../../src/base/ids.ts";
 import { SnapshotSavers } from "../../../../src/node/state/snapshots/snapshot-savers.ts";
 import type { LinkId } from "../../../../src/transport/service.ts";
-import type { ReplyBody } from "../../../../src/wire/client-messages.ts";
+import type { ReplyBody } from "../../../../src/wire/reply-messages.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;

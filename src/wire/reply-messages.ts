@@ -1,0 +1,159 @@
+import type { Failure } from "../base/errors.ts";
+import type { Ballot, Slot } from "../base/ids.ts";
+import type { Result } from "../kv/command.ts";
+import type { KeyEvent } from "../kv/event.ts";
+import type { KeyRecord } from "../kv/key-record.ts";
+import type { Role } from "../kv/principal.ts";
+import type { ValueKind } from "../paxos/value.ts";
+import type { MembersView } from "./member-messages.ts";
+import type { ReadLevel } from "./request-messages.ts";
+import type { LeaderHint, NodeStatus } from "./status-messages.ts";
+
+/** The level that a read was given, which may be stronger than the one it asked for. */
+export interface Freshness {
+  readonly level: ReadLevel;
+  /** For a read that may be stale: it saw every write acknowledged longer ago than this. Absent when unknown. */
+  readonly ageMs?: number;
+}
+
+export interface RangeItem {
+  readonly key: Uint8Array;
+  readonly record: KeyRecord;
+  /** The ms until the key expires, by the node's estimate of cluster time. Absent for a permanent key. */
+  readonly timeLeftMs?: number;
+}
+
+/** A change of a key as a reply tells it. */
+export interface EventItem extends KeyEvent {
+  /** The previous record, if it was asked for and is still in the history. */
+  readonly previous: KeyRecord | undefined;
+}
+
+/** A lease as a node sees it; times in ms. */
+export interface LeaseItem {
+  readonly id: number;
+  readonly ttlMs: number;
+  /** The ms until the lease expires without a keep-alive, by the node's estimate of cluster time. */
+  readonly timeLeftMs: number;
+  /** Keys that live as long as it. */
+  readonly keyCount: number;
+  /** The first of them, ascending, if they were asked for. */
+  readonly keys: readonly Uint8Array[];
+  /** The principal that granted it, if that principal has a prefix. */
+  readonly owner?: string;
+}
+
+/** A principal without its verifier. */
+export interface PrincipalItem {
+  readonly id: string;
+  readonly role: Role;
+  /** All keys that it may touch start with this; empty: any. */
+  readonly prefix: Uint8Array;
+  /** For how long, in ms, the secret before the last rotation stays good; undefined: it does not. */
+  readonly graceLeftMs: number | undefined;
+}
+
+export type ReplyBody =
+  /** `repeated`: the stored answer to a request that was executed before. */
+  | { readonly kind: "result"; readonly result: Result; readonly repeated?: true }
+  /** `timeLeftMs` is the remaining lifetime of an expiring key. */
+  | { readonly kind: "record"; readonly record: KeyRecord | undefined; readonly timeLeftMs?: number }
+  | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
+  /** Ascending by id. */
+  | { readonly kind: "principals"; readonly principals: readonly PrincipalItem[] }
+  /** `nextKey`: where a range with a scope goes on. Such a page may be empty although there is more. */
+  | {
+      readonly kind: "range";
+      readonly items: readonly RangeItem[];
+      readonly more: boolean;
+      readonly nextKey?: Uint8Array;
+    }
+  /** An encoded `ShardView` or `CopyPage`; empty when there is nothing to tell. */
+  | { readonly kind: "shards"; readonly content: Uint8Array }
+  /** In the order in which they were made. The next request names `next` as `from`, and `skip`. */
+  | {
+      readonly kind: "events";
+      readonly events: readonly EventItem[];
+      readonly next: number;
+      readonly skip: number;
+    }
+  /** Newest first. */
+  | { readonly kind: "history"; readonly events: readonly EventItem[]; readonly more: boolean }
+  | { readonly kind: "status"; readonly status: NodeStatus }
+  | { readonly kind: "pong" }
+  | { readonly kind: "handed-over"; readonly to: string }
+  /** The node drops the slots below this one as soon as its state on disk covers them. */
+  | { readonly kind: "shortening"; readonly below: Slot }
+  /** The last revision that is surely so old; 0: none is known to be. */
+  | { readonly kind: "age"; readonly last: number }
+  | ({ readonly kind: "log" } & LogPage)
+  | ({ readonly kind: "state-hash" } & HashAnswer)
+  /** Undefined: it is being made, ask again. */
+  | { readonly kind: "snapshot"; readonly offered: OfferedSnapshot | undefined }
+  /** `content` undefined: there is no such snapshot any more. */
+  | { readonly kind: "chunk"; readonly content: Uint8Array | undefined }
+  | { readonly kind: "members"; readonly view: MembersView }
+  /** The public half of the node's newest pair. */
+  | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array }
+  | { readonly kind: "failure"; readonly failure: Failure };
+
+/** The hash of a node's state. */
+export interface HashAnswer {
+  /** Up to which all is applied. */
+  readonly watermark: Slot;
+  /** The watermark that was asked for. */
+  readonly at: Slot;
+  /** There; undefined when it is not reached yet, or too long ago. */
+  readonly state: { readonly hash: number; readonly keys: number } | undefined;
+}
+
+/** A part of a node's log. */
+export interface LogPage {
+  /** The first slot that the log keeps. */
+  readonly firstKept: Slot;
+  /** Every slot below is known to be chosen. Later slots are only accepted, or empty. */
+  readonly chosen: Slot;
+  /** One past the last slot that was accepted. */
+  readonly end: Slot;
+  /** The first slot of the next page; `end` after the last page. */
+  readonly next: Slot;
+  /** Ascending; empty slots are left out. */
+  readonly slots: readonly SlotItem[];
+}
+
+/** A summary of one slot of the log, without keys or values. */
+export interface SlotItem {
+  readonly slot: Slot;
+  /** The ballot of the slot's proposal; zero when the slot is damaged. */
+  readonly ballot: Ballot;
+  readonly kind: ValueKind | "damaged";
+  readonly bytes: number;
+  /** Commands in a batch. */
+  readonly commands: number;
+  /** The number of commands of each kind of operation. */
+  readonly operations: ReadonlyMap<string, number>;
+}
+
+/** A snapshot that a node hands out. */
+export interface OfferedSnapshot {
+  /** In the encoding of the storage. */
+  readonly manifest: Uint8Array;
+  /** The hash of the manifest. Requests for chunks name it. */
+  readonly hash: Uint8Array;
+  readonly chunks: number;
+}
+
+export interface Reply {
+  readonly id: number;
+  readonly body: ReplyBody;
+  /** The replica's applied watermark when it answered: the session's next token. 0 from groups besides home. */
+  readonly applied: Slot;
+  /** The store's revision when it answered. */
+  readonly revision: number;
+  /** The leader, as far as the answering node knows. */
+  readonly leader: LeaderHint | undefined;
+  /** The name of the node that answered the client. */
+  readonly servedBy: string;
+  /** Only answers to reads have this. */
+  readonly freshness?: Freshness | undefined;
+}

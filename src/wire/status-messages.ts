@@ -1,0 +1,105 @@
+import type { GroupId, NodeId, Slot } from "../base/ids.ts";
+
+export interface LeaderHint {
+  readonly name: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface PeerStatus {
+  readonly name: string;
+  readonly up: boolean;
+  readonly rttMs: number;
+  /** 0..1 */
+  readonly loss: number;
+  /** Absent while the link is down, and from older nodes. */
+  readonly path?: PathStatus;
+}
+
+/** A node's measurements of the path to a member since their link came up. */
+export interface PathStatus {
+  /** The largest datagram that is sent there. */
+  readonly datagramBytes: number;
+  /** Packets that arrived, and that were taken for lost. */
+  readonly acked: number;
+  readonly lost: number;
+  /** Large packets lost since one of them arrived. */
+  readonly largeLost: number;
+  /** The bytes that may be in flight, and those that wait to be sent. */
+  readonly windowBytes: number;
+  readonly queuedBytes: number;
+  /** How long the link's present keys have been in use; a plain link has none, and older nodes do not tell. */
+  readonly keysAgeMs?: number;
+}
+
+/** A node's measurements of itself and of its machine. */
+export interface NodeMeasures {
+  /** Its wall clock when it answered, ms since 1970. */
+  readonly wallMs: number;
+  /** Names end in their unit: `disk_free_bytes`, `uptime_ms`. */
+  readonly figures: ReadonlyMap<string, number>;
+  /** Settings that all members should have alike, by the names of the configuration. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** Latency histograms for each request kind and for the log's commits, in the buckets of `base/time-buckets.ts`. */
+  readonly timings: ReadonlyMap<string, readonly number[]>;
+}
+
+/** The status of one node, as `kvadm status` shows it. */
+export interface NodeStatus {
+  readonly id: NodeId;
+  readonly name: string;
+  readonly endpoint: string;
+  readonly clusterId: Uint8Array;
+  readonly role: "follower" | "candidate" | "leader";
+  readonly serving: boolean;
+  /** `ROUND.NODE` */
+  readonly ballot: string;
+  readonly leader: LeaderHint | undefined;
+  readonly chosen: Slot;
+  readonly applied: Slot;
+  readonly stateDurable: Slot;
+  readonly firstKept: Slot;
+  readonly end: Slot;
+  readonly digest: number;
+  /** The hash of the state at `applied`. */
+  readonly stateHash: number;
+  readonly revision: number;
+  readonly keys: number;
+  readonly timeMs: number;
+  /** The cluster's setting, as of `applied`: how long the leader's lease is, ms; 0: off. */
+  readonly leaderLeaseMs: number;
+  /** Whether it leads under a lease. */
+  readonly leased: boolean;
+  readonly logBytes: number;
+  readonly stateBytes: number;
+  readonly startCount: number;
+  readonly damaged: number;
+  readonly version: string;
+  readonly alarms: readonly string[];
+  /** Names of the members that have a vote, as far as the node knows. */
+  readonly voters: readonly string[];
+  readonly peers: readonly PeerStatus[];
+  /** Counters by name: datagrams dropped by reason and the like. */
+  readonly counters: ReadonlyMap<string, number>;
+  /** Absent: an older node, which does not tell. */
+  readonly measures?: NodeMeasures;
+  /** The groups at this node, home first. Absent in a cluster that has only home. */
+  readonly groups?: readonly GroupStatus[];
+}
+
+/** One group as one of its members sees it. Asking for it wakes no group. */
+export interface GroupStatus {
+  readonly id: GroupId;
+  /** The leader's name; empty when none is known. A resting group names its last leader. */
+  readonly leader: string;
+  readonly resting: boolean;
+  readonly chosen: number;
+  readonly applied: number;
+  /** With the keys of a move that the group does not serve yet, or any more. */
+  readonly keys: number;
+  readonly stateBytes: number;
+  /** The reads and writes that this member has taken since it started. */
+  readonly requests: number;
+  /** The keys that the group has taken in the move under way. */
+  readonly copiedKeys: number;
+}
