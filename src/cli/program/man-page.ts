@@ -43,10 +43,8 @@ export function manPage(program: Documented, { section, seeAlso }: ManPageOption
 
 function describeCommand(prefix: string, command: Command): readonly string[] {
   const { usage, describe, commands = [], options = {}, positionals = {}, examples = [], aliases } = command;
-  if (commands.length > 0) {
-    const group = `${prefix} ${usage}`;
-    return commands.flatMap((nested) => describeCommand(group, nested));
-  }
+  const nested = commands.flatMap((one) => describeCommand(`${prefix} ${usage}`, one));
+  if (command.run === undefined) return nested;
   const also = aliases === undefined ? "" : ` Also ${aliases.join(", ")}.`;
   const words = Object.entries(positionals).flatMap(([name, positional]) => describeOne(name, positional));
   const more = [
@@ -55,7 +53,7 @@ function describeCommand(prefix: string, command: Command): readonly string[] {
     ...describeExamples(prefix.split(" ")[0] ?? "", examples),
   ];
   const head = [".TP", `.B ${escaped(`${prefix} ${usage}`)}`, sentence(`${describe}.${also}`)];
-  return more.length === 0 ? head : [...head, ".RS", ...more, ".RE"];
+  return [...head, ...(more.length === 0 ? [] : [".RS", ...more, ".RE"]), ...nested];
 }
 
 function describeOptions(options: Readonly<Record<string, Options>>): readonly string[] {

@@ -20,9 +20,10 @@ function formatted(text: string): { readonly text: string; readonly complaints: 
 }
 
 function verbsOf(commands: readonly Command[], prefix: string): readonly string[] {
-  return commands.flatMap(({ usage, commands: nested }) =>
-    nested === undefined ? [`${prefix} ${usage}`] : verbsOf(nested, `${prefix} ${usage}`),
-  );
+  return commands.flatMap(({ usage, describe, run, commands: nested = [] }) => [
+    ...(run === undefined && nested.length > 0 ? [] : [`${prefix} ${usage} ${describe}`]),
+    ...verbsOf(nested, `${prefix} ${usage}`),
+  ]);
 }
 
 function optionsOf(commands: readonly Command[]): readonly string[] {
