@@ -12,7 +12,13 @@ import { type Parameter, Parameters, pairsOf } from "./parameters.ts";
 import type { Input, Plan, Route } from "./route.ts";
 import { ANYTHING, COUNT, FLAG, jsonContent, LEASE_ENDED, list, object, octets, TEXT } from "./schemas.ts";
 
-const ITEM_IN = object({ ...octets("key"), ...octets("value"), "ttl?": TEXT, "lease?": COUNT });
+const ITEM_IN = object({
+  ...octets("key"),
+  ...octets("value"),
+  "ttl?": TEXT,
+  "lease?": COUNT,
+  "keep_ttl?": FLAG,
+});
 
 /** The fields that describe one key's value, in a query or in a body. */
 const ITEM: readonly Parameter[] = [
@@ -61,6 +67,7 @@ export const SEED_WRITES: readonly Route[] = [
             value: TEXT,
             "ttl?": TEXT,
             "lease?": COUNT,
+            "keep_ttl?": FLAG,
           }),
         },
       },
