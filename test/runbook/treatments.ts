@@ -26,7 +26,7 @@ export type Treatment =
 const SETTINGS = "'data_dir: /var/lib/kvd/n1\\nsecurity: plain\\nhttp:\\n  listen: 127.0.0.1:7481\\n";
 const START = "kvd start --config /etc/kvd/n1.yaml";
 
-/** Steps 2 and 3 of the first cluster once more, as the document says, for a second and a third node. */
+/** Steps 2 and 3 of the plain cluster once more, as the document says, for a second and a third node. */
 async function startOthers(host: Host): Promise<void> {
   for (const number of ["2", "3"]) {
     const theirs = (text: string) => text.replaceAll("n1", `n${number}`).replace("7481", `748${number}`);
@@ -151,7 +151,6 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "apt remove kvd": inside("dpkg -r kvd"),
   "apt purge kvd": inside("dpkg -P kvd"),
   "KVD_PURGE_DATA=yes apt purge kvd": inside("KVD_PURGE_DATA=yes dpkg -P kvd"),
-  "npm run systemd": { kind: "untried", why: "seven minutes, as root: a command of its own" },
 
   // Install from a clone, and under systemd.
   "ln -s /opt/kvd/bin/kvd ...": inBlock("Install from a clone"),
@@ -183,7 +182,6 @@ const TABLE: Readonly<Record<string, Treatment>> = {
 
   "kvd start --init FILE": { kind: "seen", by: "test/cli/verbs/kvd/start.test.ts", as: '"--init", file' },
   "docker run --init": { kind: "untried", why: "it is one way of many to start a container" },
-  "npm run containers": { kind: "untried", why: "minutes, as root: a command of its own" },
 
   // Everyday.
   "kvadm is-leader n2 -q": { kind: "runs", statuses: [0, 1] },
@@ -200,7 +198,6 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm dev up": { kind: "seen", by: "test/dev/cluster.test.ts", as: "DevCluster.up" },
   "kvadm dev kill n1": { kind: "seen", by: "test/dev/cluster.test.ts", as: ".kill(" },
   "systemctl restart kvd": { kind: "acted", by: restartSecond },
-  "npm run rolling": { kind: "untried", why: "many minutes: a command of its own" },
 
   // Members.
   "kvd start --data-dir /var/lib/kvd/n4 ...": {
