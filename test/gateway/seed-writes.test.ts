@@ -139,7 +139,7 @@ for (const [body, detail] of [
   ["[]", /nothing to set/],
   ["7", /neither a JSON object nor an array/],
   ['{"a":"1"', /not JSON/],
-  ['{"a":"1","a":"2"}', /"a" comes twice/],
+  ['{"a":"1","a":"2"}', /"a" occurs twice/],
   ['[{"key":"a","value":"1"},{"key":"a","value":"2"}]', /"a" comes twice/],
   ['{"a":1}', /is not a string/],
   ['{"a":null}', /is not a string/],
