@@ -22,10 +22,10 @@ const secondsOf = (files) => files.reduce((sum, file) => sum + secondsOfFile(fil
 export function chosenFiles(words) {
   const paths = existsSync(TESTS) ? readdirSync(TESTS, { recursive: true }) : [];
   const all = paths.filter((path) => path.endsWith(".test.js")).sort();
-  if (words[0] === "--all") return all;
-  if (words[0] === "--long") return all.filter((path) => LONG.test(path));
   if (words.length === 0) return all.filter((path) => !LONG.test(path));
-  return all.filter((path) => words.some((word) => path.includes(word)));
+  const files = words.includes("--long") ? all.filter((path) => LONG.test(path)) : all;
+  const parts = words.filter((word) => word !== "--long" && word !== "--all");
+  return parts.length === 0 ? files : files.filter((path) => parts.some((part) => path.includes(part)));
 }
 
 export const sharesClusters = (file) =>

@@ -17,7 +17,7 @@ import { endOf } from "../e2e/programs.ts";
 import { REPOSITORY } from "./source-files.ts";
 
 /** Starts a copy of the runner on test files with these names and bodies. */
-function start(t: Test, files: Readonly<Record<string, string>>) {
+function start(t: Test, files: Readonly<Record<string, string>>, ...words: string[]) {
   const cwd = mkdtempSync(join(tmpdir(), "kvd-runner-"));
   t.teardown(() => rmSync(cwd, { recursive: true }));
   for (const part of ["scripts", "package.json"])
@@ -26,9 +26,17 @@ function start(t: Test, files: Readonly<Record<string, string>>) {
   mkdirSync(join(cwd, "build/test"), { recursive: true });
   for (const [name, body] of Object.entries(files))
     writeFileSync(join(cwd, `build/test/${name}.test.js`), `import t from "tap";\n${body}`);
-  const child = spawn(process.execPath, ["scripts/test.mjs"], { cwd, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(process.execPath, ["scripts/test.mjs", ...words], {
+    cwd,
+    stdio: ["ignore", "pipe", "pipe"],
+  });
   return { cwd, child, ended: endOf(child) };
 }
+
+t.test("a word narrows what a flag selects", async (t) => {
+  const { stdout } = await start(t, { wanted: "t.pass();", other: "t.fail();" }, "--all", "wanted").ended;
+  t.match(stdout, /^1 passed, 0 failed/m);
+});
 
 t.test("every way to fail is reported, and so are skipped tests", async (t) => {
   const later = "await new Promise((resolve) => setTimeout(resolve, 20));";
