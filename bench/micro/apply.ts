@@ -12,6 +12,7 @@ const SLOTS_UNFLUSHED_MAX = 256;
 const CLIENT = new Uint8Array(16).fill(1);
 const EMPTY: AppliedState = {
   get: () => undefined,
+  head: () => undefined,
   range: () => [],
   tombstone: () => undefined,
   tombstones: () => [],

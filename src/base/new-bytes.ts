@@ -19,3 +19,12 @@ export function newBytes(length: number): Uint8Array {
   used += length;
   return block.subarray(start, used);
 }
+
+/** A copy in such memory. */
+export function newCopy(bytes: Uint8Array): Uint8Array {
+  // This way a large array is not filled with zeros first.
+  if (bytes.length > SHARED_BYTES_MAX) return new Uint8Array(bytes);
+  const copy = newBytes(bytes.length);
+  copy.set(bytes);
+  return copy;
+}

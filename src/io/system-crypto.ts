@@ -11,6 +11,7 @@ import {
 } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { Aead, Crypto, KeyPair } from "../base/seams.ts";
+import { SHORT_BYTES_MAX, shortCrc32 } from "./short-crc.ts";
 
 /** The bytes in front of the 32 bytes of an X25519 private key in PKCS #8. Source: RFC 8410, 7. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
@@ -20,8 +21,7 @@ const TAG_BYTES = 16;
 /** Checksums, hashes and ciphers from Node's native code. */
 export class SystemCrypto implements Crypto {
   crc32(bytes: Uint8Array, seed = 0): number {
-    // For no bytes the native function returns 0 or the seed, depending on the memory behind the empty array.
-    return bytes.length === 0 ? seed : crc32(bytes, seed);
+    return bytes.length <= SHORT_BYTES_MAX ? shortCrc32(bytes, seed) : crc32(bytes, seed);
   }
 
   sha256(bytes: Uint8Array): Uint8Array {

@@ -54,7 +54,7 @@ export interface DraftStart {
 }
 
 /** The state before the draft's slot. */
-export type DraftReader = StateReader & Pick<ChangeReader, "tombstone">;
+export type DraftReader = StateReader & Pick<ChangeReader, "head" | "tombstone">;
 
 /**
  * The changes of one slot, in front of the state. All operations work on the draft, so each request sees the changes
@@ -194,14 +194,10 @@ export class Draft {
   }
 
   /** Without an `expiry` the key stays. */
-  put(
-    key: Uint8Array,
-    value: Uint8Array,
-    expiry?: Expiry,
-  ): { record: KeyRecord; previous: KeyRecord | undefined } {
+  put(key: Uint8Array, value: Uint8Array, expiry?: Expiry): KeyRecord {
     const text = keyText(key);
     const changed = this.#changed.get(text);
-    const previous = changed === undefined ? this.#reader.get(key, text) : changed.record;
+    const previous = changed === undefined ? this.#reader.head(key, text) : changed.record;
     const revision = this.#takeRevision();
     const record: KeyRecord = {
       value,
@@ -216,7 +212,7 @@ export class Draft {
     const previousRevision = previous?.modRevision ?? this.#recall(text, key);
     if (previous === undefined) this.#keyCount++;
     this.#events.push({ key, revision, record, previousRevision });
-    return { record, previous };
+    return record;
   }
 
   /** Returns the deleted record. Deleting an absent key is no change. */

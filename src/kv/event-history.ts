@@ -79,7 +79,7 @@ export class EventHistory implements EventReader {
   }
 
   newest(key: Uint8Array): number {
-    return this.#state.get(key)?.modRevision ?? this.#state.tombstone(key) ?? 0;
+    return this.#state.head(key)?.modRevision ?? this.#state.tombstone(key) ?? 0;
   }
 
   #recall(revision: number): WideRevision | undefined {

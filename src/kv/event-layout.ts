@@ -1,4 +1,4 @@
-import { FieldReader, FieldWriter } from "../base/layout.ts";
+import { FieldReader, FieldWriter, getU32 } from "../base/layout.ts";
 import type { KeyEvent } from "./event.ts";
 import type { KeyRecord } from "./key-record.ts";
 
@@ -69,6 +69,12 @@ export function countDeletes(body: Uint8Array): number {
   const reader = new FieldReader(body);
   reader.u32();
   return reader.u32();
+}
+
+/** The value in a whole row that consists of one put. */
+export function soleValue(row: Uint8Array): Uint8Array {
+  const change = ROW_HEADER_BYTES + COUNTS_BYTES;
+  return row.subarray(change + CHANGE_BYTES + getU32(row, change + 1) + RECORD_BYTES);
 }
 
 /** Reads only the key of a change. */

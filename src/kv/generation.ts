@@ -84,10 +84,11 @@ export class Generation {
   slice(): StateSlice {
     const meta = this.#meta;
     assert(meta !== undefined, "I14: a slice holds at least one slot");
-    const rows: Row[] = this.changes.keyRows();
+    const rows: Row[] = [];
     for (const table of [this.#executed, this.#leases, this.#expiries, this.#principals])
       for (const row of table.values()) rows.push(row);
     this.#addChanges(rows, meta.compacted);
+    for (const row of this.changes.keyRows()) rows.push(row);
     return { from: this.from, watermark: this.#watermark, rows, meta };
   }
 

@@ -8,6 +8,9 @@ export interface KeyRecord {
   readonly leaseId: number;
 }
 
+/** The part of a record that the next put of its key depends on. */
+export type KeyHead = Pick<KeyRecord, "createRevision" | "modRevision" | "version">;
+
 /** Keys in [start, end), `end` undefined: to the last one. */
 export interface KeyInterval {
   readonly start: Uint8Array;

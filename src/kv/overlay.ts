@@ -2,7 +2,7 @@ import { assert } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
 import { Generation } from "./generation.ts";
-import type { KeyInterval, KeyRecord } from "./key-record.ts";
+import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import type { PackedChanges } from "./packed-changes.ts";
 import type { StateSlice } from "./slice.ts";
@@ -71,12 +71,13 @@ export class Overlay implements AppliedState {
   }
 
   get(key: Uint8Array, text = keyText(key)): KeyRecord | undefined {
-    for (let index = this.#generations.length - 1; index >= 0; index--) {
-      const row = this.#generations[index]?.changes.get(text);
-      if (row !== undefined) return row.record;
-    }
-    const recent = this.#recent?.get(text);
-    return recent === undefined ? this.#base.get(key) : recent.record;
+    const row = this.#row(text);
+    return row === undefined ? this.#base.get(key) : row.record;
+  }
+
+  head(key: Uint8Array, text = keyText(key)): KeyHead | undefined {
+    const row = this.#row(text);
+    return row === undefined ? this.#base.head(key) : row.record;
   }
 
   range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
@@ -126,6 +127,14 @@ export class Overlay implements AppliedState {
     this.#recent = generation.changes;
     this.#bytes -= generation.bytes;
     this.#watermark = watermark;
+  }
+
+  #row(text: string): KeyRow | undefined {
+    for (let index = this.#generations.length - 1; index >= 0; index--) {
+      const row = this.#generations[index]?.changes.get(text);
+      if (row !== undefined) return row;
+    }
+    return this.#recent?.get(text);
   }
 
   #merged<Content>(

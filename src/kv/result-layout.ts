@@ -48,12 +48,12 @@ export function readResult(reader: FieldReader): Result {
   return made as Result;
 }
 
-export function writeKeyRecord(writer: FieldWriter, record: KeyRecord): void {
+function writeKeyRecord(writer: FieldWriter, record: KeyRecord): void {
   writer.safeInteger(record.createRevision).safeInteger(record.modRevision);
   writer.safeInteger(record.version).safeInteger(record.leaseId).bytes(record.value);
 }
 
-export function readKeyRecord(reader: FieldReader): KeyRecord {
+function readKeyRecord(reader: FieldReader): KeyRecord {
   return {
     createRevision: reader.safeInteger(),
     modRevision: reader.safeInteger(),

@@ -9,6 +9,7 @@ import type { MachineMeta } from "./state.ts";
 export interface StateSlice {
   readonly from: Slot;
   readonly watermark: Slot;
+  /** Changes come before the rows of keys, so that the storage can store their values once. */
   readonly rows: readonly Row[];
   readonly meta: MachineMeta;
 }

@@ -1,6 +1,6 @@
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 import type { KeyEvent } from "./event.ts";
-import type { KeyRecord } from "./key-record.ts";
+import type { KeyHead, KeyRecord } from "./key-record.ts";
 import type { Principal } from "./principal.ts";
 
 /** A lease: it ends at `expiresMs` of cluster time, and lasts `ttlMs` from each keep-alive. */
@@ -125,6 +125,8 @@ export interface StateReader {
  * each node removes them at its own pace.
  */
 export interface ChangeReader {
+  /** Like `get`, but does not read a large value. */
+  head(key: Uint8Array, text?: string): KeyHead | undefined;
   /** The revision at which an absent key was deleted; undefined when that is not known any more. */
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the turn. */

@@ -31,6 +31,8 @@ export class AbsentState implements StateStorage {
 
   get(): undefined {}
 
+  head(): undefined {}
+
   range(): [] {
     return [];
   }
@@ -47,6 +49,10 @@ export class AbsentState implements StateStorage {
 
   flush(): never {
     throw new AssertionError("I18: nothing is written to a state that is lost");
+  }
+
+  snapshotBytesMax(): number {
+    return this.bytes();
   }
 
   bytes(): number {

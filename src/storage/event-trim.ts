@@ -22,6 +22,8 @@ export interface StoredChanges {
   tombstone(key: Uint8Array): number | undefined;
   /** The operation that removes a key's tombstone. */
   removal(key: Uint8Array): RowOperation;
+  /** The operation that moves a value out of this row of changes, if its key still refers to it. */
+  rescue(key: Uint8Array, body: Uint8Array): RowOperation | undefined;
 }
 
 /**
@@ -32,7 +34,7 @@ export class EventTrim {
   readonly #stored: StoredChanges;
   readonly #compacted: number;
   readonly #allowance: TrimAllowance;
-  /** These come before the slice's own rows, because the slice may write a removed tombstone again. */
+  /** These come before the slice's own rows, because the slice may write the same keys again. */
   readonly operations: RowOperation[] = [];
   /** Keys of the removed tombstones, as text. */
   readonly #removed = new Set<string>();
@@ -101,6 +103,8 @@ export class EventTrim {
     this.#allowance.take(body.length);
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
+    const rescue = this.#stored.rescue(key, body);
+    if (rescue !== undefined) this.operations.push(rescue);
     if (countDeletes(body) === 0) return;
     for (const event of decodeEvents(body)) {
       // If the key was made and deleted again since, its tombstone is younger and stays.

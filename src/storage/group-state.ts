@@ -4,9 +4,9 @@ import type { GroupId, Slot } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { decodeEvents } from "../kv/event-layout.ts";
 import { decodeExecuted } from "../kv/executed-layout.ts";
-import type { KeyRecord } from "../kv/key-record.ts";
+import type { KeyHead, KeyRecord } from "../kv/key-record.ts";
 import type { Principal } from "../kv/principal.ts";
-import type { ExecutedRecord, Row as StateRow } from "../kv/slot-effects.ts";
+import type { ExecutedRecord } from "../kv/slot-effects.ts";
 import type { EventRow, Expiry, Lease } from "../kv/state.ts";
 import { EventTrim, type StoredChanges } from "./event-trim.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
@@ -37,11 +37,12 @@ import type { StateMark } from "./snapshot.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 import type { SnapshotWriter, WalkedState } from "./snapshot-writer.ts";
 import { stateOperation } from "./state-operation.ts";
-import { decodeKeyRecord, encodeStateMark } from "./state-rows.ts";
+import { encodeStateMark } from "./state-rows.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
 import { openStoredRow } from "./stored-row.ts";
 import { decodeTombstone } from "./tombstone-rows.ts";
 import { takeForTurn } from "./turn-rows.ts";
+import { SliceReferences, ValueReferences } from "./value-references.ts";
 
 export interface GroupStateDeps {
   readonly environment: LmdbEnvironment;
@@ -70,6 +71,7 @@ export class GroupState implements StateStorage, WalkedState {
   readonly recovered: RecoveredState;
   readonly #deps: GroupStateDeps;
   readonly #group: GroupId;
+  readonly #references: ValueReferences;
   /** The LMDB snapshot that reads use. It moves at the end of a flush, so they see no slice before `done`. */
   #snapshot: ReadTransaction;
   #flush: Flush | undefined;
@@ -81,6 +83,11 @@ export class GroupState implements StateStorage, WalkedState {
   constructor(deps: GroupStateDeps, group: GroupId, mark: StateMark) {
     this.#deps = deps;
     this.#group = group;
+    this.#references = new ValueReferences(
+      deps.crypto,
+      (table, key) => this.#read(table, key),
+      (reason) => this.#damaged(reason),
+    );
     this.#mark = mark;
     this.#snapshot = deps.environment.pin("meta", groupKey(group));
     this.recovered = {
@@ -98,19 +105,26 @@ export class GroupState implements StateStorage, WalkedState {
 
   get(key: Uint8Array): KeyRecord | undefined {
     const rowKey = userKey(this.#group, key);
-    const record = this.#reading(() => this.#deps.environment.get("keys", rowKey, this.#snapshot));
-    return record && decodeKeyRecord(this.#open(RECORD_TYPE.key, rowKey, record));
+    const record = this.#read("keys", rowKey);
+    return record && this.#references.resolve(rowKey, record);
+  }
+
+  head(key: Uint8Array): KeyHead | undefined {
+    const rowKey = userKey(this.#group, key);
+    const record = this.#read("keys", rowKey);
+    return record && this.#references.open(rowKey, record);
   }
 
   *range(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {
     for (const row of this.#rows("keys", this.#within(start, end))) {
-      yield [readUserKey(row.key), decodeKeyRecord(this.#open(RECORD_TYPE.key, row.key, row.value))];
+      yield [readUserKey(row.key), this.#references.resolve(row.key, row.value)];
     }
   }
 
   tombstone(key: Uint8Array): number | undefined {
+    if (this.#mark.counts.tombstones === 0) return undefined;
     const rowKey = userKey(this.#group, key);
-    const record = this.#reading(() => this.#deps.environment.get("tombstones", rowKey, this.#snapshot));
+    const record = this.#read("tombstones", rowKey);
     return record && decodeTombstone(this.#open(RECORD_TYPE.tombstone, rowKey, record));
   }
 
@@ -155,7 +169,7 @@ export class GroupState implements StateStorage, WalkedState {
     const { start, end } = this.#all();
     const bounds = { start: after === undefined ? start : concatBytes([after, ZERO_BYTE]), end };
     for (const { key, value } of this.#rows(table, bounds)) {
-      const row = { table, key, value };
+      const row = this.#references.whole({ table, key, value });
       if (openStoredRow(this.#deps.crypto, row) === undefined) this.#damaged("a record fails its checks");
       yield row;
     }
@@ -165,21 +179,34 @@ export class GroupState implements StateStorage, WalkedState {
     return this.#reading(() => this.#deps.environment.bytes());
   }
 
+  snapshotBytesMax(): number {
+    // A snapshot has each referenced value twice.
+    return this.bytes() + this.#reading(() => this.#deps.environment.largeRowBytes("events"));
+  }
+
   #trim(flush: Flush): void {
     const { timers, commits } = this.#deps;
     const { trim, slice } = flush;
     if (trim.step()) return timers.soon(() => this.#trim(flush));
-    const operations = this.#operations(flush, (row) => trim.count(row));
+    const operations = this.#operations(flush);
     this.#encode(flush, operations, commits.begin(trim.operations.length + slice.rows.length));
   }
 
   /** All that a flush writes, encoded as it is read. Kept until the commit, it would burden the garbage collector. */
-  *#operations({ trim, slice }: Flush, onRow?: (row: StateRow) => void): Generator<RowOperation> {
+  *#operations({ trim, slice }: Flush): Generator<RowOperation> {
+    const { crypto } = this.#deps;
+    const references = new SliceReferences(crypto);
     yield* trim.operations;
     for (const row of slice.rows) {
-      onRow?.(row);
-      yield stateOperation(this.#deps.crypto, this.#group, row);
+      trim.count(row);
+      yield references.offer(row) ?? stateOperation(crypto, this.#group, row);
     }
+  }
+
+  /** The same with whole records, for a snapshot that is being written. */
+  *#redo({ trim, slice }: Flush): Generator<RowOperation> {
+    yield* trim.operations;
+    for (const row of slice.rows) yield stateOperation(this.#deps.crypto, this.#group, row);
   }
 
   #encode(flush: Flush, operations: Iterator<RowOperation>, growing: GrowingCommit): void {
@@ -207,7 +234,7 @@ export class GroupState implements StateStorage, WalkedState {
         this.#snapshot = this.#reading(() => environment.pin("meta", key));
         this.#flush = undefined;
         this.#mark = mark;
-        this.writer?.onFlushed(this.#operations(flush));
+        this.writer?.onFlushed(this.#redo(flush));
         done();
       },
       (error: unknown) => failStop("state", fatal, error),
@@ -225,6 +252,10 @@ export class GroupState implements StateStorage, WalkedState {
         });
       },
       tombstone: (key) => this.tombstone(key),
+      rescue: (key, body) => {
+        const row = this.#references.dissolve(key, body);
+        return row && stateOperation(this.#deps.crypto, this.#group, row);
+      },
       removal: (key) => ({ table: "tombstones", key: userKey(this.#group, key), value: undefined }),
     };
   }
@@ -285,6 +316,11 @@ export class GroupState implements StateStorage, WalkedState {
     } finally {
       rows.return(undefined);
     }
+  }
+
+  /** The next read overwrites the result. */
+  #read(table: RowTable, key: Uint8Array): Uint8Array | undefined {
+    return this.#reading(() => this.#deps.environment.peek(table, key, this.#snapshot));
   }
 
   #seal(type: RecordType, key: Uint8Array, body: Uint8Array): Uint8Array {

@@ -1,7 +1,7 @@
 import * as lmdb from "lmdb";
 import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
 import { present } from "../base/assert.ts";
-import { newBytes } from "../base/new-bytes.ts";
+import { newCopy } from "../base/new-bytes.ts";
 import type { Fatal } from "../base/seams.ts";
 import { DataDirectoryError } from "./data-directory-error.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
@@ -128,12 +128,15 @@ export class LmdbEnvironment {
 
   /** The value, in new memory, as of `transaction` or else of the latest commit. */
   get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
-    // lmdb reuses this memory, and overrides its `length`.
+    const shared = this.peek(table, key, transaction);
+    return shared && newCopy(shared);
+  }
+
+  /** Like `get`, but the next read of any environment overwrites the memory. */
+  peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
-    if (shared === undefined) return undefined;
-    const value = newBytes(shared.length);
-    value.set(new Uint8Array(shared.buffer, shared.byteOffset, shared.length));
-    return value;
+    // lmdb overrides the `length` of a longer array.
+    return shared && new Uint8Array(shared.buffer, shared.byteOffset, shared.length);
   }
 
   /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
@@ -214,6 +217,12 @@ export class LmdbEnvironment {
       }
     }
     return pages * PAGE_BYTES;
+  }
+
+  /** Bytes of the table's rows that have pages of their own. */
+  largeRowBytes(table: string): number {
+    const stats = this.#table(table).getStats() as Readonly<Record<string, unknown>>;
+    return Number(stats["overflowPages"]) * PAGE_BYTES;
   }
 
   async close(): Promise<void> {

@@ -202,7 +202,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.#newState = made;
     return {
       number: made.number,
-      write: (rows, done) => made.write(rows, done),
+      write: (rows, done, compacted) => made.write(rows, done, compacted),
       finish: (manifest, done) => made.finish(manifest, done),
       remove: () => this.#await(made.remove()),
     };

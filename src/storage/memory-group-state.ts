@@ -58,6 +58,10 @@ export class MemoryGroupState implements StateStorage, WalkedState {
     };
   }
 
+  head(key: Uint8Array): KeyRecord | undefined {
+    return this.get(key);
+  }
+
   get(key: Uint8Array): KeyRecord | undefined {
     const record = this.#state.get(key);
     return record && this.#checked(record);
@@ -139,6 +143,10 @@ export class MemoryGroupState implements StateStorage, WalkedState {
       ...trimmed.tombstones.map((text) => removed("tombstones", userKey(group, textBytes(text)))),
       ...slice.rows.map((row) => stateOperation(crypto, group, row)),
     ];
+  }
+
+  snapshotBytesMax(): number {
+    return this.bytes();
   }
 
   bytes(): number {

@@ -7,11 +7,19 @@ import { removeInBackground, syncInBackground } from "./background-files.ts";
 import type { HangGuard } from "./hang-guard.ts";
 import { createEnvironment, failStop, type LmdbEnvironment, type RowOperation } from "./lmdb-environment.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
-import { groupKey, IDENTITY_KEY, type RowTable, STATE_TABLES, stateDirectoryName } from "./schema.ts";
+import {
+  groupKey,
+  IDENTITY_KEY,
+  type RowTable,
+  readRevision,
+  STATE_TABLES,
+  stateDirectoryName,
+} from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 import type { NewState } from "./state-build.ts";
 import { encodeStateMark, rowCounts } from "./state-rows.ts";
+import { ValueReferences } from "./value-references.ts";
 
 export interface NewStateDeps {
   readonly crypto: Crypto;
@@ -44,11 +52,10 @@ export class NewStateDirectory implements NewState {
     this.#opening.catch((error: unknown) => failStop("state", deps.fatal, error));
   }
 
-  write(rows: readonly StoredRow[], done: () => void): void {
-    this.#commit(
-      rows.map((row) => ({ ...row, isLast: row.value !== undefined && this.#isLast(row) })),
-      done,
-    );
+  write(rows: readonly StoredRow[], done: () => void, compacted: number): void {
+    const operations = rows.map((row) => ({ ...row, isLast: row.value !== undefined && this.#isLast(row) }));
+    // References come first, because these rows may hold a newer record of the same key.
+    this.#commit((environment) => [...this.#references(environment, rows, compacted), ...operations], done);
   }
 
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void {
@@ -60,12 +67,15 @@ export class NewStateDirectory implements NewState {
       { table: "meta", key, value: mark },
       { table: "meta", key: IDENTITY_KEY, value: owner },
     ];
-    this.#commit(operations, () => {
-      this.#syncNames().then(
-        () => this.#check(manifest, done),
-        (error: unknown) => failStop("state", this.#deps.fatal, error),
-      );
-    });
+    this.#commit(
+      () => operations,
+      () => {
+        this.#syncNames().then(
+          () => this.#check(manifest, done),
+          (error: unknown) => failStop("state", this.#deps.fatal, error),
+        );
+      },
+    );
   }
 
   async remove(): Promise<void> {
@@ -95,10 +105,31 @@ export class NewStateDirectory implements NewState {
     return true;
   }
 
-  #commit(operations: readonly RowOperation[], done: () => void): void {
+  /** Replaces the stored records whose large values come again with these rows. */
+  *#references(
+    environment: LmdbEnvironment,
+    rows: readonly StoredRow[],
+    compacted: number,
+  ): Generator<RowOperation> {
+    const { crypto, fatal } = this.#deps;
+    const latest = environment.pin("meta", IDENTITY_KEY);
+    const references = new ValueReferences(
+      crypto,
+      (table, key) => environment.get(table, key, latest),
+      fatal,
+    );
+    for (const { table, key, value } of rows) {
+      if (table !== "events" || value === undefined || readRevision(key) <= compacted) continue;
+      const reference = references.replace(key, value);
+      if (reference !== undefined) yield reference;
+    }
+    environment.unpin(latest);
+  }
+
+  #commit(operations: (environment: LmdbEnvironment) => readonly RowOperation[], done: () => void): void {
     const { guard, fatal } = this.#deps;
     guard.begin();
-    const committed = this.#opening.then((environment) => environment.commit(operations));
+    const committed = this.#opening.then((environment) => environment.commit(operations(environment)));
     this.#committed = committed;
     committed.then(
       () => {

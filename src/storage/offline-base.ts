@@ -11,6 +11,7 @@ import type { SnapshotManifest, StateMark } from "./snapshot.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
 import { rowCounts } from "./state-rows.ts";
 import { openStoredRow } from "./stored-row.ts";
+import { ValueReferences } from "./value-references.ts";
 
 /** How much of a state is read at a time. */
 const ROWS_PER_PAGE_MAX = 1000;
@@ -93,10 +94,17 @@ export function* stateRows(
   crypto: Crypto,
 ): Generator<readonly StoredRow[], void, undefined> {
   const expected = rowCounts(mark);
+  const references = new ValueReferences(
+    crypto,
+    (table, key) => environment.get(table, key),
+    (reason) => {
+      throw new UnsoundBaseError(reason);
+    },
+  );
   for (const table of ROW_TABLES) {
     let count = 0;
     for (let after: Uint8Array | undefined; ; ) {
-      const page = pageOf(environment, table, after);
+      const page = pageOf(environment, references, table, after);
       after = page.at(-1)?.key;
       if (after === undefined) break;
       count += page.length;
@@ -107,7 +115,12 @@ export function* stateRows(
   }
 }
 
-function pageOf(environment: LmdbEnvironment, table: RowTable, after: Uint8Array | undefined): StoredRow[] {
+function pageOf(
+  environment: LmdbEnvironment,
+  references: ValueReferences,
+  table: RowTable,
+  after: Uint8Array | undefined,
+): StoredRow[] {
   const first = groupKey(GROUP_ZERO);
   const bounds = {
     start: after === undefined ? first : concatBytes([after, ZERO_BYTE]),
@@ -116,8 +129,9 @@ function pageOf(environment: LmdbEnvironment, table: RowTable, after: Uint8Array
   const rows: StoredRow[] = [];
   let bytes = 0;
   for (const { key, value } of environment.range(table, bounds)) {
-    rows.push({ table, key, value });
-    bytes += key.length + value.length;
+    const row = references.whole({ table, key, value });
+    rows.push(row);
+    bytes += key.length + (row.value?.length ?? 0);
     if (rows.length === ROWS_PER_PAGE_MAX || bytes > BYTES_PER_PAGE_MAX) break;
   }
   return rows;

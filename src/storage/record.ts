@@ -39,6 +39,7 @@ export const RECORD_TYPE = {
   snapshotChunk: 17,
   snapshotManifest: 18,
   membership: 19,
+  keyReference: 20,
 } as const;
 
 export type RecordType = (typeof RECORD_TYPE)[keyof typeof RECORD_TYPE];
@@ -67,10 +68,24 @@ export function openRecord(
   key: Uint8Array,
   record: Uint8Array,
 ): Uint8Array | undefined {
-  if (record.length < RECORD_HEADER_BYTES) return undefined;
-  if (getU32(record, LENGTH_OFFSET) !== record.length || record[TYPE_OFFSET] !== type) return undefined;
-  const checksum = crypto.crc32(record.subarray(LENGTH_OFFSET), crypto.crc32(key));
-  return checksum === getU32(record, CRC_OFFSET) ? record.subarray(RECORD_HEADER_BYTES) : undefined;
+  return isSoundRecord(crypto, type, key, record) ? record.subarray(RECORD_HEADER_BYTES) : undefined;
+}
+
+/** Whether the record is what was written under this key. */
+export function isSoundRecord(
+  crypto: Crypto,
+  type: RecordType,
+  key: Uint8Array,
+  record: Uint8Array,
+): boolean {
+  if (record.length < RECORD_HEADER_BYTES) return false;
+  if (getU32(record, LENGTH_OFFSET) !== record.length || record[TYPE_OFFSET] !== type) return false;
+  return crypto.crc32(record.subarray(LENGTH_OFFSET), crypto.crc32(key)) === checksumOf(record);
+}
+
+/** The type that a record claims to have. Only `openRecord` verifies it. */
+export function typeOf(record: Uint8Array): number | undefined {
+  return record[TYPE_OFFSET];
 }
 
 /** Reads the checksum in a record's header. */

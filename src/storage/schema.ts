@@ -4,9 +4,10 @@ import { getSafeInteger, putU32 } from "../base/layout.ts";
 
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
- * Version 13 added public keys of members, and 14 groups and shards. Older records are read as they are.
+ * Version 13 added public keys of members, 14 groups and shards, and 15 references to large values.
+ * Older records are read as they are.
  */
-export const FORMAT_VERSION = 14;
+export const FORMAT_VERSION = 15;
 /** The oldest version that this kvd opens. Opening a directory gives it the present version. */
 export const FORMAT_VERSION_OLDEST = 12;
 

@@ -10,8 +10,11 @@ const ROWS_PER_COMMIT_MAX = 1000;
 
 /** The state that is being built. */
 export interface NewState {
-  /** Writes and removes rows, in order, in one commit. `done` runs in a turn of its own. */
-  write(rows: readonly StoredRow[], done: () => void): void;
+  /**
+   * Writes and removes rows, in order, in one commit. `done` runs in a turn of its own. No later row removes a change
+   * above `compacted`.
+   */
+  write(rows: readonly StoredRow[], done: () => void, compacted: number): void;
   /**
    * Writes the mark in the manifest and brings everything to disk. `isSound` is false when the number of rows
    * differs from the mark; the state is useless then.
@@ -84,10 +87,10 @@ export class StateBuild {
   }
 
   #write(): void {
-    const { crypto, state, onEnd } = this.#deps;
+    const { crypto, state, manifest, onEnd } = this.#deps;
     const rows = this.#rows.splice(0, ROWS_PER_COMMIT_MAX);
     const isSound = rows.every((row) => row.value === undefined || openStoredRow(crypto, row) !== undefined);
-    if (isSound) state.write(rows, () => this.#turn());
+    if (isSound) state.write(rows, () => this.#turn(), manifest.machine.compacted);
     else onEnd(false);
   }
 

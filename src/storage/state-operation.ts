@@ -5,11 +5,11 @@ import { encodeEvents } from "../kv/event-layout.ts";
 import { encodeExecuted } from "../kv/executed-layout.ts";
 import type { Row } from "../kv/slot-effects.ts";
 import { encodeExpiry, encodeLease } from "./expiry-rows.ts";
+import { encodeKeyRecord } from "./key-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { encodePrincipal } from "./principal-rows.ts";
 import { makeRecord, RECORD_HEADER_BYTES, RECORD_TYPE, type RecordType, sealRecord } from "./record.ts";
 import { eventKey, leaseKey, principalKey, slotKey, userKey } from "./schema.ts";
-import { encodeKeyRecord } from "./state-rows.ts";
 import { encodeTombstone } from "./tombstone-rows.ts";
 
 /** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */

@@ -1,8 +1,6 @@
 import { copyBytes } from "../base/bytes.ts";
 import { type Ballot, isBallot, isSlot } from "../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../base/layout.ts";
-import type { KeyRecord } from "../kv/key-record.ts";
-import { readKeyRecord, writeKeyRecord } from "../kv/result-layout.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import type { RowTable } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
@@ -89,22 +87,4 @@ function readBallot(reader: FieldReader): Ballot {
   const value = reader.safeInteger();
   if (!isBallot(value)) throw new LayoutError("the stored ballot of the leader is invalid");
   return value;
-}
-
-const KEY_RECORD_FIELDS_BYTES = 36;
-/**
- * Encodes the body behind `headerBytes` of zeros, in one piece of memory, because there are many of these
- * records.
- */
-export function encodeKeyRecord(record: KeyRecord, headerBytes = 0): Uint8Array {
-  const writer = new FieldWriter(headerBytes + KEY_RECORD_FIELDS_BYTES + record.value.length, headerBytes);
-  writeKeyRecord(writer, record);
-  return writer.finish();
-}
-
-export function decodeKeyRecord(body: Uint8Array): KeyRecord {
-  const reader = new FieldReader(body);
-  const record = readKeyRecord(reader);
-  reader.finish();
-  return record;
 }

@@ -85,6 +85,8 @@ export interface StateStorage extends AppliedState {
   flush(slice: Slice, done: () => void): void;
   /** Bytes in use, for people and quotas. */
   bytes(): number;
+  /** The room that a snapshot of this state may need. */
+  snapshotBytesMax(): number;
 }
 
 /**

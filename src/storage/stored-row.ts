@@ -5,6 +5,7 @@ import { decodeEvents } from "../kv/event-layout.ts";
 import { decodeExecuted } from "../kv/executed-layout.ts";
 import type { Row } from "../kv/slot-effects.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
+import { decodeKeyRecord } from "./key-rows.ts";
 import { decodePrincipal } from "./principal-rows.ts";
 import { openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
@@ -17,7 +18,6 @@ import {
   readUserKey,
 } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
-import { decodeKeyRecord } from "./state-rows.ts";
 import { decodeTombstone } from "./tombstone-rows.ts";
 
 const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {

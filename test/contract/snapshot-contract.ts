@@ -410,12 +410,12 @@ function contentOf(state: StateStorage): string {
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 
 /** Lets the log say that every slot below `end` is chosen, as it does before a state may hold them. */
-async function learn(storage: Storage, end: number): Promise<void> {
+export async function learn(storage: Storage, end: number): Promise<void> {
   const writes = Array.from({ length: end - 1 }, (_, index) => entryWrite(index + 1, pattern(10, index)));
   await write(storage, promise(1), ...writes, learned(end));
 }
 
-function snapshotOf(storage: Storage): Promise<SnapshotManifest> {
+export function snapshotOf(storage: Storage): Promise<SnapshotManifest> {
   return new Promise((resolve) => storage.snapshots(GROUP_ZERO).write(resolve));
 }
 
@@ -447,7 +447,7 @@ async function addAll(from: Storage, receiver: SnapshotReceiver, first = 0): Pro
 }
 
 /** Receives, builds and installs the snapshot; the state of `to` is another one afterwards. */
-async function installFrom(from: Storage, to: Storage, manifest: SnapshotManifest): Promise<void> {
+export async function installFrom(from: Storage, to: Storage, manifest: SnapshotManifest): Promise<void> {
   const receiver = to.snapshots(GROUP_ZERO).receive(manifest);
   await addAll(from, receiver);
   const built = await new Promise<BuiltState>((resolve) => receiver.build(resolve));

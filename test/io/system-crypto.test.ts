@@ -1,3 +1,4 @@
+import { crc32 } from "node:zlib";
 import t from "tap";
 import { fromHex, toHex } from "../../src/base/bytes.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
@@ -8,6 +9,17 @@ t.test("the checksum is CRC-32 of IEEE, and can be continued", async (t) => {
   const crypto = new SystemCrypto();
   t.equal(crypto.crc32(CHECK), 0xcbf43926);
   t.equal(crypto.crc32(CHECK.subarray(4), crypto.crc32(CHECK.subarray(0, 4))), 0xcbf43926);
+});
+
+t.test("short and long bytes have the checksum of zlib", async (t) => {
+  const all = Array.from({ length: 100 }, (_, at) =>
+    Uint8Array.from({ length: at + 1 }, (_, index) => at + index * 37),
+  );
+  t.same(
+    all.map((bytes) => new SystemCrypto().crc32(bytes, 0xfedcba98)),
+    all.map((bytes) => crc32(bytes, 0xfedcba98)),
+  );
+  t.equal(new SystemCrypto().crc32(new Uint8Array(0), 0xfedcba98), 0xfedcba98);
 });
 
 t.test("the hash is SHA-256", async (t) => {

@@ -58,11 +58,15 @@ const all = { start: new Uint8Array(0), end: undefined };
 t.test("a request takes one revision however much it changes, the next one another", async (t) => {
   const { draft } = draftOver({ a: "1" });
   draft.begin();
-  t.equal(draft.put(text("b"), text("2")).record.modRevision, 2);
-  t.match(draft.put(text("a"), text("3")), {
-    record: { modRevision: 2, createRevision: 1, version: 2 },
-    previous: { value: text("1") },
-  });
+  t.equal(draft.put(text("b"), text("2")).modRevision, 2);
+  const previous = draft.get(text("a"));
+  t.match(
+    { previous, record: draft.put(text("a"), text("3")) },
+    {
+      record: { modRevision: 2, createRevision: 1, version: 2 },
+      previous: { value: text("1") },
+    },
+  );
   draft.begin();
   t.equal(draft.delete(text("x")), undefined);
   t.equal(draft.revision, 2, "nothing to delete is no change");

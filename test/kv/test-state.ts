@@ -45,6 +45,10 @@ export class TestState implements AppliedState {
     this.write(effects.rows, effects.meta);
   }
 
+  head(key: Uint8Array): KeyRecord | undefined {
+    return this.get(key);
+  }
+
   get(key: Uint8Array): KeyRecord | undefined {
     return this.keys.get(keyText(key))?.[1];
   }

@@ -53,7 +53,7 @@ export const modify = operation({
     if (next.kind === "refused") return { kind: "failure", failure: next.failure };
     const changed = next.kind === "value";
     const { value, createRevision, modRevision, version } = changed
-      ? draft.put(key, next.value, draft.expiries.of(keyText(key))).record
+      ? draft.put(key, next.value, draft.expiries.of(keyText(key)))
       : next.record;
     return {
       kind: "result",

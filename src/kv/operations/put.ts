@@ -26,12 +26,12 @@ export const put = operation({
     const unmet = condition === undefined ? undefined : conditionFailure(condition, draft.get(key));
     const failed = unmet ?? lifetimeFailure(lifetime, owner, draft);
     if (failed !== undefined) return { kind: "failure", failure: failed };
-    const { record, previous } = draft.put(key, operation.value, expiryOf(lifetime, key, draft));
+    const previous = operation.previous ? draft.get(key) : undefined;
+    const record = draft.put(key, operation.value, expiryOf(lifetime, key, draft));
     const { createRevision, modRevision, version } = record;
-    const answered = operation.previous ? previous : undefined;
     return {
       kind: "result",
-      result: { kind: "put", revision: modRevision, createRevision, version, previous: answered },
+      result: { kind: "put", revision: modRevision, createRevision, version, previous },
     };
   },
 });

@@ -79,9 +79,9 @@ function perform(step: TxnStep, draft: Draft, { owner, keysLeft }: Terms): Perfo
       const { key, value, lifetime } = step;
       const failure = lifetimeFailure(lifetime, owner, draft);
       if (failure !== undefined) return { kind: "refused", failure };
-      const { record, previous } = draft.put(key, value, expiryOf(lifetime, key, draft));
-      const { createRevision, version } = record;
-      return { kind: "put", createRevision, version, previous: step.previous ? previous : undefined };
+      const previous = step.previous ? draft.get(key) : undefined;
+      const { createRevision, version } = draft.put(key, value, expiryOf(lifetime, key, draft));
+      return { kind: "put", createRevision, version, previous };
     }
     case "modify":
       return modify(step, draft);
@@ -107,7 +107,7 @@ function modify(step: Extract<TxnStep, { kind: "modify" }>, draft: Draft): Perfo
   const { createRevision, version } =
     next.kind === "same"
       ? next.record
-      : draft.put(key, next.value, expiryOf({ kind: "kept", newTtlMs }, key, draft)).record;
+      : draft.put(key, next.value, expiryOf({ kind: "kept", newTtlMs }, key, draft));
   return { kind: "put", createRevision, version, previous: step.previous ? present : undefined };
 }
 

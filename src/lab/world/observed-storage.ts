@@ -153,6 +153,10 @@ class ObservedState implements StateStorage {
     return this.#state.get(key);
   }
 
+  head(key: Uint8Array): ReturnType<StateStorage["head"]> {
+    return this.#state.head(key);
+  }
+
   range(start: Uint8Array, end: Uint8Array | undefined): ReturnType<StateStorage["range"]> {
     return this.#state.range(start, end);
   }
@@ -181,5 +185,9 @@ class ObservedState implements StateStorage {
 
   bytes(): number {
     return this.#state.bytes();
+  }
+
+  snapshotBytesMax(): number {
+    return this.#state.snapshotBytesMax();
   }
 }

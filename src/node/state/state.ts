@@ -100,6 +100,10 @@ export class State {
     return this.#loaded.disk.bytes();
   }
 
+  get snapshotBytesMax(): number {
+    return this.#loaded.disk.snapshotBytesMax();
+  }
+
   /** There is no state to be used: nothing is applied, and nothing is read. */
   get isLost(): boolean {
     return this.#loaded.disk.isLost;

@@ -12,6 +12,7 @@ const META = FRESH_META;
 function harness() {
   const base: AppliedState = {
     get: () => undefined,
+    head: () => undefined,
     range: () => [],
     tombstone: () => undefined,
     tombstones: () => [],

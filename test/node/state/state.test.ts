@@ -23,7 +23,14 @@ function diskAt(applied: number): StateStorage {
   const marks = { watermark: slot(applied), digest: 0, stateHash: 0 };
   const membership = { epoch: 1, members: [], nextNodeId: 1 };
   const recovered = { ...disk.recovered(), ...marks, membership };
-  const fields = { isLost: false, fence: undefined, recovered, flush: () => undefined, bytes: () => 0 };
+  const fields = {
+    isLost: false,
+    fence: undefined,
+    recovered,
+    flush: () => undefined,
+    snapshotBytesMax: () => 0,
+    bytes: () => 0,
+  };
   return Object.assign(disk, fields);
 }
 

@@ -18,7 +18,7 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
 
 export interface SnapshotMakerDeps {
   readonly snapshots: SnapshotStorage;
-  readonly state: Pick<State, "durable" | "bytes">;
+  readonly state: Pick<State, "durable" | "snapshotBytesMax">;
   readonly space: Pick<Space, "hasRoomFor">;
 }
 
@@ -50,10 +50,10 @@ export class SnapshotMaker {
     if (this.#wanted === undefined || least > this.#wanted) this.#wanted = least;
   }
 
-  /** Whether the disk has room for one more, which is hardly ever larger than its state: a full disk ends the process. */
+  /** Whether the disk has room for one more. A full disk ends the process. */
   get hasRoom(): boolean {
     const { space, state } = this.#deps;
-    return space.hasRoomFor(state.bytes);
+    return space.hasRoomFor(state.snapshotBytesMax);
   }
 
   /** Begins one when it is time. */

@@ -7,7 +7,7 @@ const at = (value: number): Slot => value as Slot;
 
 /** `tick` runs the maker while every slot below a watermark is in the state on disk. */
 function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoom: true }) {
-  const state = { durable: at(1), bytes: 1 };
+  const state = { durable: at(1), snapshotBytesMax: 1 };
   const maker = new SnapshotMaker({ snapshots, state, space: { hasRoomFor: () => disk.hasRoom } }, period);
   const tick = (durable: Slot): void => {
     state.durable = durable;

@@ -1,0 +1,150 @@
+import { copyBytes } from "../base/bytes.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
+import { newCopy } from "../base/new-bytes.ts";
+import type { Crypto } from "../base/seams.ts";
+import type { KeyEvent } from "../kv/event.ts";
+import { decodeEvents, ROW_HEADER_BYTES, soleValue } from "../kv/event-layout.ts";
+import type { KeyRecord } from "../kv/key-record.ts";
+import { keyText } from "../kv/key-text.ts";
+import type { Row } from "../kv/slot-effects.ts";
+import type { KeyRow } from "../kv/state.ts";
+import { decodeKeyRecord, encodeKeyRecord } from "./key-rows.ts";
+import type { RowOperation } from "./lmdb-environment.ts";
+import { isSoundRecord, makeRecord, RECORD_TYPE, typeOf } from "./record.ts";
+import { eventKey, type RowTable, userKey } from "./schema.ts";
+import type { StoredRow } from "./snapshot-chunks.ts";
+
+/**
+ * A large value is stored once, in the change that wrote it. Its key's row is then a reference: a record that has the
+ * key of that change's row in place of the value. The commit that removes the change moves the value into the record.
+ * References never leave a state: snapshots have whole records, which every version reads.
+ */
+
+/** From this size on a change has a row and pages of its own. Below it, a second lookup costs more than a copy saves. */
+const LARGE_VALUE_BYTES_MIN = 2048;
+
+/** Reads a sealed record of one state. The next read may overwrite its memory. */
+type ReadRecord = (table: RowTable, key: Uint8Array) => Uint8Array | undefined;
+
+function isReference(sealed: Uint8Array): boolean {
+  return typeOf(sealed) === RECORD_TYPE.keyReference;
+}
+
+/** Reads, makes and dissolves the references of one state. */
+export class ValueReferences {
+  readonly #crypto: Crypto;
+  readonly #read: ReadRecord;
+  readonly #damaged: (reason: string) => never;
+
+  constructor(crypto: Crypto, read: ReadRecord, damaged: (reason: string) => never) {
+    this.#crypto = crypto;
+    this.#read = read;
+    this.#damaged = damaged;
+  }
+
+  /** Verifies and decodes a row of the table of keys, without following a reference. */
+  open(key: Uint8Array, sealed: Uint8Array): KeyRecord {
+    const type = isReference(sealed) ? RECORD_TYPE.keyReference : RECORD_TYPE.key;
+    if (!isSoundRecord(this.#crypto, type, key, sealed)) this.#damaged("a record fails its checks");
+    return decodeKeyRecord(sealed, ROW_HEADER_BYTES);
+  }
+
+  /** The whole record of such a row, in new memory. */
+  resolve(key: Uint8Array, sealed: Uint8Array): KeyRecord {
+    const { value: stored, createRevision, modRevision, version, leaseId } = this.open(key, sealed);
+    const value = newCopy(isReference(sealed) ? this.#valueAt(copyBytes(stored)) : stored);
+    return { value, createRevision, modRevision, version, leaseId };
+  }
+
+  #valueAt(changeKey: Uint8Array): Uint8Array {
+    const row = this.#read("events", changeKey);
+    const isSound = row !== undefined && isSoundRecord(this.#crypto, RECORD_TYPE.events, changeKey, row);
+    return isSound ? soleValue(row) : this.#damaged("the change that holds a value is missing or damaged");
+  }
+
+  /** Any row as a snapshot has it. */
+  whole(row: StoredRow): StoredRow {
+    const { table, key, value } = row;
+    if (table !== "keys" || value === undefined || !isReference(value)) return row;
+    return {
+      table,
+      key,
+      value: makeRecord(this.#crypto, RECORD_TYPE.key, key, encodeKeyRecord(this.resolve(key, value))),
+    };
+  }
+
+  /** The row that has to be written when this row of changes is removed, if a key refers to it. */
+  dissolve(changeKey: Uint8Array, body: Uint8Array): KeyRow | undefined {
+    const put = largePutIn(body);
+    if (put === undefined) return undefined;
+    const key = userKey(GROUP_ZERO, put.key);
+    const sealed = this.#read("keys", key);
+    const refers =
+      sealed !== undefined &&
+      isReference(sealed) &&
+      Buffer.compare(this.open(key, sealed).value, changeKey) === 0;
+    return refers ? { table: "keys", key: put.key, record: put.record } : undefined;
+  }
+
+  /** The reference that may replace a stored record, once this verified row of changes is written. */
+  replace(changeKey: Uint8Array, change: Uint8Array): RowOperation | undefined {
+    const put = largePutIn(change.subarray(ROW_HEADER_BYTES));
+    if (put === undefined) return undefined;
+    const key = userKey(GROUP_ZERO, put.key);
+    const sealed = this.#read("keys", key);
+    const isEqual =
+      sealed !== undefined &&
+      Buffer.compare(sealed.subarray(ROW_HEADER_BYTES), encodeKeyRecord(put.record)) === 0;
+    return isEqual ? reference(this.#crypto, put, changeKey) : undefined;
+  }
+}
+
+/** Finds the key rows of a slice whose values are in its own changes. */
+export class SliceReferences {
+  readonly #crypto: Crypto;
+  /** The last large put of each key, by the key's text. */
+  readonly #puts = new Map<string, { readonly put: LargePut; readonly changeKey: Uint8Array }>();
+
+  constructor(crypto: Crypto) {
+    this.#crypto = crypto;
+  }
+
+  /** Call with each row of the slice, changes before keys. Returns the reference to write instead of it, if any. */
+  offer(row: Row): RowOperation | undefined {
+    if (row.table === "events") {
+      const put = (row.encoded?.length ?? 0) > LARGE_VALUE_BYTES_MIN ? largePut(row.events) : undefined;
+      if (put !== undefined)
+        this.#puts.set(keyText(put.key), { put, changeKey: eventKey(GROUP_ZERO, row.revision, row.part) });
+    }
+    if (row.table !== "keys" || this.#puts.size === 0) return undefined;
+    const found = this.#puts.get(keyText(row.key));
+    // A slice reads each key's row from its last change, so any other memory means that the key changed again.
+    const isLast = found !== undefined && isSameMemory(found.put.record.value, row.record?.value);
+    return isLast ? reference(this.#crypto, found.put, found.changeKey) : undefined;
+  }
+}
+
+interface LargePut {
+  readonly key: Uint8Array;
+  readonly record: KeyRecord;
+}
+
+function largePutIn(body: Uint8Array): LargePut | undefined {
+  return body.length > LARGE_VALUE_BYTES_MIN ? largePut(decodeEvents(body)) : undefined;
+}
+
+function largePut([first, second]: readonly KeyEvent[]): LargePut | undefined {
+  if (second !== undefined) return undefined;
+  if (first?.record === undefined || first.record.value.length < LARGE_VALUE_BYTES_MIN) return undefined;
+  return { key: first.key, record: first.record };
+}
+
+function reference(crypto: Crypto, put: LargePut, changeKey: Uint8Array): RowOperation {
+  const key = userKey(GROUP_ZERO, put.key);
+  const body = encodeKeyRecord({ ...put.record, value: changeKey });
+  return { table: "keys", key, value: makeRecord(crypto, RECORD_TYPE.keyReference, key, body) };
+}
+
+function isSameMemory(left: Uint8Array, right: Uint8Array | undefined): boolean {
+  return left.buffer === right?.buffer && left.byteOffset === right.byteOffset;
+}

@@ -1,0 +1,138 @@
+import { deepStrictEqual } from "node:assert/strict";
+import { join } from "node:path";
+import t, { type Test } from "tap";
+import { present } from "../../src/base/assert.ts";
+import { EMPTY_BYTES } from "../../src/base/bytes.ts";
+import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
+import { openCommitThread } from "../../src/cli/daemon/commit-thread.ts";
+import type { Operation } from "../../src/kv/command.ts";
+import { Machine } from "../../src/kv/machine.ts";
+import { Overlay } from "../../src/kv/overlay.ts";
+import type { AppliedState } from "../../src/kv/state.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
+import { stateBase } from "../../src/storage/offline-base.ts";
+import { eventKey, STATE_TABLES } from "../../src/storage/schema.ts";
+import { decodeStoredRow } from "../../src/storage/stored-row.ts";
+import { installFrom, learn, snapshotOf } from "../contract/snapshot-contract.ts";
+import { crypto, deps, flush, IDENTITY, pattern, plain, sliceOf } from "../contract/storage-fixture.ts";
+import { batch, command, del, TestState, text } from "../kv/test-state.ts";
+import { scratch } from "./scratch.ts";
+
+function put(key: number, bytes: number, seed = key): Operation {
+  return { kind: "put", key: text(`k${key}`), value: pattern(bytes, seed), previous: false };
+}
+
+async function newStorage(t: Test) {
+  const path = join(scratch(t), "data");
+  await initDataDirectory(path, IDENTITY, crypto);
+  return { path, storage: await openDataDirectory(path, { ...deps, openCommitThread }) };
+}
+
+/** A machine on a real disk, and a second one on plain tables. Each call of `write` is a slot and a slice. */
+async function setUp(t: Test) {
+  const { path, storage } = await newStorage(t);
+  await learn(storage, 200);
+  const state = storage.state(GROUP_ZERO);
+  const overlay = new Overlay(state, slot(1));
+  const machine = new Machine(overlay, state.recovered, crypto);
+  const model = new TestState();
+  const twin = new Machine(model, model.recovered(), crypto);
+  let [next, sequence] = [1, 0];
+  const write = async (...operations: Operation[]) => {
+    const content = batch(0, ...operations.map((operation) => command(operation, { sequence: ++sequence })));
+    overlay.add(machine.apply(slot(next), content).effects);
+    model.add(twin.apply(slot(next++), content).effects);
+    overlay.seal();
+    await flush(state, {
+      ...sliceOf(next - 1, next, [], 0),
+      ...present(overlay.nextSlice(slot(next)), "sealed"),
+    });
+    overlay.flushed(slot(next));
+  };
+  return { path, storage, state, model, write };
+}
+
+function contentOf(state: AppliedState, compacted = 0): unknown {
+  const items = [...state.range(EMPTY_BYTES, undefined)];
+  return plain([items, items.map(([key]) => state.get(key)), [...state.eventRows(compacted + 1)]]);
+}
+
+t.test("a large value takes its room once: when written, installed, and compacted", async (t) => {
+  const { storage, state, model, write } = await setUp(t);
+  const copies = (bytes: number) => Math.round(bytes / (100 * 16_000));
+  await write(...Array.from({ length: 100 }, (_, key) => put(key, 16_000)));
+  t.equal(copies(state.bytes()), 1);
+  const manifest = await snapshotOf(storage);
+  t.ok(manifest.bytes <= state.snapshotBytesMax());
+  const other = (await newStorage(t)).storage;
+  await installFrom(storage, other, manifest);
+  t.equal(copies(other.state(GROUP_ZERO).bytes()), 1);
+  await write({ kind: "compact", revision: 100 });
+  t.same([...state.eventRows(0)], []);
+  t.equal(copies(state.bytes()), 1);
+  deepStrictEqual(contentOf(state), contentOf(model, 100));
+  await Promise.all([storage.close(), other.close()]);
+});
+
+t.test(
+  "keys and changes are right through overwrites, deletes, compactions and a snapshot among them",
+  async (t) => {
+    const { storage, state, model, write } = await setUp(t);
+    const random = new SeededRandom(7);
+    const draw = (): Operation => {
+      const [kind, key] = [random.below(20), random.below(40)];
+      if (kind === 0)
+        return { kind: "compact", revision: Math.max(0, model.meta.revision + 20 - random.below(80)) };
+      return kind < 4 ? del(`k${key}`) : put(key, [9, 2047, 2048, 30_000][kind % 4] ?? 0, random.below(1000));
+    };
+    const expected = new Map<number, unknown>();
+    const rounds = async (count: number) => {
+      for (let round = 0; round < count; round++) {
+        await write(...Array.from({ length: 20 }, draw));
+        const content = contentOf(model, model.meta.compacted);
+        deepStrictEqual(contentOf(state, model.meta.compacted), content);
+        expected.set(expected.size + 2, content);
+      }
+    };
+    await rounds(15);
+    const [manifest] = await Promise.all([snapshotOf(storage), rounds(15)]);
+    const other = (await newStorage(t)).storage;
+    await installFrom(storage, other, manifest);
+    deepStrictEqual(
+      contentOf(other.state(GROUP_ZERO), manifest.machine.compacted),
+      expected.get(manifest.watermark),
+    );
+    await Promise.all([storage.close(), other.close()]);
+  },
+);
+
+t.test("a stopped node's rows are whole records, and a damaged value is noticed", async (t) => {
+  const { path, storage, model, write } = await setUp(t);
+  await write(put(1, 5000));
+  const mark = await snapshotOf(storage);
+  await storage.close();
+  const readOffline = async () => {
+    const read = new TestState();
+    for await (const rows of stateBase(join(path, "state-1"), mark, crypto).rows())
+      read.write(
+        rows.map((row) => decodeStoredRow(crypto, row)),
+        mark.machine,
+      );
+    return contentOf(read);
+  };
+  deepStrictEqual(await readOffline(), contentOf(model));
+  const environment = new LmdbEnvironment({
+    path: join(path, "state-1"),
+    tables: STATE_TABLES,
+    mode: "write",
+  });
+  const key = eventKey(GROUP_ZERO, 1, 0);
+  await environment.commit([{ table: "events", key, value: environment.get("events", key)?.fill(0, 4000) }]);
+  await environment.close();
+  await t.rejects(readOffline, /missing or damaged/);
+  const again = await openDataDirectory(path, deps);
+  t.throws(() => again.state(GROUP_ZERO).get(text("k1")), /missing or damaged/);
+  await again.close();
+});
