@@ -11,7 +11,13 @@ export function compareBytes(left: Uint8Array, right: Uint8Array): number {
 }
 
 export function equalBytes(left: Uint8Array, right: Uint8Array): boolean {
-  return left.length === right.length && compareBytes(left, right) === 0;
+  return left.length === right.length && hasBytesAt(left, 0, right);
+}
+
+/** Whether `part` stands in `bytes` at `offset`. */
+export function hasBytesAt(bytes: Uint8Array, offset: number, part: Uint8Array): boolean {
+  for (let index = 0; index < part.length; index++) if (bytes[offset + index] !== part[index]) return false;
+  return true;
 }
 
 /** The result is always a new array, so the caller may reuse the parts. */

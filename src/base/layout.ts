@@ -1,5 +1,5 @@
 import { assert } from "./assert.ts";
-import { EMPTY_BYTES } from "./bytes.ts";
+import { EMPTY_BYTES, hasBytesAt } from "./bytes.ts";
 import { newBytes } from "./new-bytes.ts";
 
 /** The bytes of a record do not have the layout that its type demands. */
@@ -39,7 +39,11 @@ export function putSafeInteger(view: DataView, offset: number, value: number): v
 
 /** Reads a number that `putSafeInteger` wrote. Throws LayoutError when it is no safe integer. */
 export function getSafeInteger(view: DataView, offset: number): number {
-  const value = view.getUint32(offset) * TWO_TO_32 + view.getUint32(offset + 4);
+  const high = view.getUint32(offset);
+  const low = view.getUint32(offset + 4);
+  // After a product V8 would keep even a small number as an object, in every field that it reaches.
+  if (high === 0) return low;
+  const value = high * TWO_TO_32 + low;
   if (!Number.isSafeInteger(value)) throw new LayoutError(`number at ${offset} is above 2^53`);
   return value;
 }
@@ -176,6 +180,13 @@ export class FieldReader {
     if (length === 0) return EMPTY_BYTES;
     const offset = this.#take(length);
     return this.#bytes.subarray(offset, offset + length);
+  }
+
+  /** Whether `bytes` would return these, without making a view. */
+  hasBytes(expected: Uint8Array): boolean {
+    const length = this.u32();
+    const offset = this.#take(length);
+    return length === expected.length && hasBytesAt(this.#bytes, offset, expected);
   }
 
   text(): string {

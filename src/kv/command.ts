@@ -26,6 +26,11 @@ export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Op
   return declared;
 }
 
+/** Most operations are puts without options, so these have short ways through codecs and checks. */
+export function isPlainPut({ condition, lifetime, owner, fence }: OperationOf<"put">): boolean {
+  return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
+}
+
 /** The length of a client's id. */
 export const CLIENT_BYTES = 16;
 

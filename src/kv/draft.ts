@@ -1,9 +1,10 @@
 import { assert } from "../base/assert.ts";
-import { compareBytes } from "../base/bytes.ts";
+import { compareBytes, equalBytes } from "../base/bytes.ts";
 import type { KeyEvent } from "./event.ts";
 import { touchNote } from "./event.ts";
 import { cutEvents } from "./event-rows.ts";
 import type { Expiries } from "./expiries.ts";
+import { type ItemKeys, KeyIndex, keyHash } from "./key-index.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import type { Principals } from "./principals.ts";
@@ -16,6 +17,11 @@ import type { ChangeReader, Expiry, KeyRow, StateReader, StateRow, TombstoneRow 
 interface ChangedKey extends KeyRow {
   record: KeyRecord | undefined;
 }
+
+const ROW_KEYS: ItemKeys<ChangedKey> = {
+  keyOf: (row) => row.key,
+  hasKey: (row, key) => equalBytes(row.key, key),
+};
 
 /** How a key stood before a change of the request. */
 interface Undo {
@@ -63,7 +69,7 @@ export type DraftReader = StateReader & Pick<ChangeReader, "head" | "tombstone">
 export class Draft {
   readonly #reader: DraftReader;
   /** In order of their first change. */
-  readonly #changed = new Map<string, ChangedKey>();
+  readonly #changed = new KeyIndex(ROW_KEYS);
   /** Most slots neither delete a key nor make one again. */
   #tombstones: Map<string, TombstoneRow> | undefined;
   /** All changes of the slot, in order. */
@@ -129,7 +135,7 @@ export class Draft {
 
   /** The rows of the keys that the slot has changed, and of how it changed them. */
   rows(): StateRow[] {
-    const rows: StateRow[] = [...this.#changed.values()];
+    const rows: StateRow[] = this.#changed.items.slice();
     if (this.#tombstones !== undefined) for (const row of this.#tombstones.values()) rows.push(row);
     for (const row of cutEvents(this.#events)) rows.push(row);
     return rows;
@@ -159,7 +165,7 @@ export class Draft {
       this.expiries.set(text, expiry);
       if (tombstone === undefined) this.#tombstones?.delete(text);
       else this.#setTombstone(text, tombstone);
-      if (changed === undefined) this.#changed.delete(text);
+      if (changed === undefined) this.#changed.removeLast();
       else changed.record = record;
     }
     this.#revision = undoing.revision;
@@ -169,9 +175,9 @@ export class Draft {
   }
 
   get(key: Uint8Array): KeyRecord | undefined {
-    const text = keyText(key);
-    const changed = this.#changed.get(text);
-    return changed === undefined ? this.#reader.get(key, text) : changed.record;
+    const hash = keyHash(key);
+    const changed = this.#changed.get(key, hash);
+    return changed === undefined ? this.#reader.get(key, hash) : changed.record;
   }
 
   /** Keys of the interval with their records, ascending. Nothing may be changed until it has ended. */
@@ -195,9 +201,9 @@ export class Draft {
 
   /** Without an `expiry` the key stays. */
   put(key: Uint8Array, value: Uint8Array, expiry?: Expiry): KeyRecord {
-    const text = keyText(key);
-    const changed = this.#changed.get(text);
-    const previous = changed === undefined ? this.#reader.head(key, text) : changed.record;
+    const hash = keyHash(key);
+    const changed = this.#changed.get(key, hash);
+    const previous = changed === undefined ? this.#reader.head(key, hash) : changed.record;
     const revision = this.#takeRevision();
     const record: KeyRecord = {
       value,
@@ -206,10 +212,10 @@ export class Draft {
       version: (previous?.version ?? 0) + 1,
       leaseId: expiry?.kind === "lease" ? expiry.leaseId : 0,
     };
-    this.#noteUndo(text, changed);
-    this.expiries.set(text, expiry);
-    this.#note(text, key, changed, record);
-    const previousRevision = previous?.modRevision ?? this.#recall(text, key);
+    this.#noteUndo(key, changed);
+    if (expiry !== undefined || this.expiries.keyCount > 0) this.expiries.set(keyText(key), expiry);
+    this.#note(key, hash, changed, record);
+    const previousRevision = previous?.modRevision ?? this.#recall(key);
     if (previous === undefined) this.#keyCount++;
     this.#events.push({ key, revision, record, previousRevision });
     return record;
@@ -217,16 +223,23 @@ export class Draft {
 
   /** Returns the deleted record. Deleting an absent key is no change. */
   delete(key: Uint8Array): KeyRecord | undefined {
-    const text = keyText(key);
-    const changed = this.#changed.get(text);
-    const previous = changed === undefined ? this.#reader.get(key, text) : changed.record;
-    if (previous !== undefined) this.#erase(key, text, previous.modRevision);
+    const previous = this.get(key);
+    if (previous !== undefined) this.deleteFound(key, previous.modRevision);
     return previous;
   }
 
   /** Deletes a key that was found there since the last change, with the `modRevision` of its record. */
-  deleteFound(key: Uint8Array, modRevision: number): void {
-    this.#erase(key, keyText(key), modRevision);
+  deleteFound(key: Uint8Array, previousRevision: number): void {
+    const hash = keyHash(key);
+    const text = keyText(key);
+    const changed = this.#changed.get(key, hash);
+    const revision = this.#takeRevision();
+    this.#keyCount--;
+    this.#noteUndo(key, changed);
+    this.expiries.set(text, undefined);
+    this.#note(key, hash, changed, undefined);
+    this.#setTombstone(text, { table: "tombstones", key, revision });
+    this.#events.push({ key, revision, record: undefined, previousRevision });
   }
 
   /** Sets the time at which a key ends. */
@@ -241,13 +254,18 @@ export class Draft {
   place({ key, record: moved, expiresMs }: MovedRow): void {
     const text = keyText(key);
     if (this.get(key) !== undefined) this.#keyCount--;
-    else if (moved !== undefined) this.#recall(text, key);
+    else if (moved !== undefined) this.#recall(key);
     if (moved !== undefined) this.#keyCount++;
     this.expiries.set(
       text,
       moved === undefined || expiresMs === undefined ? undefined : { kind: "ttl", expiresMs },
     );
-    this.#changed.set(text, { table: "keys", key, record: moved && { ...moved, leaseId: 0 }, isMoved: true });
+    this.#changed.set(key, keyHash(key), {
+      table: "keys",
+      key,
+      record: moved && { ...moved, leaseId: 0 },
+      isMoved: true,
+    });
   }
 
   /** Takes a revision for the request that is above `floor`, too. */
@@ -256,30 +274,19 @@ export class Draft {
     return this.#takeRevision();
   }
 
-  #erase(key: Uint8Array, text: string, previousRevision: number): void {
-    const changed = this.#changed.get(text);
-    const revision = this.#takeRevision();
-    this.#keyCount--;
-    this.#noteUndo(text, changed);
-    this.expiries.set(text, undefined);
-    this.#note(text, key, changed, undefined);
-    this.#setTombstone(text, { table: "tombstones", key, revision });
-    this.#events.push({ key, revision, record: undefined, previousRevision });
-  }
-
-  #note(text: string, key: Uint8Array, changed: ChangedKey | undefined, record: KeyRecord | undefined): void {
-    if (changed === undefined) this.#changed.set(text, { table: "keys", key, record });
+  #note(key: Uint8Array, hash: number, changed: ChangedKey | undefined, record: KeyRecord | undefined): void {
+    if (changed === undefined) this.#changed.add(hash, { table: "keys", key, record });
     else changed.record = record;
   }
 
   /** The revision at which a key was deleted that is made again now; 0 when that is not known. */
-  #recall(text: string, key: Uint8Array): number {
-    const own = this.#tombstones?.get(text);
+  #recall(key: Uint8Array): number {
+    const own = this.#tombstones?.get(keyText(key));
     const revision = (own === undefined ? this.#reader.tombstone(key) : own.revision) ?? 0;
     // A node may or may not have removed a compacted tombstone, so the slot's effects must not depend on it.
     const isKnown = revision > this.#compacted;
     if (isKnown || own !== undefined)
-      this.#setTombstone(text, { table: "tombstones", key, revision: undefined });
+      this.#setTombstone(keyText(key), { table: "tombstones", key, revision: undefined });
     return isKnown && !this.holdings.isBeforeArrival(key, revision) ? revision : 0;
   }
 
@@ -288,8 +295,9 @@ export class Draft {
     this.#tombstones.set(text, row);
   }
 
-  #noteUndo(text: string, changed: ChangedKey | undefined): void {
+  #noteUndo(key: Uint8Array, changed: ChangedKey | undefined): void {
     if (this.#undoing === undefined) return;
+    const text = keyText(key);
     this.#undoing.undos.push({
       text,
       changed,
@@ -307,7 +315,7 @@ export class Draft {
 
   #changedWithin({ start, end }: KeyInterval): readonly ChangedKey[] {
     const within: ChangedKey[] = [];
-    for (const changed of this.#changed.values()) {
+    for (const changed of this.#changed.items) {
       const isBelow = end === undefined || compareBytes(changed.key, end) < 0;
       if (isBelow && compareBytes(changed.key, start) >= 0) within.push(changed);
     }

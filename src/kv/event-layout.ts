@@ -1,6 +1,6 @@
 import { FieldReader, FieldWriter, getU32 } from "../base/layout.ts";
 import type { KeyEvent } from "./event.ts";
-import type { KeyRecord } from "./key-record.ts";
+import type { KeyHead, KeyRecord } from "./key-record.ts";
 
 /**
  * The bytes of a row of changes, which are the same in memory and on disk. Readers throw LayoutError, and the
@@ -80,6 +80,21 @@ export function soleValue(row: Uint8Array): Uint8Array {
 /** Reads only the key of a change. */
 export function readEventKey(reader: FieldReader): Uint8Array {
   return reader.skip(1).bytes();
+}
+
+export function hasEventKey(reader: FieldReader, key: Uint8Array): boolean {
+  return reader.skip(1).hasBytes(key);
+}
+
+/** Like `readEventRecord`, without the value. */
+export function readEventHead(reader: FieldReader): KeyHead | undefined {
+  if (reader.u8() !== 1) return undefined;
+  const modRevision = reader.skip(reader.u32()).safeInteger();
+  return {
+    modRevision,
+    createRevision: reader.skip(REVISION_BYTES).safeInteger(),
+    version: reader.safeInteger(),
+  };
 }
 
 /** Reads only the record of a change; undefined for a delete. */

@@ -181,7 +181,7 @@ export class ExactlyOnce {
       this.#forget(row);
       slots.push(this.#drop(row));
     }
-    if (this.#droppedCount * 2 > this.#rows.length) this.#compact();
+    if (this.#droppedCount * 2 > Math.max(this.#rows.length, ROWS_DROPPED_PER_SLOT_MAX)) this.#compact();
     return slots;
   }
 

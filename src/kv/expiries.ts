@@ -167,6 +167,7 @@ export class Expiries {
 
   /** The rows that were changed since they were taken last. */
   takeRows(): StateRow[] {
+    if (this.#changedLeases.size + this.#changedKeys.size === 0) return [];
     const rows: StateRow[] = [];
     for (const id of this.#changedLeases) rows.push({ table: "leases", id, lease: this.lease(id) });
     for (const text of this.#changedKeys)

@@ -53,9 +53,9 @@ export class Generation {
     for (let index = firstEventRow(rows, from); index < rows.length; index++) yield rows[index] as EventRow;
   }
 
-  /** A key's tombstone row, by the key's text; undefined when these slots did not change it. */
-  tombstone(text: string): TombstoneRow | undefined {
-    return this.#tombstones.get(text);
+  /** A key's tombstone row; undefined when these slots did not change it. */
+  tombstone(key: Uint8Array): TombstoneRow | undefined {
+    return this.#tombstones.size === 0 ? undefined : this.#tombstones.get(keyText(key));
   }
 
   /** The memory in use, roughly. */

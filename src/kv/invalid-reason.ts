@@ -1,10 +1,12 @@
 import type { Failure } from "../base/errors.ts";
-import { declarationOf, type Operation, type RequestIdentity } from "./command.ts";
+import { declarationOf, isPlainPut, type Operation, type RequestIdentity } from "./command.ts";
 import { fenceOf, invalidFenceReason } from "./fence.ts";
-import { badRequest } from "./invalid-key-reason.ts";
+import { badRequest, invalidKeyReason, invalidValueReason } from "./invalid-key-reason.ts";
 
 /** Why an operation is refused whatever the store holds; the same answer at admission and at apply. */
 export function invalidReason(operation: Operation): Failure | undefined {
+  if (operation.kind === "put" && isPlainPut(operation))
+    return invalidKeyReason(operation.key) ?? invalidValueReason(operation.value);
   const fence = fenceOf(operation);
   return (fence && invalidFenceReason(fence)) ?? declarationOf(operation).invalidReason(operation);
 }

@@ -156,7 +156,7 @@ export class Machine {
       inheritResults: (records) => this.#inherit(slot, records),
     });
     // This comes first, so that no command of the slot sees an expired key.
-    expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
+    if (this.#expiries.first !== undefined) expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     const outcomes: CommandOutcome[] = [];
     for (const command of batch.commands) outcomes.push(this.#answer(slot, command, draft));
     this.#revision = draft.revision;

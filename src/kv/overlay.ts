@@ -2,9 +2,9 @@ import { assert } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
 import { Generation } from "./generation.ts";
+import { keyHash } from "./key-index.ts";
 import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
-import { keyText } from "./key-text.ts";
-import type { PackedChanges } from "./packed-changes.ts";
+import type { PackedChanges, PackedKeyRow } from "./packed-changes.ts";
 import type { StateSlice } from "./slice.ts";
 import type { SlotEffects } from "./slot-effects.ts";
 import type { AppliedState, EventRow, KeyRow } from "./state.ts";
@@ -42,7 +42,7 @@ export class Overlay implements AppliedState {
 
   /** The memory of the oldest generation once it is sealed; else 0. */
   get sealedBytes(): number {
-    const [oldest] = this.#generations;
+    const oldest = this.#generations.at(0);
     return oldest === undefined || oldest === this.#open ? 0 : oldest.bytes;
   }
 
@@ -70,14 +70,14 @@ export class Overlay implements AppliedState {
     this.#open = undefined;
   }
 
-  get(key: Uint8Array, text = keyText(key)): KeyRecord | undefined {
-    const row = this.#row(text);
+  get(key: Uint8Array, hash = keyHash(key)): KeyRecord | undefined {
+    const row = this.#row(key, hash);
     return row === undefined ? this.#base.get(key) : row.record;
   }
 
-  head(key: Uint8Array, text = keyText(key)): KeyHead | undefined {
-    const row = this.#row(text);
-    return row === undefined ? this.#base.head(key) : row.record;
+  head(key: Uint8Array, hash = keyHash(key)): KeyHead | undefined {
+    const row = this.#row(key, hash);
+    return row === undefined ? this.#base.head(key) : row.head;
   }
 
   range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
@@ -85,9 +85,8 @@ export class Overlay implements AppliedState {
   }
 
   tombstone(key: Uint8Array): number | undefined {
-    const text = keyText(key);
     for (let index = this.#generations.length - 1; index >= 0; index--) {
-      const row = this.#generations[index]?.tombstone(text);
+      const row = this.#generations[index]?.tombstone(key);
       if (row !== undefined) return row.revision;
     }
     return this.#base.tombstone(key);
@@ -111,7 +110,7 @@ export class Overlay implements AppliedState {
    * which the log is durable. Changes nothing.
    */
   nextSlice(limit: Slot): StateSlice | undefined {
-    const [oldest] = this.#generations;
+    const oldest = this.#generations.at(0);
     return oldest === undefined || oldest === this.#open || oldest.watermark > limit
       ? undefined
       : oldest.slice();
@@ -129,12 +128,12 @@ export class Overlay implements AppliedState {
     this.#watermark = watermark;
   }
 
-  #row(text: string): KeyRow | undefined {
+  #row(key: Uint8Array, hash: number): PackedKeyRow | undefined {
     for (let index = this.#generations.length - 1; index >= 0; index--) {
-      const row = this.#generations[index]?.changes.get(text);
+      const row = this.#generations[index]?.changes.get(key, hash);
       if (row !== undefined) return row;
     }
-    return this.#recent?.get(text);
+    return this.#recent?.get(key, hash);
   }
 
   #merged<Content>(

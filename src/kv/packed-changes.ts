@@ -5,21 +5,24 @@ import { touchedKey } from "./event.ts";
 import {
   decodeEvents,
   eventRowBytes,
+  hasEventKey,
   ROW_HEADER_BYTES,
+  readEventHead,
   readEventKey,
   readEventRecord,
   writeEvent,
   writeRowHead,
 } from "./event-layout.ts";
-import type { KeyInterval, KeyRecord } from "./key-record.ts";
-import { keyText } from "./key-text.ts";
+import { type ItemKeys, KeyIndex, keyHash } from "./key-index.ts";
+import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
+import { keyText, textBytes } from "./key-text.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 import type { EventRow, KeyRow } from "./state.ts";
 
 /** Blocks grow between these sizes, so that a quiet node needs little memory and a busy one few allocations. */
 const BLOCK_BYTES_MIN = 8 * 1024;
 const BLOCK_BYTES_MAX = 128 * 1024;
-/** The heap memory of a row's object, or of an entry in the index without its text, roughly. */
+/** The heap memory of a row's object, or of an entry in the index without its key, roughly. */
 const ENTRY_BYTES = 80;
 
 /**
@@ -33,10 +36,10 @@ type Position = number;
  * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
  * and then mark it again and again, which took a fifth of a busy node's processor time.
  */
-export class PackedChanges {
+export class PackedChanges implements ItemKeys<Position> {
   readonly #blocks: FieldReader[] = [];
   readonly #rows: EventRow[] = [];
-  readonly #index = new Map<string, Position>();
+  readonly #index: KeyIndex<Position> = new KeyIndex(this);
   /** Made for the first range: most generations never see one. */
   #order: SortedKeys | undefined;
   #writer: FieldWriter | undefined;
@@ -55,7 +58,7 @@ export class PackedChanges {
 
   /** The number of different keys. */
   get keyCount(): number {
-    return this.#index.size;
+    return this.#index.items.length;
   }
 
   /** The memory in use, roughly. */
@@ -72,8 +75,9 @@ export class PackedChanges {
     writeRowHead(writer, events);
     for (const event of events) {
       assert(writer.length < BLOCK_BYTES_MAX, "a large change has a row of its own");
-      if (touchedKey(event) === undefined) this.#point(keyText(event.key), block + writer.length);
+      const position = block + writer.length;
       writeEvent(writer, event);
+      if (touchedKey(event) === undefined) this.#point(event.key, position);
     }
     this.#rows.push(new PackedEventRow(row, writer.memory, start, writer.length));
     this.#firstRevision ??= events[0]?.revision;
@@ -84,45 +88,55 @@ export class PackedChanges {
   addMoved({ key, record }: KeyRow): void {
     const event = { key, revision: record?.modRevision ?? 0, record, previousRevision: 0 };
     const writer = this.#writerFor(eventRowBytes([event]));
-    this.#point(keyText(key), (this.#blocks.length - 1) * BLOCK_BYTES_MAX + writer.length);
+    const position = (this.#blocks.length - 1) * BLOCK_BYTES_MAX + writer.length;
     writeEvent(writer, event);
+    this.#point(key, position);
   }
 
-  /** The row of a key, by its text; undefined when none of the changes is of this key. */
-  get(text: string): KeyRow | undefined {
-    const position = this.#index.get(text);
+  /** The row of a key; undefined when none of the changes is of this key. */
+  get(key: Uint8Array, hash = keyHash(key)): PackedKeyRow | undefined {
+    const position = this.#index.get(key, hash);
     return position === undefined ? undefined : this.#keyRow(position);
   }
 
   /** The rows of all keys, in the order of their first changes. */
   keyRows(): KeyRow[] {
-    return Array.from(this.#index.values(), (position) => this.#keyRow(position));
+    return this.#index.items.map((position) => this.#keyRow(position));
   }
 
   /** The rows of the keys in an interval, ascending. */
   *within({ start, end }: KeyInterval): Iterable<KeyRow> {
     if (this.#order === undefined) {
       this.#order = new SortedKeys(() => true);
-      for (const text of this.#index.keys()) this.#order.add(text);
+      for (const position of this.#index.items) this.#order.add(keyText(this.keyOf(position)));
     }
     const endText = end && keyText(end);
     for (const text of this.#order.from(keyText(start))) {
       if (endText !== undefined && text >= endText) return;
-      yield this.get(text) as KeyRow;
+      yield this.get(textBytes(text)) as KeyRow;
     }
   }
 
-  #point(text: string, position: Position): void {
-    const countBefore = this.#index.size;
-    this.#index.set(text, position);
-    if (this.#index.size === countBefore) return;
-    this.#order?.add(text);
-    this.#bytes += ENTRY_BYTES + text.length;
+  keyOf(position: Position): Uint8Array {
+    return this.#keyRow(position).key;
   }
 
-  #keyRow(position: Position): KeyRow {
-    const block = this.#blocks[Math.floor(position / BLOCK_BYTES_MAX)] as FieldReader;
-    return new PackedKeyRow(block, position % BLOCK_BYTES_MAX);
+  hasKey(position: Position, key: Uint8Array): boolean {
+    return hasEventKey(this.#blockOf(position).seek(position % BLOCK_BYTES_MAX), key);
+  }
+
+  #point(key: Uint8Array, position: Position): void {
+    if (!this.#index.set(key, keyHash(key), position)) return;
+    this.#order?.add(keyText(key));
+    this.#bytes += ENTRY_BYTES + key.length;
+  }
+
+  #keyRow(position: Position): PackedKeyRow {
+    return new PackedKeyRow(this.#blockOf(position), position % BLOCK_BYTES_MAX);
+  }
+
+  #blockOf(position: Position): FieldReader {
+    return this.#blocks[Math.floor(position / BLOCK_BYTES_MAX)] as FieldReader;
   }
 
   #writerFor(rowBytes: number): FieldWriter {
@@ -165,7 +179,7 @@ class PackedEventRow implements EventRow {
 }
 
 /** A key's row, read in place from its last change. */
-class PackedKeyRow implements KeyRow {
+export class PackedKeyRow implements KeyRow {
   readonly table = "keys";
   readonly #block: FieldReader;
   readonly #offset: number;
@@ -177,6 +191,10 @@ class PackedKeyRow implements KeyRow {
 
   get key(): Uint8Array {
     return readEventKey(this.#block.seek(this.#offset));
+  }
+
+  get head(): KeyHead | undefined {
+    return readEventHead(this.#block.seek(this.#offset));
   }
 
   get record(): KeyRecord | undefined {

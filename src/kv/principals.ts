@@ -38,6 +38,7 @@ export class Principals {
 
   /** The rows that were changed since they were taken last. */
   takeRows(): PrincipalRow[] {
+    if (this.#changed.size === 0) return [];
     const rows = [...this.#changed].map(
       (id): PrincipalRow => ({ table: "principals", id, principal: this.#principals.get(id) }),
     );

@@ -45,6 +45,7 @@ const HOLDING = new Map(
 
 /** The values and records in a result, in bytes; 0 for one that has none. */
 export function resultBytes(result: Result): number {
+  if (result.kind === "put") return result.previous?.value.length ?? 0;
   const values: Readonly<Record<string, unknown>> = result;
   let bytes = 0;
   for (const { name, memory } of HOLDING.get(result.kind) ?? []) bytes += memory.bytes(values[name]);

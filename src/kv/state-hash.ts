@@ -8,6 +8,7 @@ import type { Expiry, Lease, MachineMeta } from "./state.ts";
 
 /** Bytes that are mixed here; a call of the checksum costs as much as some dozen of them. */
 const SHORT_BYTES_MAX = 64;
+const WAITING_BYTES = 512;
 const HIGH_BITS = 21;
 const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "too-large"];
 
@@ -19,7 +20,9 @@ const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "t
  */
 export class StateHash {
   readonly #crypto: Pick<Crypto, "crc32">;
-  readonly #number = new DataView(new ArrayBuffer(8));
+  /** Words wait here, big-endian, so that one tight loop mixes many of them. */
+  readonly #waiting = new DataView(new ArrayBuffer(WAITING_BYTES + 8));
+  #length = 0;
   #low = 0;
   #high = 0;
   /** The holdings are long and seldom change. */
@@ -36,6 +39,7 @@ export class StateHash {
     this.#double(slot);
     for (const row of rows) this.#row(row);
     this.#meta(meta);
+    this.#mix();
     const low = finish(this.#low);
     const high = finish(this.#high ^ low) >>> (32 - HIGH_BITS);
     return high * 2 ** 32 + (low >>> 0);
@@ -145,9 +149,14 @@ export class StateHash {
   #bytes(bytes: Uint8Array): void {
     this.#word(bytes.length);
     if (bytes.length > SHORT_BYTES_MAX) return this.#word(this.#crypto.crc32(bytes));
-    let at = 0;
-    for (; at + 4 <= bytes.length; at += 4) this.#word(wordAt(bytes, at));
-    if (at < bytes.length) this.#word(wordAt(bytes, at));
+    // Little-endian words; the last one is filled with zeros.
+    let word = 0;
+    for (let at = 0; at < bytes.length; at++) {
+      word |= (bytes[at] as number) << (8 * (at & 3));
+      if ((at & 3) !== 3 && at !== bytes.length - 1) continue;
+      this.#word(word);
+      word = 0;
+    }
   }
 
   #text(text: string): void {
@@ -156,26 +165,37 @@ export class StateHash {
   }
 
   #double(value: number): void {
-    this.#number.setFloat64(0, value);
-    this.#word(this.#number.getInt32(0));
-    this.#word(this.#number.getInt32(4));
+    this.#waiting.setFloat64(this.#length, value);
+    this.#length += 8;
+    if (this.#length >= WAITING_BYTES) this.#mix();
+  }
+
+  #word(word: number): void {
+    this.#waiting.setInt32(this.#length, word);
+    this.#length += 4;
+    if (this.#length >= WAITING_BYTES) this.#mix();
   }
 
   /** Two lanes of MurmurHash3 (public domain, A. Appleby), with constants of their own. */
-  #word(word: number): void {
-    const low = Math.imul(word, 0xcc9e2d51);
-    const mixedLow = this.#low ^ Math.imul((low << 15) | (low >>> 17), 0x1b873593);
-    this.#low = (Math.imul((mixedLow << 13) | (mixedLow >>> 19), 5) + 0xe6546b64) | 0;
-    const high = Math.imul(word, 0x239b961b);
-    const mixedHigh = this.#high ^ Math.imul((high << 17) | (high >>> 15), 0xab0e9789);
-    this.#high = (Math.imul((mixedHigh << 19) | (mixedHigh >>> 13), 5) + 0x561ccd1b) | 0;
+  #mix(): void {
+    const waiting = this.#waiting;
+    let low = this.#low | 0;
+    let high = this.#high | 0;
+    for (let at = 0, end = this.#length; at < end; at += 4) {
+      const word = waiting.getInt32(at);
+      low ^= Math.imul(rotate(Math.imul(word, 0xcc9e2d51), 15), 0x1b873593);
+      low = (Math.imul(rotate(low, 13), 5) + 0xe6546b64) | 0;
+      high ^= Math.imul(rotate(Math.imul(word, 0x239b961b), 17), 0xab0e9789);
+      high = (Math.imul(rotate(high, 19), 5) + 0x561ccd1b) | 0;
+    }
+    this.#low = low;
+    this.#high = high;
+    this.#length = 0;
   }
 }
 
-/** Reads up to four bytes, little-endian. */
-function wordAt(bytes: Uint8Array, at: number): number {
-  const low = (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8);
-  return low | ((bytes[at + 2] ?? 0) << 16) | ((bytes[at + 3] ?? 0) << 24);
+function rotate(word: number, bits: number): number {
+  return (word << bits) | (word >>> (32 - bits));
 }
 
 function finish(value: number): number {

@@ -114,8 +114,8 @@ export interface ExpiryRows {
 
 /** The keys as of some slot. The returned arrays must not be changed. */
 export interface StateReader {
-  /** `text`: the key as text, for a caller that has it already. */
-  get(key: Uint8Array, text?: string): KeyRecord | undefined;
+  /** `hash`: the result of `keyHash`, for a caller that has it already. */
+  get(key: Uint8Array, hash?: number): KeyRecord | undefined;
   /** Keys in [start, end), ascending; `end` undefined: to the last one. Consume it within the turn. */
   range(start: Uint8Array, end: Uint8Array | undefined): Iterable<readonly [Uint8Array, KeyRecord]>;
 }
@@ -126,7 +126,7 @@ export interface StateReader {
  */
 export interface ChangeReader {
   /** Like `get`, but does not read a large value. */
-  head(key: Uint8Array, text?: string): KeyHead | undefined;
+  head(key: Uint8Array, hash?: number): KeyHead | undefined;
   /** The revision at which an absent key was deleted; undefined when that is not known any more. */
   tombstone(key: Uint8Array): number | undefined;
   /** The tombstones in [start, end), ascending. Consume them within the turn. */

@@ -5,6 +5,7 @@ import { CLIENT_BYTES } from "../kv/command.ts";
 import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "./fields.ts";
 import { encodeOperation, readOperation } from "./operation-codec.ts";
 import { decodeBytes, encodeBody } from "./payload.ts";
+import { PlainReader } from "./plain-reader.ts";
 import { kvd } from "./schema.generated.js";
 
 /** Encodes a command as it is sent and stored. A retry must send the same bytes, because their hash identifies it. */
@@ -16,6 +17,10 @@ export function encodeCommand(identity: RequestIdentity, operation: Operation): 
 
 /** The command, whose arrays are views of `bytes`, or a reason. Sizes of keys and values are not looked at here. */
 export function decodeCommand(bytes: Uint8Array): Command | string {
+  return new PlainReader(bytes).put(bytes.length) ?? decodeAnyCommand(bytes);
+}
+
+function decodeAnyCommand(bytes: Uint8Array): Command | string {
   return decodeBytes(bytes, readCommand);
 }
 
@@ -29,7 +34,7 @@ export function encodeBatch(
 
 /** The batch, whose arrays are views of `bytes`, or a reason. One command that cannot be read spoils the whole. */
 export function decodeBatch(bytes: Uint8Array): Batch | string {
-  return decodeBytes(bytes, readBatch);
+  return new PlainReader(bytes).batch(decodeAnyCommand) ?? decodeBytes(bytes, readBatch);
 }
 
 function readBatch(reader: protobuf.Reader): Batch {
@@ -44,7 +49,7 @@ function readBatch(reader: protobuf.Reader): Batch {
 }
 
 function commandField(bytes: Uint8Array): Command {
-  const command = decodeBytes(bytes, readCommand);
+  const command = decodeAnyCommand(bytes);
   return typeof command === "string" ? malformed(command) : command;
 }
 

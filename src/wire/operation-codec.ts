@@ -1,15 +1,15 @@
 import type protobuf from "protobufjs/minimal.js";
 import { assert } from "../base/assert.ts";
-import { EMPTY_BYTES } from "../base/bytes.ts";
 import type { Operation, OperationOf } from "../kv/command.ts";
+import { isPlainPut } from "../kv/command.ts";
 import { OPERATIONS } from "../kv/operations/all.ts";
 import { put } from "../kv/operations/put.ts";
 import { DeclaredFields } from "./declared-fields.ts";
-import { bytesField, malformed } from "./fields.ts";
+import { malformed } from "./fields.ts";
 import { type Body, encodePayload } from "./payload.ts";
 
 /** Number and wire type of the first fields of a put. */
-const PLAIN_TAGS = { key: 10, value: 18, previous: 24 } as const;
+export const PLAIN_TAGS = { key: 10, value: 18, previous: 24 } as const;
 
 const CODECS = OPERATIONS.map(({ kind, type, fields, options }) => {
   return { kind, type, fields: new DeclaredFields(fields, options) };
@@ -19,7 +19,7 @@ const BY_TYPE = new Map(CODECS.map((codec) => [codec.type, codec]));
 
 /** The operation after one byte of its type, in memory of its own. */
 export function encodeOperation(operation: Operation): Uint8Array {
-  if (operation.kind === "put" && isPlain(operation)) return encodePayload(put.type, PLAIN_PUT, operation);
+  if (operation.kind === "put" && isPlainPut(operation)) return encodePayload(put.type, PLAIN_PUT, operation);
   const codec = BY_KIND.get(operation.kind);
   assert(codec !== undefined, "every operation is declared");
   return encodePayload(codec.type, codec.fields, operation);
@@ -28,16 +28,13 @@ export function encodeOperation(operation: Operation): Uint8Array {
 /** Reads what `encodeOperation` wrote; throws MalformedError for anything else. Limits are looked at elsewhere. */
 export function readOperation(reader: protobuf.Reader): Operation {
   const type = reader.uint32();
-  const plain = type === put.type ? readPlainPut(reader) : undefined;
-  if (plain !== undefined) return plain;
   const codec = BY_TYPE.get(type);
   if (codec === undefined)
     return malformed(`operation type ${type} is not known: the client may be newer than this node`);
   return codec.fields.decode(reader, { kind: codec.kind }) as Operation;
 }
 
-// Most operations are puts without options. These are written and read by hand, in a third of the time.
-
+/** Written by hand, in a third of the time. `PlainReader` reads it. */
 const PLAIN_PUT: Body<OperationOf<"put">> = {
   encode({ key, value, previous }, writer) {
     if (key.length > 0) writer.uint32(PLAIN_TAGS.key).bytes(key);
@@ -45,32 +42,3 @@ const PLAIN_PUT: Body<OperationOf<"put">> = {
     return previous ? writer.uint32(PLAIN_TAGS.previous).bool(true) : writer;
   },
 };
-
-function isPlain({ condition, lifetime, owner, fence }: OperationOf<"put">): boolean {
-  return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
-}
-
-/** Undefined, and nothing read, when there is more to it. */
-function readPlainPut(reader: protobuf.Reader): OperationOf<"put"> | undefined {
-  const start = reader.pos;
-  let key: Uint8Array = EMPTY_BYTES;
-  let value: Uint8Array = EMPTY_BYTES;
-  let previous = false;
-  while (reader.pos < reader.len) {
-    switch (reader.tag()) {
-      case PLAIN_TAGS.key:
-        key = bytesField(reader.bytes());
-        break;
-      case PLAIN_TAGS.value:
-        value = bytesField(reader.bytes());
-        break;
-      case PLAIN_TAGS.previous:
-        previous = reader.bool();
-        break;
-      default:
-        reader.pos = start;
-        return undefined;
-    }
-  }
-  return { kind: "put", key, value, previous };
-}

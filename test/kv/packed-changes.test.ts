@@ -36,7 +36,10 @@ t.test("changes of any size are read as they were added, and have the bytes of t
         for (const row of changes.rows) deepStrictEqual(row.encoded, encodeEvents(row.events));
         for (const key of ["a", "b", "c"]) {
           const last = events[drawn.findLastIndex(([other]) => other === key)];
-          deepStrictEqual([changes.get(key)?.key, changes.get(key)?.record], [last?.key, last?.record]);
+          deepStrictEqual(
+            [changes.get(text(key))?.key, changes.get(text(key))?.record],
+            [last?.key, last?.record],
+          );
         }
       },
     ),

@@ -41,7 +41,7 @@ export class Backlog {
     for (const entry of entries) {
       assert(entry.slot === this.#end, "I14: chosen slots arrive without a gap");
       this.#end = (entry.slot + 1) as Slot;
-      const [first] = this.#queue;
+      const first = this.#queue.at(0);
       const continues = first === undefined || first.slot + this.#queue.length === entry.slot;
       if (!continues || this.#queuedBytes + entry.value.bytes.length > QUEUED_BYTES_MAX) continue;
       this.#queue.push(entry);
@@ -56,7 +56,7 @@ export class Backlog {
    */
   first(learnedDurable: Slot): Value | undefined {
     if (this.isEmpty) return undefined;
-    const [queued] = this.#queue;
+    const queued = this.#queue.at(0);
     if (queued?.slot === this.#next) return queued.value;
     if (this.#next >= learnedDurable) return undefined;
     const entry = this.#log.read(this.#next);
@@ -65,7 +65,7 @@ export class Backlog {
 
   /** The next slot is applied. */
   shift(): void {
-    const [queued] = this.#queue;
+    const queued = this.#queue.at(0);
     if (queued?.slot === this.#next) {
       this.#queuedBytes -= queued.value.bytes.length;
       this.#queue.shift();

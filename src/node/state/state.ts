@@ -1,4 +1,4 @@
-import { assert, present } from "../../base/assert.ts";
+import { assert, broken, present } from "../../base/assert.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import type { GroupId, Slot } from "../../base/ids.ts";
 import { OVERLAY_BYTES_MAX } from "../../base/limits.ts";
@@ -241,6 +241,5 @@ export class State {
 /** A chosen batch that does not decode is a bug of the node that proposed it: no node may apply past it. */
 function decodeChosen(value: Value): Batch {
   const batch = decodeBatch(value.bytes);
-  assert(typeof batch !== "string", `I3: a chosen batch decodes (${typeof batch === "string" ? batch : ""})`);
-  return batch;
+  return typeof batch === "string" ? broken(`I3: a chosen batch decodes (${batch})`) : batch;
 }
