@@ -165,9 +165,10 @@ class TreeWalk {
     const page = this.#read(number);
     const count = page.view.getUint32(OVERFLOW_COUNT, true);
     check(page, page.view.getUint16(PAGE_FLAGS, true) === OVERFLOW, "has the wrong type");
+    // A value that is replaced by a shorter one in the same commit leaves it all of its pages.
     check(
       page,
-      count === Math.ceil((PAGE_HEADER_BYTES + dataBytes) / this.#file.pageBytes),
+      count >= Math.ceil((PAGE_HEADER_BYTES + dataBytes) / this.#file.pageBytes),
       "has the wrong length",
     );
     for (let next = number + 1; next < number + count; next++) this.#take(next);

@@ -108,6 +108,16 @@ t.test(
   },
 );
 
+t.test("a state opens again after one slice has compacted a large value and overwritten it", async (t) => {
+  const { path, storage, model, write } = await setUp(t);
+  await write(put(1, 30_000), put(2, 30_000));
+  await write({ kind: "compact", revision: 2 }, put(1, 9), put(2, 5000));
+  await storage.close();
+  const again = await openDataDirectory(path, deps);
+  deepStrictEqual(contentOf(again.state(GROUP_ZERO)), contentOf(model, 2));
+  await again.close();
+});
+
 t.test("a stopped node's rows are whole records, and a damaged value is noticed", async (t) => {
   const { path, storage, model, write } = await setUp(t);
   await write(put(1, 5000));
