@@ -21,7 +21,7 @@ const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "t
 export class StateHash {
   readonly #crypto: Pick<Crypto, "crc32">;
   /** Words wait here, big-endian, so that one tight loop mixes many of them. */
-  readonly #waiting = new DataView(new ArrayBuffer(WAITING_BYTES + 8));
+  readonly #waiting = new DataView(new ArrayBuffer(WAITING_BYTES + SHORT_BYTES_MAX + 4));
   #length = 0;
   #low = 0;
   #high = 0;
@@ -150,13 +150,12 @@ export class StateHash {
     this.#word(bytes.length);
     if (bytes.length > SHORT_BYTES_MAX) return this.#word(this.#crypto.crc32(bytes));
     // Little-endian words; the last one is filled with zeros.
-    let word = 0;
-    for (let at = 0; at < bytes.length; at++) {
-      word |= (bytes[at] as number) << (8 * (at & 3));
-      if ((at & 3) !== 3 && at !== bytes.length - 1) continue;
-      this.#word(word);
-      word = 0;
-    }
+    const waiting = this.#waiting;
+    const start = this.#length;
+    const length = (bytes.length + 3) & ~3;
+    waiting.setInt32(start + (bytes.length & ~3), 0);
+    for (let at = 0; at < bytes.length; at++) waiting.setUint8(start + (at ^ 3), bytes[at] as number);
+    this.#advance(length);
   }
 
   #text(text: string): void {
@@ -166,13 +165,16 @@ export class StateHash {
 
   #double(value: number): void {
     this.#waiting.setFloat64(this.#length, value);
-    this.#length += 8;
-    if (this.#length >= WAITING_BYTES) this.#mix();
+    this.#advance(8);
   }
 
   #word(word: number): void {
     this.#waiting.setInt32(this.#length, word);
-    this.#length += 4;
+    this.#advance(4);
+  }
+
+  #advance(bytes: number): void {
+    this.#length += bytes;
     if (this.#length >= WAITING_BYTES) this.#mix();
   }
 
