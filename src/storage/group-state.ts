@@ -20,7 +20,7 @@ import {
   type RowOperation,
 } from "./lmdb-environment.ts";
 import { decodePrincipal } from "./principal-rows.ts";
-import { makeRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
+import { openRecord, RECORD_TYPE, type RecordType, unsealedRecord } from "./record.ts";
 import {
   eventKey,
   groupKey,
@@ -36,10 +36,10 @@ import {
 import type { StateMark } from "./snapshot.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
 import type { SnapshotWriter, WalkedState } from "./snapshot-writer.ts";
-import { stateOperation } from "./state-operation.ts";
+import { stateOperation, unsealedOperation } from "./state-operation.ts";
 import { encodeStateMark } from "./state-rows.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
-import { openStoredRow } from "./stored-row.ts";
+import { isSoundRow } from "./stored-row.ts";
 import { decodeTombstone } from "./tombstone-rows.ts";
 import { takeForTurn } from "./turn-rows.ts";
 import { SliceReferences, ValueReferences } from "./value-references.ts";
@@ -170,7 +170,7 @@ export class GroupState implements StateStorage, WalkedState {
     const bounds = { start: after === undefined ? start : concatBytes([after, ZERO_BYTE]), end };
     for (const { key, value } of this.#rows(table, bounds)) {
       const row = this.#references.whole({ table, key, value });
-      if (openStoredRow(this.#deps.crypto, row) === undefined) this.#damaged("a record fails its checks");
+      if (!isSoundRow(this.#deps.crypto, row)) this.#damaged("a record fails its checks");
       yield row;
     }
   }
@@ -194,12 +194,11 @@ export class GroupState implements StateStorage, WalkedState {
 
   /** All that a flush writes, encoded as it is read. Kept until the commit, it would burden the garbage collector. */
   *#operations({ trim, slice }: Flush): Generator<RowOperation> {
-    const { crypto } = this.#deps;
-    const references = new SliceReferences(crypto);
+    const references = new SliceReferences();
     yield* trim.operations;
     for (const row of slice.rows) {
       trim.count(row);
-      yield references.offer(row) ?? stateOperation(crypto, this.#group, row);
+      yield references.offer(row) ?? unsealedOperation(this.#group, row);
     }
   }
 
@@ -224,7 +223,7 @@ export class GroupState implements StateStorage, WalkedState {
     const { watermark, meta: machine, digest, stateHash, membership } = slice;
     const mark = { watermark, machine, digest, stateHash, membership, counts: trim.counts };
     const body = encodeStateMark(mark);
-    const value = this.#seal(RECORD_TYPE.stateMeta, key, body);
+    const value = unsealedRecord(RECORD_TYPE.stateMeta, body);
     guard.begin();
     growing.add([{ table: "meta", key, value }]);
     growing.commit().then(
@@ -306,25 +305,17 @@ export class GroupState implements StateStorage, WalkedState {
   }
 
   *#rows(table: string, bounds: { start: Uint8Array; end: Uint8Array }) {
-    const rows = this.#deps.environment.range(table, bounds, this.#snapshot);
     try {
-      while (true) {
-        const next = this.#reading(() => rows.next());
-        if (next.done === true) return;
-        yield next.value;
-      }
-    } finally {
-      rows.return(undefined);
+      // An error of the caller's loop does not arrive here: it only closes the range.
+      yield* this.#deps.environment.range(table, bounds, this.#snapshot);
+    } catch (error) {
+      this.#damaged("it cannot be read", error);
     }
   }
 
   /** The next read overwrites the result. */
   #read(table: RowTable, key: Uint8Array): Uint8Array | undefined {
     return this.#reading(() => this.#deps.environment.peek(table, key, this.#snapshot));
-  }
-
-  #seal(type: RecordType, key: Uint8Array, body: Uint8Array): Uint8Array {
-    return makeRecord(this.#deps.crypto, type, key, body);
   }
 
   #open(type: RecordType, key: Uint8Array, record: Uint8Array): Uint8Array {

@@ -1,5 +1,7 @@
+import type { Crypto } from "../base/seams.ts";
 import type { EnvironmentOptions, LmdbEnvironment, RowOperation } from "./lmdb-environment.ts";
 import { packOperations, unpackOperations } from "./packed-operations.ts";
+import { withChecksum } from "./state-operation.ts";
 
 /** lmdb takes this many rows in about two milliseconds. */
 export const SMALL_COMMIT_ROWS_MAX = 2048;
@@ -16,6 +18,7 @@ export type OpenCommitThread = (options: EnvironmentOptions) => Promise<CommitTh
 
 /** One atomic commit whose rows are added over several turns. */
 export interface GrowingCommit {
+  /** The values are records, and the commit adds their checksums. */
   add(operations: readonly RowOperation[]): void;
   /** Resolves when all rows are durable. After a rejection the environment must not be used. */
   commit(): Promise<unknown>;
@@ -28,10 +31,12 @@ export interface GrowingCommit {
  */
 export class LargeCommits {
   readonly #environment: LmdbEnvironment;
+  readonly #crypto: Crypto;
   readonly #openThread: OpenCommitThread | undefined;
   #thread: Promise<CommitThread | undefined> | undefined;
 
-  constructor(environment: LmdbEnvironment, openThread: OpenCommitThread | undefined) {
+  constructor(environment: LmdbEnvironment, crypto: Crypto, openThread: OpenCommitThread | undefined) {
+    this.#crypto = crypto;
     this.#environment = environment;
     this.#openThread = openThread;
   }
@@ -41,7 +46,10 @@ export class LargeCommits {
     const environment = this.#environment;
     if (rows <= SMALL_COMMIT_ROWS_MAX || this.#openThread === undefined) {
       const all: RowOperation[] = [];
-      return { add: (operations) => all.push(...operations), commit: () => environment.commit(all) };
+      return {
+        add: (operations) => all.push(...operations.map((one) => withChecksum(this.#crypto, one))),
+        commit: () => environment.commit(all),
+      };
     }
     this.#thread ??= this.#openThread(environment.options);
     const { tables } = environment.options;
@@ -49,7 +57,8 @@ export class LargeCommits {
     return {
       add: (operations) => pieces.push(packOperations(tables, operations)),
       commit: async () =>
-        (await this.#thread)?.commit(pieces) ?? environment.commit(unpackOperations(tables, pieces)),
+        (await this.#thread)?.commit(pieces) ??
+        environment.commit(unpackOperations(this.#crypto, tables, pieces)),
     };
   }
 

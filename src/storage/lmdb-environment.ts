@@ -65,6 +65,14 @@ const OPENED = (lmdb as unknown as { readonly allDbs: Map<string, unknown> }).al
 /** The types of lmdb allow only a version here, but lmdb also takes options. */
 const APPEND = { append: true } as PutOptions as unknown as number;
 
+/** Without this codec, lmdb asks the system for memory for each row of a range. */
+const POOLED_VALUES = {
+  encoder: {
+    encode: (value: Uint8Array) => value,
+    decode: (shared: Uint8Array, length: number) => newCopy(plainView(shared, length)),
+  },
+};
+
 export interface Row {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -120,6 +128,7 @@ export class LmdbEnvironment {
         encoding: "binary",
         keyEncoding: "binary",
         ...create,
+        ...POOLED_VALUES,
       });
       if (table === undefined) throw new Error(`table ${name} is missing in ${options.path}`);
       this.#tables.set(name, table);
@@ -135,8 +144,7 @@ export class LmdbEnvironment {
   /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
-    // lmdb overrides the `length` of a longer array.
-    return shared && new Uint8Array(shared.buffer, shared.byteOffset, shared.length);
+    return shared && plainView(shared);
   }
 
   /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
@@ -250,6 +258,11 @@ export class LmdbEnvironment {
 function refuseDropped(written: readonly boolean[]): void {
   if (written.includes(false))
     throw new Error("a row could not be appended, because the keys of its table are out of order");
+}
+
+/** lmdb returns a longer array whose `length` it has overridden. */
+function plainView(shared: Uint8Array, length = shared.length): Uint8Array {
+  return new Uint8Array(shared.buffer, shared.byteOffset, length);
 }
 
 function ignore(): void {}

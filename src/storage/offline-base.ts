@@ -10,7 +10,7 @@ import { groupKey, ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } fr
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
 import { rowCounts } from "./state-rows.ts";
-import { openStoredRow } from "./stored-row.ts";
+import { isSoundRow } from "./stored-row.ts";
 import { ValueReferences } from "./value-references.ts";
 
 /** How much of a state is read at a time. */
@@ -139,8 +139,7 @@ function pageOf(
 
 function sound(rows: readonly StoredRow[], crypto: Crypto): readonly StoredRow[] {
   for (const row of rows) {
-    if (row.value !== undefined && openStoredRow(crypto, row) === undefined)
-      throw new UnsoundBaseError(`a record of its ${row.table} fails its checks`);
+    if (!isSoundRow(crypto, row)) throw new UnsoundBaseError(`a record of its ${row.table} fails its checks`);
   }
   return rows;
 }

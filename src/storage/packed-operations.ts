@@ -1,5 +1,7 @@
 import { FieldReader, FieldWriter } from "../base/layout.ts";
+import type { Crypto } from "../base/seams.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
+import { withChecksum } from "./state-operation.ts";
 
 /** An operation is its table's index, its kind, its key and, for a put, its value. */
 const FIELDS_BYTES = 10;
@@ -20,8 +22,9 @@ export function packOperations(tables: readonly string[], operations: readonly R
   return buffer;
 }
 
-/** The operations of all pieces, in order. Their arrays are views. */
+/** The operations of all pieces, in order and with their checksums. Their arrays are views. */
 export function* unpackOperations(
+  crypto: Pick<Crypto, "crc32">,
   tables: readonly string[],
   pieces: readonly ArrayBuffer[],
 ): Generator<RowOperation> {
@@ -31,7 +34,8 @@ export function* unpackOperations(
       const table = reader.choice(tables);
       const kind = reader.choice(KINDS);
       const key = reader.bytes();
-      yield { table, key, value: kind === "remove" ? undefined : reader.bytes(), isLast: kind === "append" };
+      const value = kind === "remove" ? undefined : reader.bytes();
+      yield withChecksum(crypto, { table, key, value, isLast: kind === "append" });
     }
   }
 }

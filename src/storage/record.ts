@@ -46,8 +46,18 @@ export type RecordType = (typeof RECORD_TYPE)[keyof typeof RECORD_TYPE];
 
 /** Fills in the header of a record whose body is already at RECORD_HEADER_BYTES. Returns its checksum. */
 export function sealRecord(crypto: Crypto, type: RecordType, key: Uint8Array, record: Uint8Array): number {
+  return addChecksum(crypto, key, labelRecord(type, record));
+}
+
+/** The cheap half of `sealRecord`. Returns the record. */
+export function labelRecord(type: RecordType, record: Uint8Array): Uint8Array {
   putU32(record, LENGTH_OFFSET, record.length);
   record[TYPE_OFFSET] = type;
+  return record;
+}
+
+/** The other half, which another thread may do. */
+export function addChecksum(crypto: Pick<Crypto, "crc32">, key: Uint8Array, record: Uint8Array): number {
   const checksum = crypto.crc32(record.subarray(LENGTH_OFFSET), crypto.crc32(key));
   putU32(record, CRC_OFFSET, checksum);
   return checksum;
@@ -55,10 +65,16 @@ export function sealRecord(crypto: Crypto, type: RecordType, key: Uint8Array, re
 
 /** Makes a sealed record with a copy of `body`, in new memory. */
 export function makeRecord(crypto: Crypto, type: RecordType, key: Uint8Array, body: Uint8Array): Uint8Array {
+  const record = unsealedRecord(type, body);
+  addChecksum(crypto, key, record);
+  return record;
+}
+
+/** The same without its checksum. */
+export function unsealedRecord(type: RecordType, body: Uint8Array): Uint8Array {
   const record = newBytes(RECORD_HEADER_BYTES + body.length);
   record.set(body, RECORD_HEADER_BYTES);
-  sealRecord(crypto, type, key, record);
-  return record;
+  return labelRecord(type, record);
 }
 
 /** Returns the body as a view, or undefined when the record is not what was written under this key. */

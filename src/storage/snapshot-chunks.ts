@@ -70,6 +70,7 @@ export class ChunkCutter {
   readonly #chain: ChunkChain;
   /** Contents of full chunks that `take` has not returned yet. */
   #full: Uint8Array[] = [];
+  readonly #header = new Uint8Array(HEADER_BYTES);
   #open = new Uint8Array(CHUNK_BYTES);
   #length = 0;
   #count = 0;
@@ -98,10 +99,10 @@ export class ChunkCutter {
 
   /** Copies the row into the stream. */
   add(row: RowOperation): void {
-    const header = new Uint8Array(HEADER_BYTES);
+    const header = this.#header;
     const table = ROW_TABLES.indexOf(row.table as RowTable);
     assert(table >= 0, "I18: a snapshot has rows of the state's tables");
-    header.set([table, row.value === undefined ? 0 : 1, row.key.length >>> 8, row.key.length]);
+    putU32(header, 0, (table << 24) | (row.value === undefined ? 0 : 1 << 16) | row.key.length);
     putU32(header, 4, row.value?.length ?? 0);
     this.#append(header);
     this.#append(row.key);

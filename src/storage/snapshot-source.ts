@@ -3,7 +3,7 @@ import type { Crypto } from "../base/seams.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import { RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
 import { SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
-import { openStoredRow } from "./stored-row.ts";
+import { isSoundRow } from "./stored-row.ts";
 
 /** A snapshot that is read from a file's bytes. They may come from anywhere, so everything is verified. */
 export interface SnapshotSource {
@@ -46,7 +46,7 @@ async function* rowsOf(
   for await (const item of items) {
     if (item.kind !== "chunk") continue;
     const rows = attempt(() => joiner.add(item.content));
-    const isSound = rows.every((row) => row.value === undefined || openStoredRow(crypto, row) !== undefined);
+    const isSound = rows.every((row) => isSoundRow(crypto, row));
     if (!isSound) throw unsound("a row fails its check");
     yield rows;
   }

@@ -3,7 +3,7 @@ import { LayoutError } from "../base/layout.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import { ChunkChain, openChunk, RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
-import { openStoredRow } from "./stored-row.ts";
+import { isSoundRow } from "./stored-row.ts";
 
 /** Rows of one commit, which are verified and written within one turn. */
 const ROWS_PER_COMMIT_MAX = 1000;
@@ -89,7 +89,7 @@ export class StateBuild {
   #write(): void {
     const { crypto, state, manifest, onEnd } = this.#deps;
     const rows = this.#rows.splice(0, ROWS_PER_COMMIT_MAX);
-    const isSound = rows.every((row) => row.value === undefined || openStoredRow(crypto, row) !== undefined);
+    const isSound = rows.every((row) => isSoundRow(crypto, row));
     if (isSound) state.write(rows, () => this.#turn(), manifest.machine.compacted);
     else onEnd(false);
   }

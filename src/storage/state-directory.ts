@@ -73,7 +73,7 @@ export class StateDirectory {
       writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
     this.#deps = {
       environment,
-      commits: new LargeCommits(environment, deps.openCommitThread),
+      commits: new LargeCommits(environment, deps.crypto, deps.openCommitThread),
       crypto: deps.crypto,
       timers: deps.timers,
       guard: this.#guard,

@@ -7,7 +7,7 @@ import type { Row } from "../kv/slot-effects.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
 import { decodeKeyRecord } from "./key-rows.ts";
 import { decodePrincipal } from "./principal-rows.ts";
-import { openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
+import { isSoundRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
   type RowTable,
   readChunk,
@@ -30,9 +30,9 @@ const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   tombstones: RECORD_TYPE.tombstone,
 };
 
-/** The body of a state's row. Undefined when it is not what was written under its key. */
-export function openStoredRow(crypto: Crypto, row: StoredRow): Uint8Array | undefined {
-  return row.value && openRecord(crypto, RECORD_TYPES[row.table], row.key, row.value);
+/** Whether the row is a removal, or is what was written under its key. */
+export function isSoundRow(crypto: Crypto, { table, key, value }: StoredRow): boolean {
+  return value === undefined || isSoundRecord(crypto, RECORD_TYPES[table], key, value);
 }
 
 /**
@@ -41,7 +41,7 @@ export function openStoredRow(crypto: Crypto, row: StoredRow): Uint8Array | unde
  */
 export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row {
   const { table, key } = stored;
-  const body = openStoredRow(crypto, stored);
+  const body = stored.value && openRecord(crypto, RECORD_TYPES[table], key, stored.value);
   if (body === undefined && stored.value !== undefined) throw new LayoutError("a row fails its checks");
   switch (table) {
     case "keys":

@@ -10,9 +10,10 @@ import type { Row } from "../kv/slot-effects.ts";
 import type { KeyRow } from "../kv/state.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "./key-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
-import { isSoundRecord, makeRecord, RECORD_TYPE, typeOf } from "./record.ts";
+import { isSoundRecord, makeRecord, RECORD_TYPE, typeOf, unsealedRecord } from "./record.ts";
 import { eventKey, type RowTable, userKey } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
+import { withChecksum } from "./state-operation.ts";
 
 /**
  * A large value is stored once, in the change that wrote it. Its key's row is then a reference: a record that has the
@@ -95,21 +96,16 @@ export class ValueReferences {
     const isEqual =
       sealed !== undefined &&
       Buffer.compare(sealed.subarray(ROW_HEADER_BYTES), encodeKeyRecord(put.record)) === 0;
-    return isEqual ? reference(this.#crypto, put, changeKey) : undefined;
+    return isEqual ? withChecksum(this.#crypto, reference(put, changeKey)) : undefined;
   }
 }
 
 /** Finds the key rows of a slice whose values are in its own changes. */
 export class SliceReferences {
-  readonly #crypto: Crypto;
   /** The last large put of each key, by the key's text. */
   readonly #puts = new Map<string, { readonly put: LargePut; readonly changeKey: Uint8Array }>();
 
-  constructor(crypto: Crypto) {
-    this.#crypto = crypto;
-  }
-
-  /** Call with each row of the slice, changes before keys. Returns the reference to write instead of it, if any. */
+  /** Call with each row of the slice, changes before keys. Returns the unsealed reference that replaces it, if any. */
   offer(row: Row): RowOperation | undefined {
     if (row.table === "events") {
       const put = (row.encoded?.length ?? 0) > LARGE_VALUE_BYTES_MIN ? largePut(row.events) : undefined;
@@ -120,7 +116,7 @@ export class SliceReferences {
     const found = this.#puts.get(keyText(row.key));
     // A slice reads each key's row from its last change, so any other memory means that the key changed again.
     const isLast = found !== undefined && isSameMemory(found.put.record.value, row.record?.value);
-    return isLast ? reference(this.#crypto, found.put, found.changeKey) : undefined;
+    return isLast ? reference(found.put, found.changeKey) : undefined;
   }
 }
 
@@ -139,10 +135,10 @@ function largePut([first, second]: readonly KeyEvent[]): LargePut | undefined {
   return { key: first.key, record: first.record };
 }
 
-function reference(crypto: Crypto, put: LargePut, changeKey: Uint8Array): RowOperation {
+function reference(put: LargePut, changeKey: Uint8Array): RowOperation {
   const key = userKey(GROUP_ZERO, put.key);
   const body = encodeKeyRecord({ ...put.record, value: changeKey });
-  return { table: "keys", key, value: makeRecord(crypto, RECORD_TYPE.keyReference, key, body) };
+  return { table: "keys", key, value: unsealedRecord(RECORD_TYPE.keyReference, body) };
 }
 
 function isSameMemory(left: Uint8Array, right: Uint8Array | undefined): boolean {

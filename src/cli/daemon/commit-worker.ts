@@ -1,5 +1,6 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../../base/assert.ts";
+import { SystemCrypto } from "../../io/system-crypto.ts";
 import { LmdbEnvironment } from "../../storage/lmdb-environment.ts";
 import { unpackOperations } from "../../storage/packed-operations.ts";
 import type { CommitJob } from "./commit-thread.ts";
@@ -24,7 +25,8 @@ port.on("message", async (job: CommitJob) => {
 async function perform({ kind, options, pieces }: CommitJob): Promise<undefined> {
   if (kind === "open") return void environments.set(options.path, new LmdbEnvironment(options));
   const environment = present(environments.get(options.path), "an environment is opened before it is used");
-  if (kind === "commit") return void environment.commitNow(unpackOperations(options.tables, pieces));
+  if (kind === "commit")
+    return void environment.commitNow(unpackOperations(new SystemCrypto(), options.tables, pieces));
   environments.delete(options.path);
   await environment.close();
 }
