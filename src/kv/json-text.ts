@@ -23,7 +23,7 @@ class JsonError extends Error {
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
-/** How to treat a name that occurs twice in an object. */
+/** How to treat a name that is given twice in an object. */
 export type TwiceNamed = "last counts" | "refused";
 
 /** The document that the bytes hold, or why they hold none (RFC 8259). */
@@ -107,7 +107,7 @@ class JsonReader {
       const name = this.#string();
       if (!this.#take(":")) this.#fail("a colon is missing");
       const key = JSON.parse(name) as string;
-      if (this.#twiceNamed === "refused" && members.has(key)) this.#fail(`the name ${name} occurs twice`);
+      if (this.#twiceNamed === "refused" && members.has(key)) this.#fail(`the name ${name} is given twice`);
       members.set(key, { name, value: this.#value(depth + 1) });
     } while (this.#take(","));
     if (!this.#take("}")) this.#fail("an object is not closed");

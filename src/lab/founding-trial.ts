@@ -73,7 +73,7 @@ export class FoundingTrial {
       demand(
         isFounded || this.#wiped > 0,
         "I42 a cluster is founded",
-        () => "no member was wiped, and yet there is no cluster",
+        () => "no member was wiped, but the cluster was not founded",
       );
       return { digest: this.#trace.digest, isFounded, wiped: this.#wiped };
     } catch (thrown) {
@@ -83,7 +83,7 @@ export class FoundingTrial {
 
   #withLines(thrown: unknown): Violation {
     const what = thrown instanceof Error ? thrown.message : String(thrown);
-    const text = [`${what}, in the trial of the founding`, ...this.#trace.lines].join("\n");
+    const text = [`${what}, in the founding trial`, ...this.#trace.lines].join("\n");
     return new Violation(violatedBy(thrown), text, thrown);
   }
 

@@ -63,7 +63,7 @@ for (const { type, read } of Object.values(REQUESTS)) READERS[type] = read;
 
 function readRequest(reader: protobuf.Reader): Request {
   const type = reader.uint32();
-  const read = READERS[type] ?? malformed(`message type ${type} is no request`);
+  const read = READERS[type] ?? malformed(`message type ${type} is not a request`);
   return read(reader);
 }
 
@@ -236,6 +236,6 @@ function readReply(reader: protobuf.Reader): Reply {
     case MESSAGE_TYPE.historyReply:
       return withHead(...readHistoryReply(reader));
     default:
-      return malformed(`message type ${type} is no reply`);
+      return malformed(`message type ${type} is not a reply`);
   }
 }

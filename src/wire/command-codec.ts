@@ -39,7 +39,8 @@ export function decodeBatch(bytes: Uint8Array): Batch | string {
 
 function readBatch(reader: protobuf.Reader): Batch {
   const body = kvd.Batch.decode(reader);
-  if (body.commands.length > BATCH_COMMANDS_MAX) malformed(`${body.commands.length} commands in a batch`);
+  if (body.commands.length > BATCH_COMMANDS_MAX)
+    malformed(`a batch has too many commands: ${body.commands.length}`);
   return {
     stampMs: countField(body.stampMs, "stamp"),
     wallMs: amountField(body.wallMs, "wall time"),
@@ -63,8 +64,9 @@ function readCommand(reader: protobuf.Reader): Command {
 function identityField(body: kvd.Command): RequestIdentity {
   const sequence = positiveField(body.sequence, "sequence");
   const acknowledged = countField(body.acknowledged, "acknowledged");
-  if (acknowledged >= sequence) malformed(`request ${sequence} acknowledges up to ${acknowledged}`);
+  if (acknowledged >= sequence)
+    malformed(`request ${sequence} acknowledges all requests up to ${acknowledged}, which includes itself`);
   const deadlineMs = countField(body.deadlineMs, "deadline");
-  countField(deadlineMs + RESULT_GRACE_MS, "end of grace");
+  countField(deadlineMs + RESULT_GRACE_MS, "end of the grace period");
   return { client: sizedField(body.client, CLIENT_BYTES, "client id"), sequence, acknowledged, deadlineMs };
 }

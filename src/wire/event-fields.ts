@@ -45,7 +45,8 @@ function eventField(body: kvd.Event.$Properties): EventItem {
   if (key.length === 0) malformed("an event without a key");
   const revision = positiveField(body.revision ?? 0, "revision");
   const previousRevision = countField(body.previousRevision ?? 0, "previous revision");
-  if (previousRevision >= revision) malformed(`changed at ${revision}, and before at ${previousRevision}`);
+  if (previousRevision >= revision)
+    malformed(`the revision ${revision} of an event is not above its previous revision ${previousRevision}`);
   const record = recordField(body.record);
   return { key, revision, record, previousRevision, previous: recordField(body.previous) };
 }

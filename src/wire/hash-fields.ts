@@ -15,7 +15,7 @@ export function hashField(body: kvd.StateHashReply): HashBody {
   return {
     kind: "state-hash",
     watermark: slotField(body.watermark, "watermark"),
-    at: slotField(body.at, "watermark asked for"),
+    at: slotField(body.at, "requested watermark"),
     state: body.known ? state : undefined,
   };
 }

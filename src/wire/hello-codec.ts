@@ -75,7 +75,7 @@ export function decodeHelloReply(body: Uint8Array): HelloReply | string {
 function readHello(reader: protobuf.Reader): Hello {
   const type = reader.uint32();
   if (type === MESSAGE_TYPE.peerHello) return readPeerHello(reader);
-  if (type !== MESSAGE_TYPE.clientHello) return malformed(`message type ${type} is no hello`);
+  if (type !== MESSAGE_TYPE.clientHello) return malformed(`message type ${type} is not a hello`);
   const { clusterId } = kvd.ClientHello.decode(reader);
   if (clusterId.length > 0) sizedField(clusterId, CLUSTER_ID_BYTES, "cluster id");
   return { kind: "client", clusterId: bytesField(clusterId) };
@@ -94,7 +94,7 @@ function readHelloReply(reader: protobuf.Reader): HelloReply {
       return { kind: "refused", code, message: textField(message, MESSAGE_CHARACTERS_MAX, "message") };
     }
     default:
-      return malformed(`message type ${type} is no answer to a hello`);
+      return malformed(`message type ${type} is not an answer to a hello`);
   }
 }
 

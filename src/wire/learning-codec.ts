@@ -73,6 +73,6 @@ export function decodeReadIndexReply(reader: protobuf.Reader): Received {
 
 function valuesField(kinds: readonly number[], values: readonly Uint8Array[]): Value[] {
   if (kinds.length !== values.length) malformed(`${kinds.length} kinds for ${values.length} values`);
-  if (values.length > PAGE_SLOTS_MAX) malformed(`${values.length} values in a page`);
+  if (values.length > PAGE_SLOTS_MAX) malformed(`a page has too many values: ${values.length}`);
   return values.map((bytes, index) => valueField(kinds[index] ?? 0, bytes));
 }

@@ -51,7 +51,7 @@ function slotBody({ operations, kind, ...same }: SlotItem): kvd.SlotItem.$Proper
 
 function slotItemField(body: kvd.SlotItem.$Properties): SlotItem {
   const counted = body.operations ?? [];
-  if (counted.length > OPERATION_NAMES_MAX) malformed(`${counted.length} operations of one slot`);
+  if (counted.length > OPERATION_NAMES_MAX) malformed(`a slot lists too many operations: ${counted.length}`);
   const operations = new Map<string, number>();
   for (const { name, value } of counted) {
     operations.set(

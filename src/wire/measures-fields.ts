@@ -37,7 +37,7 @@ export function measuresField(body: kvd.NodeMeasures.$Properties): NodeMeasures 
 
 function listed<T>(list: readonly T[] | null | undefined): readonly T[] {
   if (list === null || list === undefined) return [];
-  return list.length <= LIST_MAX ? list : malformed(`a list of ${list.length}`);
+  return list.length <= LIST_MAX ? list : malformed(`a list has too many items: ${list.length}`);
 }
 
 const nameField = (name: string | null | undefined): string =>

@@ -32,7 +32,9 @@ export function encodeMembership(membership: Membership): Uint8Array {
 export function decodeMembership(bytes: Uint8Array): Membership | string {
   const membership = decodeBytes(bytes, readMembership);
   if (typeof membership === "string") return membership;
-  return equalBytes(encodeMembership(membership), bytes) ? membership : "not written as kvd writes it";
+  return equalBytes(encodeMembership(membership), bytes)
+    ? membership
+    : "the membership is not in its canonical encoding";
 }
 
 /** Between an entry of the log and its bytes. */
@@ -64,12 +66,13 @@ export function membershipField(body: kvd.Membership.$Properties): Membership {
   if (!members.some(({ role }) => role === "voter")) malformed("no voter");
   for (const [index, { id }] of members.entries()) {
     const previous = members[index - 1];
-    if (previous !== undefined && previous.id >= id) malformed(`member ${id} after member ${previous.id}`);
+    if (previous !== undefined && previous.id >= id)
+      malformed(`members are out of order: member ${id} after member ${previous.id}`);
   }
   const nextNodeId = countField(body.nextNodeId ?? 0, "next node id");
   const last = members.at(-1)?.id ?? 0;
   if (nextNodeId <= last || nextNodeId > NODE_ID_MAX + 1)
-    malformed(`next node id ${nextNodeId} after ${last}`);
+    malformed(`next node id ${nextNodeId} is out of range: the last member has id ${last}`);
   return { epoch, members, nextNodeId };
 }
 

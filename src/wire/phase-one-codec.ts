@@ -143,12 +143,13 @@ function reportBody(report: SlotReport): kvd.SlotReport.$Properties {
 
 /** Ascending, within the page. */
 function reportsField(bodies: readonly kvd.SlotReport.$Properties[], from: Slot, next: Slot): SlotReport[] {
-  if (bodies.length > PAGE_SLOTS_MAX) malformed(`${bodies.length} reports in a page`);
+  if (bodies.length > PAGE_SLOTS_MAX) malformed(`a page has too many reports: ${bodies.length}`);
   const reports: SlotReport[] = [];
   let lowest: number = from;
   for (const body of bodies) {
     const report = reportField(body);
-    if (report.slot < lowest || report.slot >= next) malformed(`slot ${report.slot} is out of its place`);
+    if (report.slot < lowest || report.slot >= next)
+      malformed(`slot ${report.slot} is out of order, or outside the page`);
     lowest = report.slot + 1;
     reports.push(report);
   }

@@ -118,7 +118,7 @@ function slotsField(slots: number[]): readonly Slot[] {
   let previous = -1;
   for (const [index, value] of slots.entries()) {
     const slot = slotField(value, "slot");
-    if (slot <= previous) malformed(`slot ${slot} after slot ${previous}`);
+    if (slot <= previous) malformed(`slots are out of order: slot ${slot} after slot ${previous}`);
     slots[index] = slot;
     previous = slot;
   }

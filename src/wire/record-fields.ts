@@ -10,7 +10,8 @@ export function recordField(body: kvd.Record.$Properties | null | undefined): Ke
 export function presentRecord(body: kvd.Record.$Properties): KeyRecord {
   const createRevision = positiveField(body.createRevision ?? 0, "create revision");
   const modRevision = positiveField(body.modRevision ?? 0, "mod revision");
-  if (modRevision < createRevision) malformed(`changed at ${modRevision}, created at ${createRevision}`);
+  if (modRevision < createRevision)
+    malformed(`a record was changed at ${modRevision}, before it was created at ${createRevision}`);
   return {
     value: bytesField(body.value),
     createRevision,

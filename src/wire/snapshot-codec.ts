@@ -79,12 +79,12 @@ function readMessage(reader: protobuf.Reader): ReceivedSnapshotMessage {
     }
     case MESSAGE_TYPE.chunk: {
       const { group, hash, index, gone, content } = kvd.Chunk.decode(reader);
-      if (content.length > CHUNK_BYTES_MAX) malformed(`a chunk of ${content.length} bytes`);
+      if (content.length > CHUNK_BYTES_MAX) malformed(`a chunk of ${content.length} bytes is too large`);
       const bytes = gone ? undefined : bytesField(content);
       return from(group, { kind: "chunk", hash: hashField(hash), index, content: bytes });
     }
     default:
-      return malformed(`message type ${type} is not known of snapshots`);
+      return malformed(`message type ${type} is not a snapshot message`);
   }
 }
 

@@ -24,6 +24,6 @@ export function chunkBody(head: ReplyHead, { content }: ChunkBody): kvd.ChunkRep
 }
 
 export function chunkField({ gone, content }: kvd.ChunkReply): ChunkBody {
-  if (content.length > CHUNK_BYTES_MAX) malformed(`a chunk of ${content.length} bytes`);
+  if (content.length > CHUNK_BYTES_MAX) malformed(`a chunk of ${content.length} bytes is too large`);
   return { kind: "chunk", content: gone ? undefined : bytesField(content) };
 }

@@ -83,7 +83,7 @@ function logPart(body: kvd.StatusReply) {
 
 function healthPart(body: kvd.StatusReply) {
   const listed = Math.max(body.alarms.length, body.voters.length, body.peers.length, body.counters.length);
-  if (listed > LIST_MAX) malformed(`a list of ${listed}`);
+  if (listed > LIST_MAX) malformed(`a list has too many items: ${listed}`);
   const counters = new Map<string, number>();
   for (const { name, value } of body.counters) {
     counters.set(textField(name ?? "", NAME_CHARACTERS_MAX, "counter"), amountField(value ?? 0, "counter"));

@@ -39,7 +39,7 @@ export function compareField(body: kvd.Compare.$Properties): Compare {
   const target = wordField(TARGETS, body.target ?? 0, "target");
   const number = countField(body.number ?? 0, "number");
   if (target === "exists") {
-    if (number > 1) malformed(`exists is ${number}`);
+    if (number > 1) malformed(`exists is ${number}; expected 0 or 1`);
     return { target, key, exists: number === 1 };
   }
   const relation = wordField(RELATIONS, body.relation ?? 0, "relation");

@@ -45,5 +45,5 @@ t.test(
 
 t.test("a run in which too little happens has failed", async (t) => {
   const few = await runSeed(3, { faultsForMs: 1000, answersMin: 1, faultKindsMin: FAULTS.length + 1 });
-  t.match(few.failure, /the lab makes enough go wrong/);
+  t.match(few.failure, /a run injects enough kinds of faults/);
 });

@@ -69,10 +69,10 @@ t.test("a command that no client writes is refused with a reason", async (t) => 
     [{ client: new Uint8Array(0) }, /client id has 0 bytes/],
     [{ sequence: 0, acknowledged: 0 }, /sequence 0/],
     [{ sequence: 1.5 }, /sequence 1.5/],
-    [{ acknowledged: 3 }, /request 3 acknowledges up to 3/],
+    [{ acknowledged: 3 }, /request 3 acknowledges all requests up to 3/],
     [{ acknowledged: -1 }, /acknowledged -1/],
     [{ deadlineMs: -1 }, /deadline -1/],
-    [{ deadlineMs: Number.MAX_SAFE_INTEGER }, /end of grace/],
+    [{ deadlineMs: Number.MAX_SAFE_INTEGER }, /end of the grace period/],
     [{ deadlineMs: Number.POSITIVE_INFINITY }, /deadline Infinity/],
   ];
   for (const [part, reason] of bad) {
@@ -93,7 +93,7 @@ t.test("a command that no client writes is refused with a reason", async (t) => 
   const many = Array.from({ length: 1025 }, () => encodeCommand(WHO, PUT));
   t.match(
     decodeBatch(encodeBatch({ stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO }, many)),
-    /1025 commands/,
+    /too many commands: 1025/,
   );
 });
 

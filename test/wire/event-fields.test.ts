@@ -18,7 +18,10 @@ t.test("invalid events are refused", async (t) => {
   t.match(decoded([EVENT]), { body: { events: [{ revision: 7, record: undefined }], next: 8 } });
   t.equal(decoded([{ ...EVENT, key: text("") }]), "an event without a key");
   t.equal(decoded([{ ...EVENT, revision: 0 }]), "revision 0 is not a positive integer");
-  t.equal(decoded([{ ...EVENT, previousRevision: 7 }]), "changed at 7, and before at 7");
+  t.equal(
+    decoded([{ ...EVENT, previousRevision: 7 }]),
+    "the revision 7 of an event is not above its previous revision 7",
+  );
   t.equal(decoded([EVENT], 0), "next revision 0 is not a positive integer");
   t.match([readEvents, readHistoryReply], [Function, Function]);
 });

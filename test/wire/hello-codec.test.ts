@@ -49,8 +49,8 @@ t.test("a member without an identity is refused with a reason", async (t) => {
     t.match(decodeHello(encodeHello({ ...good, ...part })), reason);
     t.match(decodeHelloReply(encodeHelloReply({ ...good, ...part })), reason);
   }
-  t.match(decodeHello(encodeHelloReply({ kind: "refused", code: "busy", message: "" })), /no hello/);
-  t.match(decodeHelloReply(encodeHello({ kind: "client", clusterId: new Uint8Array(0) })), /no answer/);
+  t.match(decodeHello(encodeHelloReply({ kind: "refused", code: "busy", message: "" })), /not a hello/);
+  t.match(decodeHelloReply(encodeHello({ kind: "client", clusterId: new Uint8Array(0) })), /not an answer/);
   t.match(decodeHello(encodeHello({ kind: "client", clusterId: new Uint8Array(3) })), /cluster id has 3/);
 });
 

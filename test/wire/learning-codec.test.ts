@@ -12,7 +12,11 @@ t.test("a page of chosen values or a read index that no member sends is refused 
   const bad: readonly [string, Message, RegExp][] = [
     ["a fetch from nowhere", { kind: "fetch", from: at(1.5) }, /from 1.5/],
     ["a page from nowhere", { ...page, from: at(-2) }, /from -2/],
-    ["too many values", { ...page, values: Array.from({ length: 1025 }, () => noop) }, /1025 values/],
+    [
+      "too many values",
+      { ...page, values: Array.from({ length: 1025 }, () => noop) },
+      /too many values: 1025/,
+    ],
     ["an unknown value", { ...page, values: [{ ...noop, kind: "odd" as "noop" }] }, /value kind 0/],
     ["no id", { kind: "read-index", id: Number.NaN }, /id NaN/],
     ["an index below zero", { kind: "read-index-reply", id: 1, index: at(-1) }, /index -1/],

@@ -26,7 +26,7 @@ t.test("an invalid slot is refused", async (t) => {
   t.match(passed({ ...ITEM, bytes: -1 }), /bytes -1/);
   t.match(passed({ ...ITEM, operations: new Map([["put", 0]]) }), /count 0/);
   const many = Array.from({ length: 65 }, (_, index) => [`${index}`, 1] as const);
-  t.match(passed({ ...ITEM, operations: new Map(many) }), /65 operations of one slot/);
+  t.match(passed({ ...ITEM, operations: new Map(many) }), /a slot lists too many operations: 65/);
 });
 
 t.test("a page of more slots than a page may hold is refused before it is decoded", async (t) => {

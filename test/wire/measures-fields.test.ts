@@ -28,7 +28,7 @@ t.test("measures that no node gives are refused with a reason", async (t) => {
   const bad: readonly [Partial<NodeMeasures>, RegExp][] = [
     [{ wallMs: -1 }, /wall clock -1/],
     [{ figures: new Map([["a", Number.NaN]]) }, /figure NaN/],
-    [{ figures: many }, /list of 257/],
+    [{ figures: many }, /too many items: 257/],
     [{ settings: new Map([["a", "x".repeat(300)]]) }, /setting has 300/],
     [{ timings: new Map([["get", [0.5]]]) }, /count 0.5/],
     [{ timings: new Map([["get", new Array(TIME_BUCKETS + 1).fill(0)]]) }, /90 buckets/],

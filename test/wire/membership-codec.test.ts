@@ -54,7 +54,7 @@ t.test("a membership entry comes back as it was written, and damaged ones are re
 
 t.test("bytes that kvd would have written otherwise are refused", async (t) => {
   const bytes = encodeMembership(of({}));
-  t.match(decodeMembership(new Uint8Array([...bytes, 0xf8, 0x7f, 1])), /not written as kvd writes it/);
+  t.match(decodeMembership(new Uint8Array([...bytes, 0xf8, 0x7f, 1])), /not in its canonical encoding/);
 });
 
 t.test("a membership that cannot be is refused with a reason", async (t) => {
@@ -67,7 +67,7 @@ t.test("a membership that cannot be is refused with a reason", async (t) => {
     [of({ address: { host: "h", port: 0 } }), /port 0/],
     [of({ incarnation: new Uint8Array(3) }), /incarnation has 3/],
     [{ ...of({}), members: [...of({}).members, ...of({}).members] }, /member 1 after member 1/],
-    [{ ...of({}), nextNodeId: 1 }, /next node id 1 after 1/],
+    [{ ...of({}), nextNodeId: 1 }, /next node id 1 is out of range: the last member has id 1/],
     [{ ...of({}), nextNodeId: 1025 }, /next node id 1025/],
   ];
   for (const [membership, reason] of bad) t.match(decodeMembership(encodeMembership(membership)), reason);

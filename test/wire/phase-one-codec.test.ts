@@ -13,9 +13,9 @@ t.test("a promise, a reject or a vote that no member sends is refused with a rea
   const prepare = { kind: "prepare", ballot: BALLOT, from: at(1), handOver: 0 as Ballot } as const;
   const bad: readonly [string, Message, RegExp][] = [
     ["a page that ends before it begins", promise(5, 4, []), /ends before/],
-    ["a report below its page", promise(5, 9, [4]), /out of its place/],
-    ["a report above its page", promise(5, 9, [9]), /out of its place/],
-    ["reports out of order", promise(5, 9, [7, 6]), /out of its place/],
+    ["a report below its page", promise(5, 9, [4]), /out of order, or outside the page/],
+    ["a report above its page", promise(5, 9, [9]), /out of order, or outside the page/],
+    ["reports out of order", promise(5, 9, [7, 6]), /out of order, or outside the page/],
     ["a rejected nothing", { ...reject, of: "nothing" as "accept" }, /rejected 0/],
     ["a promise of nobody", { ...reject, promised: 2048 as Ballot }, /promised 2048/],
     ["a vote without a ballot", { ...vote, ballot: 0 as Ballot }, /ballot is missing/],

@@ -41,13 +41,16 @@ t.test("a reply that no node writes is refused with a reason", async (t) => {
     [{ ...replied({ kind: "pong" }), leader: { name: "n1", host: "h", port: 0 } }, /port 0/],
     [{ ...replied({ kind: "pong" }), leader: { name: "n1", host: "", port: 1 } }, /host is missing/],
     [replied({ kind: "record", record: { ...record, version: 0 } }), /version 0/],
-    [replied({ kind: "record", record: { ...record, modRevision: 1 } }), /changed at 1, created at 2/],
+    [
+      replied({ kind: "record", record: { ...record, modRevision: 1 } }),
+      /changed at 1, before it was created at 2/,
+    ],
     [{ ...replied({ kind: "record", record }), freshness: { level: "stale", ageMs: -1 } }, /age -1/],
     [replied({ kind: "failure", failure: { ...failure, code: "odd" as "expired" } }), /code is not known/],
     [replied({ kind: "failure", failure: { ...failure, outcome: "odd" as "unknown" } }), /outcome/],
   ];
   for (const [reply, reason] of bad) t.match(decodeReply(encodeReply(reply)), reason);
-  t.match(decodeReply(encodeRequest({ kind: "ping", id: 1 })), /no reply/);
+  t.match(decodeReply(encodeRequest({ kind: "ping", id: 1 })), /not a reply/);
 });
 
 function replied(body: ReplyBody): Reply {

@@ -45,7 +45,7 @@ t.test("a request that no client writes is refused with a reason", async (t) => 
   ];
   for (const [request, reason] of bad) t.match(decodeRequest(encodeRequest(request)), reason);
   t.match(decodeRequest(new Uint8Array(0)), /not protobuf/);
-  t.match(decodeRequest(encodeReply(PONG)), /no request/);
+  t.match(decodeRequest(encodeReply(PONG)), /not a request/);
 });
 
 t.test("an interval without an end and one with an empty end are two things", async (t) => {

@@ -59,7 +59,7 @@ t.test("a status that no node gives is refused with a reason", async (t) => {
     [{ logBytes: -1 }, /log bytes -1/],
     [{ peers: [{ ...peer, rttMs: -1 }] }, /rtt -1/],
     [{ alarms: ["x".repeat(5000)] }, /alarm has 5000/],
-    [{ peers: Array.from({ length: 1025 }, () => peer) }, /list of 1025/],
+    [{ peers: Array.from({ length: 1025 }, () => peer) }, /too many items: 1025/],
     [{ counters: new Map([["received", -1]]) }, /counter -1/],
   ];
   for (const [part, reason] of bad)

@@ -86,7 +86,7 @@ class Rerun {
 
   constructor(checkpoint: Checkpoint) {
     const next = <Answer>(): Answer => {
-      assert(this.#supplied?.length !== 0, "the step asks for no more than the recorded one did");
+      assert(this.#supplied?.length !== 0, "a replayed step needs no more inputs than were recorded");
       return (this.#supplied === undefined ? 0 : this.#supplied.pop()) as Answer;
     };
     const seams = { random: { below: next, bytes: next }, crypto: { crc32: next }, log: { read: next } };

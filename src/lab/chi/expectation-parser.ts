@@ -44,7 +44,7 @@ type CheckNode = (word: Word) => string;
 export function parseExpectation(words: readonly Word[], first: Word, checkNode: CheckNode): Expectation {
   const [what, ...rest] = words;
   if (what === undefined) {
-    throw problem(first.column, "expect what? A value, absent, ok, one-of ..., error ... or leader ...");
+    throw problem(first.column, "expect needs a value, absent, ok, one-of ..., error ... or leader ...");
   }
   switch (what.isQuoted ? undefined : what.text) {
     case "one-of":
@@ -80,7 +80,7 @@ function parseCodes(word: Word): readonly ErrorCode[] {
     if (code !== undefined) return code;
     const nearest = nearestName(text, ERROR_CODES);
     const hint =
-      nearest === undefined ? `there are any, ${ERROR_CODES.join(", ")}` : `did you mean ${nearest}?`;
+      nearest === undefined ? `the codes are any, ${ERROR_CODES.join(", ")}` : `did you mean ${nearest}?`;
     throw problem(word.column, `'${text}' is not an error code; ${hint}`);
   });
 }

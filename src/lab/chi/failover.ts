@@ -14,5 +14,5 @@ export async function failOver(world: ChiWorld, node: string): Promise<void> {
     if (leader !== undefined) await world.handOver(leader, node);
     await world.wait(PAUSE_MS);
   }
-  throw new Error(`${node} was not made the leader: ${leader ?? "nobody"} leads`);
+  throw new Error(`${node} was not made the leader: ${leader ?? "no node"} leads`);
 }

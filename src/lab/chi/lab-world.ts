@@ -172,7 +172,7 @@ export class LabWorld implements ChiWorld {
   }
 
   #onDown(name: string): void {
-    if (name !== this.#victim) this.#fail(new Violation("a node ends when it is told to", name));
+    if (name !== this.#victim) this.#fail(new Violation("a node ends only when the script stops it", name));
   }
 
   #member(name: string): Member {

@@ -144,6 +144,6 @@ function answerOf(body: ReplyBody, revision: number): Answer {
     const isAbsent = result.kind === "delete" && !result.deleted;
     return { kind: isAbsent ? "absent" : "done", revision: result.revision };
   }
-  const message = `the node answered with a ${body.kind} that was not asked for`;
+  const message = `the node sent an unexpected reply of kind ${body.kind}`;
   return { kind: "error", code: "bad_request", outcome: "unknown", message };
 }

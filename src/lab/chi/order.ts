@@ -62,7 +62,7 @@ function isQuestion(command: Command): boolean {
 
 function expectationProblem(asked: Command | undefined, command: Command): string | undefined {
   if (command.kind !== "expect" || command.expectation.kind === "leader") return undefined;
-  if (asked === undefined) return "there is no get, set or delete above that this could be about";
+  if (asked === undefined) return "this expectation needs a get, set or delete above it";
   if (command.expectation.kind !== "content" || asked.kind === "get") return undefined;
   return `a ${asked.kind} answers ok or an error; use a get to check the value`;
 }

@@ -63,7 +63,8 @@ function parseLine(content: string): Command | undefined {
   const name = COMMAND_NAMES.find((candidate) => candidate === first.text);
   if (name === undefined) {
     const nearest = nearestName(first.text, COMMAND_NAMES);
-    const hint = nearest === undefined ? `there are ${COMMAND_NAMES.join(", ")}` : `did you mean ${nearest}?`;
+    const hint =
+      nearest === undefined ? `the commands are ${COMMAND_NAMES.join(", ")}` : `did you mean ${nearest}?`;
     throw problem(first.column, `unknown command '${first.text}'; ${hint}`);
   }
   return parseCommand(name, rest, first);
@@ -121,7 +122,7 @@ function parseSeconds(word: Word): number {
   if (/^(?:\d+\.?\d*|\.\d+)$/.test(word.text) && seconds <= SECONDS_MAX) return seconds * 1000;
   throw problem(
     word.column,
-    `'${word.text}' is not a number of seconds from 0 to ${SECONDS_MAX}, as 1 or 0.3`,
+    `'${word.text}' is not a number of seconds from 0 to ${SECONDS_MAX}, such as 1 or 0.3`,
   );
 }
 
@@ -173,5 +174,11 @@ function memberProblems({ members, lines }: Script): readonly ScriptProblem[] {
   if (members.length <= MEMBERS_MAX) return [];
   const extra = members[MEMBERS_MAX] ?? "";
   const line = lines.find(({ command }) => nodesOf(command).includes(extra))?.number ?? 1;
-  return [{ line, column: 1, message: `${extra} would be member ${MEMBERS_MAX + 1}, ${MEMBERS_MAX} may be` }];
+  return [
+    {
+      line,
+      column: 1,
+      message: `${extra} would be member ${MEMBERS_MAX + 1}, but a cluster has at most ${MEMBERS_MAX}`,
+    },
+  ];
 }

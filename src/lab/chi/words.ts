@@ -68,11 +68,11 @@ function readQuoted(
     at++;
     const escaped = ESCAPES[line[at] ?? ""];
     if (escaped === undefined) {
-      return { column: at, message: 'after a backslash comes n, t, " or another backslash' };
+      return { column: at, message: 'a backslash must be followed by n, t, " or another backslash' };
     }
     text += escaped;
   }
-  return { column: start + 1, message: `the quote ${quote} has no end on this line` };
+  return { column: start + 1, message: `the quote ${quote} is not closed on this line` };
 }
 
 function isSpace(character: string | undefined): boolean {

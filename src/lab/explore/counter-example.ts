@@ -64,7 +64,8 @@ function advance<Answer>(
     step = { member: member + 1, state: group[member] as number, event: move.event };
     return answer !== undefined;
   });
-  if (answer === undefined || step === undefined) throw new AssertionError("a trail can be walked again");
+  if (answer === undefined || step === undefined)
+    throw new AssertionError("the path to a violation can be replayed");
   steps.push(step);
   group.set(next);
   return answer;

@@ -35,7 +35,7 @@ export class FactTable {
   }
 
   fact(id: number): Fact {
-    return present(this.#facts[id], "a fact has a number");
+    return present(this.#facts[id], "the id of a fact is known");
   }
 
   /** `ids`: each once, in any order. */
@@ -47,7 +47,7 @@ export class FactTable {
   }
 
   set(id: number): readonly Fact[] {
-    return present(this.#sets[id], "a set of facts has a number");
+    return present(this.#sets[id], "the id of a set of facts is known");
   }
 }
 

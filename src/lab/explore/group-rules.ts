@@ -73,7 +73,7 @@ function checkBallots(
     demandRule(
       proposed !== undefined && equalValues(proposed.value, vote.value),
       "I3",
-      () => `${place(vote)} was accepted with ${valueText(vote.value)}, which nobody proposed there`,
+      () => `${place(vote)} was accepted with ${valueText(vote.value)}, which was never proposed there`,
     );
   }
   for (const [index, proposal] of proposals.entries()) {
@@ -104,7 +104,7 @@ function checkBarriers(proposals: readonly Decision[], decisions: readonly Decis
     demandRule(
       above === undefined,
       "I10",
-      () => `slot ${above?.slot} was proposed at ${place(entry)}'s ballot, whose entry is not chosen`,
+      () => `slot ${above?.slot} was proposed before the membership entry at ${place(entry)} was chosen`,
     );
   }
 }
@@ -118,7 +118,7 @@ function checkSettled(facts: Facts, governing: GoverningHistory): void {
     demandRule(
       governing.isQuorumOf(fact.epoch, (node) => knows(node, fact.epoch)),
       "settled",
-      () => `membership ${fact.epoch} is called settled, and no majority of it has it on disk`,
+      () => `membership ${fact.epoch} was reported as settled, but no majority of it has it on disk`,
     );
   }
 }
@@ -157,7 +157,7 @@ function checkLearned(facts: Facts, decisions: readonly Decision[]): void {
         isChosen,
         "I1",
         () =>
-          `n${index + 1} took slot ${fact.slot} for chosen with ${valueText(fact.value)}, which no quorum accepted at one ballot`,
+          `n${index + 1} learned slot ${fact.slot} with ${valueText(fact.value)}, which no quorum accepted at one ballot`,
       );
     }
   });

@@ -88,7 +88,7 @@ export class MemberRules {
           demandRule(
             isOnDisk || slot < learned,
             "I8",
-            () => `slot ${slot} was called accepted before it was on disk`,
+            () => `slot ${slot} was reported as accepted before it was on disk`,
           );
           demandRule(summary.promised >= message.ballot, "I8", () => "accepted above the promise on disk");
         }
@@ -102,7 +102,7 @@ export class MemberRules {
         demandRule(
           slot <= end,
           "I9",
-          () => `slot ${slot} was proposed at ${formatBallot(ballot)} before ${end}`,
+          () => `slot ${slot} was proposed at ${formatBallot(ballot)} before slot ${end}`,
         );
         this.#proposedEnd.set(ballot, Math.max(end, slot + 1));
         const place = `${ballot} ${slot}`;
@@ -110,7 +110,7 @@ export class MemberRules {
           this.#proposed.has(place) || !this.#handedOver.has(message.ballot),
           "hand-over",
           () =>
-            `slot ${message.slot} was proposed at ${formatBallot(message.ballot)} after that was handed over`,
+            `slot ${message.slot} was proposed at ${formatBallot(message.ballot)} after that ballot was handed over`,
         );
         this.#proposed.add(place);
         for (let below = learned; below < message.slot; below = offsetSlot(below, 1)) {
@@ -118,7 +118,7 @@ export class MemberRules {
             this.#proposed.has(`${message.ballot} ${below}`),
             "I9",
             () =>
-              `slot ${message.slot} was proposed at ${formatBallot(message.ballot)}, slot ${below} was left out`,
+              `slot ${message.slot} was proposed at ${formatBallot(message.ballot)}, but slot ${below} was skipped`,
           );
         }
         return;
@@ -130,7 +130,11 @@ export class MemberRules {
   onStep(step: CheckedStep): void {
     const { input, effects, view } = step;
     for (const { slot } of effects.chosen) {
-      demandRule(slot === this.#chosen, "I14", () => `slot ${slot} was learned, ${this.#chosen} was next`);
+      demandRule(
+        slot === this.#chosen,
+        "I14",
+        () => `slot ${slot} was learned, but slot ${this.#chosen} was next`,
+      );
       this.#chosen = slot + 1;
     }
     demandRule(
@@ -138,12 +142,12 @@ export class MemberRules {
       "I14",
       () => `the watermark is ${view.chosen}, not ${this.#chosen}`,
     );
-    demandRule(view.promised >= this.#promised, "I4", () => "the promise fell");
+    demandRule(view.promised >= this.#promised, "I4", () => "the promised ballot decreased");
     this.#checkHandOver(effects);
     demandRule(
       this.#overtaken.onStep(step),
       "overtaken",
-      () => `still leads with ${formatBallot(view.ballot)}, though a voter has promised more`,
+      () => `still leads with ${formatBallot(view.ballot)}, though a voter has promised a higher ballot`,
     );
     this.#promised = view.promised;
     demandRule(
@@ -156,7 +160,11 @@ export class MemberRules {
     this.#checkAnswers(effects, view.promised);
     for (const { id, index } of effects.reads) {
       const least = this.#reads.get(id);
-      demandRule(least !== undefined, "I29", () => `read ${id} is answered twice, or by an earlier life`);
+      demandRule(
+        least !== undefined,
+        "I29",
+        () => `read ${id} was answered twice, or began before a restart`,
+      );
       this.#reads.delete(id);
       demandRule(
         index === undefined || index >= least,
@@ -176,7 +184,7 @@ export class MemberRules {
         this.#promised <= message.handOver || message.ballot === this.#promised,
         "hand-over",
         () =>
-          `stood in the place of ${formatBallot(message.handOver)} with ${formatBallot(this.#promised)} promised`,
+          `followed a hand-over from ${formatBallot(message.handOver)}, although it had promised ${formatBallot(this.#promised)}`,
       );
     }
   }
@@ -208,7 +216,7 @@ export class MemberRules {
     demandRule(
       entry !== undefined && entry !== "damaged" && equalValues(entry.value, value),
       "I7",
-      () => `slot ${slot} was called accepted, but it holds another value`,
+      () => `slot ${slot} was reported as accepted, but it holds another value`,
     );
   }
 
@@ -224,7 +232,7 @@ export class MemberRules {
         message.ballot >= promised,
         "I6",
         () =>
-          `a ${message.kind} of ${formatBallot(message.ballot)} although ${formatBallot(promised)} is promised`,
+          `sent a ${message.kind} of ${formatBallot(message.ballot)}, although it had promised ${formatBallot(promised)}`,
       );
     }
   }

@@ -205,12 +205,16 @@ export class MemberRun {
     demandRule(
       promised === summary.promised && acceptedMax === summary.acceptedMax,
       "I8",
-      () => "a replica made from the disk forgets",
+      () => "a restarted replica has other ballots than its disk",
     );
     for (const id of this.facts) {
       const fact = this.#deps.facts.fact(id);
       if (fact.kind === "promised") {
-        demandRule(summary.promised >= fact.ballot, "I8", () => `${formatBallot(fact.ballot)} was promised`);
+        demandRule(
+          summary.promised >= fact.ballot,
+          "I8",
+          () => `${formatBallot(fact.ballot)} was promised, but the disk has a lower promise`,
+        );
       } else if (fact.kind === "accepted" && fact.slot >= summary.learned && !damaged.has(fact.slot)) {
         const held = entries.get(fact.slot)?.ballot ?? BALLOT_ZERO;
         demandRule(held >= fact.ballot, "I8", () => `slot ${fact.slot} was accepted, and is gone`);
@@ -257,7 +261,7 @@ export class MemberRun {
   #change(place: number): void {
     const change = present(this.#deps.scenario.changes?.[place], "the scenario has this change");
     this.counts.changes.push(place);
-    this.#note(() => `is to ${change.kind} n${change.member}`);
+    this.#note(() => `is asked to ${change.kind} n${change.member}`);
     this.#give({ kind: "change", membership: changedBy(this.#replica.membership, change) });
   }
 
@@ -319,7 +323,7 @@ export class MemberRun {
     for (const { index } of effects.reads) this.#note(() => `a read gets ${index ?? "no index"}`);
     for (const notice of effects.notices) {
       if (notice.kind !== "membership-settled") continue;
-      this.#note(() => `calls membership ${notice.epoch} settled`);
+      this.#note(() => `reports membership ${notice.epoch} as settled`);
       this.#learnFact({ kind: "settled", epoch: notice.epoch });
     }
     this.counts.ballots += effects.notices.filter(({ kind }) => kind === "became-candidate").length;
@@ -336,7 +340,7 @@ export class MemberRun {
   }
 
   #commitOldest(): void {
-    this.#note(() => "its disk has written");
+    this.#note(() => "its disk write completes");
     this.#commit(1);
     this.#releaseUnwritten();
   }

@@ -78,11 +78,11 @@ export class MemberTable {
   }
 
   state(id: number): MemberState {
-    return present(this.#states[id], `member state ${id} was met`);
+    return present(this.#states[id], `member state ${id} is known`);
   }
 
   outbox(id: number): readonly number[] {
-    return present(this.#outboxes[id], "an outbox has a number");
+    return present(this.#outboxes[id], "the id of an outbox is known");
   }
 
   first(member: NodeId): number {
@@ -191,7 +191,7 @@ export class MemberTable {
       if (outcome.kind !== "state") continue;
       run.perform({ kind: "deliver", message });
       const found = this.#ids.get(digest128(run.describe()));
-      assert(found === outcome.state, "equal states answer an event alike");
+      assert(found === outcome.state, "equal states react to an event in the same way");
       return;
     }
   }

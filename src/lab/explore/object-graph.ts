@@ -109,7 +109,7 @@ class GraphWalk {
 
 function assertTransparent(classOf: unknown): asserts classOf is { readonly name: string } {
   if (typeof classOf !== "function")
-    throw new AssertionError("an object without a class cannot be seen through");
+    throw new AssertionError("an object without a class cannot be inspected");
   if (transparent.has(classOf)) return;
   const text = Function.prototype.toString.call(classOf);
   assert(!/#[A-Za-z_]/.test(text) && !text.includes("[native code]"), `${classOf.name} hides its state`);

@@ -40,7 +40,7 @@ const N1_LEADS: readonly PreludeStep[] = [
 export const SCENARIOS: readonly Scenario[] = [
   {
     name: "two-ballots",
-    about: "two candidates from nothing, each with its own entry and a client's value",
+    about: "two candidates with empty logs, each with its own entry and a client's value",
     voters: 3,
     slots: 2,
     stands: [1, 1],
@@ -50,7 +50,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "two-silent",
-    about: "as two-ballots, but no reject ever arrives: the search comes to its end sooner",
+    about: "like two-ballots, but no reject ever arrives, so the search ends sooner",
     voters: 3,
     slots: 2,
     stands: [1, 1],
@@ -367,7 +367,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     name: "remove-of-two",
-    about: "the second of two members goes, and either may stand at any time",
+    about: "the second of two members is removed, and either may stand at any time",
     voters: 2,
     slots: 4,
     stands: [2, 1],

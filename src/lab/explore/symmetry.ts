@@ -48,14 +48,14 @@ export class Symmetry {
   }
 
   #rename(index: number, state: number): number {
-    const renamed = present(this.#renamed[index], "a renaming has its states");
+    const renamed = present(this.#renamed[index], "each renaming has a table of states");
     const known = renamed[state];
     if (known !== undefined) return known;
-    const names = present(this.#renamings[index], "a renaming has a number");
+    const names = present(this.#renamings[index], "the index of a renaming is known");
     const { member, before } = this.#table.state(state);
     let found: number;
     if (before === undefined) {
-      found = this.#table.first(present(names[member - 1], "a member has a name"));
+      found = this.#table.first(present(names[member - 1], "a renaming covers every member"));
     } else {
       const outcome = this.#table.outcome(
         this.#rename(index, before.state),
@@ -85,7 +85,7 @@ export class Symmetry {
    */
   #message(names: Renaming, id: number): number {
     const { from, to, message } = this.#messages.at(id);
-    const renamed = (member: NodeId): NodeId => present(names[member - 1], "a member has a name");
+    const renamed = (member: NodeId): NodeId => present(names[member - 1], "a renaming covers every member");
     return this.#messages.idOf(renamed(from), renamed(to), message);
   }
 
@@ -95,10 +95,10 @@ export class Symmetry {
     assert(original.facts === other.facts, "a renamed member has the same history");
     original.outboxes.forEach((outbox, receiver) => {
       const said = this.#table.outbox(outbox).map((message) => this.#message(names, message));
-      const name = present(names[receiver - 1], "a receiver has a name");
-      const saidToo = this.#table.outbox(present(other.outboxes[name], "every member may be written to"));
+      const name = present(names[receiver - 1], "a renaming covers every receiver");
+      const saidToo = this.#table.outbox(present(other.outboxes[name], "every member has an outbox"));
       said.sort((left, right) => left - right);
-      assert(said.join() === saidToo.join(), "a renamed member says the renamed messages");
+      assert(said.join() === saidToo.join(), "a renamed member sends the renamed messages");
     });
   }
 }

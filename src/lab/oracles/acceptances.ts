@@ -83,7 +83,7 @@ export class Acceptances {
     demand(
       proposal !== undefined,
       "I3 only proposals are accepted",
-      () => `n${member} has accepted ${formatBallot(ballot)} in slot ${at}, which nobody proposed`,
+      () => `n${member} has accepted ${formatBallot(ballot)} in slot ${at}, which was never proposed`,
     );
     proposal.acceptedBy |= memberBit(member);
     if (!this.#isQuorum(at, proposal.acceptedBy)) return;
@@ -93,7 +93,8 @@ export class Acceptances {
     demand(
       equalValues(chosen.value, proposal.value),
       "I1 one value per slot",
-      () => `slot ${at} is chosen at ${formatBallot(chosen.ballot)} and otherwise at ${formatBallot(ballot)}`,
+      () =>
+        `slot ${at} is chosen at ${formatBallot(chosen.ballot)}, and with a different value at ${formatBallot(ballot)}`,
     );
   }
 

@@ -67,9 +67,9 @@ export class Answers implements ClientListener {
       }
       demand(
         asked !== undefined && equalBytes(asked, payload),
-        "I3 what is chosen some client has asked for",
+        "I3 every chosen command comes from a client",
         () =>
-          `slot ${at} holds ${nameOf(identity)}, which ${asked === undefined ? "nobody asked for" : "its client asked for in other words"}`,
+          `slot ${at} holds ${nameOf(identity)}, which ${asked === undefined ? "no client sent" : "differs from what its client sent"}`,
       );
     }
   }
@@ -148,20 +148,21 @@ export class Answers implements ClientListener {
     const execution = this.#model.executionOf(executionKey(identity.client, identity.sequence));
     demand(
       execution !== undefined,
-      "I20 an answer is of an execution",
-      () => `${reply.servedBy} told of ${nameOf(identity)}, which was not executed`,
+      "I20 an answered request was executed",
+      () => `${reply.servedBy} answered ${nameOf(identity)}, which was not executed`,
     );
     demand(
       equalData({ kind: "result", result }, execution.outcome),
-      "I20 an answer is of its one execution",
+      "I20 an answer matches its execution",
       () =>
         `${reply.servedBy} answered ${nameOf(identity)} with ${JSON.stringify(result)}, ` +
-        `it was executed with ${JSON.stringify(execution.outcome)}`,
+        `but its execution gave ${JSON.stringify(execution.outcome)}`,
     );
     demand(
       reply.applied > execution.slot,
       "I21 an answered change is applied",
-      () => `${nameOf(identity)} stands in slot ${execution.slot}, answered at ${reply.applied}`,
+      () =>
+        `${nameOf(identity)} is in slot ${execution.slot}, but was answered at watermark ${reply.applied}`,
     );
   }
 
@@ -173,10 +174,10 @@ export class Answers implements ClientListener {
       const execution = this.#model.executionOf(key);
       demand(
         equalData({ kind: "failure", code, conflict }, execution?.outcome),
-        "I20 an answer is of its one execution",
+        "I20 an answer matches its execution",
         () =>
           `${nameOf(identity)} was refused with ${code} ${JSON.stringify(conflict)}, ` +
-          `it was executed with ${JSON.stringify(execution?.outcome)}`,
+          `but its execution gave ${JSON.stringify(execution?.outcome)}`,
       );
     }
     if (code !== "expired" || outcome !== "not_applied") return;
@@ -188,9 +189,9 @@ export class Answers implements ClientListener {
     const execution = this.#model.executionOf(key);
     demand(
       execution === undefined,
-      "I20 expired is never executed",
+      "I20 an expired request is never executed",
       () =>
-        `${nameOf(execution?.command.identity)} stands in slot ${execution?.slot}, and was called expired`,
+        `${nameOf(execution?.command.identity)} was executed in slot ${execution?.slot}, but was reported as expired`,
     );
   }
 
@@ -200,13 +201,15 @@ export class Answers implements ClientListener {
     demand(
       reply.applied >= floor,
       FRESHNESS_RULES[consistency.level],
-      () => `${reply.servedBy} read at ${reply.applied} what must not be older than ${floor}`,
+      () =>
+        `${reply.servedBy} served a read at watermark ${reply.applied}, but the read needs at least ${floor}`,
     );
     const { revision } = this.#model.metaAt(reply.applied);
     demand(
       revision === reply.revision,
-      "I14 a read is of whole slots",
-      () => `${reply.servedBy} read revision ${reply.revision} at ${reply.applied}, where it is ${revision}`,
+      "I14 a read sees whole slots",
+      () =>
+        `${reply.servedBy} reported revision ${reply.revision} at watermark ${reply.applied}; expected ${revision}`,
     );
   }
 
@@ -245,7 +248,7 @@ export class Answers implements ClientListener {
     demand(
       revision === undefined || revision <= reply.revision,
       "I22 no read from the future",
-      () => `${reply.servedBy} showed revision ${revision} in a store of ${reply.revision}`,
+      () => `${reply.servedBy} showed revision ${revision}, but the store was at ${reply.revision}`,
     );
     return revision ?? reply.revision;
   }
@@ -260,8 +263,9 @@ export class Answers implements ClientListener {
     const leftMs = expiresMs === undefined ? undefined : this.#leftMs(expiresMs, applied);
     demand(
       leftMs === undefined ? timeLeftMs === undefined : timeLeftMs !== undefined && timeLeftMs <= leftMs,
-      "I22 a read shows when its key ends",
-      () => `${servedBy} gave ${keyText(key)} ${timeLeftMs} ms at ${applied}, where it has ${leftMs}`,
+      "I22 a read shows when its key expires",
+      () =>
+        `${servedBy} reported that ${keyText(key)} has ${timeLeftMs} ms left at watermark ${applied}; the model has ${leftMs}`,
     );
   }
 
@@ -288,7 +292,7 @@ export class Answers implements ClientListener {
       equalData(shown, right.slice(0, limit)) && more === right.length > limit,
       "I22 a list of leases shows its revision",
       () =>
-        `${servedBy} at ${applied} listed ${JSON.stringify(shown)}, there are ${JSON.stringify(right)} from ${from}`,
+        `${servedBy} at watermark ${applied} listed ${JSON.stringify(shown)}; expected ${JSON.stringify(right)} from id ${from}`,
     );
   }
 
@@ -300,7 +304,8 @@ export class Answers implements ClientListener {
     demand(
       equalData(shown, right),
       "I22 a list of principals shows its revision",
-      () => `${servedBy} at ${applied} listed ${JSON.stringify(shown)}, there are ${JSON.stringify(right)}`,
+      () =>
+        `${servedBy} at watermark ${applied} listed ${JSON.stringify(shown)}; expected ${JSON.stringify(right)}`,
     );
   }
 
@@ -365,5 +370,5 @@ function describeRead(
 ): string {
   const text = (record: KeyRecord | undefined): string =>
     record === undefined ? "nothing" : `revision ${record.modRevision}, version ${record.version}`;
-  return `${servedBy} at ${applied} (revision ${revision}) showed ${text(found)} for ${key}, it held ${text(right)}`;
+  return `${servedBy} at watermark ${applied} (revision ${revision}) showed ${text(found)} for ${key}; expected ${text(right)}`;
 }

@@ -102,8 +102,9 @@ export class CallLog {
     if (revision !== undefined) {
       demand(
         revision >= call.revisionFloor,
-        "revisions keep real time",
-        () => `${call.client} was answered at ${revision}, after a client was told of ${call.revisionFloor}`,
+        "revisions follow real-time order",
+        () =>
+          `${call.client} was answered at revision ${revision}, after a client had seen revision ${call.revisionFloor}`,
       );
       if (answer.kind === "result" && tookRevision(answer.result)) this.#take(call, revision);
       this.#toldTo.set(call.client, Math.max(this.#toldTo.get(call.client) ?? 0, revision));

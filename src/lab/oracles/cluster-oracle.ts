@@ -108,10 +108,10 @@ export class ClusterOracle {
     const right = this.#model.metaAt(applied);
     demand(
       revision === right.revision && keys === right.keyCount,
-      "I18 a state is what its slots make of it",
+      "I18 a state matches its slots",
       () =>
-        `${name} shows revision ${revision} and ${keys} keys at ${applied}, ` +
-        `where they are ${right.revision} and ${right.keyCount}`,
+        `${name} shows revision ${revision} and ${keys} keys at watermark ${applied}, ` +
+        `but the model has ${right.revision} and ${right.keyCount}`,
     );
   }
 
@@ -134,7 +134,7 @@ export class ClusterOracle {
     }
     const batch = decodeBatch(value.bytes);
     if (typeof batch === "string") {
-      throw new Violation("I3 what is chosen can be read", `${node} learned slot ${at}: ${batch}`);
+      throw new Violation("I3 a chosen value decodes", `${node} learned slot ${at}: ${batch}`);
     }
     this.#answers.onChosen(at, batch);
     const ended = this.#model.apply(at, batch);
@@ -158,7 +158,8 @@ export class ClusterOracle {
     demand(
       state.watermark <= learned,
       "I14 no state is ahead of its log",
-      () => `${name} has a state of ${state.watermark}, and a log that knows ${learned} as chosen`,
+      () =>
+        `${name} has its state at watermark ${state.watermark}, but its log is learned only up to ${learned}`,
     );
     checkState(name, state, this.#model, this.#verified);
     checkEvents(name, state, this.#model, this.#verified);

@@ -99,7 +99,7 @@ export class Deliveries {
         const missing = awaited.find((one) => one.sentMs < beforeMs && !hasArrived(ways, one));
         demand(
           missing === undefined,
-          "what is sent arrives",
+          "every sent message arrives",
           () => `${own} sent ${remote} a message at ${missing?.sentMs.toFixed(0)} ms, which never arrived`,
         );
       }
@@ -148,8 +148,8 @@ export class Deliveries {
       line.awaited = [];
       demand(
         ways === undefined || awaited.every((one) => hasArrived(ways, one)),
-        "what is acknowledged has arrived",
-        () => `${remote} has acknowledged a message of ${own} that was never handed to it`,
+        "an acknowledged message has arrived",
+        () => `${remote} has acknowledged a message of ${own} that was never delivered to it`,
       );
     }
   }
@@ -171,7 +171,7 @@ export class Deliveries {
     demand(
       count <= sentCount,
       "I38 nothing is delivered twice",
-      () => `${own} was handed a message of ${remote} for the ${count}. time, it was sent ${sentCount} times`,
+      () => `${own} received a message from ${remote} ${count} times, but it was sent ${sentCount} times`,
     );
   }
 

@@ -4,7 +4,7 @@ import { equalRecords, type Model } from "./model.ts";
 import type { Verified } from "./verified.ts";
 import { demand } from "./violation.ts";
 
-const RULE = "I18 a state keeps every change that is not forgotten";
+const RULE = "I18 a state keeps every change that is not compacted";
 
 /** Checks the changes that a member has on disk, and the tombstones that lead to them, against the model. */
 export function checkEvents(name: string, state: MemoryState, model: Model, verified: Verified): void {
@@ -35,7 +35,7 @@ export function checkEvents(name: string, state: MemoryState, model: Model, veri
     demand(
       row.revision === last,
       RULE,
-      () => `${name} at ${watermark}: a row of ${last} says ${row.revision}`,
+      () => `${name} at ${watermark}: a row of revision ${last} is labelled ${row.revision}`,
     );
     if (firstRevision > meta.compacted) verified.add(row, model);
   }
@@ -53,7 +53,8 @@ function checkTombstones(name: string, { watermark, meta, tombstones }: MemorySt
     demand(
       found === gone,
       RULE,
-      () => `${name} at ${watermark}: ${key} went at ${gone}, not ${found ?? "known"}`,
+      () =>
+        `${name} at ${watermark}: ${key} was deleted at revision ${gone}, but its tombstone is ${found ?? "missing"}`,
     );
   }
 }

@@ -18,8 +18,8 @@ export function checkForgetting(model: Model, stampMs: number, revision: number)
   const old = model.metaAt(watermark);
   demand(
     old.timeMs <= then && revision <= old.revision,
-    "I39 what is kept is forgotten no earlier than it may be",
+    "I39 history is never compacted early",
     () =>
-      `${revision} was forgotten at ${stampMs}, when ${then} had revision ${old.revision} of ${now.revision}`,
+      `revision ${revision} was compacted at ${stampMs} ms, but at ${then} ms the store was at revision ${old.revision} (now ${now.revision})`,
   );
 }

@@ -23,7 +23,7 @@ export class GoverningHistory {
   /** Correct once every slot below `at` has been reported. */
   membershipAt(at: number): Membership {
     const found = this.#periods.findLast(({ since }) => since <= at) ?? this.#periods[0];
-    if (found === undefined) throw new Error("there is a genesis");
+    if (found === undefined) throw new Error("the first membership exists");
     return found.membership;
   }
 

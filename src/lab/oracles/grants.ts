@@ -34,9 +34,9 @@ export class Grants {
       if (!isGranted) return;
       demand(
         message.ballot >= promised && message.leaseMs > 0,
-        "I27 what is granted is kept",
+        "I27 a lease granted to a leader is honoured",
         () =>
-          `${this.#name} grants ${formatBallot(message.ballot)} a lease, promised ${formatBallot(promised)}`,
+          `${this.#name} grants ${formatBallot(message.ballot)} a lease, although it has promised ${formatBallot(promised)}`,
       );
       this.#granted.set(from, { ballot: message.ballot, untilMs: nowMs + message.leaseMs });
     } else if (message.kind === "prepare") {
@@ -50,17 +50,17 @@ export class Grants {
     const startedMs = nowMs - (this.#startMs ?? nowMs);
     demand(
       !this.#isRestarted || startedMs >= LEASE_MS_MAX,
-      "I27 what is granted is kept",
-      () => `${this.#name} promises n${candidate} something ${startedMs} ms after its start`,
+      "I27 a lease granted to a leader is honoured",
+      () => `${this.#name} makes a promise to n${candidate} only ${startedMs} ms after its restart`,
     );
     for (const [leader, { ballot, untilMs }] of this.#granted) {
       const isWaived = prepare.handOver !== BALLOT_ZERO && prepare.handOver === ballot;
       demand(
         leader === candidate || nowMs >= untilMs || isWaived,
-        "I27 what is granted is kept",
+        "I27 a lease granted to a leader is honoured",
         () =>
           `${this.#name} promises ${formatBallot(prepare.ballot)} ${untilMs - nowMs} ms before ` +
-          `what it granted to ${formatBallot(ballot)} is over`,
+          `the lease that it granted to ${formatBallot(ballot)} expires`,
       );
     }
   }

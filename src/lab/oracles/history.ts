@@ -218,7 +218,7 @@ export class History {
       if (revision === floor)
         return `took revision ${revision}, which was shown to a client before it was invoked`;
       const other = this.#taken.get(revision);
-      if (other !== undefined) return `took revision ${revision}, which a write of ${other.key} has`;
+      if (other !== undefined) return `took revision ${revision}, which a write of ${other.key} already has`;
       this.#taken.set(revision, done);
     }
     this.#revisionMax = Math.max(this.#revisionMax, revision);

@@ -63,7 +63,7 @@ export function checkKey(operations: readonly Operation[], options: KeyCheckOpti
     const next = unique(ways.flatMap((way) => waysToReturn(way, operation, pending)));
     if (next.length === 0) return { kind: "impossible", operation, states: ways.map(({ state }) => state) };
     if (next.length > POSSIBILITIES_MAX)
-      throw new Error(`more than ${POSSIBILITIES_MAX} ways are open: too many unknown outcomes`);
+      throw new Error(`more than ${POSSIBILITIES_MAX} orders are possible: too many unknown outcomes`);
     pending.delete(operation);
     ways = next;
     options.onAnswer?.(moment.at, ways);

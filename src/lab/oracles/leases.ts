@@ -60,7 +60,7 @@ export class Leases {
       const leftMs = untilMs - trueMs();
       demand(
         other === index || leftMs <= 0 || !isRival(ballot),
-        "I26 one lease at a time",
+        "I26 one leader lease at a time",
         () =>
           `${names[index]} leads at ${formatBallot(own)}, and for ${leftMs} ms more ` +
           `${names[other]} relies on its lease at ${formatBallot(ballot)}`,

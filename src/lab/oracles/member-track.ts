@@ -75,7 +75,7 @@ export class MemberTrack {
     demand(
       disk.startCount > this.#startCount,
       "I34 start counts rise",
-      () => `${this.name} has started ${disk.startCount} times, after ${this.#startCount}`,
+      () => `${this.name} has start count ${disk.startCount}, after ${this.#startCount} before`,
     );
     this.#startCount = disk.startCount;
   }

@@ -111,7 +111,7 @@ export class Model {
     demand(
       slot === this.watermark,
       "I14 the model sees every slot",
-      () => `${slot} after ${this.watermark - 1}`,
+      () => `got slot ${slot} after slot ${this.watermark - 1}`,
     );
     const ended = batch === undefined ? undefined : this.#applyBatch(slot, batch);
     const { revision, timeMs, stampBallot, records, ends, leases, principals } = this.#store;
@@ -134,7 +134,11 @@ export class Model {
   /** The state's counters and times after all slots below `watermark`. */
   metaAt(watermark: number): MachineMeta {
     const meta = this.#metas[watermark - 1];
-    demand(meta !== undefined, "I14 applied is chosen", () => `nobody has learned up to ${watermark}`);
+    demand(
+      meta !== undefined,
+      "I14 only chosen slots are applied",
+      () => `no member has learned up to ${watermark}`,
+    );
     return meta;
   }
 

@@ -25,7 +25,7 @@ export class OneFounding {
         demand(
           equalValues(known, entry.value),
           "I45 a cluster is founded once",
-          () => `${node} learned another value in slot ${at} than was learned there before`,
+          () => `${node} learned a value in slot ${at} that differs from the one learned before`,
         );
       }
     }

@@ -46,9 +46,8 @@ export class Pace {
     const leadMs = timeMs - this.#atMs * this.#rateMax;
     demand(
       leadMs <= this.#leadMinMs + ROUNDING_MS,
-      "I25 nothing ends early",
-      () =>
-        `up to slot ${slot} cluster time went ${leadMs - this.#leadMinMs} ms further than the fastest clock`,
+      "I25 nothing expires early",
+      () => `by slot ${slot}, cluster time had run ${leadMs - this.#leadMinMs} ms ahead of the fastest clock`,
     );
     this.#leadMinMs = Math.min(this.#leadMinMs, leadMs);
   }

@@ -5,8 +5,8 @@ import type { Request } from "../../wire/request-messages.ts";
 import { equalRecords, type Model } from "./model.ts";
 import { demand } from "./violation.ts";
 
-const HISTORY_RULE = "I22 a history tells each change once, newest first, and leaves none out";
-const FORGOTTEN_RULE = "I22 only what is forgotten is refused";
+const HISTORY_RULE = "I22 a history lists each change exactly once, newest first";
+const FORGOTTEN_RULE = "I22 only compacted revisions are refused";
 
 type HistoryRequest = Extract<Request, { kind: "history" }>;
 
@@ -46,7 +46,7 @@ export function checkHistory(
         revision <= most &&
         revision > known.compacted,
       HISTORY_RULE,
-      () => `${reply.servedBy} tells of ${key}@${revision}, wanted is one in [${least}, ${most}]`,
+      () => `${reply.servedBy} lists ${key}@${revision}; expected a revision in [${least}, ${most}]`,
     );
     least = model.lastChangeOf(key, revision - 1)?.revision ?? 0;
     most = least;
@@ -54,7 +54,7 @@ export function checkHistory(
   demand(
     more ? events.length > 0 && least > 0 : least <= compacted || events.at(-1)?.previousRevision === 0,
     HISTORY_RULE,
-    () => `${reply.servedBy} ends the history of ${key} before ${least}, ${more ? "with" : "without"} more`,
+    () => `${reply.servedBy} ends the history of ${key} before ${least}, with more=${more}`,
   );
 }
 
@@ -65,7 +65,7 @@ export function checkPastRefusal(model: Model, request: Request, watermark: numb
   const { revision } = model.metaAt(watermark);
   demand(
     request.revision > revision,
-    "I28 what was told of is reached",
+    "I28 a revision that a client has seen can be read",
     () => `revision ${request.revision} was refused as a future one, though the store was at ${revision}`,
   );
 }
@@ -78,7 +78,8 @@ function checkForgotten(model: Model, request: Request, { oldest = 0 }: Failure)
   demand(
     isOutside || keysOf(model, request).some((key) => isUnknown(model, key, { revision, compacted, oldest })),
     FORGOTTEN_RULE,
-    () => `revision ${revision} was refused with ${oldest}, forgotten are those up to ${compacted}`,
+    () =>
+      `revision ${revision} was refused with ${oldest} as the oldest, but the history is compacted up to ${compacted}`,
   );
 }
 

@@ -92,7 +92,7 @@ function resultOf(store: PlainStore, operation: Operation): Result {
     case "change-map":
     case "move-step":
     case "delete-shards":
-      throw new AssertionError("this model is of a cluster without shards");
+      throw new AssertionError("this model does not support shards");
     default:
       return unreachable(operation);
   }
@@ -130,7 +130,7 @@ export function keysMaxOf(operation: Operation): number {
     case "change-map":
     case "move-step":
     case "delete-shards":
-      throw new AssertionError("this model is of a cluster without shards");
+      throw new AssertionError("this model does not support shards");
     default:
       return unreachable(operation);
   }

@@ -93,8 +93,8 @@ export class ProtocolOracle {
     this.#checkMembership(track, step);
     demand(
       view.chosen === track.learned,
-      "I14 what is learned is told",
-      () => `${track.name} shows ${view.chosen} and has told of ${track.learned}`,
+      "I14 every learned slot is reported",
+      () => `${track.name} has watermark ${view.chosen}, but has reported slots up to ${track.learned}`,
     );
     for (const { id, index: readAt } of effects.reads) this.#onReadIndex(track, `${id}`, readAt);
     // An index that this node got from the leader at its request stays valid when the leader changes.
@@ -128,12 +128,12 @@ export class ProtocolOracle {
       view.promised === track.promised,
       "I4 the promise never falls",
       () =>
-        `${track.name} starts with ${formatBallot(view.promised)}, on disk is ${formatBallot(track.promised)}`,
+        `${track.name} starts with ${formatBallot(view.promised)}, but its disk has ${formatBallot(track.promised)}`,
     );
     demand(
       view.chosen >= track.learned,
       "I15 the learned watermark never falls",
-      () => `${track.name} starts at ${view.chosen}, on disk is ${track.learned}`,
+      () => `${track.name} starts at ${view.chosen}, but its disk has ${track.learned}`,
     );
   }
 
@@ -174,8 +174,8 @@ export class ProtocolOracle {
   #onInstall(track: MemberTrack, { watermark }: Extract<Step["input"], { kind: "install" }>): void {
     demand(
       watermark <= this.#learnedMax,
-      "I18 a snapshot holds what is chosen",
-      () => `${track.name} installs a state at ${watermark}, and nobody has learned so much`,
+      "I18 a snapshot holds only chosen slots",
+      () => `${track.name} installs a state at ${watermark}, but no member has learned that far`,
     );
     if (watermark > track.learned) track.learned = watermark;
     for (const at of track.held.keys()) if (at < watermark) track.held.delete(at);
@@ -190,8 +190,8 @@ export class ProtocolOracle {
     const { watermark } = disk.state(GROUP_ZERO);
     demand(
       watermark >= write.below,
-      "I17 only what the own state holds is truncated",
-      () => `${track.name} truncates below ${write.below}, its state has ${watermark}`,
+      "I17 truncation never passes the node's state",
+      () => `${track.name} truncates below ${write.below}, but its state is at ${watermark}`,
     );
   }
 
@@ -202,7 +202,7 @@ export class ProtocolOracle {
       at <= barrier || barrier < track.learned,
       "I10 nothing is proposed above an open membership entry",
       () =>
-        `${track.name} proposes in slot ${at} at ${formatBallot(ballot)}, its entry in ${barrier} is open`,
+        `${track.name} proposes in slot ${at} at ${formatBallot(ballot)}, while its membership entry in slot ${barrier} is open`,
     );
     if (value.kind === "membership" && at > barrier) this.#barriers.set(ballot, at);
     this.#acceptances.onProposed(seen, () => this.#promisedBy(ballot));
@@ -217,14 +217,14 @@ export class ProtocolOracle {
     demand(
       view.epoch === epoch,
       "I11 one membership per slot",
-      () => `${track.name} is in epoch ${view.epoch} at ${view.chosen}, where it is ${epoch}`,
+      () => `${track.name} is in epoch ${view.epoch} at watermark ${view.chosen}; expected ${epoch}`,
     );
     for (const notice of effects.notices) {
       if (notice.kind !== "membership-settled") continue;
       demand(
         this.#governing.isQuorumOf(notice.epoch, (node) => this.#epochOnDisk(node) >= notice.epoch),
         "I12 a change is settled once a majority has it on disk",
-        () => `${track.name} calls epoch ${notice.epoch} settled`,
+        () => `${track.name} reports epoch ${notice.epoch} as settled`,
       );
     }
   }
@@ -249,13 +249,13 @@ export class ProtocolOracle {
     const chosen = this.#acceptances.chosenAt(at);
     demand(
       chosen !== undefined,
-      "I1 learned is chosen",
+      "I1 only chosen values are learned",
       () => `${track.name} learns slot ${at}, which no quorum has accepted`,
     );
     demand(
       equalValues(chosen, value),
       "I1 one value per slot",
-      () => `${track.name} learns another in slot ${at}`,
+      () => `${track.name} learns a different value in slot ${at}`,
     );
     // Every voter has accepted the founding entry, so an Accept above it proves it chosen without a watermark.
     const isFounding = at === 1 && value.kind === "membership" && track.held.size > 1;
@@ -276,7 +276,7 @@ export class ProtocolOracle {
     const held = track.held.get(at);
     demand(
       held !== undefined && (held.chosen || held.ballot === message.ballot),
-      "I31 a watermark concludes its own ballot",
+      "I31 a watermark confirms only entries of its own ballot",
       () =>
         `${track.name} learns slot ${at} from ${formatBallot(message.ballot)} and holds ` +
         `${held === undefined ? "nothing" : formatBallot(held.ballot)} there`,
@@ -297,7 +297,7 @@ export class ProtocolOracle {
   #demandOwnEntry(track: MemberTrack, ballot: Ballot): void {
     demand(
       this.#acceptances.hasChosen(ballot),
-      "I30 an own entry is chosen before any request is served",
+      "I30 a leader serves only after an entry of its own is chosen",
       () => `${track.name} serves at ${formatBallot(ballot)}, which has chosen nothing`,
     );
   }
@@ -313,7 +313,7 @@ export class ProtocolOracle {
     demand(
       chosen === undefined || equalValues(chosen, entry.value),
       "I1 one value per slot",
-      () => `the log of ${track.name} calls another value of slot ${entry.slot} learned`,
+      () => `the log of ${track.name} marks a different value as learned in slot ${entry.slot}`,
     );
     track.verified.add(entry);
   }

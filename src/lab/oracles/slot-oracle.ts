@@ -80,7 +80,7 @@ export class SlotOracle {
     demand(
       known === undefined || known.stateHash === stateHash,
       "I18 equal slots, equal states",
-      () => `${name}'s state at ${applied} has another hash than that of ${known?.name}`,
+      () => `the hash of ${name}'s state at ${applied} differs from ${known?.name}'s`,
     );
   }
 
@@ -90,13 +90,14 @@ export class SlotOracle {
       demand(
         equalValues(known, value),
         "I1 one value per slot",
-        () => `${node} learned in slot ${at} another value than the one learned before`,
+        () => `${node} learned a value in slot ${at} that differs from the one learned before`,
       );
       return;
     }
     if (at !== this.#values.length + 1) return;
     this.#values.push(value);
-    const previous = at === 1 ? 0 : present(this.#digests.get(at), "the digest below is known");
+    const previous =
+      at === 1 ? 0 : present(this.#digests.get(at), "the digest of the previous slot is known");
     this.#digests.set(at + 1, this.#digest.extend(previous, at, value));
     this.#demandQuorum(node, at, value);
   }
@@ -127,7 +128,7 @@ export class SlotOracle {
     demand(
       known === undefined || known === digest,
       "I2 equal slots, equal digests",
-      () => `${node} has digest ${digest} at ${watermark}, the values learned give ${known}`,
+      () => `${node} has digest ${digest} at ${watermark}, but the learned values give ${known}`,
     );
   }
 }

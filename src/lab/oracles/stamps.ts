@@ -46,9 +46,9 @@ export class Stamps {
     if (isInBounds) return;
     demand(
       anchor === undefined || this.#leaderships.get(member) === "began-time",
-      "I25 cluster time keeps the pace of time",
+      "I25 cluster time keeps pace with real time",
       () =>
-        `n${member + 1} stamps ${stampMs - (anchor?.stampMs ?? 0)} ms after ${atMs - (anchor?.atMs ?? 0)} ms`,
+        `n${member + 1} advanced cluster time by ${stampMs - (anchor?.stampMs ?? 0)} ms in ${atMs - (anchor?.atMs ?? 0)} ms`,
     );
     this.#anchor = { stampMs, atMs };
   }

@@ -24,7 +24,7 @@ export function checkState(name: string, state: MemoryState, model: Model, verif
   const expected = model.metaAt(watermark);
   demand(
     equalData(meta, expected),
-    "I18 a state is what its slots make of it",
+    "I18 a state matches its slots",
     () => `${name} at ${watermark}: ${JSON.stringify(meta)} instead of ${JSON.stringify(expected)}`,
   );
   checkKeys(name, state, model, verified);
@@ -37,7 +37,7 @@ function checkKeys(name: string, { keys, watermark }: MemoryState, model: Model,
   for (const key of model.keys()) if (model.recordAt(key, watermark) !== undefined) expected++;
   demand(
     keys.length === expected,
-    "I18 a state is what its slots make of it",
+    "I18 a state matches its slots",
     () => `${name} at ${watermark} has ${keys.length} keys instead of ${expected}`,
   );
   for (const [key, record] of keys) {
@@ -45,7 +45,7 @@ function checkKeys(name: string, { keys, watermark }: MemoryState, model: Model,
     if (right !== undefined && verified.has(record, right)) continue;
     demand(
       equalRecords(record, right),
-      "I18 a state is what its slots make of it",
+      "I18 a state matches its slots",
       () =>
         `${name} at ${watermark} has key ${keyText(key)} at revision ${record.modRevision}, version ` +
         `${record.version}, instead of ${right?.modRevision ?? "none"}, ${right?.version ?? "none"}`,
@@ -64,7 +64,7 @@ function checkEnds(
     equalMaps(leases, model.leasesAt(watermark)) &&
       equalMaps(expiries, model.endsAt(watermark)) &&
       equalMaps(principals, model.principalsAt(watermark)),
-    "I18 a state is what its slots make of it",
+    "I18 a state matches its slots",
     () =>
       `${name} at ${watermark} has ${[leases, expiries, principals].map(textOf)} instead of ` +
       `${[model.leasesAt(watermark), model.endsAt(watermark), model.principalsAt(watermark)].map(textOf)}`,
@@ -94,7 +94,7 @@ function checkTable(
         records.every((record, at) => isRecordOf(record, right[at], verified)),
       "I24 the exactly-once table says what was executed",
       () =>
-        `${name} at ${watermark}: the row of slot ${slot} has ${records.length} for ${right.length} records`,
+        `${name} at ${watermark}: the row of slot ${slot} differs from the model (${records.length} records; expected ${right.length})`,
     );
     verified.add(records, right);
   }
@@ -113,7 +113,7 @@ function checkTable(
   demand(
     verified.isKeptAt(watermark, executed.keys()),
     "I3 equal states on disk",
-    () => `${name} at ${watermark} has other rows of the exactly-once table than another member there`,
+    () => `the exactly-once table of ${name} at ${watermark} differs from another member's`,
   );
 }
 

@@ -53,9 +53,9 @@ export class Statements {
   #demandPromise(ballot: Ballot, log: MemoryLog): void {
     demand(
       log.summary.promised >= ballot,
-      "I8 what was said is on disk",
+      "I8 promises and votes are on disk before they are sent",
       () =>
-        `${this.#name} said that it promised ${formatBallot(ballot)}, its disk has ${formatBallot(log.summary.promised)}`,
+        `${this.#name} said that it promised ${formatBallot(ballot)}, but its disk has ${formatBallot(log.summary.promised)}`,
     );
   }
 
@@ -64,9 +64,9 @@ export class Statements {
     const held = log.entries.get(at);
     demand(
       held !== undefined && (held.chosen || held.ballot >= ballot),
-      "I8 what was said is on disk",
+      "I8 promises and votes are on disk before they are sent",
       () =>
-        `${this.#name} said that it accepted ${formatBallot(ballot)} in slot ${at}, its disk has ` +
+        `${this.#name} said that it accepted ${formatBallot(ballot)} in slot ${at}, but its disk has ` +
         `${held === undefined ? "nothing" : formatBallot(held.ballot)} there`,
     );
   }

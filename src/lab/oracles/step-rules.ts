@@ -23,7 +23,8 @@ export function checkStep(track: MemberTrack, step: Step): void {
   demand(
     track.overtaken.onStep(step),
     "no voter is left behind",
-    () => `${name} still leads with ${formatBallot(view.ballot)}, though a voter has promised more`,
+    () =>
+      `${name} still leads with ${formatBallot(view.ballot)}, though a voter has promised a higher ballot`,
   );
   if (effects.writes.length > 0) checkWrites(track, step);
   // Most steps send nothing.
@@ -35,7 +36,7 @@ export function checkStep(track: MemberTrack, step: Step): void {
         promised <= message.handOver,
         "a late hand-over is not obeyed",
         () =>
-          `${name} stands in the place of ${formatBallot(message.handOver)}, promised ${formatBallot(promised)}`,
+          `${name} follows a hand-over from ${formatBallot(message.handOver)}, although it has promised ${formatBallot(promised)}`,
       );
     }
     if (message.kind !== "accepted") continue;
@@ -67,7 +68,7 @@ function checkHandOver(track: MemberTrack, { effects, input, nowMs }: Step): voi
         input.from === notice.target &&
         (told?.progress.writeAgeMs ?? Number.POSITIVE_INFINITY) * 2 < notice.writeAgeMs,
       "leadership goes to a faster disk",
-      () => `${track.name} hands over to n${notice.target}, which has not told that its disk keeps up`,
+      () => `${track.name} hands over to n${notice.target}, which has not reported that its disk keeps up`,
     );
     demand(
       nowMs - track.leadershipMovedMs >= LEADERSHIP_STAYS_MS,
@@ -89,7 +90,7 @@ function checkWrites(track: MemberTrack, { effects, view }: Step): void {
       ballot >= track.promised && ballot <= view.promised,
       "I6 nothing is accepted below the promise",
       () =>
-        `${track.name} accepts ${formatBallot(ballot)} in slot ${slot}, promised ${formatBallot(track.promised)}`,
+        `${track.name} accepts ${formatBallot(ballot)} in slot ${slot}, although it has promised ${formatBallot(track.promised)}`,
     );
   }
 }
@@ -101,7 +102,7 @@ function checkMessage(track: MemberTrack, { view }: Step, message: Message): voi
     case "accepted":
       demand(
         false,
-        "I8 what was said is on disk",
+        "I8 promises and votes are on disk before they are sent",
         () => `${track.name} sends ${message.kind} before its write`,
       );
       return;
@@ -110,7 +111,7 @@ function checkMessage(track: MemberTrack, { view }: Step, message: Message): voi
         message.ballot >= track.promised,
         "I6 no leader is followed below the promise",
         () =>
-          `${track.name} follows ${formatBallot(message.ballot)}, promised ${formatBallot(track.promised)}`,
+          `${track.name} follows ${formatBallot(message.ballot)}, although it has promised ${formatBallot(track.promised)}`,
       );
       return;
     case "hand-over":
@@ -129,16 +130,18 @@ function checkMessage(track: MemberTrack, { view }: Step, message: Message): voi
       );
       demand(
         nodeOf(message.ballot) === track.id && message.chosen <= view.chosen,
-        "I14 a leader tells of what it has learned",
-        () => `${track.name} calls slots below ${message.chosen} chosen, it has learned ${view.chosen}`,
+        "I14 a leader announces only slots that it has learned",
+        () =>
+          `${track.name} announces slots below ${message.chosen} as chosen, but has learned only up to ${view.chosen}`,
       );
       checkOrder(track, message);
       return;
     case "heartbeat":
       demand(
         nodeOf(message.ballot) === track.id && message.chosen <= view.chosen,
-        "I14 a leader tells of what it has learned",
-        () => `${track.name} calls slots below ${message.chosen} chosen, it has learned ${view.chosen}`,
+        "I14 a leader announces only slots that it has learned",
+        () =>
+          `${track.name} announces slots below ${message.chosen} as chosen, but has learned only up to ${view.chosen}`,
       );
       return;
     default:

@@ -4,7 +4,7 @@ import { keyText } from "../../kv/key-text.ts";
 import { equalRecords, type LoggedChange, type Model } from "./model.ts";
 import { demand } from "./violation.ts";
 
-const RULE = "I22 a watch tells each change once, in order, and leaves none out";
+const RULE = "I22 a watch delivers each change exactly once, in order";
 
 /** A watch on the keys that begin with `prefix`, from a revision on; with `from` undefined, from now on. */
 export interface Watched {
@@ -58,19 +58,19 @@ export class WatchTrack {
     const { compacted } = this.#model.metaAt(this.#model.watermark);
     demand(
       this.#next > 0 && compacted >= this.#next,
-      "I22 only what is forgotten is refused",
+      "I22 only compacted revisions are refused",
       () =>
-        `${this.#watched.name} was refused revision ${this.#next}, forgotten are those up to ${compacted}`,
+        `${this.#watched.name} was refused revision ${this.#next}, but the history is compacted only up to ${compacted}`,
     );
   }
 
   #onProgress(revision: number): void {
     const { name, revisionFloor } = this.#watched;
     const last = this.#model.metaAt(this.#model.watermark).revision;
-    demand(revision <= last, RULE, () => `${name} stands at ${revision}, the store at ${last}`);
+    demand(revision <= last, RULE, () => `${name} is at revision ${revision}, but the store is at ${last}`);
     if (this.#at === undefined) {
       const message = (): string =>
-        `${name} begins after ${revision}, though a client was told of ${revisionFloor}`;
+        `${name} begins after ${revision}, though a client had seen ${revisionFloor}`;
       demand(revision >= revisionFloor, "I28 a watch begins fresh", message);
       this.#at = this.#model.placeOf(revision + 1);
     }
@@ -78,7 +78,7 @@ export class WatchTrack {
     demand(
       wanted === undefined || wanted.change.revision > revision,
       RULE,
-      () => `${name} is said to know all up to ${revision}, but not ${textOf(wanted)}`,
+      () => `${name} got progress up to revision ${revision}, but has not received ${textOf(wanted)}`,
     );
     this.#next = Math.max(this.#next, revision + 1);
   }
@@ -86,7 +86,11 @@ export class WatchTrack {
   #onChange(event: Exclude<WatchEvent, { kind: "progress" }>): void {
     const { key, revision, previousRevision, previous, endsRevision } = event;
     const { name } = this.#watched;
-    demand(this.#at !== undefined, RULE, () => `${name} is told of ${revision} before where it begins`);
+    demand(
+      this.#at !== undefined,
+      RULE,
+      () => `${name} received revision ${revision} before its starting point was known`,
+    );
     const wanted = this.#wanted();
     const record = event.kind === "put" ? event.record : undefined;
     demand(
@@ -96,7 +100,7 @@ export class WatchTrack {
         wanted.change.previousRevision === previousRevision &&
         equalRecords(wanted.change.record, record),
       RULE,
-      () => `${name} is told of ${keyText(key)}@${revision}, next is ${textOf(wanted)}`,
+      () => `${name} received ${keyText(key)}@${revision}; expected ${textOf(wanted)}`,
     );
     this.#checkPrevious(wanted, previous);
     this.#at += 1;
@@ -104,7 +108,7 @@ export class WatchTrack {
     demand(
       endsRevision === isLast,
       RULE,
-      () => `${name} is told that ${revision} ${endsRevision ? "ends" : "goes on"}`,
+      () => `${name} was wrongly told that revision ${revision} ${endsRevision ? "ends" : "goes on"}`,
     );
     this.#next = isLast ? revision + 1 : revision;
   }
@@ -115,8 +119,9 @@ export class WatchTrack {
     const mayBeForgotten = before !== undefined && before.modRevision <= compacted;
     demand(
       equalRecords(previous, before) || (previous === undefined && mayBeForgotten),
-      "I22 a watch tells what was there before",
-      () => `${this.#watched.name}: ${key}@${change.revision} was ${previous?.modRevision} before`,
+      "I22 a watch delivers the right previous record",
+      () =>
+        `${this.#watched.name}: ${key}@${change.revision} came with a previous record of revision ${previous?.modRevision}`,
     );
   }
 

@@ -96,7 +96,7 @@ export class Ledger {
     const outcome = this.#executed.get(idOf(identity))?.outcome;
     demand(
       outcome?.kind === "result" && equalData(outcome.result, result),
-      "a client is told what was executed",
+      "an answer matches its execution",
       () => `request ${idOf(identity)}, a ${result.kind}`,
     );
   }
@@ -143,7 +143,7 @@ export class Ledger {
     }
     demand(
       revision === machine.revision,
-      "keys end on time, at their owner",
+      "keys expire on time, at their owner",
       () => `group ${machine.holdings.group} has revision ${machine.revision}, not ${revision}`,
     );
   }

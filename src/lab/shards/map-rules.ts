@@ -49,7 +49,7 @@ export function checkSpread(sharded: ShardedPrefix, count: number): void {
   demand(
     isEven,
     "a spread is balanced",
-    () => `${count} groups were to get shards, and got ${shares.join(" ")}`,
+    () => `${count} groups should share the shards evenly, but got ${shares.join(" ")}`,
   );
   const share = Math.floor(SHARD_COUNT / count);
   const owned = groups.map((id) => countIn(sharded.owners, id));
@@ -58,7 +58,7 @@ export function checkSpread(sharded: ShardedPrefix, count: number): void {
   demand(
     misplacedCount(sharded) === least,
     "a spread moves as little as possible",
-    () => `${misplacedCount(sharded)} shards move, and ${least} would do`,
+    () => `${misplacedCount(sharded)} shards move, but ${least} would be enough`,
   );
 }
 

@@ -23,9 +23,11 @@ export async function recoverShards(world: ShardWorld): Promise<void> {
   const waiting: Complaints = () =>
     programs.filter(({ outstanding }) => outstanding > 0).map(({ host }) => `${host.name} waits`);
   world.heal();
-  await awaitRule(cluster, "I42 everybody is answered", waiting);
+  await awaitRule(cluster, "I42 every request is answered", waiting);
   await awaitMoves(cluster);
-  await awaitRule(cluster, "I25 what has a time ends", () => reference.dueKeys(Number.POSITIVE_INFINITY));
+  await awaitRule(cluster, "I25 everything with a time to live expires", () =>
+    reference.dueKeys(Number.POSITIVE_INFINITY),
+  );
   await awaitRule(cluster, "I42 all replicas catch up", () => laggards(cluster));
   confirmService(world);
   await awaitRule(cluster, "I42 a healed cluster serves", waiting);
@@ -137,7 +139,7 @@ function replicaLines({ present }: ShardedCluster): readonly string[] {
   return present.map((member) => {
     const groups = (member.status()?.groups ?? []).map(
       ({ id, leader, applied, chosen, resting }) =>
-        `${id}: ${applied}/${chosen} under ${leader || "nobody"}${resting ? ", rests" : ""}`,
+        `${id}: ${applied}/${chosen} under ${leader || "no leader"}${resting ? ", rests" : ""}`,
     );
     return `${member.name}  ${groups.join("; ")}`;
   });

@@ -85,7 +85,7 @@ export class Reference {
     const possible = [versions[first], ...versions.slice(first + 1)].map((version) => version?.record);
     demand(
       possible.some((one) => equalData(one, record)),
-      "a read sees the present",
+      "a read sees the current value",
       () => `${key} was read as ${recordText(record)}, but was ${possible.map(recordText).join(", then ")}`,
     );
   }
@@ -106,7 +106,7 @@ export class Reference {
       demand(
         equalData(ends[0], ends[1]),
         "a move keeps times to live",
-        () => `${who} ends ${key} at ${ends.map((end) => JSON.stringify(end)).join(", not ")}`,
+        () => `${who} expires ${key} at ${ends.map((end) => JSON.stringify(end)).join(", not ")}`,
       );
     }
   }

@@ -136,7 +136,7 @@ export class Requests {
     const { record } = await client.get(key, { revision: version.revision });
     demand(
       equalData(record, version.record),
-      "the past is exact or compacted",
+      "a read at a past revision is exact, or refused as compacted",
       () => `${key} at revision ${version.revision}`,
     );
   }

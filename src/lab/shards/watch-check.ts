@@ -35,10 +35,10 @@ export class WatchCheck {
     const isReal =
       key.startsWith(this.prefix) &&
       equalData(version?.record, event.kind === "put" ? event.record : undefined);
-    demand(version !== undefined && isReal, "a watch tells only what happened", about);
-    demand(version.moment > (this.#told.get(key) ?? this.#called), "a watch tells nothing twice", about);
+    demand(version !== undefined && isReal, "a watch delivers only real changes", about);
+    demand(version.moment > (this.#told.get(key) ?? this.#called), "a watch delivers nothing twice", about);
     const before = this.#reference.versionsOf(key).findLast(({ moment }) => moment < version.moment)?.record;
-    demand(equalData(event.previous ?? before, before), "a watch tells the right previous record", about);
+    demand(equalData(event.previous ?? before, before), "a watch delivers the right previous record", about);
     const owed = this.#owed(key) ?? version;
     demand(
       owed.moment >= version.moment,

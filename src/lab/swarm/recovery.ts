@@ -46,7 +46,7 @@ async function awaitService(world: SwarmWorld): Promise<void> {
   await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
   demand(
     clients.outstanding === 0,
-    "I42 everybody is answered",
+    "I42 every request is answered",
     () => `${clients.outstanding} requests got no answer`,
   );
   clients.confirmService();
@@ -58,7 +58,7 @@ async function awaitService(world: SwarmWorld): Promise<void> {
   );
   const leaders = (): number => world.members.filter((member) => member.isServing).length;
   await world.runFor(SERVICE_MS_MAX, () => leaders() === 1);
-  demand(leaders() === 1, "I42 one leader serves", () => `${leaders()} members do`);
+  demand(leaders() === 1, "I42 one leader serves", () => `${leaders()} members serve as leader`);
   clients.readAll();
   await world.runFor(10 * SERVICE_MS_MAX, () => clients.outstanding === 0);
   demand(clients.outstanding === 0, "I42 every key can be read", () => "some reads got no answer");
@@ -69,11 +69,11 @@ async function awaitExpiries(world: SwarmWorld): Promise<void> {
   const rateMin = Math.min(...world.plan.clockRates) * (1 - SLEW_MAX);
   await world.runFor(LIFETIME_MS_MAX / rateMin + ENDING_MS_MAX, () => world.cluster.hasEnded);
   await world.runFor(SERVICE_MS_MAX, () => world.clients.areToldAll);
-  demand(world.clients.areToldAll, "I42 watchers are told of everything", () => "a watcher lacks events");
+  demand(world.clients.areToldAll, "I42 watchers receive every event", () => "a watcher lacks events");
   demand(
     world.cluster.hasEnded,
-    "I25 what has a time ends",
-    () => "something stays for longer than its time to live",
+    "I25 everything with a time to live expires",
+    () => "a key or lease still exists after its time to live",
   );
 }
 

@@ -23,7 +23,11 @@ export function judge(world: SwarmWorld, size: RunSize): void {
   world.cluster.finish();
   world.deliveries.finish(world.healedMs);
   const { acknowledgedWrites } = world.history.counts;
-  demand(acknowledgedWrites > 0 && world.slots.learned > 0, "something was chosen", () => "nothing was");
+  demand(
+    acknowledgedWrites > 0 && world.slots.learned > 0,
+    "something was chosen",
+    () => "no write was acknowledged, or no slot learned",
+  );
   judgeCoverage(world, size);
   for (const member of world.members) {
     const alarm = [...member.alarms].find(
@@ -45,7 +49,7 @@ function isAboutReplaced(world: SwarmWorld, alarm: string): boolean {
 /** A run in which too little happened proves nothing, so it counts as a failure of the lab itself. */
 function judgeCoverage(world: SwarmWorld, { answersMin, faultKindsMin }: RunSize): void {
   const { answered } = world.clients;
-  demand(answered >= answersMin, "the lab gets enough done", () => `${answered} answers`);
+  demand(answered >= answersMin, "a run answers enough requests", () => `${answered} answers`);
   const kinds = [...world.trace.counts.keys()].filter((name) => name.startsWith("fault:"));
-  demand(kinds.length >= faultKindsMin, "the lab makes enough go wrong", () => kinds.join(" "));
+  demand(kinds.length >= faultKindsMin, "a run injects enough kinds of faults", () => kinds.join(" "));
 }

@@ -284,7 +284,7 @@ export class Member {
         recorder: this.#deps.openRecorder?.(storage.identity),
         retire: (_why, reason) => this.#retire(reason),
         fence: (reason: string) => {
-          throw new Violation("I18 all make one state", `${this.name}: ${reason}`);
+          throw new Violation("I18 all members compute the same state", `${this.name}: ${reason}`);
         },
       },
     );

@@ -22,7 +22,7 @@ t.test("a node that cannot be made the leader ends the script", async (t) => {
   const alone = `${THREE}failover -n node-1\npartition node-1 node-2\nfailover -n node-3`;
   await t.rejects(runInLab(alone), { message: /node-3 was not made the leader: node-[12] leads/ });
   const nobody = `${THREE}fail -n node-1\nfail -n node-2\nfailover -n node-3`;
-  await t.rejects(runInLab(nobody), { message: /node-3 was not made the leader: nobody leads/ });
+  await t.rejects(runInLab(nobody), { message: /node-3 was not made the leader: no node leads/ });
 });
 
 t.test("a script that makes a stopped node the leader is refused", async (t) => {

@@ -70,7 +70,7 @@ const BAD: readonly (readonly [line: string, message: string])[] = [
   ["strat -n node-2", "2:1: unknown command 'strat'; did you mean start?"],
   [
     "frobnicate",
-    "2:1: unknown command 'frobnicate'; there are start, fail, recover, pause, resume, failover, wait, set, get, delete, partition, heal, expect",
+    "2:1: unknown command 'frobnicate'; the commands are start, fail, recover, pause, resume, failover, wait, set, get, delete, partition, heal, expect",
   ],
   ["set -n node-1 -k A", "2:1: -v is missing; write set -n NODE -k KEY -v VALUE"],
   ["get -n node-1 -k", "2:15: -k needs a KEY after it"],
@@ -82,20 +82,20 @@ const BAD: readonly (readonly [line: string, message: string])[] = [
     "2:10: '2' is not a node name: a letter, then letters, digits, dots and hyphens, 63 at most",
   ],
   ["wait", "2:1: -t is missing; write wait -t SECONDS"],
-  ["wait -t -1", "2:9: '-1' is not a number of seconds from 0 to 86400, as 1 or 0.3"],
-  ["wait -t 1s", "2:9: '1s' is not a number of seconds from 0 to 86400, as 1 or 0.3"],
-  ["wait -t 100000", "2:9: '100000' is not a number of seconds from 0 to 86400, as 1 or 0.3"],
+  ["wait -t -1", "2:9: '-1' is not a number of seconds from 0 to 86400, such as 1 or 0.3"],
+  ["wait -t 1s", "2:9: '1s' is not a number of seconds from 0 to 86400, such as 1 or 0.3"],
+  ["wait -t 100000", "2:9: '100000' is not a number of seconds from 0 to 86400, such as 1 or 0.3"],
   ["heal now", "2:6: 'now' is unknown to heal; write heal"],
   ["partition", "2:1: a group without a node; write partition NODE... | NODE..."],
   ["partition node-1 |", "2:1: a group without a node; write partition NODE... | NODE..."],
   ["partition node-1 | node-1", "2:20: node-1 is named twice"],
-  ["expect", "2:1: expect what? A value, absent, ok, one-of ..., error ... or leader ..."],
+  ["expect", "2:1: expect needs a value, absent, ok, one-of ..., error ... or leader ..."],
   ["expect leader", "2:8: 'leader' needs a node's name after it"],
   ["expect error no-leader", "2:14: 'no-leader' is not an error code; did you mean no_leader?"],
   ["expect one-of", "2:8: one-of needs values, or absent, after it"],
   ["expect two words", "2:12: 'words' is one word too many; quote a value with spaces"],
-  ['set -n node-1 -k "A -v 1', '2:18: the quote " has no end on this line'],
-  ["expect 11", "2:1: there is no get, set or delete above that this could be about"],
+  ['set -n node-1 -k "A -v 1', '2:18: the quote " is not closed on this line'],
+  ["expect 11", "2:1: this expectation needs a get, set or delete above it"],
   ["start -n node-1", "2:1: node-1 cannot start: it is running here"],
   ["recover -n node-1", "2:1: node-1 cannot recover: it is running here"],
   ["resume -n node-1", "2:1: node-1 cannot resume: it is running here"],
@@ -124,5 +124,7 @@ t.test("all bad lines are reported together, and a file without nodes is refused
   t.throws(() => parseScript("x.chi", text), { message: /^x.chi:1:1: .*\nx.chi:3:9: [^\n]*$/ });
   t.throws(() => parseScript("x.chi", "# empty\n"), { message: /^x.chi:1:1: no line names a node/ });
   const many = Array.from({ length: 16 }, (_, index) => `start -n n${index}`).join("\n");
-  t.throws(() => parseScript("x.chi", many), { message: /^x.chi:16:1: n15 would be member 16, 15 may be/ });
+  t.throws(() => parseScript("x.chi", many), {
+    message: /^x.chi:16:1: n15 would be member 16, but a cluster has at most 15/,
+  });
 });

@@ -31,6 +31,6 @@ t.test("a word knows where it begins and whether it was quoted", async (t) => {
 });
 
 t.test("an unclosed quote and an unknown escape are reported with their position", async (t) => {
-  t.match(splitWords('set "a b'), { column: 5, message: /the quote " has no end/ });
-  t.match(splitWords(String.raw`set "a\qb"`), { column: 7, message: /after a backslash/ });
+  t.match(splitWords('set "a b'), { column: 5, message: /the quote " is not closed/ });
+  t.match(splitWords(String.raw`set "a\qb"`), { column: 7, message: /a backslash must be followed by/ });
 });

@@ -100,22 +100,28 @@ t.test("a result is that of the one execution, and applied where it was answered
   const world = new World();
   const result = (changes: object): ReplyBody => ({ kind: "result", result: { ...FIRST, ...changes } });
   t.doesNotThrow(world.answer(world.asked[0], result({})));
-  t.throws(world.answer(world.asked[0], result({ revision: 3 })), /^I20 an answer is of its one/);
+  t.throws(world.answer(world.asked[0], result({ revision: 3 })), /^I20 an answer matches its execution/);
   t.throws(world.answer(world.asked[0], result({ version: 2 })), /^I20/);
   t.throws(world.answer(world.asked[0], result({}), 1), /^I21/);
-  t.throws(world.answer(world.ask({ sequence: 9, value: "z" }), result({})), /^I20 an answer is of an/);
+  t.throws(
+    world.answer(world.ask({ sequence: 9, value: "z" }), result({})),
+    /^I20 an answered request was executed/,
+  );
 });
 
 t.test("a command that no client sent in that form is never chosen", async (t) => {
   const world = new World();
   const batch = (shape: RequestShape) => apply(new Model(), 0, shape);
-  t.throws(() => world.answers.onChosen(slot(3), batch({ sequence: 9, value: "z" })), /^I3.*nobody/);
-  t.throws(() => world.answers.onChosen(slot(3), batch({ sequence: 1, value: "z" })), /^I3.*other words/);
+  t.throws(() => world.answers.onChosen(slot(3), batch({ sequence: 9, value: "z" })), /^I3.*no client sent/);
+  t.throws(
+    () => world.answers.onChosen(slot(3), batch({ sequence: 1, value: "z" })),
+    /^I3.*differs from what its client sent/,
+  );
 });
 
 t.test("expired is never executed, before or after", async (t) => {
   let world = new World();
-  t.throws(world.fail(world.asked[0] as Asked, "expired", "not_applied"), /^I20 expired/);
+  t.throws(world.fail(world.asked[0] as Asked, "expired", "not_applied"), /^I20 an expired/);
   world = new World();
   t.doesNotThrow(world.fail(world.asked[0] as Asked, "expired", "unknown"));
   t.doesNotThrow(world.fail(world.asked[0] as Asked, "not_leader", "not_applied"), "of this attempt alone");
@@ -123,7 +129,7 @@ t.test("expired is never executed, before or after", async (t) => {
   t.doesNotThrow(world.fail(late, "expired", "not_applied"));
   t.doesNotThrow(() => world.answers.finish());
   world.choose({ sequence: 9, value: "z" });
-  t.throws(() => world.answers.finish(), /^I20 expired/);
+  t.throws(() => world.answers.finish(), /^I20 an expired/);
 });
 
 t.test("a read shows what its revision holds", async (t) => {

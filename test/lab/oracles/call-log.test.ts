@@ -11,8 +11,8 @@ t.test("an answer older than a revision that a client has seen is caught", async
   log.onRevision(7);
   const late = log.invoke("c2", GET);
   t.doesNotThrow(() => log.finish(early, NOTHING, 6), "it was asked before");
-  t.throws(() => log.finish(late, NOTHING, 6), /^revisions keep real time/);
-  t.throws(() => log.finish(log.invoke("c2", GET), NOTHING, 6), /told of/);
+  t.throws(() => log.finish(late, NOTHING, 6), /^revisions follow real-time order/);
+  t.throws(() => log.finish(log.invoke("c2", GET), NOTHING, 6), /had seen revision/);
 });
 
 t.test("an expiry takes effect before any client sees its revision", async (t) => {
@@ -54,5 +54,8 @@ t.test("a sequential read is at least as new as the earlier answers of its own c
   const log = new CallLog();
   log.finish(log.invoke("c1", GET), NOTHING, 5);
   t.doesNotThrow(() => log.finish(log.invoke("c2", GET, "sequential"), NOTHING, 3));
-  t.throws(() => log.finish(log.invoke("c2", GET, "sequential"), NOTHING, 2), /^revisions keep real time/);
+  t.throws(
+    () => log.finish(log.invoke("c2", GET, "sequential"), NOTHING, 2),
+    /^revisions follow real-time order/,
+  );
 });

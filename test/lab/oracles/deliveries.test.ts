@@ -94,7 +94,7 @@ t.test("an acknowledged message has arrived", async (t) => {
   a.queuedBytes = 0;
   a.service.tick(1);
   a.service.sendMessage(LINK, MESSAGE);
-  t.throws(() => a.service.tick(2), /^what is acknowledged/);
+  t.throws(() => a.service.tick(2), /^an acknowledged message/);
 });
 
 t.test("on a link that stays up everything arrives, but what may be withdrawn", async (t) => {
@@ -106,7 +106,7 @@ t.test("on a link that stays up everything arrives, but what may be withdrawn", 
   a.service.sendMessage(LINK, MESSAGE);
   clock.nowMs = 20_000;
   deliveries.finish(10_000);
-  t.throws(() => deliveries.finish(1000), /^what is sent arrives/);
+  t.throws(() => deliveries.finish(1000), /^every sent message arrives/);
   deliveries.onDeath(B);
   deliveries.finish(1000);
 });

@@ -75,7 +75,7 @@ t.test("a change that is missing, twice there, of another order or of another pa
 
 t.test("a key that is gone leaves the way to its last change, until that is forgotten", async (t) => {
   const { rows, check } = world();
-  t.throws(() => check(rows.slice(1)), /^I18.*l went at 3, not known/);
+  t.throws(() => check(rows.slice(1)), /^I18.*l was deleted at revision 3, but its tombstone is missing/);
   const wrong: Row = { table: "tombstones", key: bytes("l"), revision: 2 };
-  t.throws(() => check([wrong, ...rows.slice(1)]), /^I18.*not 2/);
+  t.throws(() => check([wrong, ...rows.slice(1)]), /^I18.*its tombstone is 2/);
 });

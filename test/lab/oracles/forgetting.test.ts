@@ -11,7 +11,10 @@ t.test("a node may have the log forget what is older than its window, and no mor
   const atEnd = (revision: number) => () => checkForgetting(model, 30_000, revision);
   const oldest = (30_000 - ageMs) / 1000;
   t.doesNotThrow(atEnd(oldest));
-  t.throws(atEnd(oldest + 1), /^I39.*16 was forgotten at 30000, when 15000 had revision 15 of 30/);
+  t.throws(
+    atEnd(oldest + 1),
+    /^I39.*16 was compacted at 30000 ms, but at 15000 ms the store was at revision 15 \(now 30\)/,
+  );
   t.throws(() => checkForgetting(model, 1000, 1), /^I39/);
 });
 

@@ -39,7 +39,10 @@ t.test("a promise to another during a grant breaks it, unless its ballot was han
     grants.onStep(granted(1000), BALLOT_ZERO);
     return grants;
   };
-  t.throws(() => make().onStep(promised(1249), BALLOT_ZERO), /^I27 what is granted is kept: n2 promises 2.3/);
+  t.throws(
+    () => make().onStep(promised(1249), BALLOT_ZERO),
+    /^I27 a lease granted to a leader is honoured: n2 promises 2.3/,
+  );
   t.throws(() => make().onStep(promised(1249, b(1, 2)), BALLOT_ZERO), /^I27/);
   t.doesNotThrow(() => make().onStep(promised(1249, b(1, 1)), BALLOT_ZERO));
   t.doesNotThrow(() => make().onStep(promised(1250), BALLOT_ZERO));
@@ -49,6 +52,6 @@ t.test("a promise to another during a grant breaks it, unless its ballot was han
 t.test("nothing is granted below a promise, and nothing promised right after a restart", async (t) => {
   t.throws(() => new Grants("n2", false).onStep(granted(1000), b(3, 3)), /^I27/);
   const again = new Grants("n2", true);
-  t.throws(() => again.onStep(promised(1000), BALLOT_ZERO), /^I27 .* 0 ms after its start/);
+  t.throws(() => again.onStep(promised(1000), BALLOT_ZERO), /^I27 .* 0 ms after its restart/);
   t.doesNotThrow(() => again.onStep(promised(1300), BALLOT_ZERO));
 });

@@ -34,7 +34,7 @@ t.test("two writes with one revision are a violation", async (t) => {
   const second = history.invoke("c2", "b", { kind: "put", tag: "y" });
   history.finish(first, put(3));
   history.finish(second, put(3));
-  t.match(history.violations, [{ key: "b", message: /which a write of a has/ }]);
+  t.match(history.violations, [{ key: "b", message: /which a write of a already has/ }]);
 });
 
 t.test("a read at a store older than an acknowledged write of any key is a violation", async (t) => {

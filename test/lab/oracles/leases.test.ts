@@ -27,7 +27,7 @@ t.test("no leader is elected while another relies on a lease, in true time", asy
   step(0, 1000, { ballot: b(1, 1), leaseMs: 100 });
   t.throws(
     () => step(1, 1199, { ballot: b(2, 2), leads: true }),
-    /^I26 one lease at a time: n2 leads at 2.2/,
+    /^I26 one leader lease at a time: n2 leads at 2.2/,
   );
   t.doesNotThrow(() => step(1, 1200, { ballot: b(2, 2), leads: true }));
 });

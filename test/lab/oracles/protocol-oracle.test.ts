@@ -142,7 +142,7 @@ t.test("a value on a quorum's disks may be learned, once and unchanged", async (
   t.strictSame(world.chosen, [S1]);
   t.throws(() => world.step(0, TICK, learn()), /^I14/);
   t.throws(() => world.step(1, TICK, learn(OTHER), AT_TWO), /^I1 one value per slot/);
-  t.throws(() => new World().propose().step(0, TICK, learn(), AT_TWO), /^I1 learned is chosen/);
+  t.throws(() => new World().propose().step(0, TICK, learn(), AT_TWO), /^I1 only chosen values are learned/);
 });
 
 t.test("the promise never falls, across a restart either", async (t) => {

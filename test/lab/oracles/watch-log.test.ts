@@ -33,7 +33,7 @@ t.test("each change of the prefix once and in order is right, and nothing less",
   t.equal(track.next, 4);
   t.throws(
     () => track.onEvent({ kind: "progress", revision: 4 }),
-    /said to know all up to 4, but not a\/1@4/,
+    /got progress up to revision 4, but has not received a\/1@4/,
   );
   track.onEvent(eventOf(model, 4));
   t.ok(track.isComplete);
@@ -45,16 +45,16 @@ t.test("a repeat, a gap, a foreign key or a wrong value is caught", async (t) =>
   const fresh = (): WatchTrack => world("a/", 1).track;
   const once = fresh();
   once.onEvent(eventOf(model, 1));
-  t.throws(() => once.onEvent(eventOf(model, 1)), /^I22 a watch tells/);
-  t.throws(() => fresh().onEvent(eventOf(model, 3)), /next is a\/1@1/);
-  t.throws(() => once.onEvent(eventOf(model, 2)), /told of b\/1@2/);
+  t.throws(() => once.onEvent(eventOf(model, 1)), /^I22 a watch delivers/);
+  t.throws(() => fresh().onEvent(eventOf(model, 3)), /expected a\/1@1/);
+  t.throws(() => once.onEvent(eventOf(model, 2)), /received b\/1@2/);
   const other = { ...eventOf(model, 1), previousRevision: 7 };
   t.throws(() => fresh().onEvent(other), /^I22/);
   const cut = { ...eventOf(model, 1), endsRevision: false };
   t.throws(() => fresh().onEvent(cut), /goes on/);
   const third = fresh();
   third.onEvent(eventOf(model, 1));
-  t.throws(() => third.onEvent({ ...eventOf(model, 3), previous: undefined }), /what was there before/);
+  t.throws(() => third.onEvent({ ...eventOf(model, 3), previous: undefined }), /the right previous record/);
 });
 
 t.test("a watch from now on starts after every revision that a client has seen", async (t) => {
@@ -71,6 +71,6 @@ t.test("a watch from now on starts after every revision that a client has seen",
 
 t.test("only what is forgotten may be refused", async (t) => {
   const { track } = world("a/", 1);
-  t.throws(() => track.onRefused(failure("compacted", "not_applied", "")), /^I22 only what is forgotten/);
+  t.throws(() => track.onRefused(failure("compacted", "not_applied", "")), /^I22 only compacted revisions/);
   t.doesNotThrow(() => track.onRefused(failure("timeout", "not_applied", "")));
 });

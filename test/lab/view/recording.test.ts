@@ -190,7 +190,10 @@ t.test("recording a seed keeps its digest, pairs every arrival, and ends with it
     timeline.execution.lanes.find(({ kind }) => kind === "client"),
     { name: "c1" },
   );
-  t.match(timeline.moment(timeline.last), { marks: ["violation"], title: /the lab makes enough go wrong/ });
+  t.match(timeline.moment(timeline.last), {
+    marks: ["violation"],
+    title: /a run injects enough kinds of faults/,
+  });
 });
 
 t.test("a counter-example shows its elections, and leads from the violation to a time-out", async (t) => {

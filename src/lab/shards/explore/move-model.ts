@@ -229,7 +229,7 @@ function headingOf(world: World, event: Event): Pick<StoryStep, "process" | "tit
       title: `request ${event.command.identity.sequence}: ${event.command.operation.kind}`,
     };
   const who = `mover ${event.mover + 1}`;
-  if (event.kind === "restart") return { process: "home", title: `${who} starts anew` };
+  if (event.kind === "restart") return { process: "home", title: `${who} restarts` };
   const { errand } = moverOf(world, event.mover);
   const title = `${who}: ${errand.kind === "step" ? errand.step.kind : errand.kind}${event.kind === "answer-lost" ? ", answer lost" : ""}`;
   return { process: errand.kind === "change-map" ? "home" : `group ${errand.group}`, title };

@@ -74,7 +74,7 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
   },
   {
     name: "shard-results",
-    about: "results come to a group at which their client has acknowledged them already",
+    about: "results move to a group where their client has already acknowledged them",
     moves: 1,
     movers: 1,
     // Any group executes a compaction, so it stands for a request for another shard.
