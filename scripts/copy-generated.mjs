@@ -36,7 +36,7 @@ function place(from, to) {
 
 if (!existsSync(join(FRESH, "src"))) {
   rmSync(join(BUILD, ".tsbuildinfo"), { force: true });
-  throw new Error(`${FRESH}/ is gone, and the compiler did not know: build once more`);
+  throw new Error(`${FRESH}/ was deleted, but the compiler's cache still listed it: run the build again`);
 }
 
 const wanted = new Set(GENERATED.map((path) => join(BUILD, path)));

@@ -110,7 +110,7 @@ function putCopyright(modules) {
   const notes = [
     "kvd is under this licence:",
     source("LICENSE").toString().trimEnd(),
-    "Below /usr/lib/kvd lie these packages of others, each with its licence's text beside it:",
+    "/usr/lib/kvd contains these third-party packages, each with the text of its licence:",
     rows.join("\n"),
     "The text of the Apache License 2.0 is also in /usr/share/common-licenses/Apache-2.0.",
   ];

@@ -44,7 +44,7 @@ export async function main(): Promise<void> {
 async function inspectConfig(run: Run): Promise<ExitCode> {
   const { args, terminal } = run;
   if (!args.flag("check-config") && !args.flag("print-config")) {
-    throw usageError("which command? There are init, start, key and move; see kvd --help");
+    throw usageError("a command is missing: use init, start, key or move; see kvd --help");
   }
   const { settings } = await configOf(run);
   if (args.flag("print-config")) {

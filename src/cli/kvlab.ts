@@ -15,7 +15,7 @@ import { processTerminal } from "./terminal/terminal.ts";
 /** The program for developers and the curious: the same code in a world where everything goes wrong. */
 export const KVLAB: Program = {
   name: "kvlab",
-  describe: "run kvd's own code in a world that goes wrong on purpose, and can be repeated",
+  describe: "run kvd's own code in a repeatable simulation that injects faults",
   commands: [
     labRunCommand,
     labReplayCommand,
@@ -30,7 +30,7 @@ export const KVLAB: Program = {
       alias: "o",
       type: "string",
       choices: ["table", "json"],
-      describe: "form of the answer; or KVD_OUTPUT",
+      describe: "output format; or KVD_OUTPUT",
     },
     quiet: { alias: "q", type: "boolean", describe: "print nothing, and only set the exit status" },
   },

@@ -94,14 +94,14 @@ export class DevCluster {
     const found = readState(dir);
     if (found !== undefined && options.nodes !== undefined && options.nodes !== found.length) {
       throw new MisuseError(
-        `${dir} holds a cluster of ${found.length} nodes: take another directory, or remove it`,
+        `${dir} holds a cluster of ${found.length} nodes: use another directory, or remove it`,
       );
     }
     const { isEncrypted = false, nodes = 3 } = options;
     const entries = found ?? (await createNodes({ dir, names: numberedNames(nodes), isEncrypted }));
     const cluster = new DevCluster(dir, entries, options.startArguments);
     if (isEncrypted && cluster.keyFile === undefined)
-      throw new MisuseError(`${dir} holds a plain cluster: take another directory, or remove it`);
+      throw new MisuseError(`${dir} holds a plain cluster: use another directory, or remove it`);
     if (options.isTraced === true) cluster.startTracing();
     const stopped = cluster.list().filter(({ state }) => state === "stopped");
     for (const { id } of stopped) cluster.start(id);
@@ -319,7 +319,7 @@ export class DevCluster {
     const entry = this.#entries.find((candidate) => candidate.id === id);
     if (entry !== undefined) return entry;
     const names = this.#entries.map((candidate) => candidate.id).join(", ");
-    throw new MisuseError(`there is no node '${id}' in ${this.dir}: there are ${names}`);
+    throw new MisuseError(`there is no node '${id}' in ${this.dir}; the nodes are ${names}`);
   }
 }
 

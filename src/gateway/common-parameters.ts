@@ -32,7 +32,7 @@ export const READ_PARAMETERS: readonly Parameter[] = [
     min: 0,
     max: Number.MAX_SAFE_INTEGER,
     describe:
-      "the least revision of the store that the answer may show; the header Kvd-Min-Revision does the same",
+      "the minimum revision of the store that the answer may show; the header Kvd-Min-Revision does the same",
   },
   TIMEOUT,
 ];
@@ -68,7 +68,7 @@ export function readOptionsOf({ query, headers }: Input, byDefault: ReadLevel): 
   const consistency = query.choice("consistency", LEVELS) ?? byDefault;
   const maxStalenessMs = query.duration("max_staleness", STALENESS_MS_MAX);
   if (maxStalenessMs !== undefined && consistency !== "stale")
-    throw badRequest("max_staleness belongs to consistency=stale");
+    throw badRequest("max_staleness needs consistency=stale");
   const minRevision =
     query.integer("min_revision", 0, Number.MAX_SAFE_INTEGER) ?? revisionHeader(headers["kvd-min-revision"]);
   return {
@@ -91,18 +91,18 @@ export const LIFETIME_PARAMETERS: readonly Parameter[] = [
   {
     name: "ttl",
     kind: "duration",
-    describe: "how long the key lives, such as 30s; without it, the key stays",
+    describe: "the key's time to live, such as 30s; without it, the key never expires",
   },
   {
     name: "lease",
     kind: "integer",
     min: 1,
     max: Number.MAX_SAFE_INTEGER,
-    describe: "the key ends with this lease",
+    describe: "deletes the key when this lease ends",
   },
   {
     name: "keep_ttl",
     kind: "flag",
-    describe: "an existing key keeps its time or its lease; ttl then applies only to a new one",
+    describe: "an existing key keeps its time to live or its lease; ttl then applies only to a new one",
   },
 ];

@@ -20,10 +20,11 @@ export function fenceOf(
   header: string | readonly string[] | undefined,
 ): HeaderFence | undefined {
   if (header === undefined) return undefined;
-  if (fence !== true) throw badRequest(`Kvd-Fence: not here, at ${path}; changes of keys take it`);
+  if (fence !== true)
+    throw badRequest(`Kvd-Fence does not apply to ${path}; only requests that change keys accept it`);
   const [, key = "", token] = FENCE.exec(`${header}`) ?? [];
   if (token === undefined)
-    throw badRequest("Kvd-Fence: KEY:TOKEN is needed, as the lock's own answer has it");
+    throw badRequest("Kvd-Fence: KEY:TOKEN is needed; copy it from the field fence of the lock's answer");
   const bytes = percentDecoded(key, "+");
   if (bytes === undefined)
     throw badRequest("Kvd-Fence: a % in the key has to be followed by two hexadecimal digits");

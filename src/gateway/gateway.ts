@@ -198,9 +198,9 @@ function unknownRoute(routes: readonly Route[], request: FastifyRequest): HttpEr
   const path = request.url.split("?")[0] ?? "";
   const allowed = allowedMethods(routes, path);
   if (allowed.length === 0)
-    return notFound(`there is nothing at ${path.slice(0, 100)}; /docs shows what there is`);
+    return notFound(`there is nothing at ${path.slice(0, 100)}; /docs lists the routes`);
   const allow = allowed.join(", ");
-  const message = `${request.method} is not possible here; ${allow} is`;
+  const message = `${request.method} is not allowed here; use ${allow}`;
   return new HttpError(405, "method_not_allowed", message, { headers: { Allow: allow } });
 }
 

@@ -56,7 +56,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
       parameters: [],
       document: {
         tag: "health",
-        summary: "Whether the process lives.",
+        summary: "Whether the process is alive.",
         replies: { 200: { describe: "it does", content: { "text/plain": TEXT } } },
       },
       plan: () => ({ touches: [], act: async () => plain(200, "ok\n") }),

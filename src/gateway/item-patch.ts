@@ -24,8 +24,7 @@ export const ITEM_PATCH: Route = {
   bodyBytesMax: 2 * (VALUE_BYTES_MAX + ENVELOPE_BYTES),
   document: {
     tag: "items",
-    summary:
-      'Changes the value, depending on the present one, or gives the key a new time to live: {"ttl":"30s"}.',
+    summary: 'Modifies the current value, or gives the key a new time to live: {"ttl":"30s"}.',
     path: { "*": "the key, percent-encoded; slashes need no encoding" },
     body: {
       describe: "a merge patch (RFC 7396), or an op with its arguments as for /kv/rmw, or only a ttl",

@@ -31,7 +31,7 @@ export const ITEM_READ: Route = {
     path: { "*": "the key, percent-encoded; slashes need no encoding" },
     headers: {
       "If-None-Match": "answers 304 when the record still has this ETag",
-      "If-Match": "answers 412 unless it has",
+      "If-Match": "answers 412 unless the record has this ETag",
     },
     replies: {
       200: {

@@ -41,7 +41,7 @@ export const ITEM_WRITES: readonly Route[] = [
       body: { describe: "the value, byte for byte", content: { "application/octet-stream": ANYTHING } },
       replies: {
         200: jsonContent("stored", object({ ...octets("key"), ...STORED(), "previous?": orNull(ITEM) })),
-        201: jsonContent("stored, and there was none before", object({ ...octets("key"), ...STORED() })),
+        201: jsonContent("stored; the key is new", object({ ...octets("key"), ...STORED() })),
         404: LEASE_ENDED,
         412: FAILED,
       },
@@ -97,7 +97,7 @@ function planPut(input: Input): Plan {
   // `curl -X PUT --data-urlencode value=a+b`: here the body is the value, and `value=a%2Bb` was not meant.
   if (mediaType(input.headers["content-type"]) === FORM_TYPE && namesValue(input.body))
     throw badRequest(
-      "the body is the value here, and this one is a form that names it: send only the value, or the form to /kv/set; " +
+      "this route stores the body as the value, but the body is a form with a field for the value: send only the value, or the form to /kv/set; " +
         "as application/octet-stream it is stored unchanged",
     );
   const value = checkedValue(input.body);

@@ -47,7 +47,7 @@ export class JsonFields implements Fields {
     for (const name of json.members.keys()) {
       if (names.includes(name.replace(/_b64$/, ""))) continue;
       const nearest = nearestName(name.slice(0, 60), names);
-      const hint = nearest === undefined ? `there are ${names.join(", ")}` : `did you mean ${nearest}?`;
+      const hint = nearest === undefined ? `the fields are ${names.join(", ")}` : `did you mean ${nearest}?`;
       throw badRequest(`'${this.#where}${name.slice(0, 60)}' is not known; ${hint}`);
     }
   }

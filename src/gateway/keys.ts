@@ -37,7 +37,7 @@ export function intervalField(fields: Fields): KeyInterval & { readonly isNamed:
   const start = fields.bytes("start");
   const end = fields.bytes("end");
   if (prefix !== undefined && (start ?? end) !== undefined)
-    throw badRequest("prefix excludes start and end; name one range");
+    throw badRequest("prefix cannot be combined with start or end");
   const first = prefix ?? start ?? new Uint8Array();
   const after = fields.bytes("after");
   return {

@@ -40,7 +40,7 @@ export const LEASE_ROUTES: readonly Route[] = [
       summary: "The leases, ascending by id.",
       replies: {
         200: jsonContent(
-          "a page, and where the next one is",
+          "a page, and the path of the next one",
           object({
             leases: list(object(LEASE)),
             count: COUNT,
@@ -92,7 +92,8 @@ export const LEASE_ROUTES: readonly Route[] = [
     bodyBytesMax: BODY_BYTES_MAX,
     document: {
       tag: TAG,
-      summary: "Ends a lease and deletes its keys; when more is true, the rest of them follows at once.",
+      summary:
+        "Ends a lease and deletes its keys; when more is true, the remaining keys are deleted right afterwards.",
       path: PATH,
       replies: {
         200: jsonContent("ended", object({ deleted: COUNT, more: FLAG, revision: COUNT })),
@@ -110,7 +111,7 @@ export const LEASE_ROUTES: readonly Route[] = [
       bodyBytesMax: BODY_BYTES_MAX,
       document: {
         tag: TAG,
-        summary: "Renews the lease: its whole time begins again.",
+        summary: "Renews the lease for its full time to live.",
         path: PATH,
         replies: { 200: jsonContent("renewed; it lasts for ttl_ms from now on", GRANTED), 404: ABSENT },
       },

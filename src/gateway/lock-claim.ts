@@ -27,7 +27,7 @@ export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
       ? await claimFor(context, wanted, standing.leaseId)
       : await claimByGrant(context, wanted, standing.ttlMs);
   if (claimed !== undefined) return claimed;
-  const waited = wanted.waitMs === 0 ? "" : `, and stayed so for ${wanted.waitMs} ms`;
+  const waited = wanted.waitMs === 0 ? "" : `, even after waiting ${wanted.waitMs} ms`;
   throw new HttpError(409, "lock_held", `it is held by another client${waited}`, { retryable: true });
 }
 

@@ -43,7 +43,7 @@ const SEEN_CONTENT = {
     [EVENTS_TYPE]: TEXT,
   },
 };
-const NO_PLACE = jsonContent("the lease has ended, or has no place here", object({}));
+const NO_PLACE = jsonContent("the lease has ended, or is not in this queue", object({}));
 
 /** The texts in which locks and elections differ. */
 interface Words {
@@ -72,7 +72,7 @@ const ELECTIONS: Words = {
   get: "Returns the leader and the number of waiters; with Accept: text/event-stream, an event on every change.",
   claim: "Stands for election with a lease; answers once it leads.",
   keep: "Keeps the lease alive, and tells whether it leads; the leader may proclaim another value.",
-  release: "Resigns, or gives up standing by.",
+  release: "Resigns, or leaves the queue of candidates.",
 };
 
 /** `/v1/locks/{name}` and `/v1/elections/{name}`: the same queue under two names. */
@@ -100,7 +100,8 @@ function routesOf(words: Words): readonly Route[] {
         ...document,
         summary: words.claim,
         body: {
-          describe: "a lease, or the ttl of one to be granted; the caller keeps it alive from the answer on",
+          describe:
+            "an existing lease, or the ttl of a new one; after the answer, the caller must keep it alive",
           content: {
             "application/json": object({ "lease?": COUNT, "ttl?": TEXT, ...octets("value"), "wait?": TEXT }),
           },
@@ -121,7 +122,7 @@ function routesOf(words: Words): readonly Route[] {
         ...document,
         summary: words.keep,
         body: {
-          describe: "the lease, and if you like a new value for others to read",
+          describe: "the lease, and optionally a new value for others to read",
           content: { "application/json": object({ lease: COUNT, ...octets("value") }) },
         },
         replies: {
@@ -140,7 +141,7 @@ function routesOf(words: Words): readonly Route[] {
           name: "lease",
           kind: "integer",
           ...LEASE_IDS,
-          describe: "the lease that has the place; it does not end by this",
+          describe: "the lease that holds or waits; this request does not revoke it",
         },
         ...CHANGE_PARAMETERS,
       ],
@@ -173,7 +174,9 @@ function planClaim({ rest, query, headers, body }: Input): Plan {
   refuseWeakChange(query);
   const name = lockNameOf(rest);
   if (headers["idempotency-key"] !== undefined)
-    throw badRequest("Idempotency-Key: not here; name a lease, and a repeat with it finds the place it has");
+    throw badRequest(
+      "Idempotency-Key does not apply here; name a lease instead: a retry with the same lease keeps its place in the queue",
+    );
   const fields = bodyFields({ headers, body }, ["lease", "ttl", "value", "wait"]);
   const standing = standingOf(fields);
   const value = checkedValue(fields.bytes("value") ?? new Uint8Array());
@@ -245,7 +248,7 @@ function standingOf(fields: JsonFields): Standing {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   if (leaseId !== undefined && ttlMs === undefined) return { kind: "lease", leaseId };
   if (ttlMs !== undefined && leaseId === undefined) return { kind: "ttl", ttlMs };
-  throw badRequest("name a lease that you keep alive, or the ttl of one to be granted, but not both");
+  throw badRequest("name either a lease that you keep alive, or the ttl of a new one");
 }
 
 function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] {

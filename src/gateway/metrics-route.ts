@@ -23,7 +23,7 @@ export function metricsRoute(options: MetricsOptions): Route {
     document: {
       tag: "health",
       summary: "Returns the metrics of this node and its process, for Prometheus.",
-      replies: { 200: { describe: "one figure on a line", content: { "text/plain": TEXT } } },
+      replies: { 200: { describe: "one sample per line", content: { "text/plain": TEXT } } },
     },
     plan: () => ({
       touches: [],

@@ -81,7 +81,7 @@ const FIGURES: readonly Figure[] = [
   },
   {
     name: "kvd_alarms",
-    help: "things that an operator should look at; kvadm status names them",
+    help: "active alarms; kvadm status lists them",
     value: ({ alarms }) => alarms.length,
   },
 ];
@@ -203,7 +203,7 @@ function addPeers(registry: Registry, status: NodeStatus): void {
     new Gauge({ name, help, labelNames: ["peer"], registers: [registry] });
   const up = gauge("kvd_peer_up", "1 while there is a link to this member");
   const rtt = gauge("kvd_peer_rtt_seconds", "smoothed round trip to this member");
-  const loss = gauge("kvd_peer_loss_ratio", "part of the packets to this member that was lost lately");
+  const loss = gauge("kvd_peer_loss_ratio", "recent fraction of packets to this member that were lost");
   for (const peer of status.peers) {
     const labels = { peer: peer.name };
     up.set(labels, Number(peer.up));

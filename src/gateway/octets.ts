@@ -36,9 +36,7 @@ export function base64Octets(text: string, where: string): Uint8Array {
 /** Encodes a JSON string as UTF-8. Throws a 400 that names `where` when that is impossible. */
 export function textOctets(text: string, where: string): Uint8Array {
   if (LONE_SURROGATE.test(text))
-    throw badRequest(
-      `${where} has half of a surrogate pair in it, which is not valid text; use ${where}_b64`,
-    );
+    throw badRequest(`${where} has an unpaired surrogate, which is not valid text; use ${where}_b64`);
   return encoder.encode(text);
 }
 

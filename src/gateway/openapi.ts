@@ -109,7 +109,7 @@ function headerParameters({ document, access, fence }: Route): readonly object[]
   const idempotency = access === "write" ? { "Idempotency-Key": IDEMPOTENCY } : {};
   const freshness =
     access === "read"
-      ? { "Kvd-Min-Revision": "the least revision of the store that the answer may show" }
+      ? { "Kvd-Min-Revision": "the minimum revision of the store that the answer may show" }
       : {};
   const fenced = fence === true ? { "Kvd-Fence": FENCE } : {};
   return Object.entries({ ...document.headers, ...idempotency, ...freshness, ...fenced }).map(

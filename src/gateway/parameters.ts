@@ -37,7 +37,8 @@ export class Parameters implements Fields {
     const values = new Map<string, Uint8Array>(others === undefined ? [] : others.#values);
     for (const [name, value] of pairsOf(encoded)) {
       if (!allowed.includes(name)) throw badRequest(unknownReason(name, allowed));
-      if (values.has(name)) throw badRequest(`the parameter ${name} comes twice; it can have one value`);
+      if (values.has(name))
+        throw badRequest(`the parameter ${name} is given twice; it can have only one value`);
       values.set(name, value);
     }
     this.#values = values;
@@ -135,6 +136,6 @@ export function pairsOf(encoded: string): readonly (readonly [name: string, valu
 function unknownReason(name: string, allowed: readonly string[]): string {
   const shown = name.slice(0, 60);
   const nearest = nearestName(shown, allowed);
-  const known = allowed.length === 0 ? "there are none here" : `there are ${allowed.join(", ")}`;
+  const known = allowed.length === 0 ? "this route takes none" : `the parameters are ${allowed.join(", ")}`;
   return `'${shown}' is not a parameter; ${nearest === undefined ? known : `did you mean ${nearest}?`}`;
 }

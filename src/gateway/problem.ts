@@ -55,7 +55,7 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
     return problem(503, "the node is stopping", stopping, RETRY_AFTER);
   }
   const known = { code: "internal", outcome: "unknown", retryable: false, request_id: requestId };
-  return problem(500, "a fault in kvd itself; the log of the node has it", known, {});
+  return problem(500, "a fault in kvd itself; see the node's log", known, {});
 }
 
 /** The status of a failure of the cluster or of the client library. */

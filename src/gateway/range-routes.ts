@@ -60,11 +60,11 @@ export const RANGE_ROUTES: readonly Route[] = [
     bodyBytesMax: 0,
     document: {
       tag: "items",
-      summary: `The records of a range, ascending: a page, or with Accept: ${LINES_TYPE} all of them, one on a line.`,
+      summary: `The records of a range, ascending: a page, or with Accept: ${LINES_TYPE} all of them, one per line.`,
       replies: {
         200: {
           describe:
-            "a page, and the path of the next one; without revision, pages may be of different moments",
+            "a page, and the path of the next one; without revision, pages may show different revisions",
           content: {
             "application/json": {
               anyOf: [
@@ -98,7 +98,8 @@ export const RANGE_ROUTES: readonly Route[] = [
         kind: "integer",
         min: 0,
         max: SLOT_KEYS_MAX,
-        describe: "how many keys there are: exactly that many are deleted, all at one revision, or none",
+        describe:
+          "the expected number of keys: all are deleted at one revision if it matches, otherwise none",
       },
       { name: "dry_run", kind: "flag", describe: "returns how many keys there are, and deletes nothing" },
       ...CHANGE_PARAMETERS,
@@ -109,10 +110,13 @@ export const RANGE_ROUTES: readonly Route[] = [
       summary: "Deletes a range if it holds exactly confirm keys.",
       replies: {
         200: jsonContent(
-          "deleted; with dry_run, how many keys would be",
+          "deleted; with dry_run, the number of keys that would be deleted",
           object({ "deleted?": COUNT, "count?": COUNT, revision: COUNT }),
         ),
-        409: jsonContent("there are more or fewer keys; conflict.count has how many", object({})),
+        409: jsonContent(
+          "the number of keys differs from confirm; conflict.count has the actual number",
+          object({}),
+        ),
       },
     },
     plan: planDeleteRange,
@@ -232,7 +236,7 @@ function planDeleteRange({ query }: Input): Plan {
   const expectedCount = query.integer("confirm", 0, SLOT_KEYS_MAX);
   const isDry = query.flag("dry_run");
   if (!isNamed)
-    throw badRequest("no range is named; name a prefix, or start and end; the prefix '' is every key");
+    throw badRequest("no range is given; pass a prefix, or start and end (the prefix '' matches every key)");
   if ((expectedCount === undefined) !== isDry)
     throw badRequest("add confirm=N, the number of keys to delete, or dry_run=true, which returns it");
   const interval = { start, ...(end === undefined ? {} : { end }) };

@@ -13,11 +13,11 @@ export function refuseHead({
   rawHeaders,
 }: Pick<IncomingMessage, "httpVersion" | "rawHeaders">): void {
   if (httpVersion !== "1.1" && httpVersion !== "1.0")
-    throw badRequest(`HTTP/1.1 is spoken here, not HTTP/${httpVersion}`);
+    throw badRequest(`HTTP/${httpVersion} is not supported; use HTTP/1.1`);
   const names = rawHeaders.filter((_, index) => index % 2 === 0).map((name) => name.toLowerCase());
   for (const name of ONCE) {
     const count = names.filter((one) => one === name.toLowerCase()).length;
-    if (count > 1) throw badRequest(`the header ${name} comes twice; it can have one value`);
+    if (count > 1) throw badRequest(`the header ${name} is given twice; it can have only one value`);
   }
   if (!names.includes("host") && httpVersion === "1.1") throw badRequest("the header Host is missing");
 }

@@ -27,12 +27,12 @@ const FIELDS: readonly Parameter[] = [
     describe: "how the new value is made; cas when expected is named",
   },
   { name: "arg", kind: "bytes", describe: "the operand of op; incr takes 1 without it" },
-  { name: "expected", kind: "bytes", describe: "cas: the value that has to be there" },
-  { name: "new", kind: "bytes", describe: "cas: the value that takes its place; arg means the same" },
+  { name: "expected", kind: "bytes", describe: "cas: the expected current value" },
+  { name: "new", kind: "bytes", describe: "cas: the new value; arg means the same" },
   {
     name: "ttl",
     kind: "duration",
-    describe: "how long the key lives if this request makes it; an existing key keeps its time",
+    describe: "the time to live if this request creates the key; an existing key keeps its own",
   },
 ];
 
@@ -46,8 +46,7 @@ export const SEED_MODIFY: Route = {
   bodyBytesMax: 2 * (VALUE_BYTES_MAX + ENVELOPE_BYTES),
   document: {
     tag: "keys and values",
-    summary:
-      "Changes a key's value at the server, depending on the present one. With an Idempotency-Key a retry is harmless.",
+    summary: "Modifies a key's current value at the server. With an Idempotency-Key a retry is harmless.",
     body: {
       describe: "the same fields as in the query; give them in one of the two places",
       content: {
@@ -126,14 +125,12 @@ export function modificationOf(asked: Asked): Modification {
   const expected = asked.bytes("expected");
   const op = opOf(asked, expected !== undefined);
   if (op !== "cas" && (expected ?? replacement) !== undefined)
-    throw badRequest(`expected and new belong to cas, not to ${op}`);
+    throw badRequest(`expected and new apply only to cas, not to ${op}`);
   if (op === "cas") {
     const value = replacement ?? argument;
     const isTwice = replacement !== undefined && argument !== undefined;
     if (expected === undefined || value === undefined || isTwice)
-      throw badRequest(
-        "cas needs expected and new, the value that has to be there and the one for its place",
-      );
+      throw badRequest("cas needs expected and new: the current value and its replacement");
     return { op, expected: checkedValue(expected), argument: checkedValue(value) };
   }
   if (op === "incr") return { op, argument: argument === undefined ? 1n : wholeOf(argument, op) };

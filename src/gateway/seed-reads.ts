@@ -38,7 +38,7 @@ export const SEED_READS: readonly Route[] = [
     bodyBytesMax: 0,
     document: {
       tag: "keys and values",
-      summary: "The keys, ascending; sequential by default. Accept: text/plain gives one on a line.",
+      summary: "The keys, ascending; sequential by default. Accept: text/plain gives one per line.",
       replies: {
         200: {
           describe: "a page; when more is true, the next one begins after its last key",

@@ -233,7 +233,8 @@ function planSetMulti(input: Input): Plan {
   const seen = new Set<string>();
   for (const [key] of entries) {
     const text = Buffer.from(key).toString("latin1");
-    if (seen.has(text)) throw badRequest(`the key ${showOctets(key)} comes twice; it can have one value`);
+    if (seen.has(text))
+      throw badRequest(`the key ${showOctets(key)} is given twice; it can have only one value`);
     seen.add(text);
   }
   return {

@@ -64,17 +64,16 @@ export const TXN_ROUTES: readonly Route[] = [
     bodyBytesMax: 2 * TXN_BYTES_MAX,
     document: {
       tag: "several keys",
-      summary:
-        "Does one of two lists of operations, depending on whether all compares hold: all of it, or nothing.",
+      summary: "Runs one of two lists of operations atomically, depending on whether all compares hold.",
       body: {
-        describe: "the compares, the operations when all hold, and those when not",
+        describe: "the compares, the operations to run if all hold, and those to run otherwise",
         content: {
           "application/json": object({ "compare?": list(COMPARE), "then?": list(STEP), "else?": list(STEP) }),
         },
       },
       replies: {
         200: jsonContent(
-          "one of the lists was done",
+          "one of the lists was applied",
           object({ succeeded: FLAG, revision: COUNT, answers: ANSWERS }),
         ),
         404: LEASE_ENDED,
@@ -92,7 +91,7 @@ export const TXN_ROUTES: readonly Route[] = [
     bodyBytesMax: 2 * TXN_BYTES_MAX,
     document: {
       tag: "several keys",
-      summary: "Does a list of operations: all of it at one revision, or nothing.",
+      summary: "Runs a list of operations atomically, at one revision.",
       body: {
         describe: "the operations",
         content: { "application/json": object({ operations: list(STEP) }) },
@@ -175,7 +174,7 @@ function comparison(
 ): TxnCompare {
   const { target, relation, where } = how;
   if (target === "exists") {
-    if (relation !== "=") throw badRequest(`${where}: exists takes no is`);
+    if (relation !== "=") throw badRequest(`${where}: a compare cannot have both 'exists' and 'is'`);
     return { key, exists: fields.need(fields.flag("exists"), target) };
   }
   if (target === "value") return { key, value: fields.need(fields.bytes("value"), target), is: relation };
@@ -203,7 +202,7 @@ function stepOf(item: Json, where: string): Step {
   const fields = new JsonFields(item, ["op", ...STEP_NAMES[op]], where);
   if (op === "delete-range") {
     const { start, end, isNamed } = intervalField(fields);
-    if (!isNamed) throw badRequest(`${where}: no range is named; name a prefix, or start and end`);
+    if (!isNamed) throw badRequest(`${where}: no range is given; pass a prefix, or start and end`);
     const touch: Touch = { access: "write", start, end };
     return { step: { deleteRange: { start, ...(end === undefined ? {} : { end }) } }, touch, key: undefined };
   }

@@ -39,7 +39,7 @@ export const WATCH_ROUTE: Route = {
     {
       name: "cursor",
       kind: "text",
-      describe: "goes on from this cursor; a sharded prefix needs it instead of from",
+      describe: "resumes from this cursor; a sharded prefix needs it instead of from",
     },
     { name: "prev", kind: "flag", describe: "also returns the previous record" },
     {
@@ -93,7 +93,7 @@ function planWatch(input: Input): Plan {
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
   const form = formOf(headers.accept ?? "");
-  if (form !== "poll" && query.text("wait") !== undefined) throw badRequest("wait belongs to a poll");
+  if (form !== "poll" && query.text("wait") !== undefined) throw badRequest("wait applies only to a poll");
   return {
     touches: [{ access: "read", start: interval.start, end: interval.end }],
     act: async (context) => {
@@ -121,7 +121,7 @@ function watchedInterval({ query }: Input): {
   const key = query.bytes("key");
   if (key === undefined) return intervalField(query);
   if (["prefix", "start", "end"].some((name) => query.bytes(name) !== undefined))
-    throw badRequest("key excludes prefix, start and end; name one");
+    throw badRequest("key cannot be combined with prefix, start or end");
   return { start: checkedKey(key, ""), end: keyAfter(key) };
 }
 

@@ -85,13 +85,13 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
       ["shard create carts/ --groups 1 --size 5", /has only 3/],
       ["shard merge carts/", /is not sharded/],
       ["shard move users/ 9 --shards 1", /no group 9/],
-      ["shard move users/ 1 --shards 5-1024", /no shard or range/],
+      ["shard move users/ 1 --shards 5-1024", /not a shard or range/],
       ["shard move users/ 1 --key carts/1", /does not begin with/],
-      ["shard move users/ 1", /which shards/],
+      ["shard move users/ 1", /select the shards/],
       ["group add n1 n2 n2", /three or five/],
       ["group members 1 n1 n2 n9", /no member is called 'n9'/],
       ["group remove home", /kvadm member/],
-      ["log ls --group x", /is no group/],
+      ["log ls --group x", /is not a group/],
     ] as const)
       t.match(await kvadm(line), { status: 2, stderr }, line);
   });

@@ -26,7 +26,7 @@ t.test("a fence is refused if it is invalid or would be ignored", async (t) => {
     ["GET /v1/kv/a", ""],
   ] as const) {
     const told = await ask(line, { headers, ...(body === "" ? {} : { body }) });
-    t.match(told, { status: 400, json: { detail: /Kvd-Fence: not here/ } }, line);
+    t.match(told, { status: 400, json: { detail: /Kvd-Fence does not apply/ } }, line);
   }
   t.equal(world.revision, 0);
 });

@@ -15,7 +15,7 @@ t.test("text is distinguished from binary data, and round-trips exactly", async 
   t.same(octetsField("key", bytes(0xef, 0xbb, 0xbf)), { key: "\ufeff" }, "a mark of order is kept");
   t.same(octetsField("key", bytes(0xff)), { key_b64: "/w==" });
   t.equal(utf8Text(bytes(0xed, 0xa0, 0x80)), undefined, "half of a surrogate pair");
-  t.throws(() => textOctets("a\udc00", "x"), /x has half of a surrogate pair/);
+  t.throws(() => textOctets("a\udc00", "x"), /x has an unpaired surrogate/);
 });
 
 t.test("base64 is taken in both alphabets, padded or not, and nothing else", async (t) => {

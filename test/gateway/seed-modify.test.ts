@@ -48,7 +48,7 @@ for (const [body, detail] of [
   ['{"key":"a","op":"incr","arg":1.5}', /64 bits/],
   ['{"key":"a","op":"incr","arg":"NaN"}', /64 bits/],
   ['{"key":"a","op":"incr","arg":9223372036854775808}', /64-bit/],
-  ['{"key":"a","op":"incr","expected":"1"}', /belong to cas/],
+  ['{"key":"a","op":"incr","expected":"1"}', /apply only to cas/],
   ['{"key":"a","op":"cas","new":"1"}', /cas needs expected and new/],
   ['{"key":"a","expected":null,"new":"1"}', /set-if-absent/],
   ['{"key":"a","expected":"0","new":"1","arg":"2"}', /cas needs expected and new/],

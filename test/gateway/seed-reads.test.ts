@@ -62,7 +62,7 @@ t.test("keys come in pages, and the pages are all of them", async (t) => {
 for (const [line, detail] of [
   ["GET /kv/get", /no key is named/],
   ["GET /kv/get?key=", /the key is empty/],
-  ["GET /kv/get?key=a&key=b", /key comes twice/],
+  ["GET /kv/get?key=a&key=b", /key is given twice/],
   ["GET /kv/get?key=a&key_b64=YQ", /exclude each other/],
   ["GET /kv/get?key=%ff", /not UTF-8; name other bytes as key_b64/],
   ["GET /kv/get?key=%ed%a0%80", /not UTF-8/],
@@ -72,7 +72,7 @@ for (const [line, detail] of [
   ["GET /kv/get?kee=a", /did you mean key/],
   ["GET /kv/get?key=a&__proto__=x", /'__proto__' is not a parameter/],
   ["GET /kv/get?key=a&consistency=strong", /one of linearizable, sequential, stale/],
-  ["GET /kv/get?key=a&max_staleness=1s", /belongs to consistency=stale/],
+  ["GET /kv/get?key=a&max_staleness=1s", /needs consistency=stale/],
   ["GET /kv/get?key=a&timeout=0s", /from 1ms to/],
   ["GET /kv/get?key=a&timeout=-1s", /from 1ms to/],
   ["GET /kv/get?key=a&timeout=9999h", /from 1ms to/],

@@ -121,7 +121,7 @@ t.test("set and delete accept a form or a JSON object", async (t) => {
   t.match(both, { status: 400, json: { detail: /may be the value, or an object that contains it/ } });
   t.match(await ask("POST /kv/set?key=k&ttl=1h", { body: "value=1&ttl=2h", headers: FORM }), {
     status: 400,
-    json: { detail: /ttl comes twice/ },
+    json: { detail: /ttl is given twice/ },
   });
   t.match(await ask("POST /kv/delete", { body: "key=k", headers: FORM }), { json: { deleted: true } });
   t.match(await ask("POST /kv/delete", { body: '{"key":"k"}', headers: json }), { json: { deleted: false } });
@@ -139,8 +139,8 @@ for (const [body, detail] of [
   ["[]", /nothing to set/],
   ["7", /neither a JSON object nor an array/],
   ['{"a":"1"', /not JSON/],
-  ['{"a":"1","a":"2"}', /"a" occurs twice/],
-  ['[{"key":"a","value":"1"},{"key":"a","value":"2"}]', /"a" comes twice/],
+  ['{"a":"1","a":"2"}', /"a" is given twice/],
+  ['[{"key":"a","value":"1"},{"key":"a","value":"2"}]', /"a" is given twice/],
   ['{"a":1}', /is not a string/],
   ['{"a":null}', /is not a string/],
   ['{"a":"\\ud800"}', /surrogate/],

@@ -62,7 +62,7 @@ export async function isCapture(path: string): Promise<boolean> {
 
 function flawOf(file: Buffer): string | undefined {
   const start = file.toString("latin1", 0, FIRST_LINE.length);
-  if (!start.startsWith(MAGIC)) return "is no capture; kvadm trace capture FILE makes one";
+  if (!start.startsWith(MAGIC)) return "is not a capture; kvadm trace capture FILE makes one";
   if (start !== FIRST_LINE) return "has another format; read it with the version of kvd that made it";
   const isWhole =
     crc32(file.subarray(0, -CHECKSUM_BYTES)) === file.readUInt32LE(file.length - CHECKSUM_BYTES);

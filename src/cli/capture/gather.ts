@@ -56,13 +56,10 @@ export async function gatherCapture(
   const clusterId = bestInformed(members)?.clusterId;
   if (parts.length === 0 || clusterId === undefined) {
     const reasons = missing.map(({ node, reason }) => `${node}: ${reason}`).join("; ");
-    throw new ProgramError(
-      `no member has given its recording (${reasons}); see the setting recorder.memory`,
-      {
-        exitCode: EXIT_CODES.unhealthy,
-        code: "no_recording",
-      },
-    );
+    throw new ProgramError(`no member has sent its recording (${reasons}); see the setting recorder.memory`, {
+      exitCode: EXIT_CODES.unhealthy,
+      code: "no_recording",
+    });
   }
   const crypto = new SystemCrypto();
   const named = keys

@@ -76,7 +76,7 @@ function againstTime<One extends Call>(calls: readonly One[]): Contradiction<One
       const reason = `${what} revision ${revision}, although revision ${revisionOf(newest)} was answered before it began`;
       return { reason, calls: [newest, call] };
     } else if (gone !== undefined && version > 0 && createRevision <= revisionOf(gone.state)) {
-      const reason = "the key was found absent, and was there again without being created anew";
+      const reason = "the key was read as absent, and then reappeared without being created again";
       return { reason, calls: [gone.state, gone.absence, call] };
     }
   }

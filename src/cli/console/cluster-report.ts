@@ -17,7 +17,8 @@ import type { SurveyPair } from "./shared-survey.ts";
 const NO_TOKEN: Finding = {
   severity: "warning",
   subject: "console",
-  evidence: "the cluster is encrypted, and this node takes no token with which to ask the other members",
+  evidence:
+    "the cluster is encrypted, and this node's HTTP interface has no token to query the other members with",
   consequence: "the console shows only this node and its paths",
   remedy: "set http.auth: token and restart this node, or use kvadm status",
 };

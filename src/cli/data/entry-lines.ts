@@ -76,7 +76,7 @@ export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: 
 /** Explains why the fields are not a valid entry. */
 function flawIn(fields: Readonly<Record<string, unknown>>): string {
   const unknown = Object.keys(fields).find((name) => !FIELDS.some((field) => field.name === name));
-  if (unknown !== undefined) return `has a field '${unknown}'; there are ${FIELD_NAMES}`;
+  if (unknown !== undefined) return `has an unknown field '${unknown}'; the fields are ${FIELD_NAMES}`;
   for (const [plain, encoded] of [
     ["key", "key_b64"],
     ["value", "value_b64"],

@@ -142,5 +142,7 @@ export function parseYaml<Schema extends z.ZodType>(
 
 export function unknownFormat(format: number, newest: number): Error {
   const advice = format > newest ? ": a newer kvd wrote the file; install that version here" : "";
-  return new Error(`format ${format} is not known here, where ${newest} is the newest${advice}`);
+  return new Error(
+    `format ${format} is not known for this kind of file (this kvd reads formats up to ${newest})${advice}`,
+  );
 }

@@ -13,7 +13,7 @@ import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
 export const TRACE_FILES = {
   files: {
     type: "string",
-    describe: "as kvadm trace capture, kvd start --trace or kvlab replay --trace wrote them",
+    describe: "files written by kvadm trace capture, kvd start --trace or kvlab replay --trace",
   },
 } as const;
 
@@ -66,7 +66,7 @@ function membersOf(headers: readonly HeaderLine[]): Readonly<Record<string, stri
     for (const [id, name] of Object.entries(header.members)) {
       const known = members[id] ?? name;
       if (known !== name)
-        throw usageError(`the traces are of two clusters: node ${id} is ${known} and ${name}`);
+        throw usageError(`the traces come from two clusters: node ${id} is ${known} and ${name}`);
       members[id] = name;
     }
   }

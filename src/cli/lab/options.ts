@@ -8,7 +8,9 @@ import { usageError } from "../program/program-error.ts";
 /** Seeds are 32 bits wide. */
 export const SEED_MAX = 2 ** 32 - 1;
 
-export const SEED_POSITIONAL = { seed: { type: "string", describe: "as kvlab run has named it" } } as const;
+export const SEED_POSITIONAL = {
+  seed: { type: "string", describe: "the seed that kvlab run reported" },
+} as const;
 
 export function seedOf({ args }: Run): number {
   const text = args.text("seed");
@@ -19,7 +21,7 @@ export function seedOf({ args }: Run): number {
 const JOBS_MAX = 256;
 
 export const JOBS_OPTION: Readonly<Record<string, Options>> = {
-  jobs: { alias: "j", type: "string", describe: "runs at the same time [the number of cores]" },
+  jobs: { alias: "j", type: "string", describe: "the number of parallel runs [the number of cores]" },
 };
 
 export function jobsOf({ args }: Run): number {
@@ -27,7 +29,7 @@ export function jobsOf({ args }: Run): number {
 }
 
 export const SHARDS_OPTION: Readonly<Record<string, Options>> = {
-  shards: { type: "boolean", describe: "with many groups, and shards that move among the faults" },
+  shards: { type: "boolean", describe: "simulate many groups, and move shards during the faults" },
 };
 
 /** The word that stands for all kinds of fault. */
@@ -37,7 +39,7 @@ export const ALL_FAULTS = "all";
 export const WITHOUT_OPTION: Readonly<Record<string, Options>> = {
   without: {
     type: "string",
-    describe: `kinds of fault to leave out: FAULT[,FAULT...], or all; there are ${FAULTS.join(", ")}`,
+    describe: `kinds of fault to leave out: FAULT[,FAULT...], or all; the kinds are ${FAULTS.join(", ")}`,
   },
 };
 
@@ -53,7 +55,7 @@ export function withoutOf(run: Run): readonly Fault[] {
       const fault = FAULTS.find((known) => known === name);
       if (fault !== undefined) return fault;
       const nearest = nearestName(name, FAULTS);
-      const hint = nearest === undefined ? `there are ${FAULTS.join(", ")}` : `did you mean ${nearest}?`;
+      const hint = nearest === undefined ? `the kinds are ${FAULTS.join(", ")}` : `did you mean ${nearest}?`;
       throw usageError(`--without: '${name}' is not a kind of fault; ${hint}`);
     });
 }

@@ -7,7 +7,7 @@ import { type Fault, FULL_RUN } from "../../lab/world/swarm-plan.ts";
 /** A seed takes seconds. After this much real time it counts as hanging. */
 export const SEED_MS_MAX = 10 * 60_000;
 /** The rule that a run breaks if its thread hangs or dies. */
-export const UNFINISHED = "a seed comes to its end";
+export const UNFINISHED = "every seed finishes";
 
 /** The message that asks a worker to run one seed. */
 export interface SeedTask {

@@ -47,7 +47,7 @@ export function reachOf(
   const isMute = later !== undefined && first?.path !== undefined && first.path.acked === last?.path?.acked;
   const isHeard = last?.up === true && !isMute;
   const silent = `${to} does not answer`;
-  const apart = `${leader.name}, which leads, hears nothing from it`;
+  const apart = `the leader ${leader.name} hears nothing from it`;
   if (answers && isHeard) return { kind: "reached" };
   if (!answers && !isHeard) return { kind: "away", why: `${silent}, and ${apart}` };
   return { kind: "doubtful", why: answers ? `${to} answers, but ${apart}` : silent };

@@ -38,7 +38,7 @@ function lostCopy({ id, replicas }: SurveyedGroup): readonly Finding[] {
       severity: "warning",
       subject: groupName(id),
       evidence: "one of its members has left the cluster",
-      consequence: "its keys have a copy less until a new group has taken them",
+      consequence: "its keys have one copy fewer until a new group has taken them",
       remedy: "the cluster replaces the group by itself; kvadm shard ls shows the move",
     },
   ];

@@ -117,7 +117,7 @@ export function parseClusterFile(text: string, crypto: Crypto): ClusterPlan {
   const plan = planOf(members, seed, crypto);
   if (!equalBytes(plan.clusterId, fromHex(file.cluster_id) ?? new Uint8Array(0))) {
     throw new Error(
-      "cluster_id does not belong to these members: the file was changed; make one with kvadm cluster new",
+      "cluster_id does not match these members: the file was changed; make one with kvadm cluster new",
     );
   }
   return plan;

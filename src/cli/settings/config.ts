@@ -331,7 +331,8 @@ function explainUnknown(name: string): string {
   if (SETTING_KEYS.some((known) => known.startsWith(`${name}.`)))
     return `'${name}' begins a section: put its settings on the lines below, indented by two spaces`;
   const nearest = nearestName(name, SETTING_KEYS);
-  const hint = nearest === undefined ? `there are ${SETTING_KEYS.join(", ")}` : `did you mean '${nearest}'?`;
+  const hint =
+    nearest === undefined ? `the settings are ${SETTING_KEYS.join(", ")}` : `did you mean '${nearest}'?`;
   return `'${name}' is not a setting; ${hint}`;
 }
 

@@ -20,7 +20,7 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
   if (path === undefined) {
     if (security !== "encrypted") return undefined;
     const advice = existsSync(join(directory, LOG_DIRECTORY))
-      ? "give its cluster keys with 'kvadm cluster secure'"
+      ? "create keys for its cluster with 'kvadm cluster secure'"
       : NOTHING_THERE_ADVICE;
     throw usageError(
       `security is not set, and ${directory} has no keys: ${advice}; ` +
@@ -48,7 +48,7 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
 export function refuseLostKeys(directory: string, { name, key }: Member, keys: NodeKeys | undefined): void {
   if (keys !== undefined || key === undefined) return;
   const message =
-    `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is gone: put it back, or have a ` +
-    "new node take its place (kvadm member replace)";
+    `${name} belongs to an encrypted cluster, and the file 'keys' in ${directory} is gone: put it back, or ` +
+    "replace the node (kvadm member replace)";
   throw new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "keys" });
 }

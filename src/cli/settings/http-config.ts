@@ -30,11 +30,11 @@ export function httpConflict(
   const { "http.auth": auth, "http.tls.cert": cert, "http.tls.key": key } = settings;
   if ((cert === undefined) !== (key === undefined)) {
     const missing = cert === undefined ? "http.tls.cert" : "http.tls.key";
-    return { key: missing, rule: "http.tls.cert and http.tls.key go together: a certificate and its key" };
+    return { key: missing, rule: "http.tls.cert and http.tls.key must be set together" };
   }
   if (auth === "token" && cert === undefined && !isLoopback(address)) {
     const rule =
-      "with http.auth: token http.tls.cert and http.tls.key are needed: no token goes over plain HTTP to another machine";
+      "http.auth: token needs http.tls.cert and http.tls.key: a token must not go to another machine over plain HTTP";
     return { key: "http.auth", rule };
   }
   if (auth !== "token" && !isLoopback(address)) {

@@ -21,7 +21,7 @@ export function formatMoved(moved: readonly MovedMember[]): string {
   const lines = moved.map(({ name, from, to }) => {
     return { name, from: formatEndpoint(from), to: formatEndpoint(to) };
   });
-  return `# Written by kvd move: members that are elsewhere than the log says.\n${stringify({ moved: lines })}`;
+  return `# Written by kvd move: members whose addresses differ from those in the log.\n${stringify({ moved: lines })}`;
 }
 
 /** An absent file means that no member moved. Throws an Error for a malformed one. */

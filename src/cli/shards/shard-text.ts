@@ -12,7 +12,7 @@ export function parseShards(text: string): ShardSet {
     const [first, last] = [Number(from), Number(to)];
     if (!(first <= last && last < SHARD_COUNT))
       throw usageError(
-        `--shards: '${part}' is no shard or range from 0 to ${SHARD_COUNT - 1}; write 0-99,512`,
+        `--shards: '${part}' is not a shard or range from 0 to ${SHARD_COUNT - 1}; write 0-99,512`,
       );
     shards |= shardBit(last + 1) - shardBit(first);
   }
@@ -37,7 +37,7 @@ export function showScope({ prefix, shards }: Scope): string {
 export function parseGroup(text: string): GroupId {
   if (text === "home") return GROUP_ZERO;
   if (/^\d{1,9}$/.test(text)) return Number(text) as GroupId;
-  throw usageError(`'${text}' is no group: write its number from kvadm shard ls, or home`);
+  throw usageError(`'${text}' is not a group: write its number from kvadm shard ls, or home`);
 }
 
 /** Throws a usage error unless the map has this group. */

@@ -116,7 +116,7 @@ function stepOf(reader: ScriptReader, contentOf: ContentOf): TxnDo {
       if (reader.takeFlag("--prefix")) return { deletePrefix: argumentOf(reader, "a prefix") };
       if (reader.takeFlag("--range")) {
         const start = argumentOf(reader, "the first key");
-        return { deleteRange: { start, end: argumentOf(reader, "the key where it ends") } };
+        return { deleteRange: { start, end: argumentOf(reader, "the end key") } };
       }
       return { delete: argumentOf(reader, "a key") };
     default:

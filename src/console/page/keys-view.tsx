@@ -57,7 +57,7 @@ export function KeysView({ selected }: { readonly selected: Uint8Array | undefin
           </div>
           {root.length > 0 && (
             <p class="muted">
-              Your token reaches the keys below <code>{escaped(root)}</code>
+              Your token gives access to the keys below <code>{escaped(root)}</code>
             </p>
           )}
           <div class="tree">

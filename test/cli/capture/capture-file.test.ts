@@ -156,7 +156,7 @@ t.test("a file that is no whole capture is refused", async (t) => {
   const flawed = {
     damaged: readFileSync(file).subarray(0, -9),
     "another format": "kvd capture 9\n",
-    "no capture": "",
+    "not a capture": "",
   };
   for (const [stderr, content] of Object.entries(flawed)) {
     writeFileSync(file, content);

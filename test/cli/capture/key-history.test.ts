@@ -24,7 +24,7 @@ t.test("each kind of wrong history is caught, and reduced to the calls that show
     [/two states/, WRITE, call(0, 1, [5, 1, 5])],
     [/a write was lost/, WRITE, call(2, 3, [6, 2, 3], "b")],
     [/a write was lost/, call(0, 1, [5, 0, 0], "a"), call(2, 3, [6, 2, 3])],
-    [/found absent/, WRITE, call(2, 3, ABSENT), call(4, 5, [5, 2, 3])],
+    [/read as absent/, WRITE, call(2, 3, ABSENT), call(4, 5, [5, 2, 3])],
   ];
   for (const [reason, ...calls] of wrong) {
     const found = contradictionIn([call(-9, -8, [1, 1, 1], "x"), call(8, 9, [9, 1, 9]), ...calls]);

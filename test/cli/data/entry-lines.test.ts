@@ -35,7 +35,7 @@ t.test("an invalid line is refused with its number, and nothing is guessed", asy
     ['{"key":1,"value":"b"}', "has a key that is not text"],
     [
       '{"key":"a","value":"b","ttl":5}',
-      "has a field 'ttl'; there are key, key_b64, value, value_b64, ttl_ms, lease",
+      "has an unknown field 'ttl'; the fields are key, key_b64, value, value_b64, ttl_ms, lease",
     ],
     ['{"key":"a","key_b64":"YQ==","value":"b"}', "needs key or key_b64, not both"],
     ['{"key_b64":"?","value":"b"}', "has a key_b64 that is not base64"],

@@ -55,7 +55,7 @@ t.test("failures come in the order of the seeds, each with the faults that it ne
       [1, "the rule", "", "kvlab replay 1 --without all"],
       [3, "the rule", "kill", "kvlab replay 3 --without pause,stop"],
       [5, "the rule", "", "kvlab replay 5 --without all"],
-      [7, "a seed comes to its end", "", "kvlab replay 7"],
+      [7, "every seed finishes", "", "kvlab replay 7"],
       [9, "the rule", "", "kvlab replay 9 --without all"],
     ],
   );

@@ -26,7 +26,7 @@ function reach({ answers, up, acked }: Seen) {
 t.test("a node that neither answers nor has a link to the leader cannot take over", async (t) => {
   t.match(reach({ answers: false, up: false }), {
     kind: "away",
-    why: "n2 does not answer, and n1, which leads, hears nothing from it",
+    why: "n2 does not answer, and the leader n1 hears nothing from it",
   });
 });
 
@@ -39,7 +39,7 @@ t.test("a link without acknowledgements counts as down", async (t) => {
 t.test("a node that only one side reaches may be coming up, and may be tried", async (t) => {
   t.match(reach({ answers: true, up: false }), {
     kind: "doubtful",
-    why: "n2 answers, but n1, which leads, hears nothing from it",
+    why: "n2 answers, but the leader n1 hears nothing from it",
   });
   t.match(reach({ answers: false, up: true }), { kind: "doubtful", why: "n2 does not answer" });
 });

@@ -14,7 +14,10 @@ t.test("off loopback a token is needed, and for a token TLS", async (t) => {
     key: "http.listen",
     rule: /every caller may do everything; for other addresses set http\.auth: token/,
   });
-  t.match(httpConflict(everywhere), { key: "http.auth", rule: /no token goes over plain HTTP/ });
+  t.match(httpConflict(everywhere), {
+    key: "http.auth",
+    rule: /a token must not go to another machine over plain HTTP/,
+  });
   t.match(httpConflict({ "http.listen": "0.0.0.0:7480" }), { key: "http.listen" });
 });
 

@@ -124,7 +124,7 @@ t.test("an invalid transaction is a usage error with its position", async (t) =>
     ["then put a 1 2", /character 14: expected ';'/],
     ["then decr a", /'decr' is not one of put, incr, del, get/],
     ["then del --prefix", /expected a prefix/],
-    ["then del --range a", /the key where it ends/],
+    ["then del --range a", /the end key/],
     ["then get a else get b else get c", /expected ';'|expected the end/],
     ['then put a "b', /a " is missing/],
   ];

@@ -22,7 +22,10 @@ export const labBlameCommand: Command = {
   describe: "find the moment at which the failure of a seed became inevitable",
   positionals: SEED_POSITIONAL,
   options: {
-    trials: { type: "string", describe: `runs with other random numbers from each time [${TRIALS}]` },
+    trials: {
+      type: "string",
+      describe: `the number of branches from each point in time, each with other random numbers [${TRIALS}]`,
+    },
     within: {
       type: "string",
       describe: `count a failure up to this many ms after the original one [${WITHIN_MS}]`,
@@ -32,7 +35,7 @@ export const labBlameCommand: Command = {
     ...htmlOption("the run, opened at that moment,"),
   },
   examples: [
-    ["$0 blame 17", "how often it still fails if chance differs from earlier times on"],
+    ["$0 blame 17", "branch the run at ever earlier times, and count how often it still fails"],
     ["$0 blame 17 --trials 32 --html blame.html", "more precisely, and open the debugger there"],
   ],
   run: blameSeed,

@@ -35,7 +35,7 @@ export const labChiCommand: Command = {
     ...htmlOption("the run of one scenario"),
   },
   examples: [
-    ["$0 chi examples/*.chi", "all that come with kvd"],
+    ["$0 chi examples/*.chi", "run all scenarios that come with kvd"],
     ["$0 chi examples/blackout.chi --real", "the same in real processes"],
     ["$0 chi examples/blackout.chi --html run.html", "to step through in a browser"],
   ],
@@ -75,7 +75,8 @@ type OpenWorld = (script: Script) => Promise<World>;
 
 function worldOf(run: Run, page: PageFile | undefined): OpenWorld {
   if (run.args.flag("real")) {
-    if (run.args.has("seed")) throw usageError("--seed is of the simulated world: leave it out with --real");
+    if (run.args.has("seed"))
+      throw usageError("--seed applies only to the simulation: leave it out with --real");
     return ({ members }) => ChiCluster.create(members, page !== undefined);
   }
   const seed = run.args.integer("seed", 0, SEED_MAX) ?? 1;

@@ -21,7 +21,7 @@ const SLICES_PER_LINE = 8;
 /** `kvlab explore`: all orders of events of small instances. */
 export const labExploreCommand: Command = {
   usage: "explore",
-  describe: "try all orders of messages, time-outs, crashes and doubled messages of small groups",
+  describe: "try all orders of messages, time-outs, crashes and duplicates in small groups",
   options: {
     scenario: {
       alias: "S",
@@ -31,7 +31,7 @@ export const labExploreCommand: Command = {
     list: { type: "boolean", describe: "describe the scenarios without searching" },
     depth: { alias: "d", type: "string", describe: "the maximum number of steps [the scenario's own]" },
     states: { type: "string", describe: `the maximum number of states for each scenario [${STATES}]` },
-    timers: { type: "boolean", describe: "with a heartbeat or tick more of each voter, at any time" },
+    timers: { type: "boolean", describe: "allow each voter one extra heartbeat or tick, at any time" },
     checks: {
       type: "boolean",
       describe: "check what each disk would recover, and that equal states behave alike",
@@ -40,12 +40,12 @@ export const labExploreCommand: Command = {
     verbose: {
       alias: "v",
       type: "boolean",
-      describe: "how much was tried and remembered, and how far it is",
+      describe: "show the progress and the statistics of the search",
     },
   },
   examples: [
     ["$0 explore", "every scenario, up to its bounds"],
-    ["$0 explore --scenario rivals --states 10000000", "one of them, to its end"],
+    ["$0 explore --scenario rivals --states 10000000", "search one scenario exhaustively"],
     ["$0 explore --html broken.html", "if a rule breaks, step through it in a browser"],
     ["$0 explore --scenario ping-pong-flawed", "a counter-example of a small protocol"],
   ],

@@ -47,7 +47,10 @@ export const labReplayCommand: Command = {
     ["$0 replay 17 --trace run.jsonl", "everything, for other programs"],
     ["$0 replay 17 --shards --group 2 --from 9000", "a seed of run --shards, with the steps of one group"],
     ["$0 replay 17 --scenario ping-pong", "every step of a small protocol"],
-    ["$0 replay incident.capture", "do the recorded inputs of real nodes give the same results again?"],
+    [
+      "$0 replay incident.capture",
+      "check that the recorded inputs of real nodes give the same results again",
+    ],
   ],
   run(run) {
     if (namesFile(run.args.text("seed"))) return replayCapture(run, run.args.text("seed"));

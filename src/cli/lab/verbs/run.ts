@@ -30,13 +30,13 @@ export const labRunCommand: Command = {
     shrink: {
       type: "boolean",
       default: true,
-      describe: "look for the faults that a failure needs; --no-shrink saves the time",
+      describe: "reduce a failure to the kinds of fault that it needs; --no-shrink skips this",
     },
   },
   examples: [
     ["$0 run --seeds 1..2000", "the report says what occurred how often, and what never did"],
     ["$0 run --seeds 5000 --minutes 60", "for an hour, from seed 5000 on"],
-    ["$0 run --seeds 17 --without damage,pause", "one world with fewer misfortunes"],
+    ["$0 run --seeds 17 --without damage,pause", "one seed, without two kinds of fault"],
     ["$0 run --shards --seeds 1..20", "prefixes are spread, moved and merged meanwhile"],
     ["$0 run --scenario ping-pong", "a small protocol to learn from"],
   ],

@@ -11,7 +11,7 @@ import { TRANSCRIPT_OPTIONS, widthOf } from "../transcript-options.ts";
 /** `kvlab trace FILE...`: prints traces of real nodes as a transcript. */
 export const labTraceCommand: Command = {
   usage: "trace <files..>",
-  describe: "show recorded traces, those of a whole cluster side by side by their wall clocks",
+  describe: "show recorded traces side by side, aligned by their wall clocks",
   positionals: TRACE_FILES,
   options: { ...TRANSCRIPT_OPTIONS, ...GROUP_OPTION },
   examples: [

@@ -28,7 +28,7 @@ const newCommand: Command = {
   usage: "new <members..>",
   describe:
     "create the files for a new cluster: with --out a secret file for each node, otherwise one plain cluster file",
-  positionals: { members: { type: "string", array: true, describe: "NAME=HOST[:PORT] of each" } },
+  positionals: { members: { type: "string", array: true, describe: "NAME=HOST[:PORT] of each member" } },
   options: {
     out: {
       type: "string",

@@ -48,7 +48,7 @@ async function add(run: Run): Promise<Result> {
     throw usageError(`'${name}' is not a valid name: use letters, digits, '_', '.' and '-'`);
   const endpoints = args.optionalText("endpoints") ?? terminal.environment["KVD_ENDPOINTS"];
   if (endpoints === undefined)
-    throw usageError("which endpoints? Name them with -E HOST:PORT[,HOST:PORT...]");
+    throw usageError("the endpoints are missing: name them with -E HOST:PORT[,HOST:PORT...]");
   await endpointsOf(run);
   const file = args.optionalText("key-file") ?? terminal.environment["KVD_KEY_FILE"];
   if (file !== undefined) readKeyFile(file);

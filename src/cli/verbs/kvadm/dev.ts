@@ -37,7 +37,10 @@ export const devCommand: Command = {
         ...DIR,
         ...NODES,
         encrypted: { type: "boolean", describe: "encrypt a new cluster, as in production" },
-        trace: { type: "boolean", describe: "record for kvlab view in DIR/traces, until that is removed" },
+        trace: {
+          type: "boolean",
+          describe: "record traces for kvlab view in DIR/traces, until that directory is removed",
+        },
       },
       examples: [
         ['eval "$($0 dev up)"', "start it and point kvcli at it"],

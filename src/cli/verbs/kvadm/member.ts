@@ -221,7 +221,7 @@ async function add(run: Run): Promise<ExitCode> {
   const address = await addressOf(run, args.text("address"));
   const isLearner = args.flag("learner");
   if (isLearner && args.flag("wait"))
-    throw usageError("--wait waits for a vote, which --learner does not give");
+    throw usageError("--wait cannot be used with --learner: it waits until the node votes");
   return withClient(run, async (client) => {
     await letIn(run, client, { kind: "add", name, address, vote: !isLearner });
     if (args.flag("wait") && !args.flag("dry-run")) await awaitVote(run, client, name);

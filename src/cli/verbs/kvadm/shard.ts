@@ -101,7 +101,7 @@ export const shardCommand: Command = {
 function create(run: Run): Promise<Result> {
   const prefix = prefixOf(run);
   const groups = run.args.integer("groups", 1, GROUPS_MAX);
-  if (groups === undefined) throw usageError("over how many groups? Say it with --groups N");
+  if (groups === undefined) throw usageError("the number of groups is missing: give --groups N");
   return editMap(run, (layout) => {
     const present = targetGroups(entryFor(layout.map.prefixes, prefix) ?? { targets: [] }).length;
     if (present === 0) return spread(run, layout, { prefix, groups });
@@ -138,7 +138,7 @@ function spread(
 function move(run: Run): Promise<Result> {
   const to = parseGroup(run.args.text("group"));
   if (["shards", "key", "from"].filter((name) => run.args.has(name)).length !== 1)
-    throw usageError("which shards? Give one of --shards, --key and --from");
+    throw usageError("select the shards with exactly one of --shards, --key and --from");
   return editMap(run, ({ map }) => {
     const sharded = shardedOf(run, map);
     const targets = reassigned(sharded.targets, namedShards(run, map, sharded), knownGroup(map, to));

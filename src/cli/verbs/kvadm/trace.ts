@@ -14,7 +14,7 @@ const LAST = "60s";
 
 const captureCommand: Command = {
   usage: "capture <file>",
-  describe: "save what all members have recorded lately, with their clocks aligned; no values, keys hashed",
+  describe: "save what all members have recorded recently, with their clocks aligned; no values, keys hashed",
   positionals: { file: { type: "string", describe: "the file to write, for kvlab view, trace and replay" } },
   options: {
     ...captureOptions(LAST),

@@ -40,7 +40,7 @@ export const lsCommand: Command = {
     ["$0 ls app/ --limit 10", "the first ten keys under app/"],
     ["$0 ls app/ --limit 10 --after app/k", "and the ten after app/k"],
     ["$0 ls -l", "all keys, with details"],
-    ["$0 ls -o jsonl", "a JSON object a line"],
+    ["$0 ls -o jsonl", "one JSON object per line"],
   ],
   run: ls,
 };

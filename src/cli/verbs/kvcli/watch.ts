@@ -29,7 +29,10 @@ export const watchCommand: Command = {
     ...KEY_OPTIONS,
     prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
     from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
-    cursor: { type: "string", describe: "go on from this cursor, which -o json prints for a sharded prefix" },
+    cursor: {
+      type: "string",
+      describe: "resume from this cursor, which -o json prints for a sharded prefix",
+    },
     prev: { type: "boolean", describe: "also print the previous record" },
     now: { type: "boolean", describe: "print the current keys as puts first, then the changes" },
     once: { type: "boolean", describe: "exit after the first revision with a matching change" },

@@ -144,7 +144,7 @@ t.test("a file that is not a trace is refused by name", async (t) => {
   const other = file("other", [
     { type: "trace", version: 1, writer: "kvd 1", members: { 1: "alpha" }, at: 0 },
   ]);
-  t.match(await kvlab(N1, other), { status: 2, stderr: /of two clusters: node 1 is n1 and alpha/ });
+  t.match(await kvlab(N1, other), { status: 2, stderr: /from two clusters: node 1 is n1 and alpha/ });
   t.match(await kvlab(), { status: 2 });
 });
 

@@ -42,7 +42,7 @@ t.test("contexts are remembered for this user only, and one of them is in use", 
     stderr: /chmod o=/,
   });
   t.match(await context("add", "lab", "-E", "127.0.0.1:7401"), { status: 0, stdout: /context use lab/ });
-  t.match(await context("use", "prodd"), { status: 2, stderr: /there are prod, lab/ });
+  t.match(await context("use", "prodd"), { status: 2, stderr: /the contexts are prod, lab/ });
   t.match(await context("use", "prod"), { status: 0 });
   t.match(await context("ls"), { stdout: /prod +\* +10\.0\.0\.1,10\.0\.0\.2 +\S+admin\.key\nlab +- / });
   const path = contextsPath({ environment: HOME }) ?? "";
@@ -69,7 +69,7 @@ t.test("flags win over the environment, and both over the context in use", async
 t.test("a context that is forgotten is not in use any more", async (t) => {
   t.match(await context("rm", "prod"), { status: 0 });
   t.same(await access({}), [undefined, undefined]);
-  t.match(await context("rm", "prod"), { status: 2, stderr: /there are lab/ });
+  t.match(await context("rm", "prod"), { status: 2, stderr: /the contexts are lab/ });
   t.match(await context("use", "lab"), { status: 0 });
   t.match(await context("use"), { status: 0 });
   t.match(await readContexts({ environment: HOME }), { current: undefined, all: [{ name: "lab" }] });

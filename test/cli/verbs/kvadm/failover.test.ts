@@ -63,9 +63,7 @@ t.test("a failover to a node that is down changes nothing", async (t) => {
   const { leader, others } = await roles();
   const [gone] = others;
   await cluster.kill(gone);
-  const away = new RegExp(
-    `^kvadm: ${gone} does not answer, and ${leader}, which leads, hears nothing from it`,
-  );
+  const away = new RegExp(`^kvadm: ${gone} does not answer, and the leader ${leader} hears nothing from it`);
   t.match(await kvadm("failover", "--to", gone, "--dry-run"), { status: 3, stdout: "", stderr: away });
   t.match(await kvadm("failover", "--to", gone), { status: 3, stdout: "", stderr: away });
   t.equal((await roles()).leader, leader);
