@@ -271,6 +271,10 @@ function explainUnknown(program: Program, argv: readonly string[], { wanted, hel
     const [name = "NAME", ...others] = argv.slice(path.length);
     return `put -- before the command: ${[program.name, ...path.map(nameOf), name, "--", ...others].join(" ")}`;
   }
+  // After a mistyped verb, yargs complains about that verb's options first.
+  const mistyped = mistypedVerb(program, argv);
+  if (mistyped !== undefined)
+    return explainUnknownVerb(program, mistyped.path, { wanted: mistyped.word, help });
   const isFlag = argv.some(
     (word) => word.startsWith("-") && word.replace(/^-+/, "").split("=")[0] === wanted,
   );
@@ -282,13 +286,34 @@ function explainUnknown(program: Program, argv: readonly string[], { wanted, hel
   }
   if (command !== undefined && command.commands === undefined)
     return `'${wanted}' is one argument too many: ${usageOf(program, path)}; ${existsSync(wanted) ? GLOB_HINT : help}`;
+  return explainUnknownVerb(program, path, { wanted, help });
+}
+
+/** The unknown word in the place of a verb, if any, and the groups before it. Global options may come first. */
+function mistypedVerb(
+  { commands }: Program,
+  argv: readonly string[],
+): { readonly word: string; readonly path: readonly Command[] } | undefined {
+  const start = argv[0]?.startsWith("-")
+    ? argv.findIndex((word) => commandOf(commands, word) !== undefined)
+    : 0;
+  if (start === -1) return undefined;
+  const path = pathOf(commands, argv.slice(start));
+  const word = argv[start + path.length];
+  const needsVerb = path.every((group) => group.commands !== undefined);
+  return needsVerb && word !== undefined && !word.startsWith("-") ? { word, path } : undefined;
+}
+
+/** Suggests a verb of the group that `path` names, or else the nearest one of the whole program. */
+function explainUnknownVerb(program: Program, path: readonly Command[], { wanted, help }: Unknown): string {
   const meant = path.length === 0 ? meantBy(wanted, program.name) : undefined;
   if (meant !== undefined) return `unknown command '${wanted}'; use: ${meant}`;
-  const paths = allPaths(program.commands);
-  const nearest = nearestName(wanted.toLowerCase(), [...paths.keys()]);
-  const hint =
-    nearest === undefined ? help : `did you mean ${nearest}? ${usageOf(program, paths.get(nearest) ?? [])}`;
-  return `unknown command '${wanted}'; ${hint}`;
+  for (const paths of [allPaths(path.at(-1)?.commands ?? [], path), allPaths(program.commands)]) {
+    const nearest = nearestName(wanted.toLowerCase(), [...paths.keys()]);
+    if (nearest !== undefined)
+      return `unknown command '${wanted}'; did you mean ${nearest}? ${usageOf(program, paths.get(nearest) ?? [])}`;
+  }
+  return `unknown command '${wanted}'; ${help}`;
 }
 
 /** Names the missing argument. */

@@ -57,6 +57,17 @@ t.test("an unknown command names the nearest one, in groups too", async (t) => {
   t.equal((await run(KVADM, "leadr")).status, 2);
 });
 
+t.test("a mistyped verb is looked up in its own group, whatever options come with it", async (t) => {
+  for (const [line, stderr] of [
+    ["shard rebalanc a/ --groups 3", "did you mean rebalance? kvadm shard rebalance <prefix>"],
+    ["--timeout 1s shard rebalanc --dry-run", "did you mean rebalance? kvadm shard rebalance <prefix>"],
+    ["shard creat", "did you mean create? kvadm shard create <prefix>"],
+    ["shard lss", "did you mean ls? kvadm shard ls"],
+    ["failovr --to n1", "did you mean failover? kvadm failover"],
+  ] as const)
+    t.match(await run(KVADM, ...line.split(" ")), { status: 2, stderr }, line);
+});
+
 t.test("an option that needs a value and has none is a usage error that names it", async (t) => {
   const lines = [
     { program: KVLAB, argv: ["run", "--seeds", "1", "--without"], option: "--without", help: "run " },
