@@ -8,6 +8,10 @@ import { ProgramError } from "../program/program-error.ts";
 const MAGIC = "kvd capture ";
 const FIRST_LINE = `${MAGIC}${CAPTURE_VERSION}\n`;
 const CHECKSUM_BYTES = 4;
+const GZIP_MAGIC = "\x1f\x8b";
+const COMPRESSED_ADVICE =
+  "is compressed. If kvadm bundle made it, unpack it with tar xzf, and name kvd-bundle-*/cluster.capture " +
+  "or a file in kvd-bundle-*/faults/; unpack a single file with gunzip";
 
 /** A capture with the lengths of its blocks in their place. */
 interface Contents extends Omit<Capture, "parts"> {
@@ -46,15 +50,18 @@ export async function readCapture(path: string): Promise<Capture> {
   };
 }
 
-/** Whether the path names a file that begins like a capture. A pipe is left unread. */
-export async function isCapture(path: string): Promise<boolean> {
+/**
+ * Whether the path names a file that begins like a capture, or like a bundle, which `readCapture` refuses with
+ * advice. A pipe is left unread.
+ */
+export async function isCaptureOrBundle(path: string): Promise<boolean> {
   try {
     if (!(await stat(path)).isFile()) return false;
     const file = await open(path);
     const { buffer } = await file
       .read(Buffer.alloc(MAGIC.length), 0, MAGIC.length, 0)
       .finally(() => file.close());
-    return buffer.toString() === MAGIC;
+    return [MAGIC, GZIP_MAGIC].some((magic) => buffer.toString("latin1").startsWith(magic));
   } catch {
     return false;
   }
@@ -62,6 +69,7 @@ export async function isCapture(path: string): Promise<boolean> {
 
 function flawOf(file: Buffer): string | undefined {
   const start = file.toString("latin1", 0, FIRST_LINE.length);
+  if (start.startsWith(GZIP_MAGIC)) return COMPRESSED_ADVICE;
   if (!start.startsWith(MAGIC)) return "is not a capture; kvadm trace capture FILE makes one";
   if (start !== FIRST_LINE) return "has another format; read it with the version of kvd that made it";
   const isWhole =

@@ -1,6 +1,6 @@
 import type { Capture } from "../../node/trace/capture.ts";
 import type { HeaderLine } from "../../node/trace/trace-line.ts";
-import { isCapture, readCapture } from "../capture/capture-file.ts";
+import { isCaptureOrBundle, readCapture } from "../capture/capture-file.ts";
 import { groupOf, withGroup } from "../capture/capture-options.ts";
 import type { Run } from "../program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
@@ -40,7 +40,7 @@ export async function readTraces(
   const captures: Capture[] = [];
   let group = groupOf(run);
   for (const path of files) {
-    if (await isCapture(path)) captures.push(withGroup(await readCapture(path), group));
+    if (await isCaptureOrBundle(path)) captures.push(withGroup(await readCapture(path), group));
     else readers.push(new TraceReader(path, complain));
     group ??= captures[0]?.group;
   }

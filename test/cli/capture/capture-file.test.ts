@@ -1,6 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import t from "tap";
 import { BALLOT_ZERO, type GroupId, nodeId, slot } from "../../../src/base/ids.ts";
 import { encodeCapture } from "../../../src/cli/capture/capture-file.ts";
@@ -162,6 +163,14 @@ t.test("a file that is no whole capture is refused", async (t) => {
     writeFileSync(file, content);
     t.match(await run(KVLAB, "replay", file), { status: 9, stderr });
   }
+});
+
+t.test("a bundle is refused with the way to its captures", async (t) => {
+  const bundle = join(dir, "bundle.tar.gz");
+  writeFileSync(bundle, gzipSync("an archive"));
+  const refused = { status: 9, stderr: /tar xzf, and name kvd-bundle-\*\/cluster\.capture/ };
+  t.match(await run(KVLAB, "view", bundle, "--html", join(dir, "bundle.html")), refused);
+  t.match(await run(KVLAB, "replay", bundle), refused);
 });
 
 t.test("a process ends although the file of its fault cannot be written", async (t) => {
