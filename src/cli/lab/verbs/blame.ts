@@ -75,6 +75,8 @@ async function investigate(
   const module = new URL("../worker.js", import.meta.url);
   const pool = new WorkerPool<SeedTask, SeedOutcome>({ module, threads, taskMsMax: SEED_MS_MAX });
   const progress = new ProgressLine(run.terminal, () => performance.now());
+  const log = progressLog(run);
+  log(`seed ${seed} fails at ${virtualMs.toFixed(0)} ms; branching from earlier times`);
   let runs = 0;
   const options: BlameOptions = {
     ...effort,
@@ -85,7 +87,10 @@ async function investigate(
       if (!run.args.flag("quiet")) progress.show(undefined, `${++runs} runs; branching at ${branch.atMs} ms`);
       return branched === undefined ? UNFINISHED : branched.failure?.violated;
     },
-    onSample: (sample) => samples.push(sample),
+    onSample: (sample) => {
+      samples.push(sample);
+      log(`from ${sample.atMs} ms, ${sample.same} of ${sample.trials} branches break the same rule`);
+    },
   };
   const isInterrupted = await untilInterrupted(async (interrupt) => {
     decisiveMs = await Promise.race([blame(options), interrupt.then(() => undefined)]);
@@ -96,5 +101,14 @@ async function investigate(
     samples: samples.sort((left, right) => left.atMs - right.atMs),
     decisiveMs,
     isInterrupted,
+  };
+}
+
+/** Prints progress as whole lines when stderr is not a terminal. With JSON output, stderr is kept for errors. */
+function progressLog(run: Run): (text: string) => void {
+  const isWanted =
+    !run.terminal.isErrorTty && !run.args.flag("quiet") && !namedFormat(run)?.startsWith("json");
+  return (text) => {
+    if (isWanted) run.terminal.err(`kvlab: ${text}\n`);
   };
 }

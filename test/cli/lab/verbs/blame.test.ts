@@ -21,10 +21,15 @@ t.test("a real failure is traced to an earlier moment, and the debugger opens th
     env: { ...process.env, MUTANT: "promise-before-write" },
   });
   t.teardown(() => child.kill("SIGKILL"));
-  const [stdout, [status]] = await Promise.all([text(child.stdout), once(child, "close")]);
+  const [stdout, stderr, [status]] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, "close"),
+  ]);
   t.equal(status, 1);
   const at = Number(/^(\d+) ms +[0-3]\/4 +#*\.+ {2}<- last escape$/m.exec(stdout)?.[1]);
   t.ok(at <= Number(/^seed 3 fails at (\S+) ms: I8 /.exec(stdout)?.[1]), stdout);
+  t.match(stderr, new RegExp(`^kvlab: from ${at} ms, [0-3] of 4 branches`, "m"), "a pipe gets the progress");
   t.has(openingMoment(page), { at, kind: "blame:" });
 });
 
