@@ -4,35 +4,38 @@ import { unreachable } from "./assert.ts";
 export type Outcome = "not_applied" | "unknown";
 
 /** All codes of a failed request. They are part of the protocol: add new ones, never rename one. */
-export type ErrorCode =
-  | "bad_request" // malformed or impossible; the message says which limit or rule
-  | "too_large" // a key, value or txn above its limit
-  | "bad_value" // the stored value does not fit the operation: incr of text, or a value that gets too large
-  | "condition_failed" // a condition of the change does not hold; nothing was changed
-  | "fenced" // the change depends on a lock that is no longer held; nothing was changed
-  | "lease_not_found" // no such lease, or it has expired; nothing was changed
-  | "lease_exists" // a lease with this id exists already
-  | "principal_not_found" // no such principal; nothing was changed
-  | "principal_exists" // a principal with this id exists already
-  | "no_leader" // no leader is known: try again
-  | "not_leader" // this node does not lead; the reply names the leader, if known
-  | "overloaded" // a queue, the overlay or the exactly-once table is full: try again later
-  | "no_space" // the free disk space is below the reserve
-  | "timeout" // the deadline passed before an answer
-  | "lost_leadership" // proposed, but the leader was deposed before the value was chosen
-  | "sequence_reused" // the same request id came with another payload
-  | "acknowledged" // the client said earlier that it needs no answer to this sequence
-  | "expired" // the request's deadline had passed when its slot was applied
-  | "deadline_too_far" // the deadline is more than 15 minutes of cluster time ahead
-  | "behind" // this replica did not reach the session's token in time
-  | "foreign_cluster" // the token, or the node, belongs to another cluster
-  | "compacted" // the revision is older than the history that is kept
-  | "result_too_large" // executed, but its answer was too large to keep for a repeat
-  | "forbidden" // the principal has no right to do this; the message names the missing right
-  | "unavailable" // the node is stopping or cannot serve this
-  | "cross_shard" // the request spans keys that a sharded prefix does not keep together
-  | "moved" // another group serves these keys, or is about to; the client library follows by itself
-  | "unsafe"; // this would cost the cluster its majority; nothing was changed
+export const ERROR_CODES = [
+  "bad_request", // malformed or impossible; the message says which limit or rule
+  "too_large", // a key, value or txn above its limit
+  "bad_value", // the stored value does not fit the operation: incr of text, or a value that gets too large
+  "condition_failed", // a condition of the change does not hold; nothing was changed
+  "fenced", // the change depends on a lock that is no longer held; nothing was changed
+  "lease_not_found", // no such lease, or it has expired; nothing was changed
+  "lease_exists", // a lease with this id exists already
+  "principal_not_found", // no such principal; nothing was changed
+  "principal_exists", // a principal with this id exists already
+  "no_leader", // no leader is known: try again
+  "not_leader", // this node does not lead; the reply names the leader, if known
+  "overloaded", // a queue, the overlay or the exactly-once table is full: try again later
+  "no_space", // the free disk space is below the reserve
+  "timeout", // the deadline passed before an answer
+  "lost_leadership", // proposed, but the leader was deposed before the value was chosen
+  "sequence_reused", // the same request id came with another payload
+  "acknowledged", // the client said earlier that it needs no answer to this sequence
+  "expired", // the request's deadline had passed when its slot was applied
+  "deadline_too_far", // the deadline is more than 15 minutes of cluster time ahead
+  "behind", // this replica did not reach the session's token in time
+  "foreign_cluster", // the token, or the node, belongs to another cluster
+  "compacted", // the revision is older than the history that is kept
+  "result_too_large", // executed, but its answer was too large to keep for a repeat
+  "forbidden", // the principal has no right to do this; the message names the missing right
+  "unavailable", // the node is stopping or cannot serve this
+  "cross_shard", // the request spans keys that a sharded prefix does not keep together
+  "moved", // another group serves these keys, or is about to; the client library follows by itself
+  "unsafe", // this would cost the cluster its majority; nothing was changed
+] as const;
+
+export type ErrorCode = (typeof ERROR_CODES)[number];
 
 /** The state that a failed condition found instead of the expected one. */
 export type Conflict =

@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../base/bytes.ts";
-import type { Conflict, ErrorCode, Failure, Outcome } from "../base/errors.ts";
+import { type Conflict, ERROR_CODES, type Failure, type Outcome } from "../base/errors.ts";
 import {
   countField,
   isWord,
@@ -22,37 +22,6 @@ type RecordAnswer = Extract<ReplyBody, { kind: "record" }>;
 const CONFLICTS: readonly Conflict["kind"][] = ["revision", "count"];
 const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];
 const MESSAGE_CHARACTERS_MAX = 4096;
-/** Spelled as a record so that a code added to the union and forgotten here does not compile. */
-const ERROR_CODES = Object.keys({
-  bad_request: true,
-  too_large: true,
-  bad_value: true,
-  condition_failed: true,
-  fenced: true,
-  lease_not_found: true,
-  lease_exists: true,
-  principal_not_found: true,
-  principal_exists: true,
-  no_leader: true,
-  not_leader: true,
-  overloaded: true,
-  no_space: true,
-  timeout: true,
-  lost_leadership: true,
-  sequence_reused: true,
-  acknowledged: true,
-  expired: true,
-  deadline_too_far: true,
-  behind: true,
-  foreign_cluster: true,
-  compacted: true,
-  result_too_large: true,
-  forbidden: true,
-  unavailable: true,
-  unsafe: true,
-  cross_shard: true,
-  moved: true,
-} satisfies Record<ErrorCode, true>) as readonly ErrorCode[];
 
 /** The first five fields of every reply. `null` is not written. */
 export interface ReplyHead {

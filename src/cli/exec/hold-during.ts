@@ -1,31 +1,52 @@
 import { KvdError } from "../../base/errors.ts";
+import type { Client } from "../../client/client.ts";
 import type { Lock } from "../../client/lock.ts";
 import type { Run } from "../program/command.ts";
 import type { ExitCode } from "../program/exit-codes.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
-import type { EndSignals } from "../program/signals.ts";
+import { EndSignals } from "../program/signals.ts";
+import { withClient } from "../session/session.ts";
 import { runHeld } from "./held-command.ts";
 
 /** A held lock, or the leadership of an election. */
-export type Held = Pick<Lock, "token" | "leaseId" | "lost" | "heldForMs"> & {
+export interface Held {
   /** Its name in messages. */
   readonly title: string;
-  /** The fencing key. */
-  readonly keyText: string;
+  readonly lock: Pick<Lock, "key" | "token" | "leaseId" | "lost" | "heldForMs">;
   readonly release: () => Promise<void>;
-};
-
-export interface Holding {
-  readonly held: Held;
-  /** The command to run. Without one, the lock is held until the input ends. */
-  readonly words: readonly string[];
-  readonly interruption: EndSignals;
 }
 
-/** Holds the lock while a command runs, or until the input ends or a signal arrives, then releases it. */
-export async function holdDuring(run: Run, { held, words, interruption }: Holding): Promise<ExitCode> {
-  const { lost } = held;
+/**
+ * Acquires a lock, holds it while the command `words` runs, and releases it. Without a command, it holds the lock
+ * until the input ends. A signal ends both the wait and the hold.
+ */
+export async function holdDuring(
+  run: Run,
+  words: readonly string[],
+  acquire: (client: Client, signal: AbortSignal) => Promise<Held>,
+): Promise<ExitCode> {
+  const interruption = new EndSignals();
+  try {
+    return await withClient(run, async (client) =>
+      hold(run, await acquire(client, interruption.signal), words, interruption),
+    );
+  } catch (error) {
+    if (interruption.status !== undefined && !(error instanceof ProgramError)) return interruption.status;
+    throw error;
+  } finally {
+    interruption.release();
+  }
+}
+
+async function hold(
+  run: Run,
+  held: Held,
+  words: readonly string[],
+  interruption: EndSignals,
+): Promise<ExitCode> {
+  const { lock } = held;
+  const { lost } = lock;
   let status: ExitCode = EXIT_CODES.done;
   let isOverdue = false;
   try {
@@ -33,11 +54,11 @@ export async function holdDuring(run: Run, { held, words, interruption }: Holdin
       await run.terminal.whenInputEnds(AbortSignal.any([lost, interruption.signal]));
     } else {
       const environment = {
-        KVD_LOCK: held.keyText,
-        KVD_FENCE: `${held.token}`,
-        KVD_LEASE: `${held.leaseId}`,
+        KVD_LOCK: Buffer.from(lock.key).toString(),
+        KVD_FENCE: `${lock.token}`,
+        KVD_LEASE: `${lock.leaseId}`,
       };
-      const heldForMs = (): number => held.heldForMs;
+      const heldForMs = (): number => lock.heldForMs;
       const leavesRunning = run.args.flag("leave-running");
       const command = { words, environment, lost, heldForMs, interruption, leavesRunning };
       const end = await runHeld(command, run.terminal);

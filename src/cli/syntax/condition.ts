@@ -1,5 +1,6 @@
 import type { GetReply } from "../../client/replies.ts";
 import type { Relation } from "../../kv/operation-parts.ts";
+import { related } from "../../kv/operations/compare.ts";
 import { usageError } from "../program/program-error.ts";
 
 const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];
@@ -34,26 +35,12 @@ export function holds(condition: Condition, { record }: Pick<GetReply, "record">
       return (record !== undefined) === condition.exists;
     case "value":
       if (record === undefined) return condition.is === "!=";
-      return compares(Buffer.compare(record.value, condition.value), condition.is);
+      return related(Buffer.compare(record.value, condition.value), condition.is);
     case "rev":
-      return compares((record?.modRevision ?? 0) - condition.number, condition.is);
+      return related((record?.modRevision ?? 0) - condition.number, condition.is);
     case "create":
-      return compares((record?.createRevision ?? 0) - condition.number, condition.is);
+      return related((record?.createRevision ?? 0) - condition.number, condition.is);
     case "version":
-      return compares((record?.version ?? 0) - condition.number, condition.is);
-  }
-}
-
-/** Evaluates a relation, given left minus right. */
-export function compares(difference: number, is: Relation): boolean {
-  switch (is) {
-    case "=":
-      return difference === 0;
-    case "!=":
-      return difference !== 0;
-    case "<":
-      return difference < 0;
-    case ">":
-      return difference > 0;
+      return related((record?.version ?? 0) - condition.number, condition.is);
   }
 }

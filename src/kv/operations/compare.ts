@@ -23,8 +23,8 @@ export function holds(compare: Compare, present: KeyRecord | undefined): boolean
   }
 }
 
-/** `difference`: negative, zero or positive. */
-function related(difference: number, relation: Relation): boolean {
+/** Evaluates a relation, given left minus right. */
+export function related(difference: number, relation: Relation): boolean {
   switch (relation) {
     case "=":
       return difference === 0;

@@ -1,39 +1,8 @@
-import type { ErrorCode } from "../../base/errors.ts";
+import { ERROR_CODES, type ErrorCode } from "../../base/errors.ts";
 import { nearestName } from "../../base/nearest.ts";
 import type { Content, Expectation } from "./script.ts";
 import { problem } from "./script-error.ts";
 import type { Word } from "./words.ts";
-
-const ERROR_CODES = Object.keys({
-  bad_request: true,
-  too_large: true,
-  bad_value: true,
-  condition_failed: true,
-  fenced: true,
-  lease_not_found: true,
-  lease_exists: true,
-  principal_not_found: true,
-  principal_exists: true,
-  no_leader: true,
-  not_leader: true,
-  overloaded: true,
-  no_space: true,
-  timeout: true,
-  lost_leadership: true,
-  sequence_reused: true,
-  acknowledged: true,
-  expired: true,
-  deadline_too_far: true,
-  behind: true,
-  foreign_cluster: true,
-  compacted: true,
-  result_too_large: true,
-  forbidden: true,
-  unavailable: true,
-  unsafe: true,
-  cross_shard: true,
-  moved: true,
-} satisfies Record<ErrorCode, true>) as readonly ErrorCode[];
 
 type CheckNode = (word: Word) => string;
 

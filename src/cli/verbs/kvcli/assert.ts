@@ -1,10 +1,11 @@
 import type { Relation } from "../../../kv/operation-parts.ts";
+import { related } from "../../../kv/operations/compare.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
 import { withClient } from "../../session/session.ts";
-import { compares, holds, parseCondition } from "../../syntax/condition.ts";
+import { holds, parseCondition } from "../../syntax/condition.ts";
 import { showKey } from "../../syntax/key-text.ts";
 import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf, readValue } from "./data-options.ts";
 
@@ -50,7 +51,7 @@ async function assertRevision(run: Run, text: string): Promise<ExitCode> {
   const one = { limit: 1, keysOnly: true, ...readOptionsOf(run) };
   const { revision } = await withClient(run, (client) => client.range(one));
   const is: Relation = condition.is;
-  if (compares(revision - condition.number, is)) return EXIT_CODES.done;
+  if (related(revision - condition.number, is)) return EXIT_CODES.done;
   throw notSo(`not ${text}: the store is at rev=${revision}`);
 }
 

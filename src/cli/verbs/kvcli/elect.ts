@@ -57,33 +57,12 @@ async function campaign(run: Run, name: string, text: string): Promise<ExitCode>
       "reading the value from stdin would end the leadership at once: name a command after --",
     );
   const value = await readValue(run, text);
-  const interruption = new EndSignals();
-  try {
-    return await withClient(run, async (client) => {
-      const options = { ...ttlOptionOf(run.args), signal: interruption.signal };
-      const leadership = await client.campaign(name, value, options);
-      const { key, token, leaseId, lost } = leadership;
-      if (words.length === 0)
-        printResult(run, resultOf(name, { key, token, leaseId, value: bytesOf(value) }));
-      const held = {
-        title: `the leadership of ${name}`,
-        keyText: Buffer.from(key).toString(),
-        token,
-        leaseId,
-        lost,
-        get heldForMs() {
-          return leadership.heldForMs;
-        },
-        release: () => leadership.resign(),
-      };
-      return holdDuring(run, { held, words, interruption });
-    });
-  } catch (error) {
-    if (interruption.status !== undefined && !(error instanceof ProgramError)) return interruption.status;
-    throw error;
-  } finally {
-    interruption.release();
-  }
+  return holdDuring(run, words, async (client, signal) => {
+    const leadership = await client.campaign(name, value, { ...ttlOptionOf(run.args), signal });
+    const { key, token, leaseId } = leadership;
+    if (words.length === 0) printResult(run, resultOf(name, { key, token, leaseId, value: bytesOf(value) }));
+    return { title: `the leadership of ${name}`, lock: leadership, release: () => leadership.resign() };
+  });
 }
 
 async function show(run: Run, name: string): Promise<Result> {

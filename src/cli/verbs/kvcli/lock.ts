@@ -7,7 +7,6 @@ import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
-import { EndSignals } from "../../program/signals.ts";
 import { withClient } from "../../session/session.ts";
 import { parseDuration } from "../../syntax/duration.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
@@ -58,43 +57,23 @@ async function lock(run: Run): Promise<Result | ExitCode> {
   const text = run.args.optionalText("value");
   const value = text === undefined ? undefined : await readValue(run, text);
   const options = { ...ttlOptionOf(run.args), ...(value === undefined ? {} : { value }) };
-  const interruption = new EndSignals();
-  try {
-    return await withClient(run, async (client) => {
-      const { signal } = interruption;
-      const got =
-        wait === 0
-          ? await client.tryLock(name, { ...options, signal })
-          : await client.lock(name, {
-              ...options,
-              signal,
-              ...(wait === undefined ? {} : { timeoutMs: wait }),
-            });
-      if (got === undefined) {
-        const message = `the lock ${showKey(Buffer.from(name))} is held by another client; see --show`;
-        const details = { outcome: "not_applied", retryable: true };
-        throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "lock_held", details });
-      }
-      if (words.length === 0) printResult(run, acquiredResult(name, got));
-      const held = {
-        title: `the lock ${name}`,
-        keyText: Buffer.from(got.key).toString(),
-        token: got.token,
-        leaseId: got.leaseId,
-        lost: got.lost,
-        get heldForMs() {
-          return got.heldForMs;
-        },
-        release: () => got.release(),
-      };
-      return holdDuring(run, { held, words, interruption });
-    });
-  } catch (error) {
-    if (interruption.status !== undefined && !(error instanceof ProgramError)) return interruption.status;
-    throw error;
-  } finally {
-    interruption.release();
-  }
+  return holdDuring(run, words, async (client, signal) => {
+    const got =
+      wait === 0
+        ? await client.tryLock(name, { ...options, signal })
+        : await client.lock(name, {
+            ...options,
+            signal,
+            ...(wait === undefined ? {} : { timeoutMs: wait }),
+          });
+    if (got === undefined) {
+      const message = `the lock ${showKey(Buffer.from(name))} is held by another client; see --show`;
+      const details = { outcome: "not_applied", retryable: true };
+      throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "lock_held", details });
+    }
+    if (words.length === 0) printResult(run, acquiredResult(name, got));
+    return { title: `the lock ${name}`, lock: got, release: () => got.release() };
+  });
 }
 
 /** Undefined means no limit. */
