@@ -24,7 +24,7 @@ const DOWN_MS_MAX = 1_000;
 export interface FoundingTrialOptions {
   readonly seed: number;
   readonly crypto: Crypto;
-  /** Resolves once no promise has anything left to do: after one turn of the real event loop. */
+  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
   readonly settle: () => Promise<void>;
 }
 

@@ -15,7 +15,10 @@ export function encodeCommand(identity: RequestIdentity, operation: Operation): 
   return encodeBody(kvd.Command, { client, sequence, acknowledged, deadlineMs, payload });
 }
 
-/** The command, whose arrays are views of `bytes`, or a reason. Sizes of keys and values are not looked at here. */
+/**
+ * Decodes a command, whose arrays are views of `bytes`, or says why it is malformed. Does not check the sizes of keys
+ * and values.
+ */
 export function decodeCommand(bytes: Uint8Array): Command | string {
   return new PlainReader(bytes).put(bytes.length) ?? decodeAnyCommand(bytes);
 }
@@ -32,7 +35,10 @@ export function encodeBatch(
   return encodeBody(kvd.Batch, { stampMs, wallMs, stampBallot, commands: commands as Uint8Array[] });
 }
 
-/** The batch, whose arrays are views of `bytes`, or a reason. One command that cannot be read spoils the whole. */
+/**
+ * Decodes a batch, whose arrays are views of `bytes`, or says why it is malformed. One malformed command makes the
+ * whole batch malformed.
+ */
 export function decodeBatch(bytes: Uint8Array): Batch | string {
   return new PlainReader(bytes).batch(decodeAnyCommand) ?? decodeBytes(bytes, readBatch);
 }

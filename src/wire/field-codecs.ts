@@ -26,7 +26,7 @@ import { answerBody, answerField, compareBody, compareField, stepBody, stepField
 /** Sends a field as one or more scalars with consecutive numbers. */
 export interface Codec<Value> {
   readonly scalars: readonly Scalar[];
-  /** A message with more fields is refused before it costs the memory that decoding it would take. */
+  /** A message with more fields is refused before it is decoded, which bounds memory. */
   readonly fieldsMax?: number;
   toScalars(value: Value): readonly unknown[];
   /** Undefined: the field is absent. Throws MalformedError, which calls the field by its title. */
@@ -134,7 +134,7 @@ export const CODECS: { readonly [Type in keyof FieldTypes]: Codec<FieldTypes[Typ
     },
     ([change, argument, expected]) => changeField({ change, argument, expected }),
   ),
-  // A value for each key; a lifetime for each, too, or for none.
+  // Each key has a value. Either all keys have a lifetime, or none has.
   entries: {
     ...codec(
       [MANY_BYTES, MANY_BYTES, DOUBLES, DOUBLES],

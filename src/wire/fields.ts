@@ -10,7 +10,7 @@ import {
   type Slot,
 } from "../base/ids.ts";
 
-/** A field that no honest sender writes; caught where decoding began, and turned into a reason. */
+/** An invalid field. The entry point of the decoder catches this error and returns its message as the reason. */
 export class MalformedError extends Error {
   override readonly name = "MalformedError";
 }
@@ -26,13 +26,13 @@ export function slotField(value: number, name: string): Slot {
   return (value + 0) as Slot;
 }
 
-/** BALLOT_ZERO, where nothing was promised, included. */
+/** A ballot, or BALLOT_ZERO when nothing was promised. */
 export function ballotField(value: number, name: string): Ballot {
   if (!isBallot(value)) malformed(`${name} ${value} is not a ballot`);
   return (value + 0) as Ballot;
 }
 
-/** A ballot that some node uses. */
+/** A ballot other than BALLOT_ZERO. */
 export function usedBallotField(value: number, name: string): Ballot {
   if (value === 0) malformed(`${name} is missing`);
   return ballotField(value, name);
@@ -65,7 +65,7 @@ export function amountField(value: number, name: string): number {
   return value + 0;
 }
 
-/** Stops before a message with more than `fieldsMax` fields costs the memory that decoding it would take. */
+/** Refuses a message with more than `fieldsMax` fields before it is decoded, which bounds memory. */
 export function refuseCrowded(reader: protobuf.Reader, fieldsMax: number): void {
   const scout = new protobuf.Reader(reader.buf.subarray(reader.pos));
   for (let fields = 0; scout.pos < scout.len; fields++) {

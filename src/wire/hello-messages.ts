@@ -1,7 +1,7 @@
 import type { NodeId } from "../base/ids.ts";
 import type { LeaderHint } from "./status-messages.ts";
 
-/** The first thing that a member says to another; the reply says the same of the answerer. */
+/** The first message between two members. The responder answers with its own. */
 export interface PeerHello {
   readonly kind: "peer";
   readonly clusterId: Uint8Array;
@@ -17,7 +17,7 @@ export interface PeerHello {
   readonly witnessEnd: number;
 }
 
-/** A client's first word. `clusterId` empty: any. */
+/** A client's first message. An empty `clusterId` accepts any cluster. */
 export interface ClientHello {
   readonly kind: "client";
   readonly clusterId: Uint8Array;
@@ -31,7 +31,7 @@ export type HelloReply =
       readonly kind: "welcome";
       readonly clusterId: Uint8Array;
       readonly node: string;
-      /** Cluster time now: deadlines count in it. */
+      /** The current cluster time, from which the client computes deadlines. */
       readonly timeMs: number;
       readonly leader: LeaderHint | undefined;
       readonly members: readonly LeaderHint[];

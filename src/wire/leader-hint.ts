@@ -2,7 +2,7 @@ import { malformed, portField, textField } from "./fields.ts";
 import type { kvd } from "./schema.generated.js";
 import type { LeaderHint } from "./status-messages.ts";
 
-/** Names of nodes, and hosts in text: no DNS name is longer. */
+/** The limit for node names and hosts. No DNS name is longer. */
 export const NAME_CHARACTERS_MAX = 255;
 
 export function leaderHintField(body: kvd.LeaderHint.$Properties | null | undefined): LeaderHint | undefined {

@@ -8,12 +8,12 @@ interface LifetimeBody {
   readonly leaseId: number;
 }
 
-/** The lease id that marks a kept time. */
+/** Together with a time to live, this lease id means "keep the key's current lifetime". */
 const KEPT = 1;
 
 /**
- * Both numbers are 0 for a key that stays. Both are above 0 for a time that is kept: older versions refuse that, instead of
- * giving the key another time than newer members do.
+ * Both numbers are 0 for a key that never expires. Both are above 0 to keep the current lifetime: older versions refuse
+ * that combination, so they cannot apply it differently from newer members.
  */
 export function lifetimeBody(lifetime: Lifetime | undefined): LifetimeBody {
   if (lifetime?.kind === "kept") return { ttlMs: lifetime.newTtlMs + 1, leaseId: KEPT };

@@ -21,7 +21,7 @@ type LogAnswer = Extract<ReplyBody, { kind: "log" }>;
 const SLOT_KINDS: readonly SlotItem["kind"][] = ["noop", "batch", "membership", "genesis", "damaged"];
 /** Fields of the reply besides its slots. */
 const OTHER_FIELDS_MAX = 9;
-/** More than there are. */
+/** More than the number of kinds of operation. */
 const OPERATION_NAMES_MAX = 64;
 
 export function logBody(head: ReplyHead, body: LogAnswer): kvd.LogReply.$Properties {

@@ -21,7 +21,7 @@ import { kvd } from "./schema.generated.js";
 const STEPS: readonly MemberStep["kind"][] = ["add", "promote", "remove", "update"];
 const CLUSTER_ID_BYTES = 32;
 
-/** Where a member is, and how it proves itself. */
+/** A member's address and public key. */
 interface Place {
   readonly address?: Address;
   readonly key?: Uint8Array;

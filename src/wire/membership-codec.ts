@@ -23,12 +23,15 @@ const ROLES: readonly MemberRole[] = ["voter", "learner", "joining"];
 const INCARNATION_BYTES = 16;
 const KEY_BYTES = 32;
 
-/** The bytes of a membership: the same membership gives the same bytes everywhere, for good. */
+/** Encodes a membership. Equal memberships must give equal bytes on all nodes and in all versions. */
 export function encodeMembership(membership: Membership): Uint8Array {
   return encodeBody(kvd.Membership, membershipBody(membership));
 }
 
-/** The membership, whose incarnations are views of `bytes`, or a reason. Only what `encodeMembership` makes is taken. */
+/**
+ * Decodes a membership, whose incarnations are views of `bytes`, or says why it is malformed. Accepts only the
+ * canonical encoding of `encodeMembership`.
+ */
 export function decodeMembership(bytes: Uint8Array): Membership | string {
   const membership = decodeBytes(bytes, readMembership);
   if (typeof membership === "string") return membership;
@@ -37,7 +40,7 @@ export function decodeMembership(bytes: Uint8Array): Membership | string {
     : "the membership is not in its canonical encoding";
 }
 
-/** Between an entry of the log and its bytes. */
+/** Encodes and decodes the membership entries of the log. */
 export const MEMBERSHIP_CODEC: MembershipCodec = {
   encode: ({ replaces, membership }) =>
     encodeBody(kvd.MembershipEntry, { replaces, membership: membershipBody(membership) }),

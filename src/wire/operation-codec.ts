@@ -17,7 +17,7 @@ const CODECS = OPERATIONS.map(({ kind, type, fields, options }) => {
 const BY_KIND = new Map(CODECS.map((codec) => [codec.kind, codec]));
 const BY_TYPE = new Map(CODECS.map((codec) => [codec.type, codec]));
 
-/** The operation after one byte of its type, in memory of its own. */
+/** Encodes an operation into a new buffer, after one byte for its type. */
 export function encodeOperation(operation: Operation): Uint8Array {
   if (operation.kind === "put" && isPlainPut(operation)) return encodePayload(put.type, PLAIN_PUT, operation);
   const codec = BY_KIND.get(operation.kind);
@@ -25,7 +25,7 @@ export function encodeOperation(operation: Operation): Uint8Array {
   return encodePayload(codec.type, codec.fields, operation);
 }
 
-/** Reads what `encodeOperation` wrote; throws MalformedError for anything else. Limits are looked at elsewhere. */
+/** Reads what `encodeOperation` wrote; throws MalformedError for anything else. Limits are checked elsewhere. */
 export function readOperation(reader: protobuf.Reader): Operation {
   const type = reader.uint32();
   const codec = BY_TYPE.get(type);

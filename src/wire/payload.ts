@@ -115,8 +115,8 @@ export function encodeBody<Properties>(body: Body<Properties>, message: Properti
 }
 
 /**
- * Runs a decoder over bytes from outside: its value, whose arrays may be views of `bytes`, or a reason in
- * a few words. Nothing is thrown, whatever the bytes are.
+ * Runs a decoder over untrusted bytes. Returns its value, whose arrays may be views of `bytes`, or a short reason.
+ * Never throws.
  */
 export function decodeBytes<T extends object>(
   bytes: Uint8Array,

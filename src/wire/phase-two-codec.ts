@@ -111,7 +111,7 @@ export function decodeHeartbeatAck(reader: protobuf.Reader): Received {
   return received(body.group, message, 0, stateField(body));
 }
 
-/** Ascending, at least one; the array is the reader's own and is given away. */
+/** Checks that the slots ascend and that there is at least one. Reuses the decoder's array. */
 function slotsField(slots: number[]): readonly Slot[] {
   if (slots.length === 0 || slots.length > PAGE_SLOTS_MAX)
     malformed(`${slots.length} slots accepted at once`);

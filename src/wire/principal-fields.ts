@@ -3,7 +3,7 @@ import { bytesField, countField, textField, wordField, wordNumber } from "./fiel
 import type { PrincipalItem } from "./reply-messages.ts";
 import type { kvd } from "./schema.generated.js";
 
-/** More than any id may have: its rule is explained elsewhere. */
+/** Longer than any valid id, so that validation can explain the real limit later. */
 const ID_CHARACTERS_MAX = 256;
 
 export function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {

@@ -32,7 +32,7 @@ export interface ReplyHead {
   readonly leader: LeaderHint | null;
 }
 
-/** The same, as it was read. */
+/** The same fields, as the decoder returns them. */
 type HeadRead = Omit<ReplyHead, "leader"> & {
   readonly leader?: kvd.LeaderHint.$Properties | null | undefined;
 };

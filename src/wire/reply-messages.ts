@@ -23,7 +23,7 @@ export interface RangeItem {
   readonly timeLeftMs?: number;
 }
 
-/** A change of a key as a reply tells it. */
+/** A change of a key in a reply. */
 export interface EventItem extends KeyEvent {
   /** The previous record, if it was asked for and is still in the history. */
   readonly previous: KeyRecord | undefined;
@@ -35,7 +35,7 @@ export interface LeaseItem {
   readonly ttlMs: number;
   /** The ms until the lease expires without a keep-alive, by the node's estimate of cluster time. */
   readonly timeLeftMs: number;
-  /** Keys that live as long as it. */
+  /** The number of keys that are attached to the lease. */
   readonly keyCount: number;
   /** The first of them, ascending, if they were asked for. */
   readonly keys: readonly Uint8Array[];
@@ -47,9 +47,9 @@ export interface LeaseItem {
 export interface PrincipalItem {
   readonly id: string;
   readonly role: Role;
-  /** All keys that it may touch start with this; empty: any. */
+  /** It may access only keys with this prefix. An empty prefix allows all keys. */
   readonly prefix: Uint8Array;
-  /** For how long, in ms, the secret before the last rotation stays good; undefined: it does not. */
+  /** The ms for which the secret from before the last rotation stays valid; undefined if it is no longer valid. */
   readonly graceLeftMs: number | undefined;
 }
 
@@ -84,11 +84,11 @@ export type ReplyBody =
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }
-  /** The last revision that is surely so old; 0: none is known to be. */
+  /** The last revision that is known to have the requested age; 0 if there is none. */
   | { readonly kind: "age"; readonly last: number }
   | ({ readonly kind: "log" } & LogPage)
   | ({ readonly kind: "state-hash" } & HashAnswer)
-  /** Undefined: it is being made, ask again. */
+  /** `offered` is undefined while the snapshot is being made; the client asks again. */
   | { readonly kind: "snapshot"; readonly offered: OfferedSnapshot | undefined }
   /** `content` undefined: there is no such snapshot any more. */
   | { readonly kind: "chunk"; readonly content: Uint8Array | undefined }
@@ -99,11 +99,11 @@ export type ReplyBody =
 
 /** The hash of a node's state. */
 export interface HashAnswer {
-  /** Up to which all is applied. */
+  /** The node's applied watermark. */
   readonly watermark: Slot;
   /** The watermark that was asked for. */
   readonly at: Slot;
-  /** There; undefined when it is not reached yet, or too long ago. */
+  /** The state at `at`; undefined if the node has not reached it yet, or no longer remembers it. */
   readonly state: { readonly hash: number; readonly keys: number } | undefined;
 }
 

@@ -28,7 +28,7 @@ export const KEY_BYTES = 32;
 export function readAsked<Kind extends "status" | "ping" | "cancel" | "measure">(
   kind: Kind,
 ): (reader: protobuf.Reader) => Request {
-  // All of them are one message under four names.
+  // These requests have the same fields, so one decoder reads them all.
   return (reader) => ({ kind, id: countField(kvd.PingRequest.decode(reader).id, "id") });
 }
 

@@ -34,7 +34,7 @@ interface ShardsRead {
 }
 
 type Question =
-  /** Asks home for the map, unless it still has the epoch `known`; 0: in any case. */
+  /** Asks home for the map. The answer is empty if its epoch is still `known`; 0 always gets the map. */
   | (ShardsRead & { readonly kind: "map"; readonly known: number })
   /** Asks the giver of the move `epoch` for the next page. */
   | (ShardsRead & { readonly kind: "copy-page"; readonly epoch: number; readonly cursor: CopyCursor })
@@ -63,7 +63,7 @@ type Question =
       readonly timeoutMs: number;
       readonly start: Uint8Array;
       readonly end: Uint8Array | undefined;
-      /** At most this many records and about this many bytes; `more` in the reply tells. */
+      /** Bounds the records exactly and the bytes roughly. The reply's `more` says whether any were left out. */
       readonly limit: number;
       readonly bytesMax: number;
       readonly keysOnly: boolean;
@@ -78,7 +78,7 @@ type Question =
       /** Lists leases from this id on, ascending, up to `limit`. */
       readonly from: number;
       readonly limit: number;
-      /** So many keys are named at most, of all leases together. */
+      /** The maximum number of keys to list, for all leases together. */
       readonly keysMax: number;
       readonly consistency: Consistency;
     }
@@ -105,7 +105,7 @@ type Question =
   | { readonly kind: "ping"; readonly id: number }
   /** Asks the node to send some packets to each member, so that its figures of the paths are current. */
   | { readonly kind: "measure"; readonly id: number }
-  /** The asker awaits no answer to the watch request `id` any more, and none to this. */
+  /** Cancels the watch request `id`. The client expects no answer to either request. */
   | { readonly kind: "cancel"; readonly id: number }
   /** Asks the leader to hand over, to the named node or, when empty, to the best. */
   | { readonly kind: "hand-over"; readonly id: number; readonly timeoutMs: number; readonly to: string }
@@ -114,15 +114,15 @@ type Question =
   | ChangeMembersRequest
   /** Asks the node to stand for election, because no leader answers. */
   | { readonly kind: "stand"; readonly id: number; readonly timeoutMs: number }
-  /** Asks the node to drop of its log all but the last `keep` chosen slots, though members may lack them. */
+  /** Asks the node to truncate its log to the last `keep` chosen slots, even if members still need earlier ones. */
   | { readonly kind: "shorten-log"; readonly id: number; readonly timeoutMs: number; readonly keep: number }
-  /** Which revision is older than this, in cluster time? */
+  /** Asks for the last revision that is older than `ageMs` of cluster time. */
   | { readonly kind: "age"; readonly id: number; readonly timeoutMs: number; readonly ageMs: number }
   | LogRequest
   /** Has a fenced node fetch a state from another member; answered with a pong. */
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }
   | ChangeKeysRequest
-  /** Which hash has the state at the watermark `at`; 0: at the one up to which all is applied. */
+  /** Asks for the hash of the state at the watermark `at`; 0 means the applied watermark. */
   | { readonly kind: "state-hash"; readonly id: number; readonly timeoutMs: number; readonly at: Slot }
   /** Asks for one page of what the node's recorder holds; answered with a chunk. */
   | { readonly kind: "recording"; readonly id: number; readonly timeoutMs: number; readonly page: number }
@@ -136,17 +136,17 @@ type Question =
       readonly index: number;
     };
 
-/** A step of a rotation; the same one made again changes nothing more, but for a new pair. */
+/** A step of a key rotation. All steps except `new-pair` are idempotent. */
 export type KeyChange =
-  /** The node makes a pair for itself, and goes on with the one that the membership has of it. */
+  /** The node generates a key pair, but keeps using the one that the membership names. */
   | { readonly kind: "new-pair" }
-  /** The cluster's key, 32 bytes: one more is taken, it is used from now on, or no other is taken any more. */
+  /** For a cluster key of 32 bytes: `add` accepts it too, `use` switches to it, and `keep` drops all others. */
   | {
       readonly kind: "add-cluster-key" | "use-cluster-key" | "keep-cluster-key";
       readonly key: Uint8Array;
     };
 
-/** Changes the keys that one node proves itself with. */
+/** Changes the keys with which one node authenticates. */
 export interface ChangeKeysRequest {
   readonly kind: "change-keys";
   readonly id: number;
@@ -163,27 +163,27 @@ export interface LogRequest {
   readonly limit: number;
 }
 
-/** Asks for the manifest of a snapshot; the node makes one unless it has one that will do. */
+/** Asks for the manifest of a snapshot; the node makes one unless it has a recent enough one. */
 export interface SnapshotRequest {
   readonly kind: "snapshot";
   readonly id: number;
   readonly timeoutMs: number;
-  /** Every slot below is in it. */
+  /** The snapshot must cover every slot below this one. */
   readonly least: Slot;
-  /** Or at least everything that is older than this, in cluster time; 0: that will not do. */
+  /** Also accepts a snapshot that has every change older than this, in cluster time. 0 turns this off. */
   readonly maxAgeMs: number;
 }
 
-/** Asks for the changes of an interval of keys, a page as soon as there are any. */
+/** Asks for the changes of a key range. The node answers with a page as soon as there are any. */
 export interface WatchRequest extends Routing {
   readonly kind: "watch";
   readonly id: number;
   readonly timeoutMs: number;
   readonly start: Uint8Array;
   readonly end: Uint8Array | undefined;
-  /** The first revision that is wanted; 0: none yet, only where the store stands, as `consistency` says. */
+  /** The first revision to return. With 0, returns only the current revision, as fresh as `consistency` demands. */
   readonly from: number;
-  /** So many events of `from` in the interval were had before. */
+  /** The number of matching events of revision `from` that the client already has. */
   readonly skip: number;
   /** Whether events include the previous record. */
   readonly previous: boolean;

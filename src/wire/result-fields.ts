@@ -27,7 +27,7 @@ const RESULTS = OPERATIONS.map(({ kind, resultType, result }) => {
 });
 const BY_KIND = new Map(RESULTS.map((one) => [one.kind, one]));
 const BY_TYPE = new Map(RESULTS.map((one) => [one.resultType, one]));
-/** The fields of all results, by their numbers: which of them count is known when all are received. */
+/** The fields of all results, by number. The decoder knows which of them apply only after it has read them all. */
 const ALL_FIELDS = new DeclaredFields(
   Object.fromEntries(
     OPERATIONS.flatMap(({ result }) => Object.values(result).map((field) => [field.number, field])),

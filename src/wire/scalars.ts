@@ -5,7 +5,7 @@ import { EMPTY_BYTES } from "../base/bytes.ts";
 export interface Scalar<Value = unknown> {
   /** How protobuf delimits it: 0 a varint, 1 eight bytes, 2 bytes with their length. */
   readonly wireType: 0 | 1 | 2;
-  /** Another form in which it is understood. */
+  /** A second wire type that the decoder accepts. */
   readonly otherWireType?: 0 | 1 | 2;
   readonly empty: Value;
   /** `tag` holds number and wire type. */
@@ -114,7 +114,7 @@ export function messages<Properties>(body: Inner<Properties>): Scalar<readonly P
   };
 }
 
-/** The list with more values, the same but for an empty one, which all messages share. */
+/** Appends to the list in place. An empty list is replaced instead, because all messages share it. */
 function added<Value>(list: readonly Value[], ...values: readonly Value[]): Value[] {
   const own = list.length === 0 ? [] : (list as Value[]);
   own.push(...values);

@@ -40,7 +40,10 @@ export const SHARD_VIEW = struct<ShardView>({
   nodes: listOf(struct({ id: NODE_ID, name: NAME, host: NAME, port: WHOLE })),
 });
 
-/** With BALLOT_ZERO it wakes a group. Otherwise the leader of `ballot` falls silent, with all below `chosen`. */
+/**
+ * With BALLOT_ZERO it wakes a group. Otherwise the leader of `ballot` stops its heartbeats, and all slots below
+ * `chosen` are chosen.
+ */
 export interface RestMessage {
   readonly group: GroupId;
   readonly ballot: Ballot;
@@ -65,7 +68,7 @@ export function decodeRest(payload: Uint8Array): RestMessage | string {
   });
 }
 
-/** Wraps the payload of a request. One for all of home stays as it is, which every version reads. */
+/** Wraps the payload of a request. A request for all of home stays unwrapped, so that every version can read it. */
 export function routedPayload(request: Uint8Array, { group = GROUP_ZERO, scope }: Routing): Uint8Array {
   if (group === GROUP_ZERO && scope === undefined) return request;
   const body = { group, scope: scope === undefined ? EMPTY_BYTES : encodeShape(SCOPE, scope), request };

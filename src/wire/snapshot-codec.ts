@@ -12,7 +12,7 @@ export type SnapshotMessage =
   | {
       readonly kind: "snapshot-ask";
       readonly least: Slot;
-      /** Only this one, of which chunks are here already; undefined: any. */
+      /** The snapshot of which the sender already has chunks; undefined accepts any. */
       readonly hash: Uint8Array | undefined;
     }
   /** The answer: a manifest, or that a snapshot is being made, or that the member has none. */

@@ -20,7 +20,7 @@ export interface PeerStatus {
 export interface PathStatus {
   /** The largest datagram that is sent there. */
   readonly datagramBytes: number;
-  /** Packets that arrived, and that were taken for lost. */
+  /** The packets that were acknowledged, and those that were declared lost. */
   readonly acked: number;
   readonly lost: number;
   /** Large packets lost since one of them arrived. */
@@ -28,7 +28,7 @@ export interface PathStatus {
   /** The bytes that may be in flight, and those that wait to be sent. */
   readonly windowBytes: number;
   readonly queuedBytes: number;
-  /** How long the link's present keys have been in use; a plain link has none, and older nodes do not tell. */
+  /** The age of the link's current keys. Absent for a plain link, and from older nodes. */
   readonly keysAgeMs?: number;
 }
 
@@ -81,7 +81,7 @@ export interface NodeStatus {
   readonly peers: readonly PeerStatus[];
   /** Counters by name: datagrams dropped by reason and the like. */
   readonly counters: ReadonlyMap<string, number>;
-  /** Absent: an older node, which does not tell. */
+  /** Absent from older nodes. */
   readonly measures?: NodeMeasures;
   /** The groups at this node, home first. Absent in a cluster that has only home. */
   readonly groups?: readonly GroupStatus[];
@@ -95,7 +95,7 @@ export interface GroupStatus {
   readonly resting: boolean;
   readonly chosen: number;
   readonly applied: number;
-  /** With the keys of a move that the group does not serve yet, or any more. */
+  /** Includes the keys of a move that the group does not serve yet, or no longer serves. */
   readonly keys: number;
   readonly stateBytes: number;
   /** The reads and writes that this member has taken since it started. */

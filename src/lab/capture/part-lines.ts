@@ -11,7 +11,7 @@ const CLIENTS = "clients";
 /** A group that misses this many of its node's ticks rests. The debugger must not take that for a pause. */
 const REST_TICKS = 3;
 
-/** The steps and events of a part as lines of a trace, in the time of the capture. */
+/** The steps and events of a part as lines of a trace, on the capture's time axis. */
 export function* protocolLines(
   capture: Capture,
   part: Part,

@@ -81,7 +81,7 @@ const EMPTY_LOG: RecoveredLog = {
 /** A replica whose random numbers, checksums and log entries come from the recording. */
 class Rerun {
   readonly #replica: Replica;
-  /** The next one is the last. Undefined while the replica is made. */
+  /** The recorded answers, in reverse order. Undefined while the replica is constructed. */
   #supplied: unknown[] | undefined;
 
   constructor(checkpoint: Checkpoint) {

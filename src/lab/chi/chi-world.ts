@@ -22,10 +22,7 @@ export interface ChiWorld {
   partition(groups: readonly (readonly string[])[]): Promise<void>;
   heal(): Promise<void>;
   wait(ms: number): Promise<void>;
-  /**
-   * Asks one node and no other. When the node refuses or does not answer, that is an answer, and no
-   * rejection.
-   */
+  /** Asks only the named node. A refusal or a time-out resolves as an answer; it does not reject. */
   ask(question: Question): Promise<Answer>;
   /** The node that serves with the highest ballot, among those that can be asked. */
   leader(): Promise<string | undefined>;

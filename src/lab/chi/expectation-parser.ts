@@ -7,7 +7,7 @@ import type { Word } from "./words.ts";
 type CheckNode = (word: Word) => string;
 
 /**
- * Parses the words behind `expect`: `ok`, `absent`, a value, `one-of A B absent`, `error CODE|CODE`,
+ * Parses the words after `expect`: `ok`, `absent`, a value, `one-of A B absent`, `error CODE|CODE`,
  * `error any`, `leader NODE`, `leader not NODE`. In quotes, each of these words is a value.
  */
 export function parseExpectation(words: readonly Word[], first: Word, checkNode: CheckNode): Expectation {

@@ -1,6 +1,6 @@
 import type { ChiWorld } from "./chi-world.ts";
 
-/** The pause between two looks at who leads. */
+/** The pause between two checks of who leads. */
 const PAUSE_MS = 100;
 /** Enough for five seconds of pauses, besides the time that the hand-overs take. */
 const LOOKS_MAX = 50;

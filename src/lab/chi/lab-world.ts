@@ -32,7 +32,7 @@ export interface LabWorldOptions {
   /** Decides everything that a script leaves open: time-outs, delays, what a crash loses. */
   readonly seed: number;
   readonly crypto: Crypto;
-  /** Resolves once no promise has anything left to do: after one turn of the real event loop. */
+  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
   readonly settle: () => Promise<void>;
   readonly observer?: SimulationObserver | undefined;
 }
@@ -195,7 +195,7 @@ export class LabWorld implements ChiWorld {
     return present(outcome, "a request is answered by its time-out at the latest").value;
   }
 
-  /** A new client for each question, which knows nothing of what the one before was told. */
+  /** Each question gets a new client, so that it shares no state with earlier questions. */
   #caller(address: Address): NodeCaller {
     this.#asked++;
     const local = { host: "10.0.1.1", port: CLIENT_PORT + this.#asked };

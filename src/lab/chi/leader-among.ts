@@ -1,8 +1,6 @@
 import type { NodeStatus } from "../../wire/status-messages.ts";
 
-/**
- * The name of the node that serves as leader. Of several, only the one with the highest ballot can be right.
- */
+/** The name of the serving leader. If several nodes claim to lead, the highest ballot wins. */
 export function leaderAmong(statuses: readonly (NodeStatus | undefined)[]): string | undefined {
   let leader: NodeStatus | undefined;
   for (const status of statuses) {

@@ -12,15 +12,13 @@ interface Entry {
 }
 
 /**
- * Knows what each key may hold, from the answers so far; questions are asked one after the other. A
- * linearizable get shows nothing else, whether the script expects anything of it or not.
+ * Tracks the values that each key may hold, given the answers so far. Questions are asked one at a time. Every get must
+ * return one of these values, even if the script has no expectation for it.
  */
 export class Ledger {
   readonly #entries = new Map<string, Entry>();
 
-  /**
-   * Returns what the key might have held when the answer shows something else; undefined when all is well.
-   */
+  /** Returns the possible contents of the key if the answer contradicts them, and undefined otherwise. */
   onAnswer(question: Question, answer: Answer): readonly Content[] | undefined {
     const entry = this.#entryOf(question.key);
     switch (question.kind) {

@@ -12,7 +12,7 @@ import type { NodeStatus } from "../../wire/status-messages.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Question } from "./script.ts";
 
-/** A change may still be executed for this much longer than it is waited for. */
+/** A change can still be executed for this long after the caller has stopped waiting. */
 const REPEATABLE_BEYOND_MS = 10_000;
 
 const encoder = new TextEncoder();

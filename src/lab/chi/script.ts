@@ -1,6 +1,6 @@
 import type { ErrorCode } from "../../base/errors.ts";
 
-/** A request for data, asked of one node. Keys and values are text, UTF-8 on the way. */
+/** A request for data, sent to one node. Keys and values are text, encoded as UTF-8. */
 export type Question =
   | { readonly kind: "set"; readonly node: string; readonly key: string; readonly value: string }
   | { readonly kind: "get"; readonly node: string; readonly key: string }
@@ -9,7 +9,7 @@ export type Question =
 /** The possible content of a key. */
 export type Content = { readonly kind: "value"; readonly value: string } | { readonly kind: "absent" };
 
-/** A demand on the last answer, or on who leads. */
+/** An expectation about the last answer, or about the leader. */
 export type Expectation =
   | { readonly kind: "ok" }
   /** The key holds one of these; there is at least one. */

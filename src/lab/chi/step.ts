@@ -24,7 +24,7 @@ export function stepText({ line, answer, broken }: Step): string {
   return `${text}: ${broken === undefined ? "ok" : "FAILED"}`;
 }
 
-/** The same for programs. */
+/** The result of a line, as JSON. */
 export function stepJson({ line, answer, broken }: Step): Readonly<Record<string, unknown>> {
   const { kind, ...command } = line.command;
   return {

@@ -5,7 +5,7 @@ export interface Word {
   readonly text: string;
   /** The column of its first character, from 1. */
   readonly column: number;
-  /** Whether some of it stood in quotes. Then it is plain text, and never a keyword. */
+  /** Whether any part of it was quoted. A quoted word is plain text, never a keyword. */
   readonly isQuoted: boolean;
 }
 

@@ -3,22 +3,19 @@ import type { Ballot, Slot } from "../../base/ids.ts";
 import type { Value } from "../../paxos/value.ts";
 import { describeGraph } from "./object-graph.ts";
 
-/**
- * Something that stays true of a member once it has happened, through all crashes. No member could tell this
- * history.
- */
+/** An event in a member's history. The explorer keeps it through all crashes, although the member may forget it. */
 export type Fact =
   /** It said that it promised this ballot, or used it as its own. */
   | { readonly kind: "promised"; readonly ballot: Ballot }
   /** This was on its disk. */
   | { readonly kind: "accepted"; readonly slot: Slot; readonly ballot: Ballot; readonly value: Value }
   | { readonly kind: "proposed"; readonly slot: Slot; readonly ballot: Ballot; readonly value: Value }
-  /** It took the value for chosen. */
+  /** It learned this value as chosen. */
   | { readonly kind: "learned"; readonly slot: Slot; readonly value: Value }
   | { readonly kind: "digest"; readonly watermark: Slot; readonly digest: number }
   /** Its disk holds this membership. The first membership does not count. */
   | { readonly kind: "governed"; readonly epoch: number }
-  /** It called this membership settled. */
+  /** It reported this membership as settled. */
   | { readonly kind: "settled"; readonly epoch: number }
   /** It asked another member to take over from this ballot. */
   | { readonly kind: "handed-over"; readonly ballot: Ballot };

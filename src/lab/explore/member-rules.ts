@@ -24,14 +24,14 @@ export interface CheckedStep {
 /** The rules for a single member, whatever the others do. Each check throws a BrokenRule. */
 export class MemberRules {
   readonly #disk: MemoryLog;
-  /** Reads of this life that are not answered yet, with the least index that is right for each. */
+  /** The unanswered reads of this process, each with its lowest correct index. */
   #reads = new Map<number, Slot>();
   #chosen: number;
   #promised: Ballot;
-  /** Ballots that were handed over in this life, and `BALLOT SLOT` for every proposal of this life. */
+  /** The ballots that this process has handed over, and `BALLOT SLOT` for each of its proposals. */
   #handedOver = new Set<Ballot>();
   #proposed = new Set<string>();
-  /** One past the highest slot proposed at a ballot in this life. */
+  /** One past the highest slot that this process has proposed at each ballot. */
   #proposedEnd = new Map<Ballot, number>();
   readonly #overtaken: HigherPromiseCheck;
 
@@ -207,7 +207,7 @@ export class MemberRules {
     }
   }
 
-  /** Checks that a member that calls a value accepted holds this value in the slot. */
+  /** Checks that a member holds the value that it reports as accepted. */
   #checkVote({ input, effects, entryAt }: CheckedStep): void {
     if (input.kind !== "received" || input.message.kind !== "accept") return;
     const { slot, value } = input.message;

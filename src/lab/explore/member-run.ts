@@ -430,7 +430,7 @@ function factsSaid(message: Message, self: NodeId): readonly Fact[] {
   }
 }
 
-/** Draws the same every time: the shortest time-outs, and ids that no earlier life of the process had. */
+/** A constant source of randomness: it gives the shortest time-outs, and ids that differ after each restart. */
 function constantRandom(life: number): Random {
   return {
     below: (limit) => (limit > 65_536 ? life * 4096 : 0),

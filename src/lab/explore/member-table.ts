@@ -33,7 +33,7 @@ export interface MemberState {
   readonly crashes: number;
   readonly damages: number;
   readonly canRead: boolean;
-  /** One past the highest slot that it ever took for chosen. */
+  /** One past the highest slot that it has ever learned. */
   readonly learned: Slot;
   /** Events that the scenario bounds, and that may be tried here. */
   readonly candidates: readonly MemberEvent[];
@@ -182,10 +182,7 @@ export class MemberTable {
     return { kind: "state", state, commits };
   }
 
-  /**
-   * `run` is in `state`, perhaps after another life. An event whose outcome is known must lead to the same
-   * state from here.
-   */
+  /** Checks that a known event still has the same outcome for `run`, which may have reached `state` by another path. */
   #compare(state: number, run: MemberRun): void {
     for (const [message, outcome] of this.#deliveries[state] ?? []) {
       if (outcome.kind !== "state") continue;

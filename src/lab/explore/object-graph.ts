@@ -73,7 +73,7 @@ class GraphWalk {
     this.#text += "}";
   }
 
-  /** Equal numbers in a row are drawn together, since rings and tables are mostly empty. */
+  /** Collapses runs of equal numbers, since rings and tables are mostly empty. */
   #visitNumbers(view: ArrayBufferView): void {
     if (view instanceof DataView) {
       this.#visitNumbers(new Uint8Array(view.buffer, view.byteOffset, view.byteLength));

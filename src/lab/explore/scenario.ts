@@ -75,7 +75,7 @@ export interface Scenario {
    * again at once.
    */
   readonly crashes?: number;
-  /** How many of the crashes may take one record of the log with them. */
+  /** How many of the crashes may also destroy one record of the log. */
   readonly damages?: number;
   /** `slow`: a write ends at some later time, as an event of its own. By default it ends at once. */
   readonly disk?: "slow";

@@ -16,7 +16,7 @@ import { TupleTable } from "./tuple-table.ts";
 
 export interface SearchOptions extends Bounds, Pick<MemberRunDeps, "core" | "crypto"> {
   readonly scenario: Scenario;
-  /** Whether only one of the states is searched that differ by nothing but their members' names. */
+  /** Whether states that differ only in the names of their members are searched once. */
   readonly isReduced: boolean;
   /**
    * Whether to check, at some cost, what each disk would recover, and that states taken for equal behave
@@ -74,7 +74,7 @@ export class Search {
     this.#symmetry = new Symmetry(this.table, messages, scenario);
   }
 
-  /** The most groups that are searched as one. */
+  /** The largest number of symmetric states that count as one. */
   get symmetryOrder(): number {
     return this.#options.isReduced ? this.#symmetry.order : 1;
   }

@@ -10,7 +10,7 @@ type Renaming = readonly NodeId[];
 
 /**
  * Members that only vote are interchangeable: of all states that differ only by their names, one is searched.
- * A member's state is renamed by living its life again under the other names, so nothing is assumed about the
+ * A member's state is renamed by replaying its events under the other names, so nothing is assumed about the
  * protocol. It is asserted each time that the renamed member sends the renamed messages.
  */
 export class Symmetry {
@@ -30,7 +30,7 @@ export class Symmetry {
     this.#candidate = new Int32Array(count);
   }
 
-  /** The most states that count as one. */
+  /** The largest number of symmetric states that count as one. */
   get order(): number {
     return this.#renamings.length + 1;
   }

@@ -47,9 +47,7 @@ export class Answers implements ClientListener {
   readonly #bounds: StaleBounds;
   /** The payload of each request, by execution key. */
   readonly #payloads = new Map<string, Uint8Array>();
-  /**
-   * Execution keys of requests of which the log itself said that they were not executed, and never will be.
-   */
+  /** The execution keys of requests that the state machine refused for good. */
   readonly #refused = new Set<string>();
 
   constructor(model: Model, bounds: StaleBounds) {
@@ -253,9 +251,7 @@ export class Answers implements ClientListener {
     return revision ?? reply.revision;
   }
 
-  /**
-   * Checks whether the key ends by itself, and no later than it would if cluster time stood still from here.
-   */
+  /** Checks that the key expires if and only if it does in the model, and has no more time left than there. */
   #checkEnd(key: Uint8Array, { applied, servedBy }: Reply, timeLeftMs: number | undefined): void {
     const end = this.#model.endAt(keyText(key), applied);
     const expiresMs =

@@ -5,7 +5,7 @@ import type { StepAnswer } from "../../kv/operation-parts.ts";
 import type { Ended } from "./model.ts";
 import { demand } from "./violation.ts";
 
-/** Anything that changes the store, or shows it, at one moment. Keys in `ended` are text. */
+/** An operation that changes or reads the store atomically. Keys in `ended` are text. */
 export type StoreOperation =
   | Operation
   | { readonly kind: "get"; readonly key: Uint8Array }
@@ -15,7 +15,7 @@ export type StoreOperation =
       readonly end: Uint8Array | undefined;
       readonly limit?: number;
     }
-  /** These keys ended by themselves, because their time was over. */
+  /** These keys have expired. */
   | { readonly kind: "ended"; readonly keys: readonly string[] };
 
 export type StoreAnswer =

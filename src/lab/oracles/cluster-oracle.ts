@@ -26,10 +26,7 @@ export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onCho
   readonly nowMs: () => number;
   /** Returns what the members' monotonic clocks show now. */
   readonly clocks: () => ClockReadings;
-  /**
-   * Called when a slot has removed keys whose time was over, before any client can be told of anything in
-   * that slot.
-   */
+  /** Called when a slot has removed expired keys, before any client can see an effect of that slot. */
   readonly onEnded: (ended: Ended) => void;
 }
 
@@ -103,7 +100,7 @@ export class ClusterOracle {
     this.#stamps.onDeposed(index);
   }
 
-  /** Checks what a member shows of itself between two turns. */
+  /** Checks the status that a member reports between two turns. */
   onStatus({ name, applied, revision, keys }: NodeStatus): void {
     const right = this.#model.metaAt(applied);
     demand(
@@ -121,7 +118,7 @@ export class ClusterOracle {
     return leaseCount + expiryCount === 0;
   }
 
-  /** Checks what can be told only at the end. */
+  /** Runs the checks that need the whole run. */
   finish(): void {
     this.#answers.finish();
   }

@@ -2,13 +2,10 @@ import type { HistoryWindow } from "../../node/requests/compaction.ts";
 import type { Model } from "./model.ts";
 import { demand } from "./violation.ts";
 
-/** How much history the lab's nodes keep: so little that a run of a minute forgets most of its changes. */
+/** How much history the lab's nodes keep: so little that a run of a minute compacts most of its changes. */
 export const LAB_WINDOW: HistoryWindow = { ageMs: 15_000, revisions: 400 };
 
-/**
- * Checks that a node which lets changes be forgotten by itself, at `stampMs` of cluster time, keeps those in
- * its window.
- */
+/** Checks that an automatic compaction at `stampMs` of cluster time keeps the changes in the history window. */
 export function checkForgetting(model: Model, stampMs: number, revision: number): void {
   const now = model.metaAt(model.watermark);
   if (revision <= now.revision - LAB_WINDOW.revisions) return;

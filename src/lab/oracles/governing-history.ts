@@ -68,8 +68,8 @@ function isMajority(membership: Membership, holds: (node: NodeId) => boolean): b
 }
 
 /**
- * Whether the membership names its members' disks. A cluster file names none. Nor is the disk of a member
- * named that joins later, but the epoch is above 1 by then.
+ * Whether the cluster is founded, which means that its membership names the disks. A cluster file names none. A member
+ * that joins later has no named disk either, but the epoch is above 1 by then.
  */
 function namesDisks({ epoch, members }: Membership): boolean {
   return epoch > 1 || members.some(({ incarnation }) => incarnation.length > 0);

@@ -75,7 +75,7 @@ export interface OpenOperation {
   readonly revisionFloor: number;
 }
 
-/** A broken promise, in words, and the key whose history shows it. */
+/** The description of a violation, and the key whose history shows it. */
 export interface Violation {
   readonly key: string;
   readonly message: string;

@@ -9,12 +9,12 @@ import { checkRanges, type GroupOperation } from "./range-checker.ts";
 import { checkStore } from "./store-checker.ts";
 import { Violation } from "./violation.ts";
 
-/** How many calls are shown of a history that cannot be explained, up to the one that shows it. */
+/** How many calls a report shows, ending with the one that cannot be explained. */
 const CALLS_SHOWN = 40;
 
 /**
- * Checks calls of every kind on a few keys, which are taken for one object, as `judgeHistory` does for a
- * prefix. `onGaveUp` is called when that was too much to check, so that nothing is known.
+ * Checks calls of every kind on a few keys, treating the keys as one object. Calls `onGaveUp` if the search reaches its
+ * bound without a verdict.
  */
 export function judgeCalls(calls: readonly StoreCall[], onGaveUp: () => void): void {
   const verdict = checkStore(calls);
@@ -35,9 +35,9 @@ export function callText({ client, invoked, returned, operation, answer, revisio
 }
 
 /**
- * Checks that a store of one copy can have given the whole history: each key by itself, and each prefix that
- * ranges were read of as one object. Throws a Violation with the few operations that show the contrary.
- * `onGaveUp` is called for a prefix that was too much to check, so that nothing is known of it.
+ * Checks that the history is linearizable: each key by itself, and each prefix with range reads as one object. Throws a
+ * Violation with a minimal counter-example. Calls `onGaveUp` for each prefix whose search reaches its bound without a
+ * verdict.
  */
 export function judgeHistory(history: History, onGaveUp: (prefix: string) => void): void {
   const [broken] = history.violations;

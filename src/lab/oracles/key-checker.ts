@@ -2,7 +2,7 @@ import type { Operation } from "./history.ts";
 import type { KeyState } from "./key-state.ts";
 import { ABSENT, step } from "./key-state.ts";
 
-/** One way in which things may have happened so far. */
+/** One possible linearization of the history so far. */
 export interface Possibility {
   readonly state: KeyState;
   /** Operations that have taken effect and not returned; those of unknown outcome never return. */
@@ -24,21 +24,15 @@ type Moment =
   | { readonly kind: "returned"; readonly at: number; readonly operation: Operation };
 
 export interface KeyCheckOptions {
-  /**
-   * The ways in which things may have gone before the first of the operations; by default the key was
-   * untouched.
-   */
+  /** The possibilities before the first operation. By default the key was never written. */
   readonly initial?: readonly Possibility[];
-  /**
-   * Called after the answer at moment `at`, with every way in which things may have gone by then, at least
-   * one.
-   */
+  /** Called after the answer at moment `at`, with all remaining possibilities. There is at least one. */
   readonly onAnswer?: (at: number, ways: readonly Possibility[]) => void;
 }
 
 export const UNTOUCHED: readonly Possibility[] = [{ state: ABSENT, effective: new Set() }];
 
-/** The check fails when more ways than this are open: a test should leave few outcomes per key unknown. */
+/** The check fails above this many possibilities, so a test should leave few outcomes per key unknown. */
 const POSSIBILITIES_MAX = 50_000;
 
 /**
@@ -82,9 +76,7 @@ function momentsOf(operations: readonly Operation[]): readonly Moment[] {
   return moments.sort((left, right) => left.at - right.at);
 }
 
-/**
- * Every way to go on from `way` in which `wanted` has taken effect, with as few other effects as it takes.
- */
+/** All continuations of `way` in which `wanted` takes effect, each with as few other effects as possible. */
 function waysToReturn(
   way: Possibility,
   wanted: Operation,
@@ -103,7 +95,7 @@ function waysToReturn(
   return found;
 }
 
-/** Adds those of `reads` to this way that would get the answer at this moment that they really got. */
+/** Linearizes each of `reads` here if the current state gives the answer that it got. */
 function withReads(way: Possibility, reads: readonly Operation[]): Possibility {
   let { state } = way;
   const effective = new Set(way.effective);

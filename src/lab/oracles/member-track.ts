@@ -56,7 +56,7 @@ export class MemberTrack {
     this.grants = new Grants(name, false);
   }
 
-  /** Whether the step has nothing that a rule is about, as is true of most ticks. */
+  /** Whether no rule applies to the step, as is true of most ticks. */
   isIdle({ input, effects, view }: Step): boolean {
     if (input.kind !== "tick" || effects !== NO_EFFECTS || this.isNew) return false;
     return view.promised === this.promised && view.chosen === this.learned && view.epoch === this.epoch;

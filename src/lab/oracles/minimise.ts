@@ -4,7 +4,7 @@ import { type GroupOperation, isRange } from "./range-checker.ts";
 
 /** A short history that no order of effects explains. Everything in it really happened. */
 export interface MinimalHistory {
-  /** The ways in which things may have gone before, according to the operations that are left out. */
+  /** The possibilities that the omitted earlier operations leave. */
   readonly start: readonly Possibility[];
   /** In the order of their calls. */
   readonly operations: readonly Operation[];
@@ -46,7 +46,7 @@ export function minimiseGroup(
 ): readonly GroupOperation[] {
   const until = operations.filter((operation) => matters(operation, failed));
   const reads = until.filter((one) => one !== failed && (isRange(one) || one.action.kind === "get"));
-  // Mostly no other read is needed: one try then saves many.
+  // Usually no other read is needed, so dropping them all at once saves many tries.
   const withoutReads = until.filter((one) => !reads.includes(one));
   const needed = dropNeedless(isBroken(withoutReads) ? withoutReads : until, {
     fails: isBroken,

@@ -33,7 +33,7 @@ export interface Execution {
   readonly clientKeepUntilMs: number;
 }
 
-/** Keys that a slot removed at one revision, because their time was over. */
+/** Keys that expired at one revision. */
 export interface Ended {
   readonly slot: Slot;
   readonly revision: number;
@@ -46,8 +46,7 @@ export interface Change {
   /** Undefined: deleted. */
   readonly record: KeyRecord | undefined;
   /**
-   * The revision of the change before it; 0 when there was none, or it was forgotten before the key was made
-   * again.
+   * The revision of the previous change; 0 if there was none, or if it was compacted before the key was created again.
    */
   readonly previousRevision: number;
 }
@@ -58,7 +57,7 @@ export interface LoggedChange {
   readonly change: Change;
 }
 
-/** The content that something has from a slot on; undefined when it is removed there. */
+/** The content of an item from a slot on; undefined if that slot removed it. */
 interface Standing<Content> {
   readonly slot: Slot;
   readonly content: Content | undefined;
@@ -70,8 +69,8 @@ export function executionKey(client: Uint8Array, sequence: number): string {
 }
 
 /**
- * The state machine once more, as plain as possible: it applies every chosen batch in slot order to maps that
- * keep their whole past, and remembers every request for ever. Whatever is executed is executed once (I20).
+ * A second, deliberately simple implementation of the state machine: it applies every chosen batch in slot order to
+ * maps that keep their whole past, and remembers every request for ever. Whatever is executed is executed once (I20).
  */
 export class Model {
   #store = new PlainStore();
@@ -242,7 +241,7 @@ export class Model {
     const isRepeat = this.#executions.has(key);
     if (known !== undefined && sequence <= known.acknowledged) return;
     if (timeMs > deadlineMs) return;
-    // A repeat before its deadline finds the result of the first time, since that is kept for longer.
+    // A repeat before its deadline gets the stored result, which is kept beyond the deadline.
     if (isRepeat) return;
     const { store, outcome } = perform(this.#store, command.operation);
     this.#goOn(slot, store);
@@ -262,7 +261,7 @@ export class Model {
     listOf(this.#rows, slot).push(execution);
   }
 
-  /** Takes over the store as one more step of the slot has made it, and records what has changed. */
+  /** Adopts the store that results from one step of the slot, and records its changes. */
   #goOn(slot: Slot, store: PlainStore): void {
     if (store === this.#store) return;
     const before = this.#store;

@@ -45,7 +45,7 @@ interface Configuration<State> {
 
 /**
  * Whether some order of effects, each between its call and its answer, explains all answers. A depth-first
- * search that places an effect only when an answer needs it, and goes no way twice.
+ * search that places an effect only when an answer needs it, and visits no configuration twice.
  * Source: Wing and Gong 1993, "Testing and verifying concurrent objects"; Lowe 2017, "Testing for
  * linearizability" (memoised configurations, just-in-time linearization).
  */
@@ -74,8 +74,7 @@ class Search<State, Operation> {
 
   run(configurationsMax: number): ObjectVerdict<Operation> {
     let furthest = 0;
-    // Each item yields the ways on from one configuration, one at a time, since the later ones may never be
-    // needed.
+    // Each item yields the successors of one configuration lazily, since the later ones may never be needed.
     const stack: Iterator<Configuration<State>>[] = [];
     let next: Configuration<State> | undefined = { moment: 0, state: this.#spec.initial, effective: [] };
     while (next !== undefined || stack.length > 0) {
@@ -100,7 +99,7 @@ class Search<State, Operation> {
   }
 
   /**
-   * Yields the ways on in the order in which to try them: first the effect that is needed, then calls that
+   * Yields the successors in the order in which to try them: first the effect that is needed, then calls that
    * return soon.
    */
   *#waysOn({ moment, state, effective }: Configuration<State>): Iterator<Configuration<State>> {

@@ -4,9 +4,8 @@ import type { Learning } from "./slot-oracle.ts";
 import { demand } from "./violation.ts";
 
 /**
- * Remembers the value that each slot had for the first member that learned it, whatever became of that
- * member's disk. When disks are wiped and a cluster begins anew under the old id, only this shows it, and no
- * disk does.
+ * Remembers the first value that any member learned in each slot, even if that member's disk is wiped later. This is
+ * the only evidence when a cluster is founded a second time under the same id.
  */
 export class OneFounding {
   readonly #values = new Map<Slot, Value>();

@@ -20,7 +20,7 @@ export class Pace {
   readonly #rateMax: number;
   /** The true time at which each batch was first proposed. */
   readonly #proposedMs = new Map<string, number>();
-  /** The least by which cluster time has been ahead of the fastest clock. */
+  /** The smallest lead that cluster time has had over the fastest clock. */
   #leadMinMs = Number.POSITIVE_INFINITY;
   /**
    * The latest proposal among the slots so far. A batch of a deposed leader may be chosen behind later ones.

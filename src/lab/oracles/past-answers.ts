@@ -20,7 +20,7 @@ export interface ToldHistory {
 
 /**
  * Checks a page of a key's history: it has the model's changes, from the newest that the node must know down
- * to those that are forgotten.
+ * to those that are compacted.
  */
 export function checkHistory(
   model: Model,
@@ -58,7 +58,7 @@ export function checkHistory(
   );
 }
 
-/** Checks that a read of the past is refused only if that past is forgotten, or had not come yet. */
+/** Checks that a read at a revision is refused only if that revision is compacted, or does not exist yet. */
 export function checkPastRefusal(model: Model, request: Request, watermark: number, failure: Failure): void {
   if (failure.code === "compacted") return checkForgotten(model, request, failure);
   if (failure.code !== "bad_request" || !("revision" in request)) return;
@@ -89,9 +89,7 @@ interface Refused {
   readonly oldest: number;
 }
 
-/**
- * Whether the key had a record then that is forgotten, while its next change is the oldest one that is known.
- */
+/** Whether the key's record at that revision is compacted, so that its next change is the oldest one left. */
 function isUnknown(model: Model, key: string, { revision, compacted, oldest }: Refused): boolean {
   const then = model.lastChangeOf(key, revision);
   const isForgotten = then?.record !== undefined && then.revision <= compacted;

@@ -98,7 +98,7 @@ function resultOf(store: PlainStore, operation: Operation): Result {
   }
 }
 
-/** How many keys a slot may end besides those that its own commands may change. */
+/** How many keys may expire in a slot, besides those that its commands may change. */
 export function roomOf(batch: Batch): number {
   return batch.commands.reduce((room, { operation }) => room - keysMaxOf(operation), SLOT_KEYS_MAX);
 }

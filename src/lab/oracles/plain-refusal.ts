@@ -2,7 +2,7 @@ import type { Conflict, ErrorCode } from "../../base/errors.ts";
 import type { Result } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 
-/** The outcome that an operation must have, without the words that are for people. */
+/** The expected outcome of an operation, without the text of its message. */
 export type PlainOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly code: ErrorCode; readonly conflict: Conflict | undefined };

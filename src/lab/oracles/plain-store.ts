@@ -36,7 +36,7 @@ export class PlainStore {
   readonly #ends: Shared<string, Expiry>;
   readonly #leases: Shared<number, Lease>;
   readonly #principals: Shared<string, Principal>;
-  /** The keys that were changed in this copy: a key's record, or its end, was set or removed. */
+  /** The keys that were changed in this copy: a key's record, or its expiry, was set or removed. */
   readonly touchedKeys = new Set<string>();
   readonly touchedLeases = new Set<number>();
   readonly touchedPrincipals = new Set<string>();
@@ -48,7 +48,7 @@ export class PlainStore {
   stampBallot: number;
   /** The greatest lease id that the store itself has chosen. */
   lastLeaseId: number;
-  /** The greatest revision whose changes are forgotten. */
+  /** The greatest revision whose changes are compacted. */
   compacted: number;
   leaderLeaseMs: number;
 

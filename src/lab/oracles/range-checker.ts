@@ -8,7 +8,7 @@ export type GroupOperation = Operation | RangeRead;
 /** The state of each key that exists or once had a revision. */
 type GroupState = ReadonlyMap<string, KeyState>;
 
-/** Enough for any history without a fault. A search that needs more is given up. */
+/** Enough for any correct history. A search that needs more gives up. */
 export const CONFIGURATIONS_MAX = 20_000;
 
 /**

@@ -15,9 +15,8 @@ import { demand } from "./violation.ts";
 const RESULT_FIXED_BYTES = 64;
 
 /**
- * Checks the state that a member has on disk against the model at the same watermark: every key, everything
- * that ends by itself, and the exactly-once table, which must hold nothing wrong and everything that may
- * still be asked for (I18, I24, I25).
+ * Checks the state that a member has on disk against the model at the same watermark: every key, leases and expiries,
+ * and the exactly-once table, which must hold nothing wrong and everything that may still be asked for (I18, I24, I25).
  */
 export function checkState(name: string, state: MemoryState, model: Model, verified: Verified): void {
   const { watermark, meta } = state;
@@ -54,7 +53,7 @@ function checkKeys(name: string, { keys, watermark }: MemoryState, model: Model,
   }
 }
 
-/** Checks that exactly the right leases, ends of keys and principals are there. */
+/** Checks that leases, expiries and principals match the model. */
 function checkEnds(
   name: string,
   { leases, expiries, principals, watermark }: MemoryState,
@@ -146,7 +145,7 @@ function isOutcomeOf(stored: ExecutedRecord["outcome"], { outcome, revision }: E
   }
 }
 
-/** Whether the answer is larger than what is kept of one. */
+/** Whether the answer is too large to be kept for a repeat. */
 function isTooLarge({ result }: Extract<PlainOutcome, { kind: "result" }>): boolean {
   const bytes = valueBytesOf(result);
   return bytes > 0 && bytes + RESULT_FIXED_BYTES > RESULT_BYTES_MAX;

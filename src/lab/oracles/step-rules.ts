@@ -6,8 +6,8 @@ import type { MemberTrack } from "./member-track.ts";
 import { demand } from "./violation.ts";
 
 /**
- * After a hand-over, a member must not hand over for a slow disk for this long, by its own clock. How wrong
- * that runs does not matter.
+ * After a hand-over, a member must not hand over for a slow disk for this long, by its own clock. Clock drift does not
+ * matter here.
  */
 const LEADERSHIP_STAYS_MS = 60_000;
 

@@ -7,7 +7,7 @@ import { perform } from "./plain-operations.ts";
 import { PlainStore } from "./plain-store.ts";
 import { agrees, leastOf, unknownRevision, withKnown } from "./told-revisions.ts";
 
-/** Enough for any history without a fault. A search that needs more is given up. */
+/** Enough for any correct history. A search that needs more gives up. */
 export const CONFIGURATIONS_MAX = 20_000;
 
 /**

@@ -12,15 +12,15 @@ export function unknownRevision(store: PlainStore): number {
   return store.revision + 1 / FRACTIONS;
 }
 
-/** The least that the revision can really be: one more for each change since the last one that is known. */
+/** A lower bound of the real revision: the last known one, plus one for each change since. */
 export function leastOf(revision: number): number {
   const known = Math.floor(revision);
   return known + Math.round((revision - known) * FRACTIONS);
 }
 
 /**
- * Whether an answer says what is expected. An unknown revision in `expected` may stand for whatever the
- * answer tells, and `known` then gets what it turned out to be.
+ * Whether an answer matches `expected`. An unknown revision matches the one in the answer, which is then recorded in
+ * `known`.
  */
 export function agrees(expected: unknown, answered: unknown, known: Map<number, number>): boolean {
   if (expected === answered) return true;

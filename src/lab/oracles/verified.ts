@@ -1,8 +1,8 @@
 import type { Execution } from "./model.ts";
 
 /**
- * Remembers what was found right about the states on disks. Neither the content of a row nor the model's past
- * changes any more, so what was compared once need not be compared again.
+ * Caches successful comparisons of states on disk. Rows and the model's past are immutable, so each pair is compared
+ * only once.
  */
 export class Verified {
   readonly #right = new WeakMap<object, object>();
@@ -10,7 +10,7 @@ export class Verified {
   /** Indexed by watermark. */
   readonly #kept = new Map<number, string>();
 
-  /** Whether this very content of a row was found to say the same as `right`, which is the model's. */
+  /** Whether this row object was already found equal to the model's `right`. */
   has(content: object, right: object): boolean {
     return this.#right.get(content) === right;
   }

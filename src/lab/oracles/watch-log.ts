@@ -16,8 +16,7 @@ export interface Watched {
 }
 
 /**
- * Checks one watch against the model: each event must be the next change that the watch wants, whichever node
- * tells it.
+ * Checks one watch against the model: each event must be the next change that the watch wants, whichever node sends it.
  */
 export class WatchTrack {
   readonly #model: Model;
@@ -27,7 +26,7 @@ export class WatchTrack {
    * begins.
    */
   #at: number | undefined;
-  /** Everything below this revision was told. */
+  /** All changes below this revision were delivered. */
   #next: number;
 
   constructor(model: Model, watched: Watched) {
@@ -37,12 +36,12 @@ export class WatchTrack {
     this.#next = watched.from ?? 0;
   }
 
-  /** The revision from which another watch would go on without a gap; undefined before anything was told. */
+  /** The revision from which another watch would resume without a gap; undefined before the first event. */
   get next(): number | undefined {
     return this.#at === undefined ? undefined : this.#next;
   }
 
-  /** Whether it was told of every change that there is. */
+  /** Whether it has received every change so far. */
   get isComplete(): boolean {
     return this.#at !== undefined && this.#wanted() === undefined;
   }
@@ -52,7 +51,7 @@ export class WatchTrack {
     else this.#onChange(event);
   }
 
-  /** Called when the watch was refused, perhaps because it wants changes that are forgotten. */
+  /** Called when the watch was refused, perhaps because it wants changes that are compacted. */
   onRefused({ code }: Failure): void {
     if (code !== "compacted") return;
     const { compacted } = this.#model.metaAt(this.#model.watermark);
@@ -125,7 +124,7 @@ export class WatchTrack {
     );
   }
 
-  /** The next change that the watch must be told of. */
+  /** The next change that the watch must receive. */
   #wanted(): LoggedChange | undefined {
     for (; this.#at !== undefined; this.#at++) {
       const change = this.#model.changeAt(this.#at);
@@ -150,7 +149,7 @@ export class Watching {
     this.prefix = prefix;
   }
 
-  /** The last watch that was begun; undefined once its place was forgotten. */
+  /** The latest watch; undefined once its position was compacted. */
   get track(): WatchTrack | undefined {
     return this.#track;
   }
@@ -160,7 +159,7 @@ export class Watching {
     return this.#track;
   }
 
-  /** Called when the place to go on from is forgotten, so that the next watch begins anew. */
+  /** Called when the position to resume from is compacted, so that the next watch starts afresh. */
   forget(): void {
     this.#track = undefined;
   }

@@ -2,7 +2,7 @@ import type { JsonObject } from "../../node/trace/trace-line.ts";
 import { fieldText, items, part } from "./record-fields.ts";
 import { valueText } from "./value-text.ts";
 
-/** `#3`, or `#3..5 #9`: ascending slots with runs drawn together. */
+/** `#3`, or `#3..5 #9`: ascending slots with runs shown as ranges. */
 export function slotsText(slots: readonly number[], more = 0): string {
   const runs: [first: number, last: number][] = [];
   for (const slot of slots) {

@@ -1,6 +1,6 @@
 import type { Json, JsonObject } from "../../node/trace/trace-line.ts";
 
-/** A field as short text; a question mark when it is absent or no scalar. */
+/** A field as short text; a question mark when it is absent or not a scalar. */
 export function fieldText(record: JsonObject, field: string): string {
   const value = record[field];
   return typeof value === "object" || value === undefined ? "?" : String(value);

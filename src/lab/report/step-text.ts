@@ -17,7 +17,7 @@ export interface StepTold {
   readonly isQuiet: boolean;
 }
 
-/** Tells the steps of one node in short lines; remembers its last state to tell what changed. */
+/** Describes the steps of one node in short lines. It remembers the last state, to report only changes. */
 export class StepText {
   readonly #nameOf: (node: string) => string;
   #view: JsonObject | undefined;

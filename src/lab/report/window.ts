@@ -31,7 +31,7 @@ export class WindowLines {
     this.#lines.push(line);
     if (this.#lines.length > 2 * LINES_MAX) this.#lines = this.#lines.slice(-LINES_MAX);
     const [first] = this.#lines;
-    // Old lines are dropped only once they are half of what is kept, so that this costs each line little.
+    // Drops old lines only once they make up half of the list, which keeps the amortized cost low.
     if (first !== undefined && line.at - first.at > 2 * this.#window.ms) {
       this.#lines = this.#since(line.at - this.#window.ms);
     }

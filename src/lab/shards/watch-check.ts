@@ -4,14 +4,14 @@ import { equalData } from "../oracles/equal-data.ts";
 import { demand } from "../oracles/violation.ts";
 import type { Reference, Version } from "./reference.ts";
 
-/** Checks that one watch tells each key's changes in order, none twice and none left out. */
+/** Checks that one watch delivers each key's changes exactly once and in order. */
 export class WatchCheck {
   readonly prefix: string;
   readonly #reference: Reference;
   /** In each group, the watch begins somewhere between the moment of the call and that of its first event. */
   readonly #called: number;
   #begun: number | undefined;
-  /** For each key, the moment of the last change that was told. */
+  /** For each key, the moment of the last change that was delivered. */
   readonly #told = new Map<string, number>();
 
   constructor(prefix: string, reference: Reference) {
@@ -20,7 +20,7 @@ export class WatchCheck {
     this.#called = reference.moment;
   }
 
-  /** The keys with changes that the watch has yet to tell. */
+  /** The keys with changes that the watch has yet to deliver. */
   get untold(): readonly string[] {
     return this.#reference.keys(this.prefix).filter((key) => this.#owed(key) !== undefined);
   }

@@ -82,7 +82,7 @@ async function awaitExpiries(world: SwarmWorld): Promise<void> {
  * equal.
  */
 async function awaitConvergence(world: SwarmWorld): Promise<void> {
-  // The leader still adds slots that let old changes be forgotten. The states need not reach that moving
+  // The leader still adds slots that compact old changes. The states need not reach that moving
   // end at once.
   const target = Math.max(...world.remaining.map((member) => member.status()?.chosen ?? 1));
   await world.runFor(CONVERGENCE_MS_MAX, () => isConverged(world, target));

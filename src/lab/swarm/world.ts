@@ -47,7 +47,7 @@ export interface SwarmWorldOptions {
   readonly faultsForMs: number;
   readonly seed: number;
   readonly crypto: Crypto;
-  /** Resolves once no promise has anything left to do: after one turn of the real event loop. */
+  /** Resolves after one turn of the real event loop, when all pending promise callbacks have run. */
   readonly settle: () => Promise<void>;
   /** Kinds of fault to leave out of the seed's plan. */
   readonly without?: readonly Fault[];

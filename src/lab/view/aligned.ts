@@ -3,7 +3,7 @@ import { isChatter } from "../report/step-text.ts";
 import type { Entry } from "./entries.ts";
 
 interface Queue {
-  /** The next entry is the last one. */
+  /** In reverse order: the next entry is at the end. */
   readonly entries: Entry[];
   shiftMs: number;
 }

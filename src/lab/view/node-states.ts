@@ -4,7 +4,7 @@ import { fieldNumber, fieldText } from "../report/record-fields.ts";
 import type { Entry, NameOf } from "./entries.ts";
 import { statusAfter } from "./faults.ts";
 
-/** Less than this is rounding or drift, and no renewal of the lease. */
+/** A smaller difference is rounding or drift, not a renewal of the leader's lease. */
 const RENEWAL_MS_MIN = 2;
 
 /** Follows the state of each node, and lists every state that differs from the one before. */

@@ -88,7 +88,7 @@ export class Clients {
     for (const machine of this.#machines) machine.start();
   }
 
-  /** Whether every watcher was told of every change that there is. */
+  /** Whether every watcher has received every change so far. */
   get areToldAll(): boolean {
     const watching = this.#machines.slice(0, this.#deps.workload.watchers);
     return watching.every(({ watching: { track } }) => track?.isComplete === true);

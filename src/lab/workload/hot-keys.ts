@@ -1,6 +1,6 @@
 import type { Operation, Result } from "../../kv/command.ts";
 
-/** Few keys, so that requests meet each other; all under one prefix, so that ranges hold several of them. */
+/** Few keys, so that requests conflict; all under one prefix, so that ranges hold several of them. */
 const KEY_COUNT = 6;
 /**
  * How many of the last granted leases are remembered for further requests. Some of them have ended by then.

@@ -22,7 +22,7 @@ export class HotWork {
   }
 
   /**
-   * Makes two changes at once. They mostly get into one slot, where the second meets the effect of the first.
+   * Makes two changes at once. They usually share a slot, where the second sees the effect of the first.
    */
   async changeTwice(worker: string): Promise<void> {
     const both = this.#draw.drawTogether([this.#kind(), this.#kind()]);

@@ -19,8 +19,8 @@ export type ChangeOutcome<Answer> =
   | { readonly kind: "unknown" };
 
 /**
- * Asks for a change, and often again under the same request id, also through another member, until it is
- * known what became of it. `ask` sends the request through the client that it is given.
+ * Requests a change, and often retries it under the same request id, also through other members, until its outcome is
+ * known. `ask` sends the request through the given client.
  */
 export async function insist<Answer>(
   program: Program,

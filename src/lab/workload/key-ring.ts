@@ -5,7 +5,7 @@ const KEYS_PER_WRITER = 3;
  * A key goes out of use after this many writes, so that its history stays short enough to check and to read.
  */
 const WRITES_PER_KEY_MAX = 150;
-/** It also does after this many unknown outcomes, since each of them may take effect at any later time. */
+/** A key also goes out of use after this many unknown outcomes, since each may take effect at any later time. */
 const UNKNOWN_PER_KEY_MAX = 3;
 /**
  * The most writes of one key at a time, and so the most outcomes that stay unknown when a program is killed.

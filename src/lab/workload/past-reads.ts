@@ -2,7 +2,7 @@ import type { ReadOptions } from "../../client/options.ts";
 import { asRefusal, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
 
-/** From a bound that nearly every read has to ask the leader for to one that seldom needs it. */
+/** With the smallest bound nearly every read has to ask the leader; with the largest few do. */
 const STALENESS_MS = [1, 60, 300, 2000] as const;
 /** How many revisions back a read may go. The lab's nodes keep a few hundred. */
 const REVISIONS_BACK = [4, 40, 400, 2000] as const;
@@ -69,7 +69,7 @@ export class PastReads {
     return { ...(level === "stale" ? this.#stale() : { consistency: level }), timeoutMs: TIMEOUT_MS };
   }
 
-  /** A revision that some client was told of; seldom one that has not come yet. */
+  /** A revision that some client has seen, or occasionally a future one. */
   #revision(): number {
     const { random, history, calls } = this.#program.deps;
     const last = Math.max(1, history.revisionMax, calls.revisionMax);

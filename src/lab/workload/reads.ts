@@ -91,7 +91,7 @@ export class Reads {
       const records = new Map([...found].map(([one, record]) => [one, seenRecord(record)]));
       history.finishRange(open, { records, through: end, revision });
     }
-    // Keys behind the end of the page were not looked at.
+    // The read did not cover the keys after the end of the page.
     const known = [...history.keys()].filter(
       (one) => one.startsWith(prefix) && (end === undefined || one <= end),
     );

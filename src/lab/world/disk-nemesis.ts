@@ -8,7 +8,7 @@ import type { SeededRandom } from "./seeded-random.ts";
 import type { SimulatedNetwork } from "./simulated-network.ts";
 import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 
-/** The longest that a stuck commit takes: a process whose clock runs true does not give it up. */
+/** The longest that a stuck commit takes. A process with an accurate clock waits longer than this. */
 const STUCK_DISK_MS_MAX = 8000;
 /** Longer than any process waits for its disk. */
 const HANGING_DISK_MS = [18_000, 40_000] as const;
@@ -35,7 +35,7 @@ export class DiskNemesis {
   readonly #deps: DiskNemesisDeps;
   readonly #cursed: Member;
   #isHealing = false;
-  /** The member that must not die before it has told the cursed one that it forgot something. */
+  /** This member must stay up until it has told the cursed member that its disk has lost data. */
   #witness: Member | undefined;
 
   constructor(deps: DiskNemesisDeps) {
@@ -135,10 +135,7 @@ export class DiskNemesis {
     this.#cursed.arm("entry-submitted", this.#deps.random.between(1, 5));
   }
 
-  /**
-   * Damages a record of the log, while the member is up or down. A record that it has verified before, it
-   * takes for sound.
-   */
+  /** Damages a record of the log, while the member is up or down. The member does not verify a record twice. */
   #damage(): void {
     const { random } = this.#deps;
     if (!this.#mayLoseEntries) return;

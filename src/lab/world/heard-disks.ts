@@ -24,7 +24,7 @@ export class HeardDisks {
     this.#heard.set(from, heard);
   }
 
-  /** Whether the member has said more than this log of it holds. */
+  /** Whether the member has sent a promise or vote that this log does not hold. */
   contradicts(member: NodeId, { summary }: MemoryLog): boolean {
     const heard = this.#heard.get(member);
     return heard !== undefined && (heard.promised > summary.promised || heard.end > summary.end);

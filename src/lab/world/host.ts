@@ -45,7 +45,7 @@ export interface HostDeps {
   readonly name: string;
   readonly scheduler: Scheduler;
   readonly random: SeededRandom;
-  /** How far this machine's monotonic clock moves in one ms of virtual time; 1 when it runs true. */
+  /** How far this machine's monotonic clock moves in one ms of virtual time; 1 for an accurate clock. */
   readonly clockRate: number;
   /** Called when a ProcessKilled has ended the process; the host is down by then. */
   readonly onKilled: (how: string) => void;

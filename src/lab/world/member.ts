@@ -77,7 +77,7 @@ export class Member {
   /** The remaining passes of each armed crash point. The last pass kills the process. */
   readonly #armed = new Map<CrashPoint, number>();
   #isApplying = false;
-  /** Why the member has ended for good; undefined while it may come back. */
+  /** Why the member has ended for good; undefined while it may restart. */
   #lostBecause: string | undefined;
   #heardDisks = new HeardDisks();
   /** When set, the member exchanges datagrams with this address only. */

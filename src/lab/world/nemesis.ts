@@ -15,8 +15,8 @@ import type { SimulatedNetwork } from "./simulated-network.ts";
 import { FINAL, type Incident, isIncident, type SwarmPlan } from "./swarm-plan.ts";
 
 /**
- * Points that a process passes again and again: it is killed there at one of the first 20 times, and at any
- * other point at the first or second.
+ * Points that a process passes often. It is killed at one of the first 20 passes of these, and at the first or second
+ * pass of any other point.
  */
 const FREQUENT_POINT = /^(?:entry|learned|apply|send)/;
 /**
@@ -34,7 +34,7 @@ const FINAL_TO = 0.9;
  * others can truncate the log that it lacks.
  */
 const ABSENCE_MS = [6000, 15_000] as const;
-/** In a storm a member is killed at most so often, with at most this much time in between. */
+/** The maximum number of kills in a restart storm, and the maximum time between them. */
 const STORM_KILLS_MAX = 12;
 const STORM_PAUSE_MS_MAX = 300;
 /**
@@ -80,7 +80,7 @@ function drawnChange(current: Membership, joining: Member | undefined, random: S
   }
   if (learner !== undefined && random.isLucky(0.6)) return withVote(current, learner.id);
   const { id, role } = random.pick(current.members);
-  // An unchanged membership is no valid step, so the leader will refuse it.
+  // An unchanged membership is not a valid step, so the leader will refuse it.
   return role === "voter" && voters <= 2 ? current : without(current, id);
 }
 

@@ -60,8 +60,8 @@ export class Scheduler {
   }
 
   /**
-   * Executes everything due until `untilMs`, or until `isDone`. `settle` resolves once no promise has
-   * anything left to do.
+   * Executes everything due until `untilMs`, or until `isDone`. `settle` resolves once all pending promise callbacks
+   * have run.
    */
   async run(untilMs: number, settle: () => Promise<void>, isDone: () => boolean): Promise<void> {
     while (!isDone()) {

@@ -127,7 +127,7 @@ export interface SwarmPlan {
   readonly members: number;
   /** How many of them, the last ones, have no vote at first. */
   readonly learners: number;
-  /** Nodes that are no members at first, and may join. */
+  /** Nodes that are not members at first, and may join. */
   readonly joiners: number;
   readonly isOneHost: boolean;
   /** Whether messages travel in real packets, which may be encrypted, or each as one datagram of its own. */
@@ -239,7 +239,7 @@ function drawFaults(
     return FINAL.has(fault) ? share * FINAL_CHANCE : share;
   };
   const drawn = new Set(possible.filter((fault) => random.isLucky(chanceOf(fault))));
-  // When members are removed, those that are left may be the only ones that hold something.
+  // After members are removed, a remaining one may hold the only copy of a value.
   const isShrinking = drawn.has("change-members");
   if (isShrinking) for (const fault of NEED_THREE) drawn.delete(fault);
   const canBeAdded = (fault: Fault): boolean =>

@@ -104,7 +104,7 @@ export class MoveModel implements ModelScenario<World, Event> {
   check(from: World): void {
     const world = this.copy(from);
     const timeMs = Math.max(...world.groups.map(({ replica }) => replica.machine.timeMs));
-    // The search reaches a rule that breaks on this way by itself, and then shows the steps.
+    // If a rule breaks on this path, the search will find that too, and will then show the steps.
     const broken = ruleBrokenBy(() => {
       for (const group of GROUPS) this.#choose(world, group, timeMs);
       let mover = this.#freshAt(world.stage);
