@@ -1,6 +1,6 @@
 // Bundles kvd, kvcli and kvadm with their dependencies into a few files in build/programs: loading a thousand files
 // one by one takes most of a second. The output is CommonJS, because Node 20 cannot cache the bytecode of ES modules
-// (see bin/code-cache.js). It lies as deep as build/src/cli, so paths relative to a module still hold.
+// (see bin/code-cache.js). It has the same depth as build/src/cli, so paths relative to a module still hold.
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, parse, relative } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,5 +1,5 @@
-// Puts what the compiler has written to .build/ into build/, which programs may be running from: each file that changed is
-// replaced as a whole, and what has lost its source goes.
+// Copies the compiler's output from .build/ to build/. Programs may be running from there, so each changed file is
+// replaced atomically. Files whose source is gone are removed.
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -49,7 +49,7 @@ for (const folder of ["src", "test", "bench"]) {
     } else rmSync(compiled);
   }
 }
-// The compiler leaves JavaScript where it lies.
+// The compiler does not copy JavaScript files.
 for (const path of GENERATED) place(path, join(BUILD, path));
 for (const folder of ["src", "test", "bench"])
   for (const path of files(join(BUILD, folder))) if (!wanted.has(path)) rmSync(path);

@@ -24,7 +24,7 @@ function pbjs(...more) {
 const changedMs = (path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 const sourcesMs = Math.max(changedMs(schema), changedMs(fileURLToPath(import.meta.url)));
 if (changedMs(`${wire}schema.generated.d.ts`) <= sourcesMs || changedMs(out) <= sourcesMs) {
-  // The types are made from the comments, which the code itself can do without: a second run leaves them out.
+  // The types are generated from the comments. The code does not need those, so a second run leaves them out.
   pbjs("--dts");
   pbjs("--no-comments");
 }

@@ -1,6 +1,6 @@
-// Makes build/kvd_VERSION_ARCHITECTURE.deb from what was built and installed here: `npm run package:deb`.
-// The same commit, Node modules and dpkg give the same bytes. `--revision N` (default 1) ends the version;
-// `--compression none` makes a package for tests sooner, and has them install it sooner.
+// Builds build/kvd_VERSION_ARCHITECTURE.deb from this checkout's build and node_modules: `npm run package:deb`. The
+// same commit, Node modules and dpkg give the same bytes. `--revision N` (default 1) sets the Debian revision.
+// `--compression none` makes a package that is faster to build and to install, for tests.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
@@ -62,7 +62,7 @@ function putPrograms() {
     });
 }
 
-/** Copies the modules that run; gives them with their licences. */
+/** Copies the run-time modules, and returns them with their licences. */
 function putModules() {
   const modules = productionModules(ROOT);
   for (const { path } of modules) copyModule(ROOT, path, join(STAGE, "usr/lib/kvd"));
@@ -91,7 +91,7 @@ function putHelp() {
     const completion = (shell) =>
       execFileSync(process.execPath, [join(ROOT, "bin", program), "completion", shell], { encoding: "utf8" });
     put(`usr/share/bash-completion/completions/${program}`, completion("bash"));
-    // zsh loads the file as the function itself, which then has to do its work.
+    // zsh loads the file as the body of the completion function, so the file must end by calling it.
     const zsh = `#compdef ${program}\n${completion("zsh")}_${program} "$@"\n`;
     put(`usr/share/zsh/vendor-completions/_${program}`, zsh);
     put(`usr/share/fish/vendor_completions.d/${program}.fish`, completion("fish"));
@@ -127,7 +127,7 @@ function entries(at = STAGE) {
     .sort();
 }
 
-/** Every program starts from what is packed, and the HTTP server finds what it loads late. */
+/** Checks that every packaged program starts, and that the HTTP server finds the modules that it loads lazily. */
 async function tryPrograms() {
   for (const program of PROGRAMS) {
     const words = [join(STAGE, "usr/lib/kvd/bin", program), "--version"];
@@ -143,11 +143,11 @@ async function tryPrograms() {
   await server.close();
 }
 
-/** Modes and times that do not depend on who builds, and when. */
+/** Normalizes modes and times, so that they do not depend on who builds the package, or when. */
 function settle() {
   for (const path of [STAGE, ...entries()]) {
     const stat = fs.lstatSync(path);
-    // What `put` made says itself whether it is a program; in the modules of others nothing is.
+    // Files from `put` keep their executable bit. No file of a third-party module is executable.
     const isProgram = (stat.mode & 0o100) !== 0 && !path.includes("/node_modules/");
     if (!stat.isSymbolicLink()) fs.chmodSync(path, stat.isDirectory() || isProgram ? 0o755 : 0o644);
     fs.lutimesSync(path, epoch, epoch);
@@ -163,7 +163,7 @@ function putControl() {
     Architecture: ARCHITECTURE,
     Maintainer: MAINTAINER,
     "Installed-Size": kib,
-    // The symbols that lmdb's binary asks for.
+    // lmdb's binary needs the symbols of these library versions.
     Depends: "nodejs (>= 20.19), libc6 (>= 2.34), libstdc++6 (>= 11), systemd (>= 252)",
     Section: "database",
     Priority: "optional",

@@ -1,22 +1,22 @@
 import { cpSync, existsSync, readFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
 
-/** What a package brings that no program reads: sources of what is built, types, maps, texts, tests. */
+/** Files of a package that no program reads: native sources, types, source maps, documents and tests. */
 const UNREAD_FILE =
   /\.(?:md|markdown|map|[cm]?ts|c|cc|cpp|h|gyp|gypi|yml|sh|html|tsbuildinfo)$|^\.|^rollup\.config\.js$/i;
 const UNREAD_FOLDER = /^(?:tests?|benchmarks?|bench|examples?|docs|docsify|fixtures|integration|scripts)$/;
 /** Binaries for systems with another C library than Debian's. */
 const FOREIGN_BINARY = /\.musl\.node$/;
-/** Read by compilers alone, though lmdb asks for it at run time. */
+/** Only compilers read this package, although lmdb lists it as a run-time dependency. */
 const BUILD_ONLY = new Set(["node_modules/node-addon-api"]);
-/** Parts of lmdb that are compiled into its binary, and what makes them. */
+/** The sources and build files of lmdb's binary. */
 const LMDB_SOURCES = /^node_modules\/lmdb\/(?:dependencies|src)$/;
-/** Not read by any program, but owed to its authors. */
+/** Licences must be shipped, although no program reads them. */
 const LICENSE = /^(?:licen[cs]e|notice|copying)/i;
 
 /**
- * What the lock file wants at run time and the installation has,, by the path to it.
- * Throws when something is missing that is not for another platform.
+ * The installed run-time packages of the lock file, by path. Throws if one is missing, unless it is for another
+ * platform.
  */
 export function productionModules(root) {
   const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8"));
@@ -30,7 +30,7 @@ export function productionModules(root) {
     .map(([path, { version, license }]) => ({ path, version, license }));
 }
 
-/** Copies what is read at run time of one of them. */
+/** Copies the files of one package that are read at run time. */
 export function copyModule(root, path, target) {
   cpSync(join(root, path), join(target, path), {
     recursive: true,
@@ -42,7 +42,7 @@ export function copyModule(root, path, target) {
 function isRead(path, at) {
   if (at === path || LICENSE.test(basename(at))) return true;
   const inner = relative(path, at).split("/");
-  // Nested packages are in the lock file on their own; those of development stay behind.
+  // Nested packages have their own entries in the lock file. Skipping them here leaves out development packages.
   if (inner[0] === "node_modules" || LMDB_SOURCES.test(at)) return false;
   if (FOREIGN_BINARY.test(at)) return false;
   return !UNREAD_FILE.test(basename(at)) && !(inner.length === 1 && UNREAD_FOLDER.test(basename(at)));

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { TESTS } from "./plan.mjs";
 import { makeScratch, removeScratch } from "./scratch.mjs";
 
-/** A file that reports nothing for this long hangs. Ample, for a machine that is busy with other work. */
+/** A file that reports nothing for this long counts as hanging. The limit is generous, for busy machines. */
 const SILENT_SECONDS_MAX = 360;
 const REPORT_LINES_MAX = 400;
 /** Lines of TAP that do not help to understand a failure. */

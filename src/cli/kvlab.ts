@@ -12,7 +12,7 @@ import { runProgram } from "./program/program.ts";
 import { obeySignalsAsFirstProcess } from "./program/signals.ts";
 import { processTerminal } from "./terminal/terminal.ts";
 
-/** The program for developers and the curious: the same code in a world where everything goes wrong. */
+/** The program that runs kvd's own code in a simulation with faults. */
 export const KVLAB: Program = {
   name: "kvlab",
   describe: "run kvd's own code in a repeatable simulation that injects faults",

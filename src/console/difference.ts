@@ -6,7 +6,7 @@ const CONTEXT_LINES = 3;
 /** The search takes quadratic time. Values that differ by more lines are shown as replaced. */
 const EDITS_MAX = 500;
 
-/** Lines in a row that fare alike. `skipped` stands for unchanged lines, and its text says how many. */
+/** Consecutive lines with the same kind of change. `skipped` stands for unchanged lines; its text says how many. */
 export interface Stretch {
   readonly kind: "same" | "removed" | "added" | "skipped";
   readonly text: string;

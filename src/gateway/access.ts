@@ -3,7 +3,7 @@ import type { Rights } from "../kv/rights.ts";
 
 /** The sender of a request, once that is known. */
 export interface Principal {
-  /** Part of what an idempotency key means; empty when no token is needed. */
+  /** Idempotency keys are scoped by this id. Empty when no token is needed. */
   readonly id: string;
   /** Undefined: it may do everything. */
   readonly rights: Rights | undefined;
@@ -29,7 +29,7 @@ export type Admission =
 export type Authenticate = (credentials: Credentials) => Promise<Admission>;
 
 /** The sender of a request that needs no token. */
-export const ANYBODY: Principal = { id: "", rights: undefined, whenRevoked: () => undefined };
+export const ANONYMOUS: Principal = { id: "", rights: undefined, whenRevoked: () => undefined };
 
 /** Admits every request with all rights. For loopback only. */
-export const admitAnybody: Authenticate = async () => ({ kind: "admitted", principal: ANYBODY });
+export const admitAnonymous: Authenticate = async () => ({ kind: "admitted", principal: ANONYMOUS });

@@ -135,7 +135,7 @@ export function tokenOverPlain({ headers, encrypted }: Credentials): Admission |
   return isBearer ? refused(403, PLAIN) : undefined;
 }
 
-/** Whether the request comes from this machine, so that it was never on a wire. */
+/** Whether the request comes from this machine, and so has never crossed a network. */
 function isThisMachine(remoteAddress: string): boolean {
   return /^(?:::ffff:)?127\.|^::1$/.test(remoteAddress);
 }

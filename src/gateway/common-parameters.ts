@@ -4,7 +4,7 @@ import type { Parameter, Parameters } from "./parameters.ts";
 import type { Input } from "./route.ts";
 
 export const LEVELS = ["linearizable", "sequential", "stale"] as const;
-/** The longest bound on staleness that is taken. */
+/** The largest accepted bound on staleness. */
 export const STALENESS_MS_MAX = 24 * 3_600_000;
 /** The longest timeout that a caller may request. It bounds how long a connection is held. */
 export const TIMEOUT_MS_MAX = 60_000;

@@ -26,10 +26,7 @@ export interface ParserError extends Error {
   readonly reason?: string;
 }
 
-/**
- * Answers bytes that are no HTTP request. The answer is written by hand, since there is no request object
- * yet.
- */
+/** Answers bytes that are not an HTTP request. It writes to the socket directly, since there is no request object. */
 export function refuseConnection(error: ParserError, socket: Duplex, timers: Pick<Timers, "after">): void {
   if (error.code === "ECONNRESET" || !socket.writable) {
     socket.destroy();
@@ -46,8 +43,7 @@ export function refuseConnection(error: ParserError, socket: Duplex, timers: Pic
     `Content-Length: ${Buffer.byteLength(body)}`,
     "Connection: close",
   ];
-  // Ending only says that nothing more comes. If the other side stays, only destroying the socket frees the
-  // connection.
+  // `end` closes only this direction. If the client keeps its side open, only `destroy` frees the connection.
   const lingering = timers.after(LINGER_MS, () => socket.destroy());
   socket.once("close", () => lingering.cancel());
   socket.end(`${lines.join("\r\n")}\r\n\r\n${body}`);

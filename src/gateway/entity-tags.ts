@@ -2,16 +2,14 @@ import type { WriteOptions } from "../client/options.ts";
 import { badRequest, HttpError } from "./http-error.ts";
 import type { Input } from "./route.ts";
 
-/**
- * The form of an answer with a record. JSON also shows how long the key still lives, if it ends by itself.
- */
+/** The representation of a record. JSON also shows the time left, if the key expires. */
 export type Form =
   | { readonly kind: "raw" }
   | { readonly kind: "json"; readonly timeLeftMs?: number | undefined };
 
 /**
  * The entity tag of a record in one form: the revision of its last change, followed by whatever else makes
- * two answers differ. A change takes each of these tags for the revision.
+ * two answers differ. A conditional change compares only the revision.
  */
 export function tagOf(revision: number, form: Form = { kind: "json" }): string {
   if (form.kind === "raw") return `"${revision}-raw"`;

@@ -33,10 +33,10 @@ export async function exchange(found: Route, request: FastifyRequest, deps: Exch
   const route = isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
   const input = inputOf(route, request);
   const plan = route.plan(input);
-  for (const touch of plan.touches) refuseTouch(deps.principal, touch);
+  for (const touch of plan.touches) refuseAccess(deps.principal, touch);
   const identity = idempotencyIdentity(input.headers["idempotency-key"], deps.principal.id, deps.crypto);
   const fence = fenceOf(route, input.headers["kvd-fence"]);
-  if (fence !== undefined) refuseTouch(deps.principal, touchKey("read", fence.key));
+  if (fence !== undefined) refuseAccess(deps.principal, touchKey("read", fence.key));
   const context = contextOf(input, deps, {
     ...(identity === undefined ? {} : { identity }),
     ...(fence === undefined ? {} : { fence }),
@@ -56,7 +56,7 @@ export class ConditionalError extends Error {
 }
 
 /** The client library would refuse this, too. Here it is refused before anything is done. */
-function refuseTouch({ rights }: Principal, touch: KeyAccess): void {
+function refuseAccess({ rights }: Principal, touch: KeyAccess): void {
   const refusal = rights && keyRefusal(rights, touch);
   if (refusal !== undefined) throw new HttpError(403, "forbidden", refusal);
 }
@@ -98,7 +98,7 @@ function contextOf(input: Input, deps: ExchangeDeps, change: FencedOptions): Con
     rights: principal.rights,
     timers: deps.timers,
     timing,
-    // A change goes on when its caller is gone: ending it would only leave its outcome in doubt.
+    // A change continues after its caller disconnects: aborting it would only make its outcome unknown.
     change: { ...timeLimit, ...change },
     read: (byDefault: ReadLevel): ReadOptions => ({ ...timing, ...readOptionsOf(input, byDefault) }),
     gone: gone.signal,

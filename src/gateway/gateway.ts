@@ -8,7 +8,7 @@ import type { Address, Crypto, Random, Timers } from "../base/seams.ts";
 import type { Client } from "../client/client.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
 import type { Authenticate, Principal } from "./access.ts";
-import { ANYBODY } from "./access.ts";
+import { ANONYMOUS } from "./access.ts";
 import { refuseConnection } from "./connection-refusal.ts";
 import { type ConsoleSource, consoleRoutes } from "./console-routes.ts";
 import { addDocsPage } from "./docs-page.ts";
@@ -101,7 +101,7 @@ export class Gateway {
     addDocsPage(this.#app, options);
   }
 
-  /** For tests, by which fastify takes requests without a socket. */
+  /** Lets tests inject requests into fastify without a socket. */
   get app(): FastifyInstance {
     return this.#app;
   }
@@ -155,7 +155,7 @@ export class Gateway {
       );
     // These routes expose no stored data. Probes have no token, and must work while authentication is
     // unavailable.
-    if (route.access === "none") return void this.#principals.set(request, ANYBODY);
+    if (route.access === "none") return void this.#principals.set(request, ANONYMOUS);
     const { authenticate } = this.#deps;
     const admission = await authenticate({
       headers: request.headers,

@@ -2,7 +2,7 @@ import type { Crypto } from "../base/seams.ts";
 import type { ChosenIdentity } from "../client/options.ts";
 import { badRequest } from "./http-error.ts";
 
-/** The least time for which a repeat gets the answer of the first request. */
+/** The minimum time for which a retry gets the answer to the first request. */
 const REPEATABLE_MS = 10 * 60_000;
 const CLIENT_BYTES = 16;
 const KEY = /^[\x20-\x7e]{1,255}$/;

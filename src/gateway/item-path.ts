@@ -5,7 +5,7 @@ import { percentDecoded } from "./octets.ts";
 
 const HISTORY = "/history";
 
-/** Whether a path asks for a key's history. `rest` is the part behind `/v1/kv/`. */
+/** Whether a path asks for a key's history. `rest` is the part after `/v1/kv/`. */
 export function isHistoryPath(rest: string): boolean {
   return rest.endsWith(HISTORY) && rest.length > HISTORY.length;
 }
@@ -16,7 +16,7 @@ export function historyKey(rest: string): Uint8Array {
 }
 
 /**
- * The key that the part of a path behind `/v1/kv/` names, byte for byte: percent-encoded, with slashes as
+ * The key that the part of a path after `/v1/kv/` names, byte for byte: percent-encoded, with slashes as
  * they are. A key that ends in `/history` needs that slash encoded, since otherwise the path asks for a
  * history.
  */
@@ -43,7 +43,7 @@ function keyOf(rest: string): Uint8Array {
   return checkedKey(key, "say /v1/kv/KEY");
 }
 
-/** Behind these, the path is taken byte for byte. */
+/** After these prefixes, the path is taken byte for byte. */
 const BYTES = ["/v1/kv/", "/v1/locks/", "/v1/elections/"];
 
 /**

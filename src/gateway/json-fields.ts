@@ -137,8 +137,8 @@ export function mediaType(contentType: string | undefined): string {
 }
 
 /**
- * Whether a body is a form: it is called one, and does not begin like a JSON document. `curl -d '{...}'`
- * calls JSON a form, while a form escapes its braces. Throws a 415 for other types.
+ * Whether a body is a form: it has that content type, and does not begin like JSON. `curl -d '{...}'` labels JSON as a
+ * form, while a real form escapes its braces. Throws a 415 for other types.
  */
 export function isForm(type: string, body: Uint8Array): boolean {
   if (!JSON_TYPES.test(type))

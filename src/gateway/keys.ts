@@ -30,7 +30,7 @@ export function touchKey(access: "read" | "write", key: Uint8Array): KeyAccess {
 
 /**
  * The interval that `prefix`, or `start` and `end`, name; all keys when none is named. With `after` it begins
- * behind that key.
+ * after that key.
  */
 export function intervalField(fields: Fields): KeyInterval & { readonly isNamed: boolean } {
   const prefix = fields.bytes("prefix");

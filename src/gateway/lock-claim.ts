@@ -15,7 +15,7 @@ export interface Wanted {
   readonly name: Uint8Array;
   readonly standing: Standing;
   readonly value: Uint8Array;
-  /** 0: now or not at all. */
+  /** 0 means that it does not wait. */
   readonly waitMs: number;
 }
 
@@ -74,7 +74,7 @@ async function whileHeld(
   const held = await client.holdLease(leaseId);
   try {
     const claimed = await act();
-    // From the answer on the caller has the lease's whole time, whenever it was last kept alive.
+    // Renew once more, so that the caller gets the lease's full time to live.
     if (claimed !== undefined) await client.keepLeaseAlive(leaseId, change);
     return claimed;
   } finally {

@@ -209,8 +209,8 @@ function planKeep({ rest, query, headers, body }: Input): Plan {
       const { holder, revision } = await client.lockHolder(name, timing);
       const held = holder?.leaseId === leaseId;
       const token = record.createRevision;
-      // A fence checks nothing but the key's record: with a token, a caller that only waits could pass one
-      // while another holds the lock.
+      // A waiter gets no token. A fence checks only the key's record, so the waiter could otherwise pass one while
+      // another client holds the lock.
       const kept = { held, fencing_token: held ? token : null, lease: leaseId, ttl_ms: ttlMs };
       if (value === undefined) return told({ ...kept, revision }, revision);
       if (!held) throw new HttpError(409, "fenced", "another client is the holder; nothing was changed");

@@ -47,7 +47,7 @@ export class ProcessMetrics {
     });
   }
 
-  /** Adds the figures of the process. `delays`: of the event loop, in ns. To be called once in a process. */
+  /** Adds the figures of the process. `delays` are those of the event loop, in ns. Call it once per process. */
   watchProcess(delays: Delays): void {
     const register = this.#registry;
     collectDefaultMetrics({ register, eventLoopMonitoringPrecision: NEVER_MS });

@@ -1,12 +1,12 @@
 import type { IncomingMessage } from "node:http";
 import { badRequest } from "./http-error.ts";
 
-/** Node joins two values of a header into one, which would mean something else than either. */
+/** Node joins repeated headers into one value, which would mean something different from either. */
 const ONCE = ["Host", "Idempotency-Key", "Kvd-Fence"] as const;
 
 /**
- * Throws a 400 for a head that HTTP/1 parsers accept, but that a single request cannot have. Two readers on
- * the way could understand it differently.
+ * Throws a 400 for a head that HTTP/1 parsers accept although it is ambiguous: a proxy and this server could read it
+ * differently.
  */
 export function refuseHead({
   httpVersion,

@@ -36,9 +36,9 @@ const HEAD = { ...RECORD, ttl_ms: orNull(COUNT) } as const;
 
 /** A record without its value. */
 export const HEAD_ITEM: Schema = object({ ...octets("key"), ...HEAD });
-/** A record; `ttl_ms` is null when the key does not end by itself. */
+/** A record; `ttl_ms` is null if the key never expires. */
 export const FULL_ITEM: Schema = object({ ...octets("key"), ...octets("value"), ...HEAD });
-/** A record of the past. It is unknown how long it had to live. */
+/** A record at a past revision. Its time to live is unknown. */
 export const ITEM: Schema = object({ ...octets("key"), ...octets("value"), ...RECORD });
 
 export const PROBLEM: Schema = object({

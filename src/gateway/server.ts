@@ -10,7 +10,7 @@ const HEAD_MS = 10_000;
 /** A whole request must have arrived after this time. */
 const REQUEST_MS = 60_000;
 const IDLE_MS = 75_000;
-/** How often it is checked whether something took too long. */
+/** The interval between checks of these time limits. */
 const CHECK_MS = 1_000;
 
 /** A certificate with its chain, and its private key, both as PEM. */

@@ -1,3 +1,4 @@
+import type { KeyAccess } from "../kv/rights.ts";
 import { choiceOf } from "../base/choice.ts";
 import { TXN_BYTES_MAX } from "../base/limits.ts";
 import type { TxnAnswer } from "../client/replies.ts";
@@ -21,8 +22,6 @@ import { octetsField } from "./octets.ts";
 import type { Input, Plan, Route } from "./route.ts";
 import { COUNT, FLAG, jsonContent, LEASE_ENDED, list, object, octets, TEXT } from "./schemas.ts";
 import { askedInJson, modificationOf, OPS } from "./seed-modify.ts";
-
-type Touch = Plan["touches"][number];
 
 const RELATIONS = ["=", "!=", "<", ">"] as const;
 const STEPS = ["put", "delete", "delete-range", "get", ...OPS] as const;
@@ -151,7 +150,7 @@ function bodyFields({ query, headers, body }: Input, names: readonly string[]): 
 
 const COMPARED = ["exists", "value", "version", "revision", "create_revision"] as const;
 
-function compareOf(item: Json, where: string): { readonly compare: TxnCompare; readonly touch: Touch } {
+function compareOf(item: Json, where: string): { readonly compare: TxnCompare; readonly touch: KeyAccess } {
   const fields = new JsonFields(item, ["key", "is", ...COMPARED], where);
   const key = checkedKey(fields.need(fields.bytes("key"), "key"), "");
   const named = COMPARED.filter((name) => fields.has(name) || fields.has(`${name}_b64`));
@@ -186,7 +185,7 @@ function comparison(
 
 interface Step {
   readonly step: TxnDo;
-  readonly touch: Touch;
+  readonly touch: KeyAccess;
   /** Undefined for a range. */
   readonly key: Uint8Array | undefined;
 }
@@ -203,7 +202,7 @@ function stepOf(item: Json, where: string): Step {
   if (op === "delete-range") {
     const { start, end, isNamed } = intervalField(fields);
     if (!isNamed) throw badRequest(`${where}: no range is given; pass a prefix, or start and end`);
-    const touch: Touch = { access: "write", start, end };
+    const touch: KeyAccess = { access: "write", start, end };
     return { step: { deleteRange: { start, ...(end === undefined ? {} : { end }) } }, touch, key: undefined };
   }
   const key = checkedKey(fields.need(fields.bytes("key"), "key"), "");

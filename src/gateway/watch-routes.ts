@@ -70,11 +70,11 @@ export const WATCH_ROUTE: Route = {
   plan: planWatch,
 };
 
-/** Where a watch begins: at revision `from`, behind its first `skip` changes. */
+/** Where a watch begins: at revision `from`, after its first `skip` changes. */
 interface Start {
   readonly from: number | undefined;
   readonly skip: number;
-  /** Takes the place of both under a sharded prefix. */
+  /** Replaces `from` and `skip` under a sharded prefix. */
   readonly cursor?: string | undefined;
 }
 
@@ -209,13 +209,13 @@ async function streamed(context: Context, wanted: Wanted, { form, isResumed }: S
 }
 
 async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
-  // How many changes of the present revision the reader was told, now or before it reconnected.
+  // How many changes of the current revision the reader has received, including before it reconnected.
   let told = 0;
   let skip = start.skip;
   try {
     for await (const event of watch) {
       if (event.kind === "progress") {
-        // With the id of this event the reader would go back.
+        // This event's id would move the reader's position backwards.
         if (skip > 0) continue;
         yield `event: progress\nid: ${watch.cursor ?? event.revision}\ndata: ${JSON.stringify({ revision: event.revision })}\n\n`;
         continue;

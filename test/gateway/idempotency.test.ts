@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import t from "tap";
 import type { Admission } from "../../src/gateway/access.ts";
-import { ANYBODY } from "../../src/gateway/access.ts";
+import { ANONYMOUS } from "../../src/gateway/access.ts";
 import { idempotencyIdentity } from "../../src/gateway/idempotency.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
@@ -58,7 +58,7 @@ t.test("a range that is deleted under a key is deleted once", async (t) => {
 
 t.test("two principals with the same key are two requests", async (t) => {
   let id = "ada";
-  const admitted = (): Admission => ({ kind: "admitted", principal: { ...ANYBODY, id } });
+  const admitted = (): Admission => ({ kind: "admitted", principal: { ...ANONYMOUS, id } });
   const { ask } = simulatedGateway(t, async () => admitted());
   t.match((await ask("POST /kv/rmw?key=n&op=incr", { headers: key("k") })).json, { new: "1" });
   id = "bob";

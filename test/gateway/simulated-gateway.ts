@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import type { Authenticate } from "../../src/gateway/access.ts";
-import { admitAnybody } from "../../src/gateway/access.ts";
+import { admitAnonymous } from "../../src/gateway/access.ts";
 import { Gateway } from "../../src/gateway/gateway.ts";
 import type { FakeNode, World } from "../client/world.ts";
 import { threeNodes } from "../client/world.ts";
@@ -33,7 +33,7 @@ export interface Simulated {
 }
 
 /** A gateway of node n2 in front of three simulated nodes, of which n1 leads. */
-export function simulatedGateway(t: Test, authenticate: Authenticate = admitAnybody): Simulated {
+export function simulatedGateway(t: Test, authenticate: Authenticate = admitAnonymous): Simulated {
   const { world } = threeNodes();
   const [, second] = world.nodes;
   const address = second?.address ?? { host: "127.0.0.1", port: 1 };

@@ -53,7 +53,7 @@ export class Worker {
     while (!this.#isStopping) {
       if (random.isLucky(CHANCE.get)) {
         const isOwn = random.isLucky(CHANCE.ownKey);
-        const key = isOwn ? keys.writable(name, random) : keys.anybodys(random);
+        const key = isOwn ? keys.writable(name, random) : keys.readable(random);
         const caller = random.pick(this.#deps.callers);
         if (random.isLucky(CHANCE.oneNode)) await this.#read(key, () => caller.get(key, NODE_PATIENCE_MS));
         else await this.read(key);

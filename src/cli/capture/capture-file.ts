@@ -13,7 +13,7 @@ const COMPRESSED_ADVICE =
   "is compressed. If kvadm bundle made it, unpack it with tar xzf, and name kvd-bundle-*/cluster.capture " +
   "or a file in kvd-bundle-*/faults/; unpack a single file with gunzip";
 
-/** A capture with the lengths of its blocks in their place. */
+/** A capture in which each block is replaced by its length. */
 interface Contents extends Omit<Capture, "parts"> {
   readonly parts: readonly (Omit<Part, "blocks"> & { readonly blocks: ByTape<number> })[];
 }

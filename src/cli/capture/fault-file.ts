@@ -25,8 +25,8 @@ try {
 }`;
 
 /**
- * Leaves the recording of a process that is about to end, if the disk takes it within a second. The fault may
- * be a disk that hangs, so another thread writes. This one blocks, and so sends nothing more. Never throws.
+ * Saves the recording of a process that is about to end, waiting at most a second. The fault may be a hanging disk, so
+ * another thread writes. The calling thread blocks, and therefore sends nothing more. Never throws.
  */
 export function leaveCapture(directory: string, capture: () => Capture): void {
   const path = join(directory, FAULT_FILES[process.uptime() < STARTING_SECONDS ? "starting" : "running"]);

@@ -53,7 +53,7 @@ function conflictOf(earlier: Call, later: Call): string | undefined {
   return `revision ${after.revision} does not build on revision ${before.revision}: a write was lost`;
 }
 
-/** Goes through time, and holds each call against those that had ended when it began. */
+/** Goes through the calls in time order, and compares each with those that had ended when it began. */
 function againstTime<One extends Call>(calls: readonly One[]): Contradiction<One> | undefined {
   const begins = calls
     .filter(({ sighting }) => !sighting.isRepeated)

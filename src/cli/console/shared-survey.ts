@@ -19,7 +19,7 @@ export interface SurveyPair {
   /** A few seconds old, or the same as `later` if no viewer has looked lately. */
   readonly earlier: readonly Surveyed[];
   readonly later: readonly Surveyed[];
-  /** As of `later`; absent when there is only home, or no map to be had. */
+  /** As of `later`; absent when there is only home, or when the map is unavailable. */
   readonly groups?: GroupSurvey | undefined;
 }
 

@@ -18,7 +18,7 @@ port.on("message", async (job: CommitJob) => {
   );
   Atomics.store(busy, 0, 0);
   Atomics.notify(busy, 0);
-  // The memory goes back, because this thread collects its garbage too seldom to free it.
+  // Transfer the buffers back, because this thread collects garbage too rarely to free them.
   port.postMessage(failure ?? job.pieces, job.pieces);
 });
 

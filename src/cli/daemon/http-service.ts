@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import type { Histogram } from "node:perf_hooks";
 import type { Address, Timer, Timers } from "../../base/seams.ts";
 import { openClient } from "../../client/open.ts";
-import { type Authenticate, admitAnybody } from "../../gateway/access.ts";
+import { type Authenticate, admitAnonymous } from "../../gateway/access.ts";
 import { Authenticator, tokenOverPlain } from "../../gateway/authenticator.ts";
 import { Gateway, urlOf } from "../../gateway/gateway.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
@@ -99,7 +99,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
 }
 
 const admitWithoutToken: Authenticate = async (credentials) =>
-  tokenOverPlain(credentials) ?? admitAnybody(credentials);
+  tokenOverPlain(credentials) ?? admitAnonymous(credentials);
 
 function watchCertificate(
   paths: TlsPaths,

@@ -59,7 +59,7 @@ export async function readTraces(
   return isDamaged ? EXIT_CODES.local : EXIT_CODES.done;
 }
 
-/** All members by number, in that order. Throws a usage error when two traces cannot be of one cluster. */
+/** All members by number, in that order. Throws a usage error when two traces come from different clusters. */
 function membersOf(headers: readonly HeaderLine[]): Readonly<Record<string, string>> {
   const members: Record<string, string> = {};
   for (const header of headers) {

@@ -21,8 +21,8 @@ const ROUNDS_MAX = 8;
 const GROUPS_AT_ONCE = 8;
 
 /**
- * Fetches snapshots into `scratch` until they hold every shard. Shards that a move takes past them are fetched from
- * their new owner in the next round.
+ * Fetches snapshots into `scratch` until they hold every shard. Shards that are missed because they moved meanwhile are
+ * fetched from their new owner in the next round.
  */
 export async function fetchParts(first: SnapshotStream, scratch: string, fetching: Fetching): Promise<Parts> {
   const { run, client, job } = fetching;

@@ -31,7 +31,7 @@ export interface RecoveredGroups {
 }
 
 interface Remains {
-  /** Home's. */
+  /** The plan for home. */
   readonly plan: RecoveryPlan;
   readonly replicas: readonly StoppedNode[];
   readonly scratch: string;

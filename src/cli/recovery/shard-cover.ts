@@ -5,7 +5,7 @@ import type { Holdings } from "../../kv/shards/holdings.ts";
 import { type Move, shardsByGroup } from "../../kv/shards/map.ts";
 import { ALL_SHARDS, hasPrefix, isInScope, type Scope, type ShardSet } from "../../kv/shards/shard.ts";
 
-/** The shards that are whole in one state of a group. */
+/** The shards that one state of a group holds completely. */
 interface Copy {
   readonly holdings: Holdings;
   readonly scopes: readonly Scope[];
@@ -18,8 +18,8 @@ export interface StandIn extends Scope {
 }
 
 /**
- * Decides from which state each key is taken, when the states of the groups are of different moments. Shards that
- * moved in between are in two of them, or in none.
+ * Decides from which state each key is taken, when the states of the groups were saved at different moments. Shards
+ * that moved in between are in two of them, or in none.
  */
 export class ShardCover {
   readonly #home: Holdings;

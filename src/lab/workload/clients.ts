@@ -89,7 +89,7 @@ export class Clients {
   }
 
   /** Whether every watcher has received every change so far. */
-  get areToldAll(): boolean {
+  get areWatchersCurrent(): boolean {
     const watching = this.#machines.slice(0, this.#deps.workload.watchers);
     return watching.every(({ watching: { track } }) => track?.isComplete === true);
   }

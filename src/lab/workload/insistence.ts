@@ -47,7 +47,7 @@ export async function insist<Answer>(
       return { kind: "answered", answer: await answer };
     } catch (thrown) {
       const { failure } = asRefusal(thrown);
-      if (isOfTheLog(failure)) return { kind: "refused", failure };
+      if (isFinalRefusal(failure)) return { kind: "refused", failure };
     }
   }
   const { failure } = refusal;
@@ -61,7 +61,7 @@ export function asRefusal(thrown: unknown): KvdError {
 }
 
 /** Whether the log itself gave this refusal of a repeat. Any other refusal is about the repeat only. */
-function isOfTheLog({ code, outcome }: Failure): boolean {
+function isFinalRefusal({ code, outcome }: Failure): boolean {
   switch (code) {
     case "expired":
       return outcome === "not_applied";

@@ -12,7 +12,7 @@ const UNKNOWN_PER_KEY_MAX = 3;
  */
 const UNDER_WAY_MAX = 4;
 /** The owner of the keys that every writer writes. */
-const EVERYBODY = "hot";
+const SHARED_OWNER = "hot";
 
 interface ActiveKey {
   readonly key: string;
@@ -32,9 +32,9 @@ export class KeyRing {
   /** `hotKeys` keys are shared by all clients, and get the share `hotShare` of the writes. */
   constructor(writers: readonly string[], hotKeys = 0, hotShare = 0) {
     this.#hotShare = hotKeys > 0 ? hotShare : 0;
-    this.#owners = hotKeys > 0 ? [...writers, EVERYBODY] : writers;
+    this.#owners = hotKeys > 0 ? [...writers, SHARED_OWNER] : writers;
     for (const owner of this.#owners) {
-      const count = owner === EVERYBODY ? hotKeys : KEYS_PER_WRITER;
+      const count = owner === SHARED_OWNER ? hotKeys : KEYS_PER_WRITER;
       this.#active.set(
         owner,
         Array.from({ length: count }, () => this.#newKey(owner)),
@@ -44,13 +44,13 @@ export class KeyRing {
 
   /** A key that this writer may write. */
   writable(writer: string, random: SeededRandom): string {
-    const { key, underWay } = this.#pick(random.isLucky(this.#hotShare) ? EVERYBODY : writer, random);
+    const { key, underWay } = this.#pick(random.isLucky(this.#hotShare) ? SHARED_OWNER : writer, random);
     return underWay < UNDER_WAY_MAX ? key : this.#pick(writer, random).key;
   }
 
   /** Any key. The hot ones are read as often as they are written. */
-  anybodys(random: SeededRandom): string {
-    return this.#pick(random.isLucky(this.#hotShare) ? EVERYBODY : random.pick(this.#owners), random).key;
+  readable(random: SeededRandom): string {
+    return this.#pick(random.isLucky(this.#hotShare) ? SHARED_OWNER : random.pick(this.#owners), random).key;
   }
 
   /** The prefix that all keys of the same owner begin with. */

@@ -72,7 +72,7 @@ export class Session {
         else if (random.isLucky(PAIR_CHANCE)) await this.#hotWork.changeTwice(worker);
         else await this.#hotWork.change(worker);
       } else if (isRead) {
-        const key = random.isLucky(OWN_KEY_CHANCE) ? keys.writable(worker, random) : keys.anybodys(random);
+        const key = random.isLucky(OWN_KEY_CHANCE) ? keys.writable(worker, random) : keys.readable(random);
         await this.#reads.read(worker, key).catch(asRefusal);
       } else await this.#writes.write(worker, keys.writable(worker, random));
       if (random.isLucky(ECHO_CHANCE)) await this.#program.echo();
