@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -63,11 +63,9 @@ t.test("a command whose lock is lost is ended, and the status says so", async (t
   const file = join(dir, "lease");
   const script = `echo "$KVD_LEASE" > '${file}.part'; mv '${file}.part' '${file}'; exec sleep 60`;
   const running = kvcli("lock", "doomed", "--", "sh", "-c", script);
-  const { holder } = await until(async () => {
-    const found = await client.lockHolder("doomed");
-    return found.holder === undefined ? undefined : found;
-  });
-  await client.revokeLease(holder?.leaseId ?? 0);
+  // Wait for the command itself: a client that loses its lease before it has the lock just queues again.
+  const lease = await until(async () => (existsSync(file) ? readFileSync(file, "utf8") : undefined));
+  await client.revokeLease(Number(lease));
   t.match(await running, { status: 10, stderr: /the lock doomed was lost: / });
 });
 
