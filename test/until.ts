@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 const POLL_MS = 50;
 const WAIT_MS_MAX = 120_000;
 
-/** Looks again and again until it finds something, and answers with that; throws after two minutes, or `waitMsMax`. */
+/** Polls until it finds a value, and returns it. Throws after `waitMsMax`, by default two minutes. */
 export async function until<Found>(
   what: string,
   look: () => Promise<Found | false | undefined>,

@@ -1,10 +1,10 @@
-import type { KeyAccess } from "../kv/rights.ts";
 import { choiceOf } from "../base/choice.ts";
 import { TXN_BYTES_MAX } from "../base/limits.ts";
 import type { TxnAnswer } from "../client/replies.ts";
 import type { TxnCompare, TxnDo, TxnRequest } from "../client/txn.ts";
 import type { Json } from "../kv/json-text.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
+import type { KeyAccess } from "../kv/rights.ts";
 import { json } from "./answer.ts";
 import { CHANGE_PARAMETERS, refuseWeakChange } from "./common-parameters.ts";
 import { badRequest, HttpError } from "./http-error.ts";

@@ -37,7 +37,7 @@ export interface FoundingTrialResult {
 
 /**
  * Tests how a cluster is founded: members are killed, or wiped and made anew, before they have met, while
- * they found the cluster, and afterwards. One member, the keeper, keeps its disk. That is enough to keep the
+ * they found the cluster, and afterwards. One member, the keeper, keeps its disk. One disk is enough to keep the
  * cluster from being founded twice.
  */
 export class FoundingTrial {

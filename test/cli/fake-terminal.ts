@@ -5,7 +5,7 @@ interface FakeTerminalOptions {
   readonly isLive?: boolean;
 }
 
-/** A terminal that remembers what was said. */
+/** A terminal that records its output. */
 export class FakeTerminal implements Terminal {
   readonly environment: Readonly<Record<string, string | undefined>>;
   isInputTty: boolean;

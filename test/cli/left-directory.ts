@@ -10,7 +10,7 @@ import { encodeBatch, encodeCommand } from "../../src/wire/command-codec.ts";
 import { MEMBERSHIP_CODEC } from "../../src/wire/membership-codec.ts";
 import { bal, bytesOf, crypto, deps, promise, truncate, write } from "../contract/storage-fixture.ts";
 
-/** Cluster time of the batches, ms, but for their slots. */
+/** The base of the batches' cluster time, in ms. Each batch adds an offset for its slot. */
 export const MADE_MS = 1_700_000_000_000;
 
 /** A slot's value, and the round at which it was accepted. */
@@ -104,7 +104,7 @@ function identityOf({ node, voters = 3, cluster = 7 }: Left): FoundingIdentity {
   };
 }
 
-/** The members of the beginning: n1, n2 and so on, all with a vote. */
+/** The founding members: n1, n2 and so on, all voters. */
 export function genesisOf(voters: number): Membership {
   return {
     epoch: 1,

@@ -16,7 +16,7 @@ interface Stored {
 /** A fake store of leased keys, with a manual clock. */
 export class LockBench {
   readonly stored = new Map<string, Stored>();
-  /** How often each watcher was woken: the keys that were watched. */
+  /** The keys that were watched, one entry for each watch. */
   readonly watched: string[] = [];
   lists = 0;
   keepAlives = 0;

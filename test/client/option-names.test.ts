@@ -15,7 +15,7 @@ type Calls = readonly (readonly [() => Promise<unknown>, RegExp])[];
 function unfit(client: Unchecked): Calls {
   const either = /prefix cannot be combined with start or end/;
   const one = /needs exactly one of exists, value, version, revision, createRevision; this has/;
-  const patience = /timeoutMs is .*; expected a number of ms above 0/;
+  const timeout = /timeoutMs is .*; expected a number of ms above 0/;
   const [to, every] = [
     { host: "n1", port: 7400 },
     { prefix: "z", start: "a" },
@@ -68,15 +68,15 @@ function unfit(client: Unchecked): Calls {
     [async () => client.watch({ previous: 1 }), /previous is 1/],
     ...[Number.POSITIVE_INFINITY, Number.NaN, 0, -1, "5", null, 2 ** 31].flatMap(
       (timeoutMs): Calls => [
-        [() => client.put("a", "b", { timeoutMs }), patience],
-        [() => client.get("a", { timeoutMs }), patience],
-        [() => client.lock("a", { timeoutMs }), patience],
-        [() => client.deleteRange({ prefix: "a", timeoutMs }), patience],
-        [async () => client.watch({ timeoutMs }), patience],
-        [async () => client.history("a", { timeoutMs }), patience],
-        [() => client.ping(undefined, { timeoutMs }), patience],
-        [() => client.status(to, { timeoutMs }), patience],
-        [() => openClient({ endpoints: [to], timeoutMs } as never), patience],
+        [() => client.put("a", "b", { timeoutMs }), timeout],
+        [() => client.get("a", { timeoutMs }), timeout],
+        [() => client.lock("a", { timeoutMs }), timeout],
+        [() => client.deleteRange({ prefix: "a", timeoutMs }), timeout],
+        [async () => client.watch({ timeoutMs }), timeout],
+        [async () => client.history("a", { timeoutMs }), timeout],
+        [() => client.ping(undefined, { timeoutMs }), timeout],
+        [() => client.status(to, { timeoutMs }), timeout],
+        [() => openClient({ endpoints: [to], timeoutMs } as never), timeout],
       ],
     ),
     [() => client.claimLock("a", 7, { waitMs: Number.NaN }), /waitMs is NaN; expected a number of ms from 0/],

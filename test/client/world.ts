@@ -44,7 +44,7 @@ interface Scheduled {
   isCancelled: boolean;
 }
 
-/** Time that moves only when told to, and datagrams in memory: the same calls give the same execution. */
+/** A manual clock and an in-memory network. The same calls give the same execution. */
 export class World implements Clock, Timers, Random {
   readonly crypto: Crypto = new SystemCrypto();
   readonly sockets = new Map<string, DatagramHandler>();
@@ -77,7 +77,7 @@ export class World implements Clock, Timers, Random {
     return this.#machine.revision;
   }
 
-  /** Reads what the last slot left. */
+  /** Reads the state after the last slot. */
   read(request: ReadRequest): ReplyBody {
     const { state, events, revision } = this;
     if (isPast(request))
@@ -150,7 +150,7 @@ export class World implements Clock, Timers, Random {
     this.#nowMs = endMs;
   }
 
-  /** The promise's value, in as much time as it takes, 60 s at most. */
+  /** Advances time until the promise settles, by at most 60 s, and returns its value. */
   async resolve<T>(promise: Promise<T>): Promise<T> {
     let isSettled = false;
     const mark = (): void => {
@@ -211,7 +211,7 @@ export class FakeNode {
   readonly commands: Command[] = [];
   intercept: Intercept = () => undefined;
   isFrozen = false;
-  /** Where the members believe it to be; undefined: where it is. */
+  /** The address that the members advertise for it; by default its real one. */
   knownAt: Address | undefined;
   #watches: Watches;
   #endpoint: Endpoint;

@@ -13,7 +13,7 @@ import { withDirectory } from "../e2e/with-cluster.ts";
  * stand in them, on a loopback address that nothing else uses.
  */
 const ARCHIVE = "test/compat/format-12.tar.gz";
-const PATIENCE = { timeoutMs: 60_000 };
+const LONG_TIMEOUT = { timeoutMs: 60_000 };
 const addressOf = (index: number) => ({ host: `127.12.0.${index}`, port: 7412 });
 
 t.test(
@@ -29,7 +29,7 @@ t.test(
       };
       const client = await openClient({ endpoints: [1, 2, 3].map(addressOf) });
       const read = async (key: string) => {
-        const { record } = await client.get(key, PATIENCE);
+        const { record } = await client.get(key, LONG_TIMEOUT);
         return record && new TextDecoder().decode(record.value);
       };
       try {
@@ -39,20 +39,20 @@ t.test(
           [await read("colour"), await read("gone"), await read("visits"), await read("late")],
           ["blue", undefined, "42", "only two have it"],
         );
-        t.match(await client.put("colour", "red", PATIENCE), { revision: 8 });
+        t.match(await client.put("colour", "red", LONG_TIMEOUT), { revision: 8 });
         start(2);
-        const { revision } = await client.put("colour", "grey", PATIENCE);
+        const { revision } = await client.put("colour", "grey", LONG_TIMEOUT);
         const own = await openClient({ endpoints: [addressOf(2)] });
-        const { record } = await own.get("colour", PATIENCE);
+        const { record } = await own.get("colour", LONG_TIMEOUT);
         own.close();
         t.match(record, { modRevision: revision, version: 4 });
-        t.match(await client.status(addressOf(2), PATIENCE), { alarms: [], keys: 3 });
+        t.match(await client.status(addressOf(2), LONG_TIMEOUT), { alarms: [], keys: 3 });
         const cluster = { endpoints: () => [formatEndpoint(addressOf(1))] };
         const kvadm = (line: string) => runAt(cluster, KVADM, line.split(" "), "60s");
         t.match(await kvadm("shard create vis --groups 2"), { status: 0 });
         t.match(await kvadm("check"), { status: 0, stdout: /^[12] +n2 .* 1 +equal$/m });
         t.equal(await read("visits"), "42");
-        await client.put("visits", "43", PATIENCE);
+        await client.put("visits", "43", LONG_TIMEOUT);
         t.match(await kvadm("shard merge vis"), { status: 0 });
         t.match(await kvadm("check"), { status: 0, stdout: /^n2 .* 3 +equal$/m });
         t.equal(await read("visits"), "43");

@@ -18,7 +18,7 @@ import {
 } from "./storage-fixture.ts";
 import type { MakeStorage } from "./storage-under-test.ts";
 
-/** The most that a slice takes away which adds nothing. */
+/** The most rows that a slice trims if it adds none. */
 const TRIMMED_MAX = 1024;
 
 /** The contract of every storage for the changes of keys. */
@@ -87,7 +87,7 @@ export function changeContract(t: Test, make: MakeStorage): void {
     await learn(first, 20);
     const state = first.state(GROUP_ZERO);
     await flush(state, changeSlice(1, backlog()));
-    // A key that was made and deleted again is gone since the younger revision.
+    // The tombstone of a key that was recreated and deleted again has the later revision.
     await flush(
       state,
       changeSlice(2, [eventRow(0, changed("k10", 3000, "deleted")), tombstone("k10", 3000)]),

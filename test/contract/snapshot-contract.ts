@@ -41,7 +41,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
         manifest = made;
       });
       t.equal(storage.snapshots(GROUP_ZERO).isWriting, true);
-      // Each may be the last one that is in it.
+      // The snapshot may end at any of these watermarks.
       const contents = new Map([[changes.watermark, contentOf(storage.state(GROUP_ZERO))]]);
       while (manifest === undefined) {
         await changes.flushOne();
@@ -163,7 +163,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const copy = await target.open();
     const receiver = copy.snapshots(GROUP_ZERO).receive(manifest);
     await addAll(storage, receiver, 1);
-    // Nothing but the hash tells that the value is another one.
+    // Only the hash shows that the value differs.
     const rows = [keyRow(keyAt(0), record(pattern(300, 77)))];
     await flush(storage.state(GROUP_ZERO), sliceOf(50, 51, rows, 3000));
     await snapshotOf(storage);
@@ -409,7 +409,7 @@ function contentOf(state: StateStorage): string {
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 
-/** Lets the log say that every slot below `end` is chosen, as it does before a state may hold them. */
+/** Marks every slot below `end` as chosen in the log. A state may hold only such slots. */
 export async function learn(storage: Storage, end: number): Promise<void> {
   const writes = Array.from({ length: end - 1 }, (_, index) => entryWrite(index + 1, pattern(10, index)));
   await write(storage, promise(1), ...writes, learned(end));
@@ -446,7 +446,7 @@ async function addAll(from: Storage, receiver: SnapshotReceiver, first = 0): Pro
   await Promise.all(added);
 }
 
-/** Receives, builds and installs the snapshot; the state of `to` is another one afterwards. */
+/** Receives, builds and installs the snapshot, which replaces the state of `to`. */
 export async function installFrom(from: Storage, to: Storage, manifest: SnapshotManifest): Promise<void> {
   const receiver = to.snapshots(GROUP_ZERO).receive(manifest);
   await addAll(from, receiver);

@@ -122,7 +122,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
       const seen = new TextDecoder().decode(state.get(key)?.value);
       const rows = [...state.range(bytesOf("a"), bytesOf("m"))].length;
       if (seen !== "old" || rows !== 1) t.fail("seen before done");
-      // The commit may end in another thread while this one is held up: the turns before done must not see it.
+      // Another thread may finish the commit while this one is blocked. Reads must not see it before `done` is called.
       await new Promise((resolve) => setTimeout(resolve, 1));
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ended ? 0 : 50);
     }
@@ -255,7 +255,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
   });
 }
 
-/** Lets the log say that every slot below `end` is chosen, as it does before a state may hold them. */
+/** Marks every slot below `end` as chosen in the log. A state may hold only such slots. */
 async function learn(storage: Storage, end: number): Promise<void> {
   const writes = Array.from({ length: end - 1 }, (_, index) => entryWrite(index + 1, pattern(10, index)));
   await write(storage, promise(1), ...writes, learned(end));

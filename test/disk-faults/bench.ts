@@ -15,7 +15,7 @@ import { Load } from "./load.ts";
 import { Witness } from "./witness.ts";
 
 /** A long time-out, because the machine may be busy with many other things. */
-export const PATIENCE_MS = 180_000;
+export const TIMEOUT_MS = 180_000;
 const POLL_MS = 50;
 /** A log so short that no lost state can be rebuilt from it. */
 const SETTINGS = ["--tail-slots", "20"];
@@ -138,12 +138,8 @@ export class Bench {
     });
   }
 
-  async until(
-    what: string,
-    holds: () => Promise<boolean> | boolean,
-    patienceMs = PATIENCE_MS,
-  ): Promise<void> {
-    const endMs = performance.now() + patienceMs;
+  async until(what: string, holds: () => Promise<boolean> | boolean, timeoutMs = TIMEOUT_MS): Promise<void> {
+    const endMs = performance.now() + timeoutMs;
     while (!(await holds())) {
       if (performance.now() > endMs) throw new Deviation(`timed out: ${what}`);
       await sleep(POLL_MS);
@@ -207,7 +203,7 @@ export class Bench {
 
   /** Checks that the node ends with this status, and that its last line matches. Returns both. */
   async ends(daemon: Daemon, status: number, line: RegExp): Promise<string> {
-    const ending = await daemon.endingWithin(PATIENCE_MS);
+    const ending = await daemon.endingWithin(TIMEOUT_MS);
     if (ending === undefined) throw new Deviation(`it runs on: ${lastLine(daemon.text)}`);
     const said = lastLine(ending.text);
     if (ending.status !== status)
@@ -217,8 +213,7 @@ export class Bench {
   }
 
   /**
-   * Finds out what becomes of a node that was started: it serves with the same data as the others, or it
-   * ends. A wrong answer meanwhile is a deviation.
+   * Waits until a started node serves the same data as the others, or exits. A wrong answer meanwhile is a deviation.
    */
   async outcome(name: string): Promise<Ending | "equal"> {
     const witness = await Witness.open(this.member(name).address, this.load, this.random);
@@ -244,7 +239,7 @@ export class Bench {
     for (let restarts = 0; ; restarts++) {
       const ending = await Promise.race([
         work.then(() => undefined),
-        this.daemon(name).endingWithin(PATIENCE_MS),
+        this.daemon(name).endingWithin(TIMEOUT_MS),
       ]);
       if (ending === undefined) return work.then(() => restarts);
       if (!isMending(ending) || restarts === RESTARTS_MAX) throw new Deviation(endingText(ending));
@@ -280,11 +275,11 @@ export class Bench {
     } catch (error) {
       throw error instanceof Deviation ? new Deviation(`${error.message}: ${standing(last)}`) : error;
     }
-    if (!daemon.isRunning) return daemon.endingWithin(PATIENCE_MS);
+    if (!daemon.isRunning) return daemon.endingWithin(TIMEOUT_MS);
     await this.load.hold();
     const difference = await this.#difference();
     this.load.begin();
-    if (!daemon.isRunning) return daemon.endingWithin(PATIENCE_MS);
+    if (!daemon.isRunning) return daemon.endingWithin(TIMEOUT_MS);
     if (difference !== undefined) throw new Deviation(difference);
     return undefined;
   }
@@ -321,9 +316,9 @@ export class Bench {
     for (const { address, name, daemon } of running) {
       const caller = await NodeCaller.open(address);
       try {
-        // A node that ended because of what it was to read never answers.
-        const ending = daemon?.endingWithin(PATIENCE_MS).then(() => undefined);
-        const records = await Promise.race([caller.allRecords(slot(0), PATIENCE_MS), ending]);
+        // A node that exits on reading damaged data never answers.
+        const ending = daemon?.endingWithin(TIMEOUT_MS).then(() => undefined);
+        const records = await Promise.race([caller.allRecords(slot(0), TIMEOUT_MS), ending]);
         if (records === undefined) throw new Deviation(`${name} does not tell what it has`);
         const texts = [...records].map(([key, { record }]) => [key, textOf(record)] as const);
         const fault = this.load.faultIn(new Map(texts));

@@ -60,7 +60,7 @@ async function flips(bench: Bench, kind: FileKind): Promise<string> {
     flip(fileIn(dir, kind), at);
     const outcome = await startDamaged(bench, name, kind, `byte ${at.offset}, bit ${at.bit}`);
     seen.push(outcome);
-    // A node that has taken part again goes on from its present directory.
+    // A node that has rejoined must continue from its current directory.
     if (outcome === "equal") before = await keep(bench, name);
   }
   await comeBack(bench, name, before);
@@ -157,7 +157,7 @@ function fileIn(dir: string, kind: FileKind): string {
   return join(dir, relativeFile(dir, kind));
 }
 
-/** Half of them are in the headers and pointers of pages, where LMDB itself stumbles. */
+/** Half of the positions are in page headers and pointers, where damage affects LMDB itself. */
 function position(bytes: Uint8Array, index: number, random: SeededRandom): FlippedBit {
   const page = random.below(Math.floor(bytes.length / PAGE)) * PAGE;
   const offset = index % 2 === 0 ? random.below(bytes.length) : page + random.below(64);

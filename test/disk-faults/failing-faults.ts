@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { REPOSITORY } from "../tidy/source-files.ts";
-import { type Bench, lastLine, PATIENCE_MS } from "./bench.ts";
+import { type Bench, lastLine, TIMEOUT_MS } from "./bench.ts";
 import type { Daemon } from "./daemon.ts";
 import { Deviation, type Fault } from "./fault.ts";
 
@@ -52,14 +52,14 @@ function failsAs(name: string, what: string, who: "leader" | "follower"): Fault 
       if (who === "leader") await bench.handOverTo(node);
       disk.set(what);
       const startMs = performance.now();
-      const ending = await daemon.endingWithin(PATIENCE_MS);
+      const ending = await daemon.endingWithin(TIMEOUT_MS);
       const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
       if (ending?.signal !== "SIGKILL")
         throw new Deviation(`it did not end itself: ${lastLine(daemon.text)}`);
       const said = lastLine(ending.text);
       if (!/ fatal /.test(said)) throw new Deviation(`it does not say why: ${said}`);
       await bench.load.further(WRITES);
-      const again = await disk.start(node).endingWithin(PATIENCE_MS);
+      const again = await disk.start(node).endingWithin(TIMEOUT_MS);
       const isRefused = again !== undefined && / fatal |cannot be read|: /.test(lastLine(again.text));
       if (!isRefused) throw new Deviation(`with the fault still there: ${bench.daemon(node).text}`);
       disk.heal();

@@ -5,7 +5,7 @@ import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 
 const WRITERS = 3;
 const PAUSE_MS = 20;
-const PATIENCE_MS = 180_000;
+const TIMEOUT_MS = 180_000;
 const BASE_KEYS = 300;
 const BASE_BYTES = 700;
 
@@ -16,8 +16,8 @@ interface Written {
 }
 
 /**
- * Some keys are written once, and never again. Writers count upwards, each in a key of its own, until they
- * are held. So it is known of every value whether it may be there.
+ * A load whose valid values are always known. Some keys are written only once. Each writer counts upwards in its own
+ * key until `hold` is called.
  */
 export class Load {
   readonly #client: Client;
@@ -45,7 +45,7 @@ export class Load {
   async writeBase(): Promise<void> {
     const entries = [...this.#base];
     for (let at = 0; at < entries.length; at += 50)
-      await this.#client.putAll(entries.slice(at, at + 50), { timeoutMs: PATIENCE_MS });
+      await this.#client.putAll(entries.slice(at, at + 50), { timeoutMs: TIMEOUT_MS });
   }
 
   begin(): void {
@@ -98,7 +98,7 @@ export class Load {
       written.tried++;
       const value = String(written.tried);
       try {
-        await this.#client.put(key, value, { timeoutMs: PATIENCE_MS });
+        await this.#client.put(key, value, { timeoutMs: TIMEOUT_MS });
         written.acknowledged = written.tried;
       } catch (error) {
         // Without an answer the value may be there or not, until the next one replaces it.

@@ -10,10 +10,10 @@ import { servingLeader } from "../torture/failover.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster } from "./with-cluster.ts";
 
-const PATIENCE_MS = 800;
+const TIMEOUT_MS = 800;
 
 async function read(client: Client, options: ReadOptions): Promise<string | GetReply> {
-  const asked = client.get("colour", { timeoutMs: PATIENCE_MS, ...options });
+  const asked = client.get("colour", { timeoutMs: TIMEOUT_MS, ...options });
   return asked.catch((error: KvdError) => error.failure.code);
 }
 

@@ -8,13 +8,13 @@ import { runProgram } from "./programs.ts";
 /** Process ids and abstract sockets are private to the container. Killing it ends all processes in it. */
 const NAMESPACES = ["--user", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
-/** Why no container can be had here, for `skip`; false when one can. */
+/** Why containers are unavailable here, for `skip`; false if they are available. */
 export const NO_CONTAINERS =
   spawnSync("unshare", [...NAMESPACES, "--net", "true"]).status === 0
     ? false
     : "this machine makes no process and network namespaces";
 
-/** Makes a cluster of one in `data`; gives the words after `kvd` that start its node. */
+/** Creates a single-node cluster in `data`. Returns the arguments of `kvd` that start it. */
 export async function madeNode(data: string): Promise<readonly string[]> {
   const [port] = await freePorts(1);
   const init = ["init", "--single", "--listen", `127.0.0.1:${port}`, "--data-dir", data];

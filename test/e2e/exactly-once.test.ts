@@ -8,7 +8,7 @@ import type { Operation } from "../../src/kv/command.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { withCluster } from "./with-cluster.ts";
 
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 const putOf = (key: string, value: string): Operation => ({
   kind: "put",
@@ -24,7 +24,7 @@ t.test(
     await withCluster(async (cluster, client) => {
       const callers = await Promise.all(cluster.addresses().map((address) => NodeCaller.open(address)));
       const first = present(callers[0], "there is a node");
-      await first.ask((id) => ({ kind: "ping", id }), PATIENCE_MS);
+      await first.ask((id) => ({ kind: "ping", id }), TIMEOUT_MS);
       const identity: RequestId = {
         client: randomBytes(16),
         sequence: 1,
@@ -33,7 +33,7 @@ t.test(
       await client.put("counter", "before");
       const answers = [];
       for (const caller of [...callers, ...callers]) {
-        answers.push((await caller.mutate(identity, putOf("counter", "once"), PATIENCE_MS)).body);
+        answers.push((await caller.mutate(identity, putOf("counter", "once"), TIMEOUT_MS)).body);
       }
       t.match(answers[0], { kind: "result", result: { kind: "put", version: 2 } });
       const stored = { ...answers[0], repeated: true };
@@ -44,13 +44,13 @@ t.test(
       for (const id of all) cluster.start(id);
       await cluster.waitForLeader();
       for (const caller of callers) {
-        const { body } = await caller.mutate(identity, putOf("counter", "once"), PATIENCE_MS);
+        const { body } = await caller.mutate(identity, putOf("counter", "once"), TIMEOUT_MS);
         t.strictSame(body, stored, "the answer outlives the processes");
       }
       t.match((await client.get("counter")).record, { version: 2 });
 
       const other = await first
-        .mutate(identity, putOf("counter", "twice"), PATIENCE_MS)
+        .mutate(identity, putOf("counter", "twice"), TIMEOUT_MS)
         .catch((thrown: unknown) => thrown);
       t.ok(
         other instanceof KvdError && other.failure.code === "sequence_reused",
@@ -69,11 +69,11 @@ t.test(
     await withCluster(async (cluster) => {
       const address = present(cluster.addresses()[0], "there is a node");
       const caller = await NodeCaller.open(address);
-      await caller.ask((id) => ({ kind: "ping", id }), PATIENCE_MS);
+      await caller.ask((id) => ({ kind: "ping", id }), TIMEOUT_MS);
       const deadlineMs = Math.round(caller.clusterTimeMs()) + 60_000;
       const refusalOf = async (operation: Operation, sequence: number): Promise<unknown> => {
         const identity = { client: randomBytes(16), sequence, deadlineMs };
-        return caller.mutate(identity, operation, PATIENCE_MS).catch((thrown: unknown) => thrown);
+        return caller.mutate(identity, operation, TIMEOUT_MS).catch((thrown: unknown) => thrown);
       };
       const value = await refusalOf(
         { kind: "put", key: text("k"), value: new Uint8Array(VALUE_BYTES_MAX + 1), previous: false },

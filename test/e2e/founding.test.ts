@@ -7,8 +7,8 @@ import { runToEnd } from "../../src/dev/programs.ts";
 import { until } from "../until.ts";
 import { withDirectory } from "./with-cluster.ts";
 
-const PATIENCE = { timeoutMs: 60_000 };
-const IMPATIENCE = { timeoutMs: 1_000 };
+const LONG_TIMEOUT = { timeoutMs: 60_000 };
+const SHORT_TIMEOUT = { timeoutMs: 1_000 };
 
 /** Puts an empty disk in the place of the node's, as an operator who has the old cluster file. */
 async function makeAnew(cluster: DevCluster, name: string): Promise<void> {
@@ -32,9 +32,9 @@ t.test(
     await withDirectory(async (directory) => {
       const cluster = await DevCluster.up({ dir: join(directory, "old"), nodes: 3 });
       const client = await openClient({ endpoints: cluster.addresses() });
-      const statusOf = (index: number) => client.status(cluster.addresses()[index] as never, PATIENCE);
+      const statusOf = (index: number) => client.status(cluster.addresses()[index] as never, LONG_TIMEOUT);
       try {
-        await client.put("precious", "value", PATIENCE);
+        await client.put("precious", "value", LONG_TIMEOUT);
         const { applied } = await statusOf(0);
         await until("n3 has it", async () => (await statusOf(2)).applied >= applied);
         await cluster.down();
@@ -51,8 +51,8 @@ t.test(
           );
         });
         for (const attempt of [
-          client.put("precious", "other", IMPATIENCE),
-          client.get("precious", IMPATIENCE),
+          client.put("precious", "other", SHORT_TIMEOUT),
+          client.get("precious", SHORT_TIMEOUT),
         ]) {
           const refused: unknown = await attempt.catch((error: unknown) => error);
           t.match(refused, { failure: { outcome: "not_applied", message: /not founded yet.*n3/ } });
@@ -84,7 +84,7 @@ t.test(
       }
       const again = await openClient({ endpoints: fresh.addresses() });
       try {
-        const { record } = await again.get("precious", PATIENCE);
+        const { record } = await again.get("precious", LONG_TIMEOUT);
         t.equal(new TextDecoder().decode(record?.value), "value");
       } finally {
         again.close();
@@ -106,13 +106,13 @@ t.test(
           cluster.start(name);
           await cluster.waitForAnswer(name);
         }
-        t.match(await client.put("a", "1", IMPATIENCE).catch((error: unknown) => error), {
+        t.match(await client.put("a", "1", SHORT_TIMEOUT).catch((error: unknown) => error), {
           failure: { code: /./ },
         });
         cluster.start("n2");
-        await client.put("a", "1", PATIENCE);
+        await client.put("a", "1", LONG_TIMEOUT);
         await cluster.kill("n1");
-        await client.put("a", "2", PATIENCE);
+        await client.put("a", "2", LONG_TIMEOUT);
       } finally {
         client.close();
         await cluster.down();

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
 import { withSharedCluster } from "./shared-cluster.ts";
 
-const PATIENCE = "timeout=60s";
+const LONG_TIMEOUT = "timeout=60s";
 
 interface Told {
   readonly status: number;
@@ -22,28 +22,31 @@ t.test(
   async (t) => {
     await withSharedCluster(async (cluster) => {
       const [first = "", second = "", third = ""] = cluster.urls();
-      const held = await ask("POST", `${first}/v1/locks/app/job?${PATIENCE}`, { ttl: "8s", value: "first" });
+      const held = await ask("POST", `${first}/v1/locks/app/job?${LONG_TIMEOUT}`, {
+        ttl: "8s",
+        value: "first",
+      });
       t.match(held, { status: 200, json: { key: /^app\/job\/[0-9a-f]{16}$/ } });
       const fence = { headers: { "Kvd-Fence": String(held.json["fence"]) } };
-      t.match(await ask("POST", `${third}/kv/set?key=state&value=first&${PATIENCE}`, undefined, fence), {
+      t.match(await ask("POST", `${third}/kv/set?key=state&value=first&${LONG_TIMEOUT}`, undefined, fence), {
         status: 200,
       });
 
       // The first lease is not kept alive: it expires while the second client waits at another node.
-      const { json: granted } = await ask("POST", `${second}/v1/leases?${PATIENCE}`, { ttl: "10m" });
+      const { json: granted } = await ask("POST", `${second}/v1/leases?${LONG_TIMEOUT}`, { ttl: "10m" });
       const claim = { lease: granted["id"], value: "second", wait: "60s" };
-      const next = await ask("POST", `${second}/v1/locks/app/job?${PATIENCE}`, claim);
+      const next = await ask("POST", `${second}/v1/locks/app/job?${LONG_TIMEOUT}`, claim);
       t.match(next, { status: 200, json: { lease: granted["id"] } });
       const [former, latter] = [Number(held.json["fencing_token"]), Number(next.json["fencing_token"])];
       t.ok(latter > former, `${latter} is above ${former}`);
 
-      t.match(await ask("POST", `${first}/kv/set?key=state&value=late&${PATIENCE}`, undefined, fence), {
+      t.match(await ask("POST", `${first}/kv/set?key=state&value=late&${LONG_TIMEOUT}`, undefined, fence), {
         status: 409,
         json: { code: "fenced", outcome: "not_applied" },
       });
-      t.match(await ask("GET", `${third}/kv/get?key=state&${PATIENCE}`), { json: { value: "first" } });
+      t.match(await ask("GET", `${third}/kv/get?key=state&${LONG_TIMEOUT}`), { json: { value: "first" } });
       const now = { "Kvd-Fence": String(next.json["fence"]) };
-      const written = await ask("POST", `${third}/kv/set?key=state&value=second&${PATIENCE}`, undefined, {
+      const written = await ask("POST", `${third}/kv/set?key=state&value=second&${LONG_TIMEOUT}`, undefined, {
         headers: now,
       });
       t.equal(written.status, 200);
@@ -54,7 +57,7 @@ t.test(
       const waiting = ask("POST", `${third}/v1/locks/app/job`, { ttl: "10m", wait: "60s" }, { signal });
       const lost = t.rejects(waiting, { name: "AbortError" });
       const whenWaiting = async (waiters: number): Promise<void> => {
-        const seen = await ask("GET", `${first}/v1/locks/app/job?${PATIENCE}`);
+        const seen = await ask("GET", `${first}/v1/locks/app/job?${LONG_TIMEOUT}`);
         if (seen.json["waiters"] === waiters) return;
         await sleep(50);
         await whenWaiting(waiters);
@@ -63,10 +66,10 @@ t.test(
       leaving.abort();
       await lost;
       await whenWaiting(0);
-      t.match(await ask("DELETE", `${first}/v1/locks/app/job?lease=${claim.lease}&${PATIENCE}`), {
+      t.match(await ask("DELETE", `${first}/v1/locks/app/job?lease=${claim.lease}&${LONG_TIMEOUT}`), {
         status: 200,
       });
-      t.match(await ask("GET", `${second}/v1/locks/app/job?${PATIENCE}`), { json: { held: false } });
+      t.match(await ask("GET", `${second}/v1/locks/app/job?${LONG_TIMEOUT}`), { json: { held: false } });
     });
   },
 );

@@ -10,7 +10,7 @@ const TTL_MS = 2_000;
 const EARLY_MS_MAX = TTL_MS * 0.01 + 1;
 /** An upper bound for electing a leader and expiring what is due, even on a busy machine. */
 const LATE_MS_MAX = 30_000;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /**
  * Faults of the leader during a lease. `return`: it was paused before the grant and resumes with its own idea of the
@@ -26,9 +26,9 @@ t.test(
       for (const fault of FAULTS) {
         const stale = fault === "return" ? await pauseLeader(cluster, client) : undefined;
         const askedMs = performance.now();
-        const { leaseId } = await client.grantLease({ ttlMs: TTL_MS, timeoutMs: PATIENCE_MS });
-        await client.put(`leased ${fault}`, "1", { leaseId, timeoutMs: PATIENCE_MS });
-        await client.put(`timed ${fault}`, "1", { ttlMs: TTL_MS, timeoutMs: PATIENCE_MS });
+        const { leaseId } = await client.grantLease({ ttlMs: TTL_MS, timeoutMs: TIMEOUT_MS });
+        await client.put(`leased ${fault}`, "1", { leaseId, timeoutMs: TIMEOUT_MS });
+        await client.put(`timed ${fault}`, "1", { ttlMs: TTL_MS, timeoutMs: TIMEOUT_MS });
         const putMs = performance.now();
         const leader = fault === "none" ? undefined : await servingLeader(cluster);
         if (stale !== undefined) cluster.resume(stale);
@@ -39,7 +39,7 @@ t.test(
           t.ok(goneMs - putMs <= TTL_MS + LATE_MS_MAX, `${key}: though nobody writes to the cluster`);
         }
         const refused = await client
-          .keepLeaseAlive(leaseId, { timeoutMs: PATIENCE_MS })
+          .keepLeaseAlive(leaseId, { timeoutMs: TIMEOUT_MS })
           .catch((error) => error);
         t.match(refused, { failure: { code: "lease_not_found", outcome: "not_applied" } });
         if (leader !== undefined && fault === "pause") cluster.resume(leader);
@@ -53,14 +53,14 @@ t.test(
 async function pauseLeader(cluster: DevCluster, client: Client): Promise<string> {
   const name = await servingLeader(cluster);
   cluster.pause(name);
-  await client.put("served", "by another", { timeoutMs: PATIENCE_MS });
+  await client.put("served", "by another", { timeoutMs: TIMEOUT_MS });
   return name;
 }
 
 /** When a linearizable read did not find the key any more. */
 async function untilGone(client: Client, key: string): Promise<number> {
   for (;;) {
-    const { record, timeLeftMs } = await client.get(key, { timeoutMs: PATIENCE_MS });
+    const { record, timeLeftMs } = await client.get(key, { timeoutMs: TIMEOUT_MS });
     if (record === undefined) return performance.now();
     await sleep(Math.min(100, Math.max(10, timeLeftMs ?? 0)));
   }

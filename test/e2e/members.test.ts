@@ -12,10 +12,10 @@ import { runProgram } from "./programs.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";
 
 const ENDING_MS_MAX = 120_000;
-const PATIENCE = { timeoutMs: 60_000 };
+const LONG_TIMEOUT = { timeoutMs: 60_000 };
 
 async function voters(client: Client): Promise<readonly string[]> {
-  const view = await client.operator.members(PATIENCE);
+  const view = await client.operator.members(LONG_TIMEOUT);
   const voting = view.membership.members.filter(({ role }) => role === "voter");
   return view.settled ? voting.map(({ name }) => name) : [];
 }

@@ -39,7 +39,7 @@ _, status = os.waitpid(pid, 0)
 sys.exit(os.waitstatus_to_exitcode(status) if os.WIFEXITED(status) else 128 + os.WTERMSIG(status))
 `;
 
-/** Why there is no pseudo-terminal to be had here, or undefined. */
+/** Why pseudo-terminals are unavailable here; undefined if they are available. */
 export function noPseudoTerminalReason(): string | undefined {
   const { status } = spawnSync("python3", ["-c", "import pty, os; os.waitstatus_to_exitcode(0)"]);
   return status === 0 ? undefined : "python3 with its module pty is needed";

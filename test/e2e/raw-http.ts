@@ -11,8 +11,8 @@ export interface RawAnswer {
 const QUIET_MS = 20_000;
 
 /**
- * Sends the bytes as they are to `http://HOST:PORT`, and gives back what comes until `answers` whole answers
- * are there or the connection ends.
+ * Sends raw bytes to `http://HOST:PORT`. Returns the received bytes after `answers` complete responses, or when the
+ * connection ends.
  */
 export function sendRaw(url: string, bytes: string | Uint8Array, answers = 1): Promise<RawAnswer> {
   const { hostname, port } = new URL(url);
@@ -33,7 +33,7 @@ export function sendRaw(url: string, bytes: string | Uint8Array, answers = 1): P
   });
 }
 
-/** How many whole answers the text starts with, all of which say how long they are. */
+/** The number of complete responses at the start of the text. Each must state its length. */
 function wholeAnswers(text: string): number {
   let count = 0;
   for (let rest = text; ; count++) {

@@ -11,7 +11,7 @@ import { until } from "../until.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 const WRITERS = 8;
-const PATIENCE = { timeoutMs: 60_000 };
+const LONG_TIMEOUT = { timeoutMs: 60_000 };
 
 async function kvadm(...argv: string[]) {
   const terminal = new FakeTerminal({});
@@ -51,11 +51,11 @@ class Load {
 async function appliedAt(client: Client, cluster: DevCluster, index: number): Promise<number> {
   const address = cluster.addresses()[index];
   if (address === undefined) throw new Error(`there is no node ${index}`);
-  return (await client.status(address, PATIENCE)).applied;
+  return (await client.status(address, LONG_TIMEOUT)).applied;
 }
 
 async function countAt(client: Client, writer: number): Promise<number> {
-  const { record } = await client.get(`count/${writer}`, PATIENCE);
+  const { record } = await client.get(`count/${writer}`, LONG_TIMEOUT);
   return Number(new TextDecoder().decode(record?.value));
 }
 
@@ -70,9 +70,9 @@ function fingerprintOf(path: string): string {
 async function loseMajority(cluster: DevCluster): Promise<Load> {
   const client = await openClient({ endpoints: cluster.addresses() });
   try {
-    await client.put("short", "lived", { ...PATIENCE, ttlMs: 3_600_000 });
+    await client.put("short", "lived", { ...LONG_TIMEOUT, ttlMs: 3_600_000 });
     await cluster.kill("n3");
-    await client.put("without", "n3", PATIENCE);
+    await client.put("without", "n3", LONG_TIMEOUT);
     const before = await appliedAt(client, cluster, 1);
     await until("n1 has all that n3 knew", async () => (await appliedAt(client, cluster, 0)) >= before);
     const load = new Load(client);
@@ -127,11 +127,11 @@ t.test(
           t.ok(value >= count, `writer ${writer}: ${value}, of which ${count} were acknowledged`);
           t.ok(value <= (load.asked.get(writer) ?? 0), "and nothing that was never asked for");
         }
-        t.ok((await client.get("short", PATIENCE)).record, "the expiring data is still there");
+        t.ok((await client.get("short", LONG_TIMEOUT)).record, "the expiring data is still there");
         await fresh.join("n2");
         await fresh.join("n3");
         await until("three vote", async () => {
-          const { membership, settled } = await client.operator.members(PATIENCE);
+          const { membership, settled } = await client.operator.members(LONG_TIMEOUT);
           return settled && membership.members.filter(({ role }) => role === "voter").length === 3;
         });
         const check = await kvadm("check", "-E", fresh.endpoints().join(","), "--timeout", "60s");

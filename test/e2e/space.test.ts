@@ -5,7 +5,7 @@ import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { withDirectory } from "./with-cluster.ts";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Starts the node of `dir`, made if it is not there, with these settings; it stops afterwards. */
 async function withNode(
@@ -14,7 +14,7 @@ async function withNode(
   use: (client: Client, cluster: DevCluster) => Promise<void>,
 ): Promise<void> {
   const cluster = await DevCluster.up({ dir, nodes: 1, startArguments });
-  const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: PATIENCE_MS });
+  const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: TIMEOUT_MS });
   try {
     await use(client, cluster);
   } finally {

@@ -10,7 +10,7 @@ import { withCluster } from "./with-cluster.ts";
 
 const KEYS = ["w/a", "w/b", "w/c", "x/a"];
 const CHANGES_OF_LEADER = 10;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const WRITE_PAUSE_MS = 5;
 
 t.test(
@@ -27,7 +27,7 @@ t.test(
       const startMs = performance.now();
       const load = new Load(client);
       for (let change = 0; change < CHANGES_OF_LEADER; change += 2) {
-        const leader = await client.operator.handOver("", { timeoutMs: PATIENCE_MS });
+        const leader = await client.operator.handOver("", { timeoutMs: TIMEOUT_MS });
         await cluster.kill(leader);
         await cluster.restart(leader);
       }
@@ -69,7 +69,7 @@ class Load {
   }
 
   async #run(client: Client): Promise<number> {
-    const options = { timeoutMs: PATIENCE_MS };
+    const options = { timeoutMs: TIMEOUT_MS };
     for (let count = 0; !this.#isStopped; count++) {
       const key = KEYS[count % KEYS.length] as string;
       const entries = KEYS.map((name) => [name, `${count}`] as const);
@@ -113,7 +113,7 @@ class Watcher {
 
   static async begin(cluster: DevCluster, node: number, options: WatchOptions): Promise<Watcher> {
     const endpoints = cluster.addresses().slice(node, node + 1);
-    const client = await openClient({ endpoints, timeoutMs: PATIENCE_MS });
+    const client = await openClient({ endpoints, timeoutMs: TIMEOUT_MS });
     const watch = client.watch({ ...options, progress: true });
     const first = await watch.started;
     return new Watcher(client, options, watch, first);

@@ -15,7 +15,7 @@ const ABSENT: Expected = { kind: "absent" };
 const DOUBTFUL: Expected = { kind: "doubtful" };
 
 /**
- * Remembers what one writer was told of its own keys. A key's version counts the puts since it was made: a
+ * Records the acknowledged changes of one writer's keys. A key's version counts the puts since it was made: a
  * put that was lost shows as an old value, one that was executed twice as a version too high.
  */
 export class Ledger {

@@ -19,7 +19,7 @@ export interface LoadSetup {
   readonly turnsPerSecond: number;
 }
 
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 const WATCH_MS_MAX = 60_000;
 
 /** Counts the events of a watch on all checked keys, and checks their order. */
@@ -50,7 +50,7 @@ class Watcher {
 
 async function runLoad(setup: LoadSetup): Promise<void> {
   const { name, endpoints, urls, workers: count } = setup;
-  const client = await openClient({ endpoints, timeoutMs: PATIENCE_MS });
+  const client = await openClient({ endpoints, timeoutMs: TIMEOUT_MS });
   const [ledger, recorder, random] = [new Ledger(), new Recorder(), new SeededRandom(setup.seed)];
   const prefix = `${name}/checked/`;
   const watcher = new Watcher();

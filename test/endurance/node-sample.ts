@@ -21,7 +21,7 @@ export interface NodeSample {
   readonly keys: number;
   readonly applied: number;
   readonly ballotRound: number;
-  /** The delay of the event loop that one turn in a hundred exceeds, since the last sample. */
+  /** The 99th percentile of the event loop's delay since the last sample. */
   readonly loopDelayP99Ms: number;
 }
 

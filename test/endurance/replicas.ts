@@ -26,9 +26,8 @@ export async function statusOf(
 }
 
 /**
- * Compares all nodes of a cluster at rest: the slots that they have applied, the digests of these, and every
- * record in each node's own replica. It waits for keys that end meanwhile. Returns what differs to the last,
- * or undefined.
+ * Compares all nodes of a cluster at rest: the slots that they have applied, the digests of these, and every record in
+ * each node's own replica. It retries, because keys may expire meanwhile. Returns a difference that persists, if any.
  */
 export async function differenceOfReplicas(cluster: DevCluster): Promise<string | undefined> {
   const client = await openClient({ endpoints: cluster.addresses() });

@@ -7,7 +7,7 @@ import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import type { Found, Ledger } from "./ledger.ts";
 import type { Recorder } from "./recorder.ts";
 
-/** For each worker: the keys whose content is checked, and those that end by themselves or with a lease. */
+/** For each worker: the keys whose content is checked, and those that have a time to live or a lease. */
 const KEYS = 100;
 const SHORT_LIVED_KEYS = 10;
 const VALUE_BYTES_MAX = 1_000;
@@ -19,7 +19,7 @@ const CLOCK_ERROR = 0.01;
 export interface WorkerSetup {
   /** The prefix of the keys that are checked. It ends with a slash, as `otherPrefix` does. */
   readonly prefix: string;
-  /** The prefix of keys that end by themselves or with a lease, and of locks. */
+  /** The prefix of keys that have a time to live or a lease, and of locks. */
   readonly otherPrefix: string;
   readonly endpoints: readonly Address[];
   /** The nodes' HTTP interfaces. */

@@ -5,13 +5,13 @@ import type { Target } from "./targets.ts";
 export interface FuzzResult {
   /** The numbers of accepted and of all inputs for each target. */
   readonly taken: ReadonlyMap<string, readonly [taken: number, given: number]>;
-  /** The first input over which something was thrown, with what is needed to repeat it. */
+  /** The first input that caused an exception, with the data needed to reproduce it. */
   readonly failure: string | undefined;
 }
 
 /**
- * Gives each target in turn damaged forms of its samples. The seed decides all of them. `onProgress` hears of every
- * hundred-thousandth.
+ * Feeds each target in turn with mutations of its samples, all derived from the seed. Calls `onProgress` every 100,000
+ * inputs.
  */
 export function fuzz(
   targets: readonly Target[],

@@ -21,18 +21,21 @@ import { reply, request } from "../wire/arbitraries.ts";
 import { hello, helloReply } from "../wire/hello-arbitraries.ts";
 import { message } from "../wire/message-arbitraries.ts";
 
-/** Something that reads bytes from outside. It may refuse them, and must neither throw nor keep them. */
+/** A reader of untrusted bytes. It may refuse them, but must not throw or retain them. */
 export interface Target {
   readonly name: string;
-  /** Sound inputs, from which damaged ones are made. */
+  /** Valid inputs, from which the mutations are made. */
   readonly samples: readonly Uint8Array[];
-  /** Whether it took the input. */
+  /** Returns whether it accepted the input. */
   run(input: Uint8Array): boolean;
 }
 
 const SAMPLES = { numRuns: 200, seed: 1 };
 
-/** The first packet number of the lying peer, and how many of its packets a link gets: known messages are not taken again. */
+/**
+ * The first packet number of the lying peer, and how many of its packets a link gets: a link ignores messages that it
+ * has seen.
+ */
 const LYING_FROM = 1000;
 const LIES_PER_LINK = 50;
 
@@ -58,7 +61,7 @@ function endpointTarget(security: "plain" | "encrypted"): Target {
     samples,
     run: (input) => {
       count++;
-      // Half of them with a right checksum, so that what is behind it is tried, too.
+      // Half of them get a valid checksum, to reach the code after that check.
       if (count % 2 === 0 && input.length >= 28) checksum.seal(input, input.length - 16);
       // The frame target covers a plain link's peer. Here its input would end the link.
       const isPeer = security === "encrypted" && count % 4 < 2;
@@ -69,7 +72,7 @@ function endpointTarget(security: "plain" | "encrypted"): Target {
   };
 }
 
-/** Packets that are sound, and say what no honest peer says: they may cost their own link, and nothing else. */
+/** Well-formed packets with content that no honest peer sends. They may break their own link, but nothing else. */
 function lyingPeerTarget(): Target {
   const { world, a, b, samples } = recordedLink("plain");
   const checksum = new ChecksumProtection(world.crypto);

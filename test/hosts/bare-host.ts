@@ -5,7 +5,7 @@ import { InnerProgram } from "./inner-program.ts";
 
 type Program = "kvd" | "kvcli" | "kvadm";
 
-/** A host that is nothing but its place in the network: programs of this build run there, without a service manager. */
+/** A host that is only a network namespace. It runs the programs of this build without a service manager. */
 export class BareHost {
   readonly name: string;
   readonly #network: HostNetwork;

@@ -12,7 +12,7 @@ As root: boots Debian systems with a systemd each, on a bridge of their own, ins
 and does what operators of three machines do. What crosses the bridge is captured, and must hold no key,
 value or secret. Ten minutes on two busy cores.`;
 
-/** Control groups stay when all that was in them has ended. */
+/** Control groups remain after their processes have exited. */
 function removeGroups(directory: string): void {
   for (const entry of readdirSync(directory, { withFileTypes: true }))
     if (entry.isDirectory()) removeGroups(join(directory, entry.name));

@@ -35,8 +35,8 @@ export function noHostNetworkReason(): string | false {
 }
 
 /**
- * Hosts with addresses and names on one bridge, in namespaces that nothing outside is part of. All of it, with every
- * process there, ends with `close`, or with this process, however that ends.
+ * Named hosts on one bridge, in isolated namespaces. The network and all its processes end with `close`, or when this
+ * process ends for any reason.
  */
 export class HostNetwork {
   readonly #holder: ChildProcess;
@@ -65,7 +65,7 @@ export class HostNetwork {
     throw new Error("the network's namespaces cannot be made");
   }
 
-  /** A new host, plugged in. */
+  /** Adds a host and connects it to the bridge. */
   add(name: string, address: string): void {
     this.#ip(["netns", "add", name]);
     this.#ip(["link", "add", "name", name, "type", "veth", "peer", "name", "eth0", "netns", name]);
@@ -75,7 +75,7 @@ export class HostNetwork {
     this.move(name, address);
   }
 
-  /** The host has another address from now on, and its name leads there. */
+  /** Changes the host's address, and points its name at the new one. */
   move(name: string, address: string): void {
     this.#ip(["-n", name, "addr", "flush", "dev", "eth0"]);
     this.#ip(["-n", name, "addr", "add", `${address}/24`, "dev", "eth0"]);
@@ -97,7 +97,7 @@ export class HostNetwork {
     this.#ip(["link", "set", name, "up"]);
   }
 
-  /** The words that run `words` at the host, or at the bridge, where all that the hosts say to each other passes. */
+  /** The command line that runs `words` on the host, or on the bridge, which sees all traffic. */
   at(host: string | "bridge", words: readonly string[]): readonly string[] {
     const holder = present(onlyChildOf(this.#holder.pid), "the namespaces are held");
     const namespaces = ["--net", "--mount", "--pid", ...(IS_ROOT ? [] : ["--user"])];

@@ -4,7 +4,7 @@ import { type Ended, endOf } from "../e2e/programs.ts";
 import { until } from "../until.ts";
 import { onlyChildOf } from "./only-child.ts";
 
-/** A program that was started by way of `unshare` or `nsenter`, whose process is not the one that is spawned here. */
+/** A program started through `unshare` or `nsenter`. It runs in a descendant of the spawned process. */
 export class InnerProgram {
   readonly ended: Promise<Ended>;
   readonly #outer: ChildProcessByStdio<null, Readable, Readable>;
@@ -20,7 +20,7 @@ export class InnerProgram {
     this.ended = endOf(this.#outer);
   }
 
-  /** Waits until it has said so on stderr. */
+  /** Waits until `words` appear on its stderr. */
   async until(words: string): Promise<void> {
     await until(words, async () => {
       if (this.#outer.exitCode !== null) throw new Error(`it ended, having said: ${this.#said}`);

@@ -30,7 +30,7 @@ const ENVIRONMENT = {
 interface MachineOptions {
   /** The root that all machines begin with; it is not changed. */
   readonly base: string;
-  /** For what this machine changes; kept when it is off. */
+  /** Holds the files that this machine changes. It is kept while the machine is off. */
   readonly directory: string;
 }
 
@@ -99,7 +99,7 @@ export class Machine {
     );
   }
 
-  /** nsenter runs systemd-nspawn, and that the machine's first process. */
+  /** nsenter runs systemd-nspawn, which runs the machine's first process. */
   #systemd(): number | undefined {
     return onlyChildOf(onlyChildOf(this.#nspawn?.pid));
   }

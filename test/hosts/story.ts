@@ -41,7 +41,7 @@ export class Story {
     this.#desk = this.#plug("desk", "10.77.0.9");
   }
 
-  /** Throws at the first thing that is not as it should be. */
+  /** Runs the story, and throws at the first deviation. */
   async tell(): Promise<void> {
     await this.#boot(this.#desk);
     const capture = await Capture.start(this.#network, join(this.#options.directory, "capture"));
@@ -69,7 +69,7 @@ export class Story {
     for (const name of FOUNDERS) await this.#isReady(name);
   }
 
-  /** All of it under a client that must not notice. */
+  /** Runs these steps under the load of a client that must see no failure. */
   async #live(): Promise<void> {
     step("the leader is killed, and systemd starts it again");
     const leader = (await this.#kvadm("leader", "-o", "value")).trim();
@@ -152,7 +152,7 @@ export class Story {
     return machine;
   }
 
-  /** For the first time, with the package installed. */
+  /** Boots the machine for the first time, and installs the package. */
   async #boot(machine: Machine): Promise<void> {
     this.#learnNames();
     const shelf = join(this.#options.directory, machine.name, "upper", "mnt");
@@ -166,7 +166,7 @@ export class Story {
     for (const machine of [this.#desk, ...this.#machines.values()]) machine.learnNames();
   }
 
-  /** Carries the file from the desk to the machine, and makes a node of it. */
+  /** Copies the node file from the operator's host to the machine, and starts a node from it. */
   async #start(name: string, path: string): Promise<void> {
     const machine = this.#machine(name);
     const file = await this.#desk.run("cat", path);
@@ -196,7 +196,7 @@ export class Story {
   }
 }
 
-/** Whether a command succeeded. One that failed is not repeated at once: each costs more than what it waits for. */
+/** Whether a command succeeded. Pauses after a failure, because rapid retries would slow down the awaited work. */
 function isDone(command: Promise<unknown>): Promise<boolean> {
   return command.then(
     () => true,

@@ -10,7 +10,7 @@ import { Overlay } from "../../src/kv/overlay.ts";
 import { PastChanges } from "../../src/kv/past-changes.ts";
 import { batch, command, TestState, testCrypto, text } from "./test-state.ts";
 
-/** A machine over an overlay over tables, and all that it ever changed. */
+/** A state machine on an overlay and plain tables, with a record of all its changes. */
 export class Recorded {
   readonly #disk = new TestState();
   readonly state = new Overlay(this.#disk, 1 as Slot);

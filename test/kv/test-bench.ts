@@ -23,7 +23,7 @@ export class Bench {
   }
 }
 
-/** A machine that is asked by one client, each time with its next sequence. */
+/** A state machine with one client, whose sequence number rises with each request. */
 export class Asker {
   readonly bench = new Bench();
   sequence = 0;
@@ -32,7 +32,7 @@ export class Asker {
     return this.bench.one(0, command(operation, { sequence: ++this.sequence }));
   }
 
-  /** The operation that was asked last, under the same sequence. */
+  /** Sends an operation under the previous sequence number. */
   again(operation: Operation): CommandOutcome {
     return this.bench.one(0, command(operation, { sequence: this.sequence }));
   }
@@ -53,7 +53,7 @@ export function code(outcome: CommandOutcome): string {
   return outcome.kind === "failure" ? `${outcome.failure.code} ${outcome.failure.outcome}` : outcome.kind;
 }
 
-/** The same answer as a repeat gets it. */
+/** The outcome as a retry would receive it. */
 export function asRepeat(outcome: CommandOutcome): CommandOutcome {
   if (outcome.kind === "result") return { ...outcome, repeated: true };
   return { kind: "failure", failure: { ...outcome.failure, repeated: true } };

@@ -18,7 +18,7 @@ export function keyRow(key: string, kept: KeyRecord | undefined): Row {
   return { table: "keys", key: text(key), record: kept };
 }
 
-/** The rows of one change, as its slot makes them; no record: a delete at `revision`. */
+/** The rows that a slot writes for one change. Without a record, the change is a delete at `revision`. */
 export function changeRows(
   key: string,
   kept: KeyRecord | undefined,

@@ -11,8 +11,7 @@ const ENDED_BY = /(?:^|: )(Violation|\w*Error): (.+)/;
 /** `not ok 2 - NAME # time=9.7ms`, at the outermost level. */
 const FAILED_TEST = /^not ok \d+ - (.+?)(?: # time=.*)?$/;
 /**
- * The type of an error that code throws when it makes no sense. A test that has noticed something throws
- * another one.
+ * Errors of these types mean that the mutant is itself faulty. A test that detects a broken rule throws other types.
  */
 const BUG = /^\s+type: (?:Type|Reference|Syntax)Error$/;
 
@@ -21,7 +20,7 @@ export function findingOf(report: string): Finding {
   const match = ENDED_BY.exec(report);
   const [, name, message] = match ?? [];
   if (message === undefined) return { kind: "crash", text: report.slice(0, 400) };
-  // A request of the lab itself threw it, which a healed cluster has to serve.
+  // One of the lab's own requests failed, although a healed cluster must serve it.
   if (name === "KvdError") return { kind: "rule", rule: "I42 a healed cluster serves", text: message };
   if (name !== "Violation" && name !== "AssertionError")
     return { kind: "crash", text: `${name}: ${message}` };

@@ -5,7 +5,7 @@ import { unreachable } from "../../src/base/assert.ts";
 import { type Finding, findingOf, findingOfTest } from "./finding.ts";
 import { CONTROL, type Detector } from "./mutant.ts";
 
-/** A run without new output for this long is taken for one that does not end. */
+/** A run without new output for this long counts as hanging. */
 const SILENCE_MS_MAX = 120_000;
 
 const beside = (file: string): string => fileURLToPath(new URL(file, import.meta.url));

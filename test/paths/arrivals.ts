@@ -6,7 +6,7 @@ const MIB = 2 ** 20;
 
 /** When a node got the chunks of a snapshot. */
 export class Arrivals {
-  /** The offer that the first chunk was asked for after. */
+  /** The time of the offer that preceded the first chunk. */
   sinceMs = Number.POSITIVE_INFINITY;
   untilMs = Number.NEGATIVE_INFINITY;
   #bytes = 0;

@@ -12,18 +12,18 @@ const PORT = 7400;
 /** Values of 64 KiB: a state of 8 MiB. */
 const FILL_VALUES = 128;
 const FILL_BYTES = FILL_VALUES * 65_536;
-/** Links that were made before the path was like that have found out by then; a new one starts slowly. */
+/** Existing links adapt to a changed path within this time, and a new link needs it to speed up. */
 const SETTLE_MS = 6000;
 const SETTLE_TCP_MS = 2000;
 const TRANSFER_MS_MAX = 15_000;
 const BULK_MS_MAX = 10_000;
 const POLL_MS = 100;
 
-/** One kind of path between the nodes; the client's own way is always good. */
+/** The conditions of the paths between the nodes. The client's path is always good. */
 export interface Path {
   readonly name: string;
   readonly way: Way;
-  /** Nothing of what the others send reaches one follower, or nothing of what it sends reaches them. */
+  /** Drops all packets to one follower, or all packets from it. */
   readonly cut?: "to follower" | "from follower";
 }
 
@@ -91,7 +91,7 @@ export class PathCluster {
     }
   }
 
-  /** IP packets that were pieces of larger ones, and all of them. */
+  /** Counts all IP packets, and the fragments among them. */
   count(): Promise<{ readonly packets: number; readonly fragments: number }> {
     return this.#network.count();
   }
@@ -119,7 +119,7 @@ export class PathCluster {
     return leader;
   }
 
-  /** Without the node everything is stored anew, so that it needs a snapshot. */
+  /** Rewrites all values while the node is down, so that it needs a snapshot. */
   async #leaveBehind(node: number): Promise<void> {
     await this.#at(node).call("stopNode", null);
     await this.#at(CLIENT).call("fill", FILL_VALUES);

@@ -4,7 +4,7 @@ const OUTSTANDING = 64;
 
 export interface Rate {
   readonly perSecond: number;
-  /** Undefined when none ended. */
+  /** Undefined if no request finished. */
   readonly p99Ms: number | undefined;
 }
 

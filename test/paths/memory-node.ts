@@ -47,7 +47,7 @@ export class MemoryNode {
     return this.#node?.status().role === "leader";
   }
 
-  /** Up to where it has applied the log. */
+  /** The applied watermark. */
   get applied(): number {
     return this.#node?.status().applied ?? 0;
   }

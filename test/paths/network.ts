@@ -9,17 +9,17 @@ import { REPOSITORY } from "../tidy/source-files.ts";
 
 const SOURCE = join(REPOSITORY, "test", "paths", "relay.c");
 
-/** How one direction treats packets. Shares are from 0 to 1; absent: nothing of the kind. */
+/** The impairments of one direction. Shares are from 0 to 1; an absent field means no impairment. */
 export interface Way {
   readonly loss?: number;
   readonly delayMs?: number;
-  /** So many take twice as long: later ones overtake them. */
+  /** The share of packets that take twice as long, so that later ones overtake them. */
   readonly late?: number;
   readonly doubled?: number;
   readonly bytesPerSecond?: number;
 }
 
-/** Hosts in network namespaces, and a relay of IP packets between them: whatever they speak goes the same way. */
+/** Hosts in network namespaces, joined by a relay of IP packets that treats all protocols alike. */
 export class PathNetwork {
   readonly #hosts: HostNetwork;
   readonly #names: readonly string[];
@@ -71,20 +71,20 @@ export class PathNetwork {
     }
   }
 
-  /** From now on packets from one host to another go like that. */
+  /** Sets the impairments of packets from one host to another. */
   set(from: number, to: number, way: Way): void {
     const { loss = 0, delayMs = 0, late = 0, doubled = 0, bytesPerSecond = 0 } = way;
     this.#commands.write(`${[from, to, loss, delayMs, late, doubled, bytesPerSecond].join(" ")}\n`);
   }
 
-  /** Packets since it was opened, and those of them that were pieces of larger ones. */
+  /** Counts the packets since the network was opened, and the fragments among them. */
   async count(): Promise<{ readonly packets: number; readonly fragments: number }> {
     this.#commands.write("count\n");
     const [packets = 0, fragments = 0] = (await this.#answer()).split(" ").map(Number);
     return { packets, fragments };
   }
 
-  /** The words that run `words` at a host. */
+  /** The command line that runs `words` on a host. */
   at(index: number, words: readonly string[]): readonly string[] {
     return this.#hosts.at(this.#names[index] as string, words);
   }

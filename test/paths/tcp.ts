@@ -28,7 +28,7 @@ export class TcpServer {
     await once(server, "listening");
   }
 
-  /** How fast bulk came since the last call, in MiB a second. */
+  /** The rate of bulk data since the last call, in MiB a second. */
   takeRate(): number {
     const rate = (this.#bytes * 1000) / MIB / Math.max(1, this.#untilMs - this.#sinceMs);
     this.#bytes = 0;

@@ -37,7 +37,7 @@ const METHODS = {
     client = await openClient({ endpoints, timeoutMs: 60_000 });
     await client.put("ready", "1");
   },
-  /** So many values of 64 KiB: state that a member has to be sent. */
+  /** Stores this many values of 64 KiB, as content for a snapshot. */
   fill: async (values: number): Promise<void> => {
     const value = "f".repeat(FILL_VALUE_BYTES);
     for (let count = 0; count < values; count++) await client?.put(`fill-${count}`, value);
@@ -54,7 +54,7 @@ const METHODS = {
   },
   rate: async (span: Span): Promise<Rate> => loop?.rate(span) ?? { perSecond: 0, p99Ms: undefined },
   stopRequests: async (_: null): Promise<void> => {
-    // Over TCP what is under way may take minutes: it is dropped.
+    // Pending TCP requests may take minutes, so they are dropped.
     if (caller === undefined) await loop?.stop();
     else void loop?.stop();
     caller?.close();

@@ -69,7 +69,7 @@ export class Node {
     this.image = new Image(cluster.options.membershipOf?.(id) ?? cluster.options.membership);
   }
 
-  /** A quorum of the others never needs it again: it stays down. */
+  /** Stops the node for good, once no quorum needs it. */
   retire(): void {
     this.isRetired = true;
     if (this.replica !== undefined) this.crash();
@@ -98,7 +98,7 @@ export class Node {
       this.clockMs,
     );
     if (options.leaseMs !== undefined) this.give({ kind: "lease", leaseMs: options.leaseMs });
-    // A state on disk survives, too: here it is always as far as the log.
+    // The state on disk survives, too. Here it is always as advanced as the log.
     this.give({ kind: "state-durable", watermark: this.image.learned });
   }
 

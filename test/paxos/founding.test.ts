@@ -17,7 +17,7 @@ import {
   s,
   unfounded,
 } from "./fixtures.ts";
-import { promise } from "./reign.ts";
+import { promise } from "./leader-bench.ts";
 
 const NEW = unfounded(membershipOf(3));
 const diskOf = (node: number) => new Uint8Array(16).fill(node);

@@ -2,23 +2,23 @@ import t from "tap";
 import { BALLOT_ZERO } from "../../src/base/ids.ts";
 import { withLearner, without, withVote } from "../../src/paxos/membership-step.ts";
 import { Bench, b, batch, entryFor, joining, membershipOf, messagesOf, n, s } from "./fixtures.ts";
-import { progress, promise, Reign } from "./reign.ts";
+import { LeaderBench, progress, promise } from "./leader-bench.ts";
 
 const LEASE_MS = 250;
 const LEARNER = withLearner(membershipOf(3), joining(4));
 const FOUR = withVote(LEARNER, n(4));
 
 /** n1 leads the three voters and the learner, and all of them have applied that there are leases. */
-function leasing(): Reign {
-  const reign = new Reign(LEARNER);
+function leasing(): LeaderBench {
+  const reign = new LeaderBench(LEARNER);
   reign.settleDisk(reign.step({ kind: "lease", leaseMs: LEASE_MS }));
   return reign;
 }
 
-const isLeased = (reign: Reign): boolean => reign.view().leaseUntilMs > reign.nowMs;
+const isLeased = (reign: LeaderBench): boolean => reign.view().leaseUntilMs > reign.nowMs;
 
 /** From the entry on: n2 and n4 promise once more, and accept the leader's own entry. */
-function renew(reign: Reign): void {
+function renew(reign: LeaderBench): void {
   for (const voter of [2, 4]) reign.settleDisk(reign.receive(voter, promise(reign.ballot, 3)));
   for (const voter of [2, 4]) reign.accept(voter, 3);
 }

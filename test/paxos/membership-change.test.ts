@@ -23,7 +23,7 @@ import {
   s,
   textOf,
 } from "./fixtures.ts";
-import { progress, promise, Reign } from "./reign.ts";
+import { LeaderBench, progress, promise } from "./leader-bench.ts";
 
 const LEARNER = withLearner(membershipOf(3), joining(4));
 const FOUR = withVote(LEARNER, n(4));
@@ -37,7 +37,7 @@ const preparesOf = (effects: Effects) =>
 t.test(
   "nothing follows an entry until it is chosen, and then phase 1 is repeated at the same ballot",
   async (t) => {
-    const reign = new Reign(LEARNER);
+    const reign = new LeaderBench(LEARNER);
     reign.ack(4, 2);
     t.equal(reign.replica.changeRefusal(FOUR), undefined);
     t.same(acceptsOf(reign.change(FOUR)), ["2 membership"]);
@@ -71,7 +71,7 @@ t.test(
 );
 
 t.test("a learner's answers never count (I13)", async (t) => {
-  const reign = new Reign(LEARNER);
+  const reign = new LeaderBench(LEARNER);
   reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
   reign.accept(4, 2);
   t.equal(reign.view().chosen, 2);
@@ -80,7 +80,7 @@ t.test("a learner's answers never count (I13)", async (t) => {
 });
 
 t.test("slots in flight are chosen first, and nothing new is proposed meanwhile", async (t) => {
-  const reign = new Reign(membershipOf(3));
+  const reign = new LeaderBench(membershipOf(3));
   reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
   t.same(acceptsOf(reign.change(TWO)), []);
   t.equal(reign.replica.canPropose(0), false);
@@ -88,7 +88,7 @@ t.test("slots in flight are chosen first, and nothing new is proposed meanwhile"
 });
 
 t.test("a change that cannot start in time is abandoned, and writes resume", async (t) => {
-  const reign = new Reign(membershipOf(3));
+  const reign = new LeaderBench(membershipOf(3));
   reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
   reign.change(TWO);
   const notices: unknown[] = [];
@@ -102,7 +102,7 @@ t.test("a change that cannot start in time is abandoned, and writes resume", asy
 });
 
 t.test("a change is refused with the reason", async (t) => {
-  const reign = new Reign(membershipOf(3));
+  const reign = new LeaderBench(membershipOf(3));
   t.equal(new Bench().replica.changeRefusal(TWO), "not-serving");
   t.equal(reign.replica.changeRefusal({ ...TWO, epoch: 5 }), "no-step");
   t.equal(reign.replica.changeRefusal(without(membershipOf(3), n(1))), "no-quorum", "n2 would be alone");
@@ -112,18 +112,18 @@ t.test("a change is refused with the reason", async (t) => {
   t.equal(reign.replica.changeRefusal(TWO), "busy", "its entry is not chosen yet");
   t.throws(() => reign.step({ kind: "change", membership: TWO }), /I12/);
 
-  const heard = new Reign(membershipOf(3));
+  const heard = new LeaderBench(membershipOf(3));
   heard.ack(3, 2);
   t.equal(heard.replica.changeRefusal(without(membershipOf(3), n(1))), "removes-leader");
 
-  const grown = new Reign(LEARNER);
+  const grown = new LeaderBench(LEARNER);
   t.equal(grown.replica.changeRefusal(FOUR), "no-quorum", "n2 and n1 are no quorum of four but with n4");
 });
 
 t.test("a learner votes once it has caught up and answers", async (t) => {
   const one = withLearner(membershipOf(1), joining(2));
   const two = withVote(one, n(2));
-  const reign = new Reign(one, []);
+  const reign = new LeaderBench(one, []);
   t.equal(reign.replica.changeRefusal(two), "no-quorum");
   for (let slot = 2; slot < IN_FLIGHT_SLOTS_MAX + 10; slot++) {
     reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
@@ -137,7 +137,7 @@ t.test("a learner votes once it has caught up and answers", async (t) => {
 });
 
 t.test("a learner that does not answer gets no vote, though the others would be enough", async (t) => {
-  const reign = new Reign(LEARNER, [2, 3]);
+  const reign = new LeaderBench(LEARNER, [2, 3]);
   t.equal(reign.replica.changeRefusal(FOUR), "behind", "it was never heard of");
   reign.ack(4, 2);
   t.equal(reign.replica.changeRefusal(FOUR), undefined);
@@ -150,7 +150,7 @@ t.test("a learner that does not answer gets no vote, though the others would be 
 });
 
 t.test("a change is dropped when members fall silent between the question and the step", async (t) => {
-  const reign = new Reign(LEARNER);
+  const reign = new LeaderBench(LEARNER);
   reign.ack(4, 2);
   t.equal(reign.replica.changeRefusal(FOUR), undefined);
   reign.nowMs += ELECTION_TIMEOUT_MS_MIN;
@@ -160,7 +160,7 @@ t.test("a change is dropped when members fall silent between the question and th
 });
 
 t.test("a change is settled when a majority of the new members has it on disk, and not before", async (t) => {
-  const reign = new Reign(membershipOf(3));
+  const reign = new LeaderBench(membershipOf(3));
   reign.change(TWO);
   reign.accept(2, 2);
   reign.settleDisk(reign.receive(2, promise(reign.ballot, 3)));
@@ -185,7 +185,7 @@ t.test("a change is settled when a majority of the new members has it on disk, a
 });
 
 t.test("an answer to a round of before the change confirms no round of after it (I29)", async (t) => {
-  const reign = new Reign(membershipOf(3));
+  const reign = new LeaderBench(membershipOf(3));
   for (let beats = 0; beats < 5; beats++) reign.beat([2], 2);
   const before = reign.round;
   reign.change(TWO);
@@ -289,7 +289,7 @@ t.test("an entry reported as chosen changes the voters in the middle of phase 1"
 });
 
 t.test("a leader that learns of a change from a later one steps down if it has proposed above", async (t) => {
-  const reign = new Reign(membershipOf(3));
+  const reign = new LeaderBench(membershipOf(3));
   reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
   const chosen = reign.receive(3, {
     kind: "chosen",
@@ -301,7 +301,7 @@ t.test("a leader that learns of a change from a later one steps down if it has p
   t.match(chosen.notices.at(-1), { kind: "membership-changed" });
   t.equal(reign.view().role, "candidate", "slot 2 was the last that it proposed");
 
-  const busy = new Reign(membershipOf(3));
+  const busy = new LeaderBench(membershipOf(3));
   for (const text of ["x", "y"]) busy.settleDisk(busy.step({ kind: "propose", bytes: batch(text).bytes }));
   busy.receive(3, { kind: "chosen", from: s(2), values: [entryFor(TWO)], learned: s(3), firstKept: s(1) });
   t.equal(busy.view().role, "follower", "I5: slot 3 could be proposed otherwise at this ballot");

@@ -8,7 +8,7 @@ import type { Value } from "../../src/paxos/value.ts";
 import { MEMBERSHIP_CODEC } from "../../src/wire/membership-codec.ts";
 import type { Image } from "./image.ts";
 
-/** Sees all nodes and all of history; nothing real could. */
+/** Checks the invariants with a global view of all nodes and their history. */
 export class Oracle {
   readonly chosen = new Map<number, Value>();
   readonly #accepted = new Map<number, Map<Ballot, { nodes: Set<NodeId>; value: Value }>>();
@@ -57,7 +57,7 @@ export class Oracle {
     );
   }
 
-  /** The entry takes effect when it replaces what is in force, and differs in one member. */
+  /** The entry takes effect if it replaces the current membership and differs from it in one member. */
   #onMembership(at: number, value: Value): void {
     const entry = MEMBERSHIP_CODEC.decode(value.bytes);
     assert(typeof entry !== "string");
@@ -115,7 +115,9 @@ export class Oracle {
   }
 }
 
-/** The genesis of a new group names no disks, and its first entry, which everyone accepts, does. */
+/**
+ * Whether the membership names disks. A new group's genesis does not; its first entry, which all members accept, does.
+ */
 function isNamed({ members }: Membership): boolean {
   return members.some(({ incarnation }) => incarnation.length > 0);
 }

@@ -4,7 +4,9 @@ import { withLearner, without, withVote } from "../../src/paxos/membership-step.
 import type { Cluster, Node } from "./cluster.ts";
 import { joining, type SeededRandom } from "./fixtures.ts";
 
-/** A serving leader begins some change of the members, if that may be now; before its own removal it hands over. */
+/**
+ * Lets a serving leader begin a random membership change, if one is allowed now. It hands over before its own removal.
+ */
 export function changeSomehow(cluster: Cluster, node: Node, random: SeededRandom): void {
   const { replica } = node;
   if (replica?.view(node.clockMs).serving !== true || node.pausedUntilMs > cluster.nowMs) return;

@@ -41,7 +41,7 @@ export class Transcript {
     this.cluster.node(id).propose(new TextEncoder().encode(text));
   }
 
-  /** How each node stands, as a last word. */
+  /** Ends the transcript with the state of each node. */
   end(): string {
     this.#lines.push("");
     for (const node of this.cluster.nodes) {

@@ -17,10 +17,10 @@ const UDP_PORTS = [7401, 7402, 7403, 7404, 7410, 7411, 7412, 7413];
 const TCP_PORTS = [7480, 7481, 7482, 7483];
 /** The document's system paths, which are moved below the test's directory. */
 const PLACES = /(?<![\w/])\/(?:var\/lib\/kvd|etc\/kvd|tmp\/look)(?=\/|\s|$)/g;
-/** A command without anything that a shell would have to understand. */
+/** A command that needs no shell. */
 const PLAIN = /^(kvadm|kvcli) [\w@%+=:,./ -]+$/;
 const PORT_TAKEN = EXIT_CODES.local;
-const PATIENCE = "60s";
+const LONG_TIMEOUT = "60s";
 const WAIT_MS_MAX = 180_000;
 /**
  * Options that set the HTTP address. Without one a node uses the default, which two nodes on one machine cannot
@@ -33,11 +33,11 @@ const HTTP_NAMED = /--(?:config|http-listen) /;
  * as written, except for their paths and ports.
  */
 export class Host {
-  /** Where the reader stands. */
+  /** The reader's working directory. */
   readonly work: string;
   readonly #root: string;
   readonly #ports: ReadonlyMap<string, number>;
-  readonly #variables: Record<string, string> = { KVD_TIMEOUT: PATIENCE };
+  readonly #variables: Record<string, string> = { KVD_TIMEOUT: LONG_TIMEOUT };
   readonly #nodes = new Map<string, ChildProcess>();
   readonly #before = process.cwd();
   readonly #openedMs = performance.now();

@@ -1,6 +1,6 @@
 /** One command of a document, as its reader would type it. */
 export interface Statement {
-  /** Where it stands, from 1. */
+  /** Its line number, from 1. */
   readonly line: number;
   /** `block`: a line of a fenced block; `inline`: in backquotes within a sentence or a table. */
   readonly kind: "block" | "inline";
@@ -14,7 +14,7 @@ const PROGRAMS = new RegExp(
     ...["journalctl", "systemd-analyze", "chronyc", "smartctl", "dmesg", "mtr", "memtester"],
   ].join("|")}) `,
 );
-/** The end of what opens on a line: a loop, or a text that follows. */
+/** The first and last lines of multi-line commands: loops and here-documents. */
 const ENDS: readonly (readonly [RegExp, RegExp])[] = [
   [/^for .*; do$/, /^done$/],
   [/<< *'?EOF'?$/, /^EOF$/],
@@ -64,8 +64,8 @@ function filled(text: string): string {
 }
 
 /**
- * Each command once, where it stands first; a block goes before a sentence, and a sentence that only names the
- * beginning of a command that is shown whole elsewhere (`kvd init`) shows nothing of its own.
+ * Keeps the first occurrence of each command, and prefers a block to a sentence. Drops an inline mention such as `kvd
+ * init` if it is only the start of a command that is shown in full elsewhere.
  */
 export function distinct<S extends Statement>(statements: readonly S[]): readonly S[] {
   return statements.filter((statement) => {

@@ -14,13 +14,13 @@ export type Treatment =
       readonly before?: (host: Host) => Promise<void>;
       readonly after?: (host: Host) => Promise<void>;
     }
-  /** It starts a node, which goes on; `meanwhile` is what the reader does then. */
+  /** It starts a node, which keeps running. `meanwhile` is what the reader does next. */
   | { readonly kind: "starts"; readonly node: string; readonly meanwhile?: (host: Host) => Promise<void> }
-  /** The test itself does the same in the place of a service manager. */
+  /** The test performs the action itself, in place of a service manager. */
   | { readonly kind: "acted"; readonly by: (host: Host) => Promise<void> }
-  /** It takes root, systemd or minutes. The file `by` runs it, by the words `as`. */
+  /** It needs root, systemd or minutes. The file `by` runs it instead, spelled as `as`. */
   | { readonly kind: "seen"; readonly by: string; readonly as: string }
-  /** Nothing runs it, for a reason. */
+  /** No test runs it; `why` gives the reason. */
   | { readonly kind: "untried"; readonly why: string };
 
 const SETTINGS = "'data_dir: /var/lib/kvd/n1\\nsecurity: plain\\nhttp:\\n  listen: 127.0.0.1:7481\\n";
@@ -36,7 +36,7 @@ async function startOthers(host: Host): Promise<void> {
   }
 }
 
-/** Runs what the test does besides the document. */
+/** Runs a command that is not in the document. */
 async function done(host: Host, text: string): Promise<void> {
   const { status, stderr } = await host.run(text);
   assert.equal(status, 0, `${text}: ${stderr}`);
@@ -96,7 +96,7 @@ const ENCRYPTED = {
 const RUNS: Treatment = { kind: "runs" };
 /** These go on until a key is pressed. */
 const LIVE = /^kvadm (?:status -w|top)(?: |$)/;
-/** Whatever begins otherwise might do something to the machine that the test runs on. */
+/** Any other command might change the machine that runs the test. */
 const HARMLESS = /^(?:kvadm|kvcli|kvd|kvlab|curl|mkdir|printf|export|until) /;
 
 /**
@@ -194,7 +194,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   },
   "kvadm refetch ...": { kind: "runs", statuses: [2], shows: /not fenced/ },
   "kvadm failover --force --to n2": { kind: "runs", statuses: [0, 1], shows: /leads/ },
-  // The verbs do no more than call what is tried there.
+  // These verbs only call code that the named files test.
   "kvadm dev up": { kind: "seen", by: "test/dev/cluster.test.ts", as: "DevCluster.up" },
   "kvadm dev kill n1": { kind: "seen", by: "test/dev/cluster.test.ts", as: ".kill(" },
   "systemctl restart kvd": { kind: "acted", by: restartSecond },
@@ -229,8 +229,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     as: '"member", "rotate-key", "n1"',
   },
 
-  // When something is wrong.
-  // It waits for what was asked for, and says when that did not come.
+  // Troubleshooting. The command waits for the truncation, and reports if it does not happen.
   "kvadm compact --keep 1": { kind: "runs", shows: /^(?!.*still keeps)/s },
   "kvadm compact --history 10m": { kind: "runs", statuses: [1] },
   "chronyc tracking": { kind: "untried", why: "it asks the service that keeps the clock of a real host" },
@@ -246,7 +245,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvcli -E 127.0.0.1:7410 get greeting": { kind: "runs", shows: /hello/ },
 };
 
-/** The row of a command: the longest that fits. */
+/** The longest row that matches the command. */
 export function rowOf(text: string): string | undefined {
   return Object.keys(TABLE)
     .filter((of) => (of.endsWith("...") ? text.startsWith(of.slice(0, -3).trimEnd()) : text === of))
@@ -261,7 +260,7 @@ export function treatmentOf(text: string): Treatment | undefined {
   return HARMLESS.test(text) ? RUNS : undefined;
 }
 
-/** All rows, each of which a command of the document has to need. */
+/** All rows. Each must match a command of the document. */
 export function rows(): readonly string[] {
   return Object.keys(TABLE);
 }

@@ -17,7 +17,7 @@ export function writesOfLog(): Write[] {
   return [promise(3), ...slots.map((at) => entryWrite(at, bytesAt(at))), learned(LEARNED, 4711)];
 }
 
-/** Whether everything told is true: sound slots are as written, and no lost one is called empty. */
+/** Whether the log reports the truth: intact slots are as written, and no lost slot appears empty. */
 export function isAsWritten(
   log: RecoveredLog,
   reads: readonly (LogEntry | "damaged" | undefined)[],

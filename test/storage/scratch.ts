@@ -6,7 +6,7 @@ import { initDataDirectory } from "../../src/storage/data-directory.ts";
 import { DataDirectoryError } from "../../src/storage/data-directory-error.ts";
 import { crypto, IDENTITY } from "../contract/storage-fixture.ts";
 
-/** A path in a scratch directory that goes with the test. */
+/** A path in a scratch directory that is removed after the test. */
 export function scratch(t: Test): string {
   const directory = mkdtempSync(join(tmpdir(), "kvd-storage-"));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));

@@ -6,9 +6,9 @@ export interface Ban {
   readonly pattern: RegExp;
   /** The alternative to suggest. */
   readonly instead: string;
-  /** Folders of src/ where it may stand. Absent: nowhere. */
+  /** The folders of src/ that may use it. Absent: none. */
   readonly allowedIn?: readonly string[];
-  /** Folders of src/ that it is banned from; elsewhere it may stand. Absent: all but `allowedIn`. */
+  /** The folders of src/ that must not use it. Absent: all except `allowedIn`. */
   readonly bannedIn?: readonly string[];
 }
 
@@ -82,7 +82,7 @@ const UNFINISHED = new RegExp(
   "g",
 );
 
-/** One line per mark of unfinished work; comments count, here they are the point. */
+/** One line per mark of unfinished work, including those in comments. */
 export function unfinishedMarks(file: SourceFile): readonly string[] {
   return [...file.text.matchAll(UNFINISHED)].map(
     (match) =>

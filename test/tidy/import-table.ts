@@ -8,15 +8,15 @@ interface Row {
   readonly folders: readonly string[];
   /** Single files of other folders. */
   readonly files?: readonly string[];
-  /** Packages and `node:` modules; a trailing `*` stands for any ending. */
+  /** Packages and `node:` modules; a trailing `*` matches any suffix. */
   readonly outside?: readonly string[];
-  /** The only files of this folder that `outside` holds for; absent: all. */
+  /** Restricts `outside` to these files of the folder. Absent: it applies to all. */
   readonly outsideIn?: readonly string[];
-  /** Files of this folder, or the beginnings of their paths, that may name more. */
+  /** Files or path prefixes of this folder that may import more. */
   readonly exceptions?: Readonly<Record<string, Pick<Row, "folders" | "outside">>>;
 }
 
-/** A folder without a row may not exist: a new part of kvd states here what it stands on. */
+/** Every folder needs a row, so a new part of kvd must declare its dependencies here. */
 export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   base: { folders: [] },
   paxos: { folders: ["base"] },
@@ -48,7 +48,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/storage/state-directory.ts",
       "src/storage/replaced-file.ts",
     ],
-    // Node has no call for the lock that holds between containers; a program of every Linux has.
+    // Node has no call for a lock that works across containers, so this file runs `flock`.
     exceptions: { "src/storage/kernel-lock.ts": { folders: [], outside: ["node:child_process"] } },
   },
   io: {
@@ -64,7 +64,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:process",
       "node:perf_hooks",
     ],
-    // systemd listens at a kind of socket that Node does not have; its own program speaks to it.
+    // Node has no Unix datagram sockets, so this file runs `systemd-notify`.
     exceptions: {
       "src/io/sd-notify.ts": { folders: [], outside: ["node:child_process"] },
       "src/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },

@@ -5,7 +5,7 @@ import type { DevCluster } from "../../src/dev/cluster.ts";
 const WRITERS = 8;
 /** How long the load runs before each kill, and after each restart. */
 const LOAD_MS = 700;
-const PATIENCE_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** The effect of one killed leader. */
 export interface FailoverTrial {
@@ -37,7 +37,7 @@ export async function measureFailover(
     for (let count = 0; !load.isStopping; count++) {
       const invokedMs = performance.now();
       try {
-        await client.put(`failover/${index}`, String(count), { timeoutMs: PATIENCE_MS });
+        await client.put(`failover/${index}`, String(count), { timeoutMs: TIMEOUT_MS });
         load.lastInvokedMs = Math.max(load.lastInvokedMs, invokedMs);
       } catch {
         load.failed += 1;
@@ -68,8 +68,8 @@ async function oneTrial(cluster: DevCluster, load: Load): Promise<FailoverTrial>
   const killedMs = performance.now();
   const gone = cluster.kill(leader);
   while (load.lastInvokedMs <= killedMs) {
-    if (performance.now() - killedMs > PATIENCE_MS)
-      throw new Error(`no write was acknowledged for ${PATIENCE_MS} ms`);
+    if (performance.now() - killedMs > TIMEOUT_MS)
+      throw new Error(`no write was acknowledged for ${TIMEOUT_MS} ms`);
     await sleep(1);
   }
   const gapMs = performance.now() - killedMs;

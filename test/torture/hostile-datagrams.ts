@@ -71,8 +71,7 @@ export class Recorder {
   forge(random: SeededRandom): Uint8Array {
     const genuine = random.pick(this.#spoken.slice(-20));
     const packet = genuine.slice(0, genuine.length - TAG_BYTES);
-    // Mostly behind the acknowledgements: a change there spoils the whole packet, and nothing deeper is
-    // reached.
+    // Mutate mostly after the acknowledgements: damage to them gets the packet dropped before deeper code sees it.
     const from = PACKET_OFFSET.payload + (random.isLucky(0.8) ? ACK_BLOCK_BYTES : 0);
     packet.subarray(from).set(mutated(packet.subarray(from), random));
     // The number must be new on this link, or the node drops the packet as a copy.
@@ -94,7 +93,7 @@ export class Recorder {
   }
 }
 
-/** A socket that reads what comes and does nothing with it. */
+/** A socket that discards everything it receives. */
 export class Sink {
   readonly address: Address;
   readonly #socket: Socket;

@@ -51,8 +51,8 @@ export class Increments {
 }
 
 /**
- * Why the answers cannot be those of one number that was incremented once for each, in the order of time;
- * undefined when they can.
+ * Why the answers contradict a counter that was incremented once per request, in real-time order; undefined if they do
+ * not.
  */
 export function contradiction(made: readonly Made[]): string | undefined {
   const ordered = made.toSorted((left, right) => left.value - right.value);

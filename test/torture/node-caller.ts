@@ -48,7 +48,7 @@ export class NodeCaller {
     return new NodeCaller(address, dispatcher, clock);
   }
 
-  /** The node's answer. A refusal that the node will not take back rejects with a KvdError. */
+  /** The node's answer. A final refusal rejects with a KvdError. */
   ask(
     request: (id: number, timeoutMs: number) => Request,
     timeoutMs: number,

@@ -11,7 +11,7 @@ const GROUP_COUNTS = [0, 1, 2, 3, 4];
 const PERIOD_MS = 4_000;
 const POLL_MS = 20;
 const PATIENT = { timeoutMs: 60_000 };
-/** Keys that nobody changes. They give a move several pages, so that faults fall between them. */
+/** Keys that never change. They give a move several pages, so that faults fall between them. */
 const CARGO = Array.from({ length: 4_000 }, (_, index) => `cargo${index}`);
 
 /** Spreads the torture's keys over another number of groups every four seconds, even if the last moves are not over. */

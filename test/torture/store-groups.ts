@@ -1,7 +1,5 @@
 const CALLS_PER_GROUP_MAX = 150;
-/**
- * Each of these may take effect at any later time, or never. With more of them a check has too much to try.
- */
+/** Each unknown outcome may take effect at any later time, or never. More of them make the search too large. */
 const UNKNOWN_PER_GROUP_MAX = 3;
 
 interface Group {

@@ -13,9 +13,9 @@ import type { BarrageResult } from "./hostile-datagrams.ts";
 import { barrage, Recorder, Sink } from "./hostile-datagrams.ts";
 import { NodeCaller } from "./node-caller.ts";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 /** Forged datagrams break the victim's link again and again, so its requests wait for a short time only. */
-const VICTIM_PATIENCE_MS = 300;
+const VICTIM_TIMEOUT_MS = 300;
 
 /** How many garbled messages are sent as well, for each hostile datagram. */
 const GARBLED_SHARE = 0.25;
@@ -26,8 +26,8 @@ export interface UnderFireResult extends BarrageResult {
   /** Acknowledged during the barrage. */
   readonly writes: number;
   /**
-   * Writes a second while the datagrams went to the leader, divided by those while as many went to a socket that drops
-   * them: the machine has the same work to make and carry them. The median of the rounds.
+   * The write rate while the datagrams hit the leader, divided by the rate while they go to a socket that discards
+   * them, which costs the machine as much. The median of the rounds.
    */
   readonly service: number;
   /** The leader's resident memory after each round, without mapped files, which grow with the writes. */
@@ -60,14 +60,14 @@ export async function fireAtLeader(
   const client = await openClient(cluster.access);
   let isOver = false;
   try {
-    for (let turn = 0; turn < 50; turn++) await victim.speak(turn, PATIENCE_MS);
+    for (let turn = 0; turn < 50; turn++) await victim.speak(turn, TIMEOUT_MS);
     const before = (await client.status(address)).counters;
     let writes = 0;
     const load = (async (): Promise<void> => {
-      for (; !isOver; writes++) await client.put("under/fire", `${writes}`, { timeoutMs: PATIENCE_MS });
+      for (; !isOver; writes++) await client.put("under/fire", `${writes}`, { timeoutMs: TIMEOUT_MS });
     })();
     const talk = (async (): Promise<void> => {
-      for (let turn = 0; !isOver; turn++) await victim.speak(turn, VICTIM_PATIENCE_MS).catch(() => undefined);
+      for (let turn = 0; !isOver; turn++) await victim.speak(turn, VICTIM_TIMEOUT_MS).catch(() => undefined);
     })();
     const fire = async (at: Address): Promise<BarrageResult & { readonly perSecond: number }> => {
       const sinceMs = performance.now();
@@ -179,10 +179,10 @@ async function speak(caller: NodeCaller, turn: number, timeoutMs: number): Promi
     }
     case 2:
       await caller.ask(
-        (id, patience) => ({
+        (id, timeout) => ({
           kind: "get",
           id,
-          timeoutMs: patience,
+          timeoutMs: timeout,
           key,
           consistency: { level: "linearizable" },
         }),

@@ -12,14 +12,14 @@ import type { NodeCaller } from "./node-caller.ts";
 /**
  * Longer than any outage that a round causes, so that such a request is answered unless something is broken.
  */
-const PATIENCE_MS = 12_000;
+const TIMEOUT_MS = 12_000;
 /** Shorter than an election: such a request often ends with an unknown outcome. */
-const SHORT_PATIENCE_MS = 250;
+const SHORT_TIMEOUT_MS = 250;
 /** How often an unknown write is repeated under its own request id before it stays unknown. */
 const REPEATS_MAX = 5;
 
 /** For a read of a single node, which may be down: no other node answers in its place. */
-const NODE_PATIENCE_MS = 600;
+const NODE_TIMEOUT_MS = 600;
 
 const CHANCE = { get: 0.4, delete: 0.2, short: 0.15, repeat: 0.7, ownKey: 0.4, oneNode: 0.5 } as const;
 
@@ -55,7 +55,7 @@ export class Worker {
         const isOwn = random.isLucky(CHANCE.ownKey);
         const key = isOwn ? keys.writable(name, random) : keys.readable(random);
         const caller = random.pick(this.#deps.callers);
-        if (random.isLucky(CHANCE.oneNode)) await this.#read(key, () => caller.get(key, NODE_PATIENCE_MS));
+        if (random.isLucky(CHANCE.oneNode)) await this.#read(key, () => caller.get(key, NODE_TIMEOUT_MS));
         else await this.read(key);
       } else {
         await this.#write(keys.writable(name, random));
@@ -70,7 +70,7 @@ export class Worker {
 
   /** One read, through whichever node answers. */
   read(key: string): Promise<void> {
-    return this.#read(key, () => this.#deps.client.get(key, { timeoutMs: PATIENCE_MS }));
+    return this.#read(key, () => this.#deps.client.get(key, { timeoutMs: TIMEOUT_MS }));
   }
 
   async #read(key: string, get: () => Promise<Pick<GetReply, "record" | "revision">>): Promise<void> {
@@ -100,12 +100,12 @@ export class Worker {
     const { random } = this.#deps;
     const isShort = random.isLucky(CHANCE.short);
     const mayRepeat = random.isLucky(CHANCE.repeat);
-    let refusal = await this.#attempt(open, isShort ? SHORT_PATIENCE_MS : PATIENCE_MS, undefined);
+    let refusal = await this.#attempt(open, isShort ? SHORT_TIMEOUT_MS : TIMEOUT_MS, undefined);
     for (let repeat = 0; repeat < REPEATS_MAX && mayRepeat; repeat++) {
       if (!(refusal instanceof KvdError) || refusal.failure.outcome !== "unknown") break;
       if (refusal.requestId === undefined) break;
       const { requestId } = refusal;
-      refusal = await this.#attempt(open, PATIENCE_MS, requestId);
+      refusal = await this.#attempt(open, TIMEOUT_MS, requestId);
       // A repeat that was refused only says something about that repeat: the first try may still be under
       // way.
       if (refusal instanceof KvdError && !isFinal(refusal)) {

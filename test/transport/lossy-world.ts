@@ -52,7 +52,7 @@ interface Flight {
   readonly datagram: Uint8Array;
 }
 
-/** One endpoint and everything that its handler was told. */
+/** One endpoint, with a record of all calls of its handler. */
 export class Host implements LinkHandler {
   readonly address: Address;
   readonly endpoint: TransportService;
@@ -105,7 +105,7 @@ export class Host implements LinkHandler {
     this.downs.push({ link, reason, detail });
   }
 
-  /** Forgets what it was told, so that a long run does not keep it. */
+  /** Clears the record, to bound the memory of a long run. */
   forget(): void {
     for (const told of [this.ups, this.downs, this.payloads]) told.length = 0;
   }
@@ -116,7 +116,9 @@ export class Host implements LinkHandler {
   }
 }
 
-/** Endpoints, a network that loses, repeats and reorders, and a clock that only this moves. One seed decides. */
+/**
+ * Endpoints on a network that loses, repeats and reorders datagrams, with a manual clock. A seed determines the run.
+ */
 export class LossyWorld {
   readonly random: SeededRandom;
   readonly crypto: Crypto = new SystemCrypto();
@@ -209,7 +211,7 @@ export class LossyWorld {
   }
 }
 
-/** A payload that says which it is: the index, then bytes that follow from it. */
+/** A self-identifying payload: the index, then bytes derived from it. */
 export function numbered(index: number, length: number): Uint8Array {
   const payload = new Uint8Array(Math.max(4, length));
   for (let at = 4; at < payload.length; at++) payload[at] = (index * 31 + at * 7) & 0xff;

@@ -18,7 +18,7 @@ const SECRET = filled(0x44);
 const EPHEMERALS = { initiator: filled(0x55), responder: filled(0x66) };
 const CONNECTIONS = { initiator: 0x01020304, responder: 0x0a0b0c0d };
 
-/** Draws the one key that a side of a handshake draws. */
+/** A source of randomness that returns the given bytes, to fix the ephemeral key of a handshake. */
 function drawing(bytes: Uint8Array): Random {
   return { below: () => 0, bytes: () => bytes };
 }

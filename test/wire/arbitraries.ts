@@ -43,7 +43,7 @@ export const digest = fc.oneof(fc.constantFrom(0, 2 ** 32 - 1), fc.integer({ min
 export const group = fc.oneof(fc.constantFrom(0, 2 ** 32 - 1), fc.nat());
 export const name = fc.string({ maxLength: 60, unit: "grapheme" });
 
-/** Objects as literals make them, not without a prototype. */
+/** Generates ordinary objects, never ones without a prototype. */
 export function shape<T>(model: { [Key in keyof T]: fc.Arbitrary<T[Key]> }): fc.Arbitrary<T> {
   return fc.record(model, { noNullPrototype: true }) as fc.Arbitrary<T>;
 }
@@ -57,7 +57,7 @@ export function owned<T extends object>(
     .map(([one, owner]) => (owner === "" ? one : { ...one, owner }));
 }
 
-/** Plain arrays of bytes: fast-check's own may stand on a shared buffer. */
+/** Generates byte arrays with their own buffers; those of fast-check may share one. */
 export function bytes(lengths: { readonly minLength?: number; readonly maxLength: number }) {
   return fc.uint8Array(lengths).map((value) => new Uint8Array(value));
 }

@@ -15,8 +15,8 @@ const PLAIN_PROPERTIES = ["type", "describe", "alias", "choices"];
 const SPECIAL_WORD = /^(?:[-"']|(?:help|true|false|)$)/;
 
 /**
- * Reads the commonest command lines: a verb, its arguments, and options as `--name value` or `--flag`. That spares
- * them yargs, which takes a fifth of the time of `kvcli get`. Returns undefined for every other line, valid or not.
+ * Reads the commonest command lines: a verb, its arguments, and options as `--name value` or `--flag`. These lines skip
+ * yargs, which takes a fifth of the time of `kvcli get`. Returns undefined for every other line, valid or not.
  */
 export function plainCall(
   commands: readonly Command[],

@@ -50,7 +50,7 @@ export interface StoreCall {
 
 /**
  * The calls and answers of clients that change the same few keys by every kind of operation, in the order in
- * which the lab saw them. Only the log knows when a key's time is over. That is recorded as a call of the
+ * which the lab saw them. Only the log knows when a key's time is over. An expiry is recorded as a call of the
  * log's own: it may take effect once its slot is chosen, and has taken effect before any client is told of
  * its revision.
  */

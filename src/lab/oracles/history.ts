@@ -82,7 +82,7 @@ export interface Violation {
 }
 
 /**
- * Every call and answer of all clients, in the order in which this process saw them. That order keeps real
+ * Every call and answer of all clients, in the order in which this process saw them. This order respects real
  * time, since a call is recorded before it leaves, and an answer after it came. The order of revisions
  * concerns all keys at once, and is checked as the answers come.
  */

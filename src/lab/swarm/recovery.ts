@@ -69,7 +69,11 @@ async function awaitExpiries(world: SwarmWorld): Promise<void> {
   const rateMin = Math.min(...world.plan.clockRates) * (1 - SLEW_MAX);
   await world.runFor(LIFETIME_MS_MAX / rateMin + ENDING_MS_MAX, () => world.cluster.hasEnded);
   await world.runFor(SERVICE_MS_MAX, () => world.clients.areWatchersCurrent);
-  demand(world.clients.areWatchersCurrent, "I42 watchers receive every event", () => "a watcher lacks events");
+  demand(
+    world.clients.areWatchersCurrent,
+    "I42 watchers receive every event",
+    () => "a watcher lacks events",
+  );
   demand(
     world.cluster.hasEnded,
     "I25 everything with a time to live expires",

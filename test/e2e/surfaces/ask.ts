@@ -36,9 +36,9 @@ export type Ask = Fenced &
         readonly lease?: number;
         readonly ttlMs?: number;
         readonly keepTtl?: true;
-        /** The key goes without the prefix. */
+        /** Sends the key without the surface's prefix. */
         readonly isBare?: true;
-        /** A name of the request: sent again under it, it is a repeat. */
+        /** Identifies the request. A second request with the same name is a retry. */
         readonly name?: string;
       }
     | {

@@ -234,7 +234,7 @@ class Commands {
     }
   }
 
-  /** Each whole revision by a command of its own, which goes on where the one before ended. */
+  /** Runs one command for each revision. Each resumes where the previous one ended. */
   async #watch({ prefix, from, revisions }: Extract<Ask, { kind: "watch" }>): Promise<Told> {
     const changes: Told[] = [];
     let next = this.#revisions.at(from);

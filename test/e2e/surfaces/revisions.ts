@@ -8,14 +8,14 @@ export class Revisions {
     return this.numberOf(revision);
   }
 
-  /** The revision that has this number: one that was taken. */
+  /** The revision of the recorded change with this number. */
   at(number: number): number {
     const revision = this.#taken[number - 1];
     if (revision === undefined) throw new Error(`no change has the number ${number} yet`);
     return revision;
   }
 
-  /** 0 for none, -1 for one that no change of this surface took. */
+  /** Returns 0 for no revision, and -1 for a revision that belongs to no change of this surface. */
   numberOf(revision: number): number {
     if (revision === 0) return 0;
     const index = this.#taken.indexOf(revision);

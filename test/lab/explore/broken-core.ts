@@ -14,7 +14,7 @@ export interface Fault {
   readonly broken: string;
 }
 
-/** The protocol with faults: `sound` must stand exactly once in its file. */
+/** The protocol with faults patched in. Each `sound` text must occur exactly once in its file. */
 export async function brokenCore(...faults: readonly Fault[]): Promise<OpenCore> {
   const copy = mkdtempSync(join(tmpdir(), "kvd-broken-"));
   try {

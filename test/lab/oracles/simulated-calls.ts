@@ -39,7 +39,7 @@ const KINDS: readonly ChangeKind[] = [
   "lease-revoke",
 ];
 
-/** Without an answer: it was refused, and told nothing. */
+/** The answer is absent if the request was refused without revealing anything. */
 interface Told {
   readonly answer: StoreAnswer | undefined;
   readonly revision: number | undefined;
@@ -51,7 +51,7 @@ interface UnderWay {
   answer: Told | undefined;
 }
 
-/** A store of one copy that several clients ask at once, and how each promise looks when it is broken. */
+/** A single-copy store with concurrent clients, which can break each guarantee on purpose. */
 export class SimulatedCalls {
   readonly log = new CallLog();
   hasFailed = false;
@@ -162,7 +162,7 @@ export class SimulatedCalls {
     return true;
   }
 
-  /** The time of a key is over. */
+  /** Expires a key. */
   #end(): void {
     const keys = [...this.#store.records.keys()];
     if (keys.length === 0) return;

@@ -35,7 +35,7 @@ class SimulatedKey {
     this.#pendingFault = fault;
   }
 
-  /** Takes effect now; the answer is given by calling what this returns. */
+  /** Applies the operation now. The returned function delivers its answer. */
   execute(open: OpenOperation): () => void {
     const { action } = open;
     if (action.kind === "get") return this.#read(open);

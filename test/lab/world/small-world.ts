@@ -29,7 +29,7 @@ export class SmallWorld {
   restarts = true;
   onDown: (member: Member) => void = () => undefined;
 
-  /** `joiners`: nodes beyond the members of the beginning. */
+  /** `joiners` is the number of nodes besides the founders. */
   constructor(count: number, joiners = 0) {
     const crypto = new SystemCrypto();
     this.trace = new Trace(crypto, () => this.scheduler.nowMs, {

@@ -2,7 +2,7 @@ import { equalBytes } from "../../../src/base/bytes.ts";
 import type { EventReader, KeyEvent } from "../../../src/kv/event.ts";
 import { text } from "../../kv/test-state.ts";
 
-/** Changes in memory, made by tests; counts how many of them were looked at. */
+/** An in-memory history for tests. It counts the changes that are read. */
 export class EventLog implements EventReader {
   readonly all: KeyEvent[] = [];
   revision = 0;

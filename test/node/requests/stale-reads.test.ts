@@ -21,7 +21,7 @@ import type { Reply } from "../../../src/wire/reply-messages.ts";
 
 const KEY = new TextEncoder().encode("count");
 const NAMES = ["n1", "n2", "n3"];
-const READ_PATIENCE_MS = 1_500;
+const READ_TIMEOUT_MS = 1_500;
 
 /** Three nodes that are cut off, paused and killed at random, one who counts, and many who read what may be stale. */
 class StaleWorld {
@@ -136,8 +136,8 @@ class StaleWorld {
       dispatcher.start({
         target: { kind: "node", address },
         changes: false,
-        timeoutMs: READ_PATIENCE_MS,
-        giveUpMs: deps.clock.nowMs() + READ_PATIENCE_MS,
+        timeoutMs: READ_TIMEOUT_MS,
+        giveUpMs: deps.clock.nowMs() + READ_TIMEOUT_MS,
         request: (id, timeoutMs) => {
           return { kind: "get", id, timeoutMs, key: KEY, consistency: { level: "stale", maxStalenessMs } };
         },

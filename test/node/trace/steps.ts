@@ -79,7 +79,7 @@ export const view: fc.Arbitrary<ReplicaView> = shape<ReplicaView>({
   settled: count,
 });
 
-/** Steps as they might be, whether a replica would take them or not. */
+/** Arbitrary well-formed steps, including those that no replica would take. */
 export const step: fc.Arbitrary<Step> = shape<Step>({
   group: fc.constant(GROUP_ZERO),
   nowMs: amount,

@@ -71,7 +71,7 @@ class FakeReceiver implements SnapshotReceiver {
   }
 }
 
-/** Snapshots of a disk that does what the test says. */
+/** A snapshot storage that the test controls. */
 export class FakeSnapshots implements SnapshotStorage {
   latest: SnapshotManifest | undefined;
   isWriting = false;

@@ -4,7 +4,7 @@ import type { Membership } from "../../src/paxos/membership.ts";
 import type { Message, SlotReport } from "../../src/paxos/messages.ts";
 import { Bench, s } from "./fixtures.ts";
 
-/** A page that is the whole of what a voter reports from a slot on. */
+/** A single page with a voter's whole report from a slot on. */
 export function promise(ballot: Ballot, from: number, reports: readonly SlotReport[] = []): Message {
   const next = Math.max(from, ...reports.map(({ slot }) => slot + 1));
   const range = { from: s(from), next: s(next), end: s(next), learned: s(1), firstKept: s(1) };
@@ -16,7 +16,7 @@ export function progress(learned: number, epoch = 1) {
 }
 
 /** n1 leads `membership` at 1.1, its own entry in slot 1 is chosen, and `voters` follow. */
-export class Reign extends Bench {
+export class LeaderBench extends Bench {
   readonly ballot: Ballot;
   round = 0;
 
