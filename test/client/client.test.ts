@@ -84,8 +84,8 @@ t.test("nothing is sent any more once time is up, so that the last refusal stand
   const { world } = threeNodes();
   world.leader = undefined;
   const client = world.client();
-  const patience = Array.from({ length: 100 }, (_, index) => 500 + index);
-  const puts = patience.map((timeoutMs) => failureOf(client.put("a", "1", { timeoutMs })));
+  const timeoutsMs = Array.from({ length: 100 }, (_, index) => 500 + index);
+  const puts = timeoutsMs.map((timeoutMs) => failureOf(client.put("a", "1", { timeoutMs })));
   const refusals = await world.resolve(Promise.all(puts));
   t.strictSame([...new Set(refusals.map(({ failure }) => failure.outcome))], ["not_applied"]);
   client.close();

@@ -37,13 +37,13 @@ const preparesOf = (effects: Effects) =>
 t.test(
   "nothing follows an entry until it is chosen, and then phase 1 is repeated at the same ballot",
   async (t) => {
-    const reign = new LeaderBench(LEARNER);
-    reign.ack(4, 2);
-    t.equal(reign.replica.changeRefusal(FOUR), undefined);
-    t.same(acceptsOf(reign.change(FOUR)), ["2 membership"]);
-    t.equal(reign.replica.canPropose(0), false, "I10: barred by its own entry");
+    const leading = new LeaderBench(LEARNER);
+    leading.ack(4, 2);
+    t.equal(leading.replica.changeRefusal(FOUR), undefined);
+    t.same(acceptsOf(leading.change(FOUR)), ["2 membership"]);
+    t.equal(leading.replica.canPropose(0), false, "I10: barred by its own entry");
 
-    const chosen = reign.accept(2, 2);
+    const chosen = leading.accept(2, 2);
     t.match(
       chosen.writes.map(({ kind }) => kind),
       ["membership", "learned"],
@@ -56,61 +56,61 @@ t.test(
       [2, 3, 4],
       "the new voter too",
     );
-    for (const { message } of prepares) t.match(message, { ballot: reign.ballot, from: 3 });
-    t.match(reign.view(), { role: "candidate", epoch: 3, serving: false });
+    for (const { message } of prepares) t.match(message, { ballot: leading.ballot, from: 3 });
+    t.match(leading.view(), { role: "candidate", epoch: 3, serving: false });
 
-    reign.settleDisk(reign.receive(2, promise(reign.ballot, 3)));
-    t.equal(reign.view().role, "candidate", "two of four are no quorum, though they were one of three");
-    const back = reign.settleDisk(reign.receive(4, promise(reign.ballot, 3)));
+    leading.settleDisk(leading.receive(2, promise(leading.ballot, 3)));
+    t.equal(leading.view().role, "candidate", "two of four are no quorum, though they were one of three");
+    const back = leading.settleDisk(leading.receive(4, promise(leading.ballot, 3)));
     t.same(acceptsOf(back), ["3 noop"], "an entry of its own comes first again");
-    reign.accept(2, 3);
-    t.equal(reign.view().serving, false, "two of four");
-    reign.accept(4, 3);
-    t.match(reign.view(), { serving: true, ballot: reign.ballot, chosen: 4 });
+    leading.accept(2, 3);
+    t.equal(leading.view().serving, false, "two of four");
+    leading.accept(4, 3);
+    t.match(leading.view(), { serving: true, ballot: leading.ballot, chosen: 4 });
   },
 );
 
 t.test("a learner's answers never count (I13)", async (t) => {
-  const reign = new LeaderBench(LEARNER);
-  reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
-  reign.accept(4, 2);
-  t.equal(reign.view().chosen, 2);
-  for (let beats = 0; beats < 12; beats++) reign.beat([4], 2);
-  t.equal(reign.view().role, "follower", "a quorum of voters was not heard of");
+  const leading = new LeaderBench(LEARNER);
+  leading.settleDisk(leading.step({ kind: "propose", bytes: batch("x").bytes }));
+  leading.accept(4, 2);
+  t.equal(leading.view().chosen, 2);
+  for (let beats = 0; beats < 12; beats++) leading.beat([4], 2);
+  t.equal(leading.view().role, "follower", "a quorum of voters was not heard of");
 });
 
 t.test("slots in flight are chosen first, and nothing new is proposed meanwhile", async (t) => {
-  const reign = new LeaderBench(membershipOf(3));
-  reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
-  t.same(acceptsOf(reign.change(TWO)), []);
-  t.equal(reign.replica.canPropose(0), false);
-  t.same(acceptsOf(reign.accept(2, 2)), ["3 membership"]);
+  const leading = new LeaderBench(membershipOf(3));
+  leading.settleDisk(leading.step({ kind: "propose", bytes: batch("x").bytes }));
+  t.same(acceptsOf(leading.change(TWO)), []);
+  t.equal(leading.replica.canPropose(0), false);
+  t.same(acceptsOf(leading.accept(2, 2)), ["3 membership"]);
 });
 
 t.test("a change that cannot start in time is abandoned, and writes resume", async (t) => {
-  const reign = new LeaderBench(membershipOf(3));
-  reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
-  reign.change(TWO);
+  const leading = new LeaderBench(membershipOf(3));
+  leading.settleDisk(leading.step({ kind: "propose", bytes: batch("x").bytes }));
+  leading.change(TWO);
   const notices: unknown[] = [];
   for (let ms = 0; ms < ELECTION_TIMEOUT_MS_MAX; ms += 50) {
-    for (const effects of reign.run(50)) notices.push(...reign.settleDisk(effects).notices);
-    reign.ack(2, 2);
+    for (const effects of leading.run(50)) notices.push(...leading.settleDisk(effects).notices);
+    leading.ack(2, 2);
   }
   t.match(notices, [{ kind: "change-dropped", epoch: 2, reason: "busy" }]);
-  reign.accept(2, 2);
-  t.equal(reign.replica.canPropose(0), true);
+  leading.accept(2, 2);
+  t.equal(leading.replica.canPropose(0), true);
 });
 
 t.test("a change is refused with the reason", async (t) => {
-  const reign = new LeaderBench(membershipOf(3));
+  const leading = new LeaderBench(membershipOf(3));
   t.equal(new Bench().replica.changeRefusal(TWO), "not-serving");
-  t.equal(reign.replica.changeRefusal({ ...TWO, epoch: 5 }), "no-step");
-  t.equal(reign.replica.changeRefusal(without(membershipOf(3), n(1))), "no-quorum", "n2 would be alone");
-  t.equal(reign.replica.changeRefusal(without(membershipOf(3), n(2))), "no-quorum", "n3 was not heard of");
-  t.equal(reign.replica.changeRefusal(TWO), undefined);
-  reign.change(TWO);
-  t.equal(reign.replica.changeRefusal(TWO), "busy", "its entry is not chosen yet");
-  t.throws(() => reign.step({ kind: "change", membership: TWO }), /I12/);
+  t.equal(leading.replica.changeRefusal({ ...TWO, epoch: 5 }), "no-step");
+  t.equal(leading.replica.changeRefusal(without(membershipOf(3), n(1))), "no-quorum", "n2 would be alone");
+  t.equal(leading.replica.changeRefusal(without(membershipOf(3), n(2))), "no-quorum", "n3 was not heard of");
+  t.equal(leading.replica.changeRefusal(TWO), undefined);
+  leading.change(TWO);
+  t.equal(leading.replica.changeRefusal(TWO), "busy", "its entry is not chosen yet");
+  t.throws(() => leading.step({ kind: "change", membership: TWO }), /I12/);
 
   const heard = new LeaderBench(membershipOf(3));
   heard.ack(3, 2);
@@ -123,60 +123,60 @@ t.test("a change is refused with the reason", async (t) => {
 t.test("a learner votes once it has caught up and answers", async (t) => {
   const one = withLearner(membershipOf(1), joining(2));
   const two = withVote(one, n(2));
-  const reign = new LeaderBench(one, []);
-  t.equal(reign.replica.changeRefusal(two), "no-quorum");
+  const leading = new LeaderBench(one, []);
+  t.equal(leading.replica.changeRefusal(two), "no-quorum");
   for (let slot = 2; slot < IN_FLIGHT_SLOTS_MAX + 10; slot++) {
-    reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
+    leading.settleDisk(leading.step({ kind: "propose", bytes: batch("x").bytes }));
   }
-  reign.ack(2, 1);
-  t.equal(reign.replica.changeRefusal(two), "behind");
-  reign.ack(2, 20);
-  t.equal(reign.replica.changeRefusal(two), undefined);
-  reign.run(ELECTION_TIMEOUT_MS_MIN);
-  t.equal(reign.replica.changeRefusal(two), "no-quorum", "it fell silent");
+  leading.ack(2, 1);
+  t.equal(leading.replica.changeRefusal(two), "behind");
+  leading.ack(2, 20);
+  t.equal(leading.replica.changeRefusal(two), undefined);
+  leading.run(ELECTION_TIMEOUT_MS_MIN);
+  t.equal(leading.replica.changeRefusal(two), "no-quorum", "it fell silent");
 });
 
 t.test("a learner that does not answer gets no vote, though the others would be enough", async (t) => {
-  const reign = new LeaderBench(LEARNER, [2, 3]);
-  t.equal(reign.replica.changeRefusal(FOUR), "behind", "it was never heard of");
-  reign.ack(4, 2);
-  t.equal(reign.replica.changeRefusal(FOUR), undefined);
+  const leading = new LeaderBench(LEARNER, [2, 3]);
+  t.equal(leading.replica.changeRefusal(FOUR), "behind", "it was never heard of");
+  leading.ack(4, 2);
+  t.equal(leading.replica.changeRefusal(FOUR), undefined);
   for (let ms = 0; ms < ELECTION_TIMEOUT_MS_MIN; ms += 50) {
-    reign.run(50);
-    reign.ack(2, 2);
-    reign.ack(3, 2);
+    leading.run(50);
+    leading.ack(2, 2);
+    leading.ack(3, 2);
   }
-  t.equal(reign.replica.changeRefusal(FOUR), "behind", "it fell silent");
+  t.equal(leading.replica.changeRefusal(FOUR), "behind", "it fell silent");
 });
 
 t.test("a change is dropped when members fall silent between the question and the step", async (t) => {
-  const reign = new LeaderBench(LEARNER);
-  reign.ack(4, 2);
-  t.equal(reign.replica.changeRefusal(FOUR), undefined);
-  reign.nowMs += ELECTION_TIMEOUT_MS_MIN;
-  const effects = reign.change(FOUR);
+  const leading = new LeaderBench(LEARNER);
+  leading.ack(4, 2);
+  t.equal(leading.replica.changeRefusal(FOUR), undefined);
+  leading.nowMs += ELECTION_TIMEOUT_MS_MIN;
+  const effects = leading.change(FOUR);
   t.same(acceptsOf(effects), []);
   t.match(effects.notices, [{ kind: "change-dropped" }]);
 });
 
 t.test("a change is settled when a majority of the new members has it on disk, and not before", async (t) => {
-  const reign = new LeaderBench(membershipOf(3));
-  reign.change(TWO);
-  reign.accept(2, 2);
-  reign.settleDisk(reign.receive(2, promise(reign.ballot, 3)));
-  reign.accept(2, 3);
-  t.match(reign.view(), { serving: true, epoch: 2, settled: 1 });
-  t.equal(reign.replica.changeRefusal(withLearner(TWO, joining(4))), "unsettled");
-  const told = reign.run(60).flatMap((effects) => reign.settleDisk(effects).messages);
+  const leading = new LeaderBench(membershipOf(3));
+  leading.change(TWO);
+  leading.accept(2, 2);
+  leading.settleDisk(leading.receive(2, promise(leading.ballot, 3)));
+  leading.accept(2, 3);
+  t.match(leading.view(), { serving: true, epoch: 2, settled: 1 });
+  t.equal(leading.replica.changeRefusal(withLearner(TWO, joining(4))), "unsettled");
+  const told = leading.run(60).flatMap((effects) => leading.settleDisk(effects).messages);
   t.ok(
     told.some(({ to, message }) => message.kind === "heartbeat" && to.includes(n(3))),
     "n3 is still told",
   );
-  reign.ack(3, 4, 2);
-  t.equal(reign.view().settled, 1, "a missing member reports nothing");
-  const { notices } = reign.ack(2, 4, 2);
+  leading.ack(3, 4, 2);
+  t.equal(leading.view().settled, 1, "a missing member reports nothing");
+  const { notices } = leading.ack(2, 4, 2);
   t.match(notices.at(-1), { kind: "membership-settled", epoch: 2 });
-  const beats = reign.run(60).flatMap((effects) => effects.messages);
+  const beats = leading.run(60).flatMap((effects) => effects.messages);
   t.notOk(
     beats.some(({ to }) => to.includes(n(3))),
     "and n3 no more",
@@ -185,17 +185,17 @@ t.test("a change is settled when a majority of the new members has it on disk, a
 });
 
 t.test("an answer to a round of before the change confirms no round of after it (I29)", async (t) => {
-  const reign = new LeaderBench(membershipOf(3));
-  for (let beats = 0; beats < 5; beats++) reign.beat([2], 2);
-  const before = reign.round;
-  reign.change(TWO);
-  reign.accept(2, 2);
-  reign.settleDisk(reign.receive(2, promise(reign.ballot, 3)));
-  reign.accept(2, 3);
-  reign.settleDisk(reign.step({ kind: "read", id: 9 }));
-  t.ok(reign.round > before, "rounds of one ballot only rise");
-  t.same(reign.ack(2, 3, 1, before).reads, []);
-  t.match(reign.ack(2, 3).reads, [{ id: 9 }]);
+  const leading = new LeaderBench(membershipOf(3));
+  for (let beats = 0; beats < 5; beats++) leading.beat([2], 2);
+  const before = leading.round;
+  leading.change(TWO);
+  leading.accept(2, 2);
+  leading.settleDisk(leading.receive(2, promise(leading.ballot, 3)));
+  leading.accept(2, 3);
+  leading.settleDisk(leading.step({ kind: "read", id: 9 }));
+  t.ok(leading.round > before, "rounds of one ballot only rise");
+  t.same(leading.ack(2, 3, 1, before).reads, []);
+  t.match(leading.ack(2, 3).reads, [{ id: 9 }]);
 });
 
 /** n1 stands, and n2 reports what is given. */
@@ -289,9 +289,9 @@ t.test("an entry reported as chosen changes the voters in the middle of phase 1"
 });
 
 t.test("a leader that learns of a change from a later one steps down if it has proposed above", async (t) => {
-  const reign = new LeaderBench(membershipOf(3));
-  reign.settleDisk(reign.step({ kind: "propose", bytes: batch("x").bytes }));
-  const chosen = reign.receive(3, {
+  const leading = new LeaderBench(membershipOf(3));
+  leading.settleDisk(leading.step({ kind: "propose", bytes: batch("x").bytes }));
+  const chosen = leading.receive(3, {
     kind: "chosen",
     from: s(2),
     values: [entryFor(TWO)],
@@ -299,7 +299,7 @@ t.test("a leader that learns of a change from a later one steps down if it has p
     firstKept: s(1),
   });
   t.match(chosen.notices.at(-1), { kind: "membership-changed" });
-  t.equal(reign.view().role, "candidate", "slot 2 was the last that it proposed");
+  t.equal(leading.view().role, "candidate", "slot 2 was the last that it proposed");
 
   const busy = new LeaderBench(membershipOf(3));
   for (const text of ["x", "y"]) busy.settleDisk(busy.step({ kind: "propose", bytes: batch(text).bytes }));

@@ -29,11 +29,11 @@ async function kvadm(...argv: string[]) {
 async function saved(): Promise<number> {
   const cluster = await DevCluster.up({ dir: join(dir, "old"), nodes: 1 });
   const client = await openClient({ endpoints: cluster.addresses() });
-  const patience = { timeoutMs: 60_000 };
+  const longTimeout = { timeoutMs: 60_000 };
   try {
-    for (let at = 0; at < KEYS; at++) await client.put(`key-${at}`, `value-${at}`, patience);
-    await client.put("short", "lived", { ...patience, ttlMs: 3_600_000 });
-    const { revision } = await client.delete("key-0", patience);
+    for (let at = 0; at < KEYS; at++) await client.put(`key-${at}`, `value-${at}`, longTimeout);
+    await client.put("short", "lived", { ...longTimeout, ttlMs: 3_600_000 });
+    const { revision } = await client.delete("key-0", longTimeout);
     // Applied slots reach the state on disk after a delay.
     const { applied } = await statusOf(cluster);
     while ((await statusOf(cluster)).state_durable < applied) {
@@ -171,22 +171,22 @@ t.test("members that are restored of one snapshot are a new cluster with its key
   await cluster.waitForLeader();
   const client = await openClient({ endpoints: cluster.addresses() });
   t.teardown(() => client.close());
-  const patience = { timeoutMs: 60_000 };
-  const first = await client.put("key-1", "changed", patience);
+  const longTimeout = { timeoutMs: 60_000 };
+  const first = await client.put("key-1", "changed", longTimeout);
   t.ok(first.revision > revision + 1_000_000, "its revision means nothing else in the old cluster");
   for (const { endpoint } of cluster.list()) {
     const [host = "", port = ""] = endpoint.split(":");
     const own = await openClient({ endpoints: [{ host, port: Number(port) }] });
     const read = async (key: string) =>
-      new TextDecoder().decode((await own.get(key, patience)).record?.value);
+      new TextDecoder().decode((await own.get(key, longTimeout)).record?.value);
     t.same([await read("key-1"), await read("key-2")], ["changed", "value-2"]);
-    t.equal((await own.get("key-0", patience)).record, undefined, "deleted before");
+    t.equal((await own.get("key-0", longTimeout)).record, undefined, "deleted before");
     own.close();
   }
   const past = await kvadm("status", "-E", cluster.endpoints().join(","), "-o", "json");
   const digests = JSON.parse(past.stdout).nodes.map((node: { alarms: unknown }) => node.alarms);
   t.same(digests, [[], [], []]);
-  const watch = client.watch({ key: "key-1", from: revision, ...patience })[Symbol.asyncIterator]();
+  const watch = client.watch({ key: "key-1", from: revision, ...longTimeout })[Symbol.asyncIterator]();
   const told: unknown = await watch.next().catch((error: unknown) => error);
   t.match(told, { failure: { code: "compacted" } });
 });
