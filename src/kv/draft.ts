@@ -106,7 +106,7 @@ export class Draft {
     return this.#revision;
   }
 
-  /** Keys alive. */
+  /** The number of keys. */
   get keyCount(): number {
     return this.#keyCount;
   }
@@ -199,7 +199,7 @@ export class Draft {
     for (const { key, record } of own.slice(next)) if (record !== undefined) yield [key, record];
   }
 
-  /** Without an `expiry` the key stays. */
+  /** Without an `expiry` the key is permanent. */
   put(key: Uint8Array, value: Uint8Array, expiry?: Expiry): KeyRecord {
     const hash = keyHash(key);
     const changed = this.#changed.get(key, hash);
@@ -228,7 +228,7 @@ export class Draft {
     return previous;
   }
 
-  /** Deletes a key that was found there since the last change, with the `modRevision` of its record. */
+  /** Deletes a key that the caller has just read. `previousRevision` is the `modRevision` of its record. */
   deleteFound(key: Uint8Array, previousRevision: number): void {
     const hash = keyHash(key);
     const text = keyText(key);

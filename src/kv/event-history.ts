@@ -14,7 +14,7 @@ export interface EventMarks {
 
 /** The cost of finding a row by its revision, in changes looked at. */
 const SEEK_COST = 8;
-/** A revision of which more changes than these had to be looked at for one of them is remembered by key. */
+/** A revision is cached by key once a search in it has looked at more changes than this. */
 const NARROW_CHANGES = 64;
 /** A deleted range has up to 10,000 keys, and reading their past alternates between the revisions that made them. */
 const WIDE_REVISIONS_MAX = 4;
@@ -89,7 +89,7 @@ export class EventHistory implements EventReader {
     return wide;
   }
 
-  /** Changes of the past stay as they are. */
+  /** Caches a revision. Past changes are immutable, so the cache never goes stale. */
   #remember(revision: number, effort: Effort | undefined): void {
     const changes = new Map<string, KeyEvent>();
     for (const event of this.events(revision)) {

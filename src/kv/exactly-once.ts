@@ -43,7 +43,7 @@ interface ClientHistory {
   latest: ExecutedRecord | undefined;
 }
 
-/** Either the answer, or leave to execute, to be followed by `record`. */
+/** Either the answer, or permission to execute. After executing, the caller calls `record`. */
 export type Verdict =
   | { readonly kind: "answered"; readonly outcome: CommandOutcome }
   | { readonly kind: "execute"; readonly history: ClientHistory };
@@ -89,7 +89,7 @@ export class ExactlyOnce {
     return row === undefined ? Number.POSITIVE_INFINITY : row.expiresMs + ROWS_OVERDUE_MS;
   }
 
-  /** Tells, in this order: a repeat, an acknowledged sequence, a deadline that has passed, or leave to execute (I20). */
+  /** Checks for a repeat, an acknowledged sequence and a passed deadline, in this order (I20). */
   examine(identity: RequestIdentity, payloadHash: number, timeMs: number): Verdict {
     const history = this.#historyOf(identity.client);
     const { latest } = history;

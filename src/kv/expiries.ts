@@ -41,7 +41,7 @@ export class Expiries {
     this.#changedLeases.clear();
   }
 
-  /** Keys that do not stay. */
+  /** Keys that expire. */
   get keyCount(): number {
     return this.#keys.size;
   }
@@ -50,7 +50,7 @@ export class Expiries {
     return this.#leases.size;
   }
 
-  /** Leases and keys that do not stay, together. */
+  /** Leases and keys that expire, together. */
   get size(): number {
     return this.#keys.size + this.#leases.size;
   }

@@ -11,7 +11,7 @@ export function invalidReason(operation: Operation): Failure | undefined {
   return (fence && invalidFenceReason(fence)) ?? declarationOf(operation).invalidReason(operation);
 }
 
-/** Why no client numbers its requests like this. */
+/** Why a request's numbers are invalid; undefined when they are valid. */
 export function invalidIdentityReason(identity: RequestIdentity): Failure | undefined {
   if (identity.acknowledged < identity.sequence) return undefined;
   const { sequence, acknowledged } = identity;

@@ -106,7 +106,7 @@ export class Machine {
     return this.#stampBallot !== BALLOT_ZERO;
   }
 
-  /** Keys alive. */
+  /** The number of keys. */
   get keyCount(): number {
     return this.#keyCount;
   }

@@ -3,7 +3,7 @@ import { equalBytes } from "../base/bytes.ts";
 import type { Effort } from "./effort.ts";
 import type { EventReader, KeyEvent } from "./event.ts";
 
-/** So many changes are looked at in the time in which one is found by its revision. */
+/** Scanning this many changes costs as much as finding one by its revision. */
 const STEPS_UP = 8;
 
 /**
@@ -28,7 +28,7 @@ export class NextChange {
     this.#up = revision + 1;
   }
 
-  /** The change, or "none"; undefined while the effort did not suffice. A revision is looked at as a whole. */
+  /** The change, or "none"; undefined when the effort ran out first. A revision is looked at as a whole. */
   run(effort: Effort): KeyEvent | "none" | undefined {
     this.#lowest ??= this.#newest(effort);
     if (this.#lowest === undefined) return "none";

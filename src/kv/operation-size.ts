@@ -5,7 +5,7 @@ export function changedKeysMax(operation: Operation): number {
   return declarationOf(operation).changedKeysMax(operation);
 }
 
-/** Whether there may be more leases, or more keys that do not stay, after it. */
+/** Whether there may be more leases, or more keys that expire, after it. */
 export function addsExpiries(operation: Operation): boolean {
   return declarationOf(operation).addsExpiries(operation);
 }

@@ -17,7 +17,7 @@ export class PastChanges {
     this.#first = new NextChange(events, key, upTo);
   }
 
-  /** Hands changes to `take`, which answers false to stop; whether it came to an end, or else the effort did. */
+  /** Hands changes to `take`, which returns false to stop. False when the effort ran out first. */
   run(effort: Effort, take: (event: KeyEvent) => boolean): boolean {
     const { compacted } = this.#events;
     this.#revision ??= this.#begin(effort);

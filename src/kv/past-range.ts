@@ -15,7 +15,7 @@ export interface PastRangeQuery extends RangeQuery {
   readonly revision: number;
 }
 
-/** All that the keys are told by, those that are deleted by now included. */
+/** Lists the present keys and the deleted ones. */
 export type KnownKeys = StateReader & Pick<ChangeReader, "tombstones">;
 
 /**
@@ -39,7 +39,7 @@ export class PastRange {
     this.#start = query.start;
   }
 
-  /** The page, or from which revision on a key of it is known; undefined while the effort did not suffice. */
+  /** The page, or from which revision on a key of it is known; undefined when the effort ran out first. */
   run(effort: Effort): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
     for (const [key, known] of this.#knownKeys()) {
       const found = this.#find(key, known, effort);

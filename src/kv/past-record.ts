@@ -28,7 +28,7 @@ export class PastRecord {
     this.#next = new NextChange(source.events, key, revision);
   }
 
-  /** Undefined while the effort did not suffice. */
+  /** Undefined when the effort ran out first. */
   run(effort: Effort): FoundRecord | undefined {
     const { state, events } = this.#source;
     const next = this.#next.run(effort);

@@ -44,7 +44,7 @@ export function adminRefusal(rights: Rights): string | undefined {
 /** Why a principal may not have this done. Leases are no keys: see `narrowed`. */
 export function operationRefusal(rights: Rights, operation: Operation): string | undefined {
   const fence = fenceOf(operation);
-  // Whether it stands would tell something of its key.
+  // The outcome of a fence reveals something about its key.
   const unread = fence && keyRefusal(rights, keyAccess("read", fence.key));
   return unread ?? accessRefusal(rights, declarationOf(operation).access(operation));
 }

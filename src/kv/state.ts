@@ -76,9 +76,9 @@ export interface MachineMeta {
   readonly timeMs: number;
   /** The highest ballot at which any batch so far was stamped. */
   readonly stampBallot: Ballot;
-  /** Keys alive. */
+  /** The number of keys. */
   readonly keyCount: number;
-  /** Keys alive that do not stay. */
+  /** The number of keys that expire. */
   readonly expiryCount: number;
   readonly leaseCount: number;
   /** The greatest id that was chosen for a lease; no id is chosen twice. */
@@ -106,7 +106,7 @@ export const FRESH_META: MachineMeta = {
   leaderLeaseMs: 0,
 };
 
-/** The rows of leases and of keys that do not stay, as they are stored; consume them once. */
+/** The rows of leases and of keys that expire, as they are stored; consume them once. */
 export interface ExpiryRows {
   leases(): Iterable<{ readonly id: number; readonly lease: Lease }>;
   expiries(): Iterable<{ readonly key: Uint8Array; readonly expiry: Expiry }>;
@@ -135,5 +135,5 @@ export interface ChangeReader {
   eventRows(from: number): Iterable<EventRow>;
 }
 
-/** All that is read of a state. */
+/** The keys and their changes. */
 export type AppliedState = StateReader & ChangeReader;

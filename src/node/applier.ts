@@ -82,7 +82,7 @@ export class Applier {
     }
   }
 
-  /** From now on replies tell of the state as it is now. */
+  /** Updates the slot and the revision that replies carry. */
   #noteState(): void {
     const { replies, state } = this.#deps;
     const { holdings, revision } = state.machine;

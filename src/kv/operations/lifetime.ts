@@ -25,7 +25,7 @@ export function lifetimeFailure(
   return failure("bad_value", "not_applied", message);
 }
 
-/** When `key` will end, which is put now; undefined: it stays. */
+/** The expiry of a key that is put now; undefined for a permanent key. */
 export function expiryOf(lifetime: Lifetime | undefined, key: Uint8Array, draft: Draft): Expiry | undefined {
   if (lifetime?.kind === "ttl") return ttlExpiry(lifetime.ttlMs, draft);
   if (lifetime?.kind !== "kept") return lifetime;

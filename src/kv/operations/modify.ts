@@ -17,7 +17,7 @@ import { operation } from "./operation.ts";
 /** The effect of a change on the value. */
 export type Next =
   | { readonly kind: "value"; readonly value: Uint8Array }
-  /** It may stay; there is a record. */
+  /** The existing record needs no change. */
   | { readonly kind: "same"; readonly record: KeyRecord }
   | { readonly kind: "refused"; readonly failure: Failure };
 

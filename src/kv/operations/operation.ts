@@ -27,7 +27,7 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   readonly result: StoredFields;
   /** The rights that it needs: access to these keys, to leases, or those of an admin. */
   access(operation: Asked): readonly KeyAccess[] | "leases" | "admin";
-  /** Does it to the draft. A failure has changed nothing. */
+  /** Executes the operation on the draft. A failure has changed nothing. */
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer>;
 }
 
@@ -39,7 +39,7 @@ interface Traits<Asked> {
   changedKeysMax(operation: Asked): number;
   /** Whether it is about a lease. A principal that may access only some keys finds no leases but its own. */
   namesLease(operation: Asked): boolean;
-  /** Whether there may be more leases, or more keys that do not stay, after it. */
+  /** Whether there may be more leases, or more keys that expire, after it. */
   addsExpiries(operation: Asked): boolean;
   /** Whether the store is larger afterwards for good. Other operations are let through when room is short. */
   needsSpace(operation: Asked): boolean;

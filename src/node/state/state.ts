@@ -27,7 +27,7 @@ export interface StateDeps {
   readonly log: LogReader;
 }
 
-/** A state on disk, and what stands on it in memory. A state from a snapshot takes the place of all of it. */
+/** A state on disk, and the parts in memory that depend on it. Installing a snapshot replaces all of them. */
 interface Loaded {
   readonly disk: StateStorage;
   readonly machine: Machine;
@@ -46,7 +46,7 @@ interface Loaded {
 export class State {
   readonly #group: GroupId;
   readonly #deps: StateDeps;
-  /** At the watermarks of late, to be compared with those of other members. */
+  /** The hashes at recent watermarks, for comparison with other members. */
   readonly hashes: StateHashes;
   #loaded: Loaded;
   /** Every slot below is in the state on disk. */
@@ -90,7 +90,7 @@ export class State {
     return this.#durable;
   }
 
-  /** Below it the log on disk holds what was chosen. */
+  /** The log on disk holds the chosen value of every slot below this. */
   get learnedDurable(): Slot {
     return this.#learnedDurable;
   }
@@ -109,7 +109,7 @@ export class State {
     return this.#loaded.disk.isLost;
   }
 
-  /** Why a state that is there is not used: it is wrong. */
+  /** Why the state is fenced; undefined when it is not. */
   get fence(): string | undefined {
     return this.#loaded.disk.fence;
   }
@@ -139,7 +139,7 @@ export class State {
     return !this.#isIdle && !this.#loaded.backlog.isEmpty && this.hasRoom;
   }
 
-  /** Adds what was chosen, ascending and without a gap. */
+  /** Adds chosen slots, ascending and without a gap. */
   add(chosen: readonly ChosenEntry[]): void {
     if (!this.#isIdle) this.#loaded.backlog.add(chosen);
   }
@@ -170,7 +170,7 @@ export class State {
     if (watermark > this.#learnedDurable) this.#learnedDurable = watermark;
   }
 
-  /** Begins to write what is due to the state on disk. `done` is told when every slot below a watermark is there. */
+  /** Begins to write the next slice, if one is due. `done` gets its watermark once it is durable. */
   flush(nowMs: number, done: (watermark: Slot) => void, turn = 0): void {
     if (this.#isReplaced || this.#isHeld) return;
     const { disk, flusher, marks } = this.#loaded;

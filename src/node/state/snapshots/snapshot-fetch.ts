@@ -25,7 +25,7 @@ const VAIN_MS = 10_000;
 const ROOM_FACTOR = 3;
 /** Pause before members are asked again after the disk had no room. */
 const NO_ROOM_MS = 1000;
-/** After so many chunks that are wrong another member is asked. */
+/** After this many bad chunks the node asks another member. */
 const WRONG_CHUNKS_MAX = 3;
 
 export interface SnapshotFetchDeps {
@@ -238,7 +238,7 @@ export class SnapshotFetch {
       this.#state = { kind: "idle", untilMs: nowMs + ASK_AGAIN_MS };
       return;
     }
-    // All were asked: what some of them is to make takes its time.
+    // Every member was asked. One of them may still be writing its snapshot.
     const isRound = place + 1 >= sources.length && this.#state.kind === "asking";
     if (isRound) {
       this.#asked = undefined;

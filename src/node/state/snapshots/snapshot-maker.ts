@@ -32,7 +32,7 @@ export class SnapshotMaker {
   /** Bytes of values that were applied since the last snapshot was begun. */
   #bytes = 0;
   #wanted: Slot | undefined;
-  /** One is due, and the disk has no room for it. */
+  /** A snapshot is due, and the disk has no room for it. */
   lacksRoom = false;
 
   constructor(deps: SnapshotMakerDeps, period: SnapshotPeriod) {
@@ -40,12 +40,12 @@ export class SnapshotMaker {
     this.#period = period;
   }
 
-  /** A value of so many bytes was applied. */
+  /** Call with the size of each applied value. */
   note(bytes: number): void {
     this.#bytes += bytes;
   }
 
-  /** One is needed that has at least all slots below `least`. */
+  /** Asks for a snapshot that holds all slots below `least`. */
   want(least: Slot): void {
     if (this.#wanted === undefined || least > this.#wanted) this.#wanted = least;
   }
@@ -56,7 +56,7 @@ export class SnapshotMaker {
     return space.hasRoomFor(state.snapshotBytesMax);
   }
 
-  /** Begins one when it is time. */
+  /** Begins a snapshot if one is due. */
   tick(): void {
     const { snapshots } = this.#deps;
     const isDue = !snapshots.isWriting && this.#isDue();

@@ -68,7 +68,7 @@ export class Snapshots {
     if (this.#isAlone) this.#maker.want(this.#deps.consensus.view.chosen);
   }
 
-  /** A value of so many bytes was applied. */
+  /** Call with the size of each applied value. */
   onApplied(bytes: number): void {
     this.#maker.note(bytes);
   }
@@ -118,7 +118,7 @@ export class Snapshots {
     return true;
   }
 
-  /** No other member has a vote, so that none could give back what is lost here. */
+  /** Whether no other member votes, so that none could replace a lost state. */
   get #isAlone(): boolean {
     return isOnlyVoter(this.#deps.consensus.membership, this.#deps.self);
   }
