@@ -8,6 +8,7 @@ import { electCommand } from "../../../../src/cli/verbs/kvcli/elect.ts";
 import { lockCommand } from "../../../../src/cli/verbs/kvcli/lock.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../e2e/shared-cluster.ts";
+import { until } from "../../../until.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-lock-test-"));
@@ -64,7 +65,9 @@ t.test("a command whose lock is lost is ended, and the status says so", async (t
   const script = `echo "$KVD_LEASE" > '${file}.part'; mv '${file}.part' '${file}'; exec sleep 60`;
   const running = kvcli("lock", "doomed", "--", "sh", "-c", script);
   // Wait for the command itself: a client that loses its lease before it has the lock just queues again.
-  const lease = await until(async () => (existsSync(file) ? readFileSync(file, "utf8") : undefined));
+  const lease = await until("the command runs", async () =>
+    existsSync(file) ? readFileSync(file, "utf8") : undefined,
+  );
   await client.revokeLease(Number(lease));
   t.match(await running, { status: 10, stderr: /the lock doomed was lost: / });
 });
@@ -123,10 +126,3 @@ t.test("invalid arguments give a usage error", async (t) => {
   t.match(lockCommand.examples?.length, 5);
   t.match(electCommand.examples?.length, 4);
 });
-
-async function until<T>(find: () => Promise<T | undefined>): Promise<T> {
-  for (;;) {
-    const found = await find();
-    if (found !== undefined) return found;
-  }
-}
