@@ -120,10 +120,10 @@ t.test("a line without what it must have is damage, the last one too, and the re
   const shown = await kvlab(nameless, "-o", "json");
   t.match(shown, { status: 9, stdout: /"kind":"one"/ });
   t.strictSame(JSON.parse(shown.stderr), {
-    error: { code: "trace", message: `${nameless}:3: its node is not a string` },
+    error: { code: "trace", message: `${nameless}:3: its node is not of type string` },
   });
   const torn = file("nameless-torn", [header("n1", 0, WALL_MS)], `${step}\n{"type":"ev`);
-  t.equal((await kvlab(torn)).stderr, `kvlab: ${torn}:2: its node is not a string\n`);
+  t.equal((await kvlab(torn)).stderr, `kvlab: ${torn}:2: its node is not of type string\n`);
 });
 
 t.test("a line of a type that is not known is passed over", async (t) => {

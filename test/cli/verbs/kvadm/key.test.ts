@@ -22,7 +22,7 @@ const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
 t.test("a key is created, listed, rotated and revoked; its secret is shown once", async (t) => {
   const created = await kvadm("key", "create", "--id", "web", "--role", "read-only", "--prefix", "app/");
   t.match(created, { status: 0, stdout: /^web\.[A-Za-z0-9_-]{43}\n$/, stderr: /shown only once/ });
-  t.match(await kvadm("key", "create", "--id", "web"), { status: 1, stderr: /a principal web already/ });
+  t.match(await kvadm("key", "create", "--id", "web"), { status: 1, stderr: /principal web already exists/ });
   const named = JSON.parse((await kvadm("key", "create", "-o", "json")).stdout);
   t.match(named, { kind: "key", v: 1, id: /^k-[0-9a-f]{12}$/, token: /^k-/ });
   const listed = await kvadm("key", "ls");
