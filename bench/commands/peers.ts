@@ -11,6 +11,7 @@ import type { Cluster } from "../systems/cluster.ts";
 import { ETCD } from "../systems/etcd.ts";
 import { startKvd } from "../systems/kvd.ts";
 import type { Peer } from "../systems/peer.ts";
+import { SKELETON, startSkeleton } from "../systems/skeleton.ts";
 import { ZOOKEEPER } from "../systems/zookeeper.ts";
 
 const PEERS = [ETCD, ZOOKEEPER];
@@ -42,6 +43,11 @@ await runCommand(async () => {
       default: "8",
       describe: "numbers of connections that each peer tries; its best counts",
     })
+    .option("skeleton", {
+      type: "boolean",
+      default: false,
+      describe: "also measure the bound that UDP, the cipher and LMDB set",
+    })
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
     .example("$0 --html peers.html", "everything, with plots")
     .example("$0 --peers etcd --only failover", "the time without service")
@@ -60,6 +66,7 @@ await runCommand(async () => {
     const floor = await measureFloor();
     const clusters: Cluster[] = [];
     for (const start of starts) clusters.push(await start());
+    if (options.skeleton) clusters.push(await startSkeleton());
     const cells: Cell[] = [];
     for (const op of ops) {
       const trials = counts.flatMap((outstanding) =>
@@ -68,7 +75,8 @@ await runCommand(async () => {
       cells.unshift(...(await measureRounds(trials, schedule)));
     }
     for (const cluster of clusters) await cluster.remove();
-    reportRatios(report, cells, counts);
+    reportRatios(report, "kvd", cells, counts);
+    if (options.skeleton) reportRatios(report, SKELETON, cells, counts);
     report.add(cellTable(cells, schedule, connections.length === 1 ? "connections" : undefined));
     report.add(floorTable(floor));
   }
@@ -91,18 +99,18 @@ function trialsOf(
 ): readonly Trial[] {
   const usable = [...new Set(peerConnections.map((count) => Math.min(count, load.outstanding)))];
   return clusters.flatMap((cluster) =>
-    (cluster.system.name === "kvd" ? [1] : usable).map((connections) => ({
+    (PEER_NAMES.includes(cluster.system.name) ? usable : [1]).map((connections) => ({
       cluster,
       load: { ...load, connections },
     })),
   );
 }
 
-function reportRatios(report: Report, cells: readonly Cell[], counts: readonly number[]): void {
+function reportRatios(report: Report, name: string, cells: readonly Cell[], counts: readonly number[]): void {
   const rows = counts.map((outstanding) => {
     const ratios = (op: Op, rivals: readonly string[]): Ratios | undefined => {
       const alike = cells.filter((cell) => cell.op === op && cell.outstanding === outstanding);
-      const own = alike.find(({ system }) => system === "kvd");
+      const own = alike.find(({ system }) => system === name);
       return (
         own &&
         ratiosOf(
@@ -123,7 +131,7 @@ function reportRatios(report: Report, cells: readonly Cell[], counts: readonly n
     };
   });
   report.add({
-    title: "Ratios of kvd to the best peer in each cell",
+    title: `Ratios of ${name} to the best peer in each cell`,
     notes: warningsOf(cells),
     columns: {
       outstanding: "outstanding",
