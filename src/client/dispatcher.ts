@@ -28,6 +28,8 @@ const SWEEP_MS = 50;
 const LATE_TICK_MS = 90;
 /** Without calls, ticks only keep the links alive. */
 const REST_MS = 250;
+/** Without links they do nothing. */
+const UNLINKED_REST_MS = 60_000;
 /** A node that lives but does not answer an attempt for this long has it tried elsewhere; doubles with each. */
 const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
@@ -87,7 +89,7 @@ export class Dispatcher implements LinksHandler {
     this.#unsettled += 1;
     if (call.target.kind === "replica") this.#replicaReads += 1;
     this.#dispatch(call, this.#deps.clock.nowMs());
-    if (!options.changes) this.links.onRead();
+    this.links.onRequest();
     return call;
   }
 
@@ -350,7 +352,7 @@ export class Dispatcher implements LinksHandler {
     }
     this.links.tick(nowMs);
     if (this.#unsettled > 0) this.#ticker.wake();
-    else this.#ticker.rest(REST_MS);
+    else this.#ticker.rest(this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
   }
 
   #wakeBackedOff(nowMs: number): void {

@@ -36,7 +36,10 @@ const UNKNOWN_HOST_MS = 1_000;
 const REFUSED_MS = 2_000;
 /** A full queue has room again after about this. */
 const FULL_MS = 10;
-const READS_PER_FLUSH = 64;
+const PROBE = encodeRequest({ kind: "ping", id: 0 });
+/** The parts of a burst of requests. The first is shorter, because the node is idle until it comes. */
+const FIRST_PART = 32;
+const PART = 64;
 
 export interface LinksDeps {
   readonly network: Network;
@@ -78,7 +81,7 @@ export class Links implements LinkHandler {
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
   #isFlushDue = false;
-  #readsOfTurn = 0;
+  #requestsOfTurn = 0;
   /** Empty until the first welcome: from then on no node of another cluster is listened to. */
   clusterId: Uint8Array = EMPTY_BYTES;
   /** The reason of the last node that refused this client. */
@@ -103,6 +106,10 @@ export class Links implements LinkHandler {
       { random, crypto, transmit: (to, datagram) => network.send(to, datagram), handler: this },
     );
     network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
+  }
+
+  get count(): number {
+    return this.#byLink.size;
   }
 
   open(node: KnownNode): void {
@@ -131,11 +138,11 @@ export class Links implements LinkHandler {
   }
 
   /**
-   * Call after each new read. A long burst leaves in parts, so that the node answers one while this process makes the
-   * next. Changes gain more from sharing one commit.
+   * Call after each new request. A long burst leaves in parts, so that the node works on one while this process makes
+   * the next.
    */
-  onRead(): void {
-    if (++this.#readsOfTurn % READS_PER_FLUSH === 0) this.#transport.flush(this.#deps.clock.nowMs());
+  onRequest(): void {
+    if (++this.#requestsOfTurn % PART === FIRST_PART) this.#transport.flush(this.#deps.clock.nowMs());
   }
 
   flushSoon(): void {
@@ -143,7 +150,7 @@ export class Links implements LinkHandler {
     this.#isFlushDue = true;
     this.#deps.timers.soon(() => {
       this.#isFlushDue = false;
-      this.#readsOfTurn = 0;
+      this.#requestsOfTurn = 0;
       this.#transport.flush(this.#deps.clock.nowMs());
     });
   }
@@ -165,8 +172,10 @@ export class Links implements LinkHandler {
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
+        if (node.probedMs < node.quietSinceMs && node.outstanding > node.patient)
+          this.#alertAnother(node, nowMs);
         node.probedMs = nowMs;
-        this.send(node, link, encodeRequest({ kind: "ping", id: 0 }), nowMs);
+        this.send(node, link, PROBE, nowMs);
       }
     }
   }
@@ -225,6 +234,15 @@ export class Links implements LinkHandler {
     const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);
     if (isRefusal) node.refusals++;
     this.#forget(node, link, this.#deps.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
+  }
+
+  /** Wakes a resting cluster, so that its election runs while this client still waits for the silent node. */
+  #alertAnother(silent: KnownNode, nowMs: number): void {
+    for (const [link, node] of this.#byLink) {
+      if (node !== silent && node.phase.kind === "up") return void this.send(node, link, PROBE, nowMs);
+    }
+    const closed = this.#directory.nextToOpen(nowMs);
+    if (closed !== undefined) this.open(closed);
   }
 
   #onNameFound(node: KnownNode): void {

@@ -117,7 +117,7 @@ t.test("of others a node tells what the members say", async (t) => {
   client.close();
 });
 
-t.test("a long burst of reads begins to leave within its turn, and one of changes does not", async (t) => {
+t.test("a long burst begins to leave within its turn, and a short one does not", async (t) => {
   const { world } = threeNodes();
   const open = world.network.bind(world);
   let sent = 0;
@@ -138,8 +138,8 @@ t.test("a long burst of reads begins to leave within its turn, and one of change
     await world.resolve(answers);
     return hasLeft;
   };
-  t.notOk(await leavesEarly(100, () => client.put("a", "2")));
+  t.ok(await leavesEarly(100, () => client.put("a", "2")));
   t.ok(await leavesEarly(100, () => client.get("a")));
-  t.notOk(await leavesEarly(50, () => client.get("a")));
+  t.notOk(await leavesEarly(31, () => client.get("a")));
   client.close();
 });
