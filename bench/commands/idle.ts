@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { HEARTBEAT_MS } from "../../src/base/limits.ts";
+import { RESTING_HEARTBEAT_MS } from "../../src/node/groups/home-rest.ts";
 import { median } from "../cluster/cell.ts";
 import { ECHO_PROGRAM } from "../cluster/floor.ts";
 import { activityOf, memoryOf } from "../cluster/process-usage.ts";
@@ -18,8 +18,12 @@ await runCommand(async () => {
     "bench:idle",
     "The cost of three idle, encrypted nodes, and the time of kvcli get.",
   )
-    .option("seconds", { type: "number", default: 10, describe: "how long the idle nodes are measured" })
-    .option("settle", { type: "number", default: 10, describe: "seconds to wait before that" })
+    .option("seconds", { type: "number", default: 30, describe: "how long the idle nodes are measured" })
+    .option("settle", {
+      type: "number",
+      default: 40,
+      describe: "seconds to wait before that, in which V8 shrinks its heap",
+    })
     .option("runs", { type: "number", default: 20, describe: "how often kvcli runs" })
     .option("of", { type: "string", describe: "a commit or built checkout to measure instead of this one" })
     .example("$0 --of HEAD~1", "the figures of the previous commit")
@@ -63,7 +67,7 @@ async function startEcho() {
   const echo = fork(ECHO_PROGRAM);
   const [port] = (await once(echo, "message")) as [number];
   const socket = createSocket("udp4");
-  const beating = setInterval(() => socket.send("beat", port, "127.0.0.1"), HEARTBEAT_MS);
+  const beating = setInterval(() => socket.send("beat", port, "127.0.0.1"), RESTING_HEARTBEAT_MS);
   const stop = (): void => {
     clearInterval(beating);
     socket.close();

@@ -69,9 +69,9 @@ function decodes<T>(decode: (bytes: Uint8Array) => T | string, bytes: Uint8Array
 }
 
 function pair(name: string, message: Message): readonly MicroCase[] {
-  const bytes = encodePeer(GROUP_ZERO, message, TIME_MS);
+  const bytes = encodePeer(GROUP_ZERO, message);
   return [
-    times(`encode ${name}, ${bytes.length} B`, () => encodePeer(GROUP_ZERO, message, TIME_MS)),
+    times(`encode ${name}, ${bytes.length} B`, () => encodePeer(GROUP_ZERO, message)),
     times(`decode ${name}, ${bytes.length} B`, decodes(decodePeer, bytes)),
   ];
 }

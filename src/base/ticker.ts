@@ -16,6 +16,7 @@ export class Ticker {
   #state: "stopped" | "awake" | "resting" = "stopped";
   #timer: Timer | undefined;
   #dueMs = 0;
+  #restedMs = 0;
   #quietTicks = 0;
 
   /** `onTick` gets the delay of the tick. */
@@ -48,7 +49,8 @@ export class Ticker {
     if (this.#state === "stopped" || this.#quietTicks < AWAKE_TICKS) return;
     this.#timer?.cancel();
     this.#state = "resting";
-    this.#dueMs = this.#deps.clock.nowMs() + delayMs;
+    this.#restedMs = this.#deps.clock.nowMs();
+    this.#dueMs = this.#restedMs + delayMs;
     this.#timer = this.#deps.timers.after(delayMs, this.#tick);
   }
 
@@ -59,9 +61,11 @@ export class Ticker {
   follow(delayMs: number): void {
     if (this.#quietTicks < AWAKE_TICKS) return;
     if (this.#state !== "resting") return this.rest(delayMs);
-    const sinceMs = this.#deps.clock.nowMs() - (this.#dueMs - delayMs);
+    const nowMs = this.#deps.clock.nowMs();
     // An overdue timer is about to fire, and tells the owner how late it is.
-    if (sinceMs < TICK_MS || sinceMs > delayMs) return;
+    if (nowMs > this.#dueMs) return;
+    const isRepeat = nowMs - this.#restedMs < TICK_MS && this.#dueMs <= nowMs + delayMs;
+    if (isRepeat) return;
     this.rest(delayMs);
     this.#onTick(0);
   }

@@ -5,7 +5,7 @@ import type { Clock, Timer, Timers } from "../base/seams.ts";
 const WINDOW_MS = 10 * 60_000;
 
 /**
- * Timers that measure the delay of the event loop by how late they fire. A node always has a timer due within two
+ * Timers that measure the delay of the event loop by how late they fire. A node with work has a timer due within two
  * heartbeats, so no longer stall escapes. Node's own monitor would wake an idle process more often than its work does.
  */
 export class LoopDelays implements Timers {

@@ -1,5 +1,5 @@
 import type { GroupId, Slot } from "../base/ids.ts";
-import type { Clock } from "../base/seams.ts";
+import { ELECTION_TIMEOUT_MS_MAX } from "../base/limits.ts";
 import type { ChangeRefusal } from "../paxos/change-refusal.ts";
 import type { Effects, Input, ReplicaView } from "../paxos/effects.ts";
 import type { LogEntry, LogReader } from "../paxos/log-reader.ts";
@@ -8,6 +8,7 @@ import type { Membership } from "../paxos/membership.ts";
 import { Replica } from "../paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../wire/membership-codec.ts";
 import type { NodeDeps } from "./node-deps.ts";
+import { PausingClock } from "./pausing-clock.ts";
 import type { ReplicaArguments } from "./trace/node-recorder.ts";
 import type { StepObserver } from "./trace/step.ts";
 
@@ -18,7 +19,7 @@ import type { StepObserver } from "./trace/step.ts";
 export class Consensus implements LogReader {
   readonly group: GroupId;
   readonly #replica: Replica;
-  readonly #clock: Clock;
+  readonly clock: PausingClock;
   readonly #onStep: StepObserver | undefined;
   #view: ReplicaView;
 
@@ -26,7 +27,7 @@ export class Consensus implements LogReader {
     const { storage, clock, random, crypto } = deps;
     const nowMs = clock.nowMs();
     this.group = group;
-    this.#clock = clock;
+    this.clock = new PausingClock(clock);
     this.#onStep = deps.onStep;
     const made: ReplicaArguments = [
       { self: storage.identity.node, tail, isRestarted: storage.identity.startCount > 1 },
@@ -59,7 +60,8 @@ export class Consensus implements LogReader {
 
   /** Why the members cannot be changed to these now; undefined when they can. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
-    return this.#replica.changeRefusal(next);
+    // Right after a rest, a member that has died during it still counts as answering.
+    return this.clock.runningMs < ELECTION_TIMEOUT_MS_MAX ? "busy" : this.#replica.changeRefusal(next);
   }
 
   /** An entry of the log; one that proves damaged is fetched from other members from then on. */
@@ -68,7 +70,7 @@ export class Consensus implements LogReader {
   }
 
   step(input: Input): Effects {
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.clock.nowMs();
     const effects = this.#replica.step(input, nowMs);
     this.#view = this.#replica.view(nowMs);
     this.#onStep?.({ group: this.group, nowMs, input, effects, view: this.#view });

@@ -11,6 +11,7 @@ import { Applier } from "./applier.ts";
 import type { GroupClock } from "./cluster-clock.ts";
 import type { CommitQueue } from "./commit-queue.ts";
 import type { Consensus } from "./consensus.ts";
+import type { HomeRest } from "./groups/home-rest.ts";
 import type { Health } from "./health/health.ts";
 import { Notices } from "./health/notices.ts";
 import { Agreement } from "./members/agreement.ts";
@@ -48,6 +49,7 @@ export interface GroupCore {
   readonly state: State;
   readonly time: GroupClock;
   readonly head: ReplyHead;
+  readonly rest?: HomeRest;
 }
 
 /**
@@ -81,7 +83,7 @@ export class Group {
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
 
-  constructor({ consensus, state, time, head }: GroupCore, shared: SharedParts) {
+  constructor({ consensus, state, time, head, rest }: GroupCore, shared: SharedParts) {
     const { node, options, health, commits, roster, transport, rights } = shared;
     const { clock, random, storage, log } = node;
     const { counters, measures, space } = health;
@@ -96,11 +98,13 @@ export class Group {
     const fence = (reason: string): never => node.fence(reason, group);
     const agreement = new Agreement({ self, roster: members, hashes: state.hashes, alarms, fence });
     const mail = new Mail(group, {
+      clock,
       transport,
       roster: members,
       peers: shared.members.peers,
       agreement,
       time,
+      rest,
     });
     const replies = new Replies(shared.replying, head);
     const compaction = new Compaction(options.history, state.machine);
@@ -145,18 +149,20 @@ export class Group {
 
   /** The members that have answered this leader lately. A link stays up much longer after its other end has died. */
   get answering(): readonly NodeId[] {
-    const sinceMs = this.#clock.nowMs() - ELECTION_TIMEOUT_MS_MAX;
+    const sinceMs = this.consensus.clock.nowMs() - ELECTION_TIMEOUT_MS_MAX;
     return [...this.#ackedMs].filter(([, atMs]) => atMs > sinceMs).map(([id]) => id);
   }
 
-  /** Whether a command waits for its answer. */
-  get isWriting(): boolean {
-    return !this.#proposals.isEmpty;
+  /** Whether the group is idle, and every command is applied and answered. */
+  get isSettled(): boolean {
+    return this.isIdle && this.#proposals.isEmpty && this.state.applied === this.consensus.view.chosen;
   }
 
   /** Takes what travels beside a heartbeat or its acknowledgement: cluster time, and the hash of the sender's state. */
   hear(from: NodeId, { message, state, timeMs }: Received): void {
-    if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.#clock.nowMs());
+    // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
+    if (this.id === GROUP_ZERO) this.mail.spare.onReceived(from, message, this.consensus.view.chosen);
+    if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
       this.time.hear(timeMs, message.ballot);

@@ -8,6 +8,7 @@ import { decodeRest } from "../wire/shard-codec.ts";
 import { decodeSnapshotMessage } from "../wire/snapshot-codec.ts";
 import type { SharedParts } from "./group.ts";
 import type { Groups } from "./groups/groups.ts";
+import type { HomeRest } from "./groups/home-rest.ts";
 import type { Health } from "./health/health.ts";
 import type { Members } from "./members/members.ts";
 import type { Router } from "./requests/router.ts";
@@ -19,13 +20,15 @@ export type Beat = "heartbeat" | "heartbeat-ack";
 export class Inbox {
   readonly #groups: Groups;
   readonly #router: Router;
+  readonly #rest: HomeRest;
   readonly #members: Members;
   readonly #health: Health;
   readonly #clock: Clock;
 
-  constructor(groups: Groups, router: Router, { members, health, node }: SharedParts) {
+  constructor(groups: Groups, router: Router, rest: HomeRest, { members, health, node }: SharedParts) {
     this.#groups = groups;
     this.#router = router;
+    this.#rest = rest;
     this.#members = members;
     this.#health = health;
     this.#clock = node.clock;
@@ -68,7 +71,10 @@ export class Inbox {
       if (this.#health.space.isExhausted) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
     }
-    if (isHome) disks.witness(from, message);
+    if (isHome) {
+      disks.witness(from, message);
+      this.#rest.onReceived(from, decoded);
+    }
     group.step({ kind: "received", from, message });
     return isHome && (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
       ? message.kind

@@ -17,6 +17,7 @@ import { CommitQueue } from "./commit-queue.ts";
 import { Consensus } from "./consensus.ts";
 import { Group } from "./group.ts";
 import { Groups } from "./groups/groups.ts";
+import { HomeRest } from "./groups/home-rest.ts";
 import { Mover } from "./groups/mover.ts";
 import { Health } from "./health/health.ts";
 import { Status } from "./health/status.ts";
@@ -61,6 +62,7 @@ export class KvdNode {
   readonly #router: Router;
   readonly #status: Status;
   readonly #ticker: Ticker;
+  readonly #rest: HomeRest;
   /** The heartbeat or acknowledgement in the datagram that is being received. */
   #beat: Beat | undefined;
   #isTurnScheduled = false;
@@ -75,6 +77,7 @@ export class KvdNode {
     this.#ticker = new Ticker(deps, (lateMs) => this.#onTimer(lateMs));
     const health = new Health(deps, options.space, options.settings);
     const { counters, measures } = health;
+
     const consensus = new Consensus(GROUP_ZERO, deps, options.tail);
     const roster = new Roster(identity, consensus.membership, options.moved);
     const state = new State(GROUP_ZERO, { storage, crypto, log: consensus }, consensus.view.chosen);
@@ -87,7 +90,8 @@ export class KvdNode {
     const leader = roster.hintOf(consensus.view.leader);
     const head: ReplyHead = { applied: state.applied, revision: state.machine.revision, leader };
     const base = { node: deps, options, health, roster, commits, transport };
-    const core = { consensus, state, time, head };
+    this.#rest = new HomeRest(consensus.clock, roster, log);
+    const core = { consensus, state, time, head, rest: this.#rest };
     const members = new Members({ ...base, ...core });
     const { peers, founding } = members;
     const refusals = new Refusals({ clock, counters, log });
@@ -110,7 +114,7 @@ export class KvdNode {
       keyring,
     });
     this.#router = router;
-    this.#inbox = new Inbox(groups, router, shared);
+    this.#inbox = new Inbox(groups, router, this.#rest, shared);
     this.#mover = new Mover(groups, router, shared);
     this.#logWriter = new LogWriter(groups, shared, () => this.#scheduleTurn());
     this.#health = health;
@@ -136,6 +140,7 @@ export class KvdNode {
     const led = this.#groups.all.filter(
       ({ isLeading, consensus }) => isLeading && consensus.membership.members.length > 1,
     );
+    this.#wake();
     if (led.length > 0) {
       for (const { id } of led) this.#groups.wake(id)?.handOver();
       this.#scheduleTurn();
@@ -168,6 +173,7 @@ export class KvdNode {
 
   /** Has this leader change the members, by one step from the present ones. Returns why it cannot, if so. */
   changeMembership(next: (current: Membership) => Membership): ChangeRefusal | undefined {
+    this.#wake();
     const membership = next(this.#roster.membership);
     const refusal = this.#groups.home.consensus.changeRefusal(membership);
     if (refusal === undefined) this.#change(membership);
@@ -203,7 +209,10 @@ export class KvdNode {
       keyring,
       handler: {
         admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),
-        onUp: (link, body, _from, initiator) => this.#members.handshakes.onUp(link, body, initiator),
+        onUp: (link, body, _from, initiator) => {
+          this.#wake();
+          this.#members.handshakes.onUp(link, body, initiator);
+        },
         onPayload: (link, payload) => this.#onPayload(link, payload),
         onDown: (link, reason, detail) => {
           this.#members.handshakes.onDown(link, reason, detail);
@@ -220,14 +229,22 @@ export class KvdNode {
     const beat = this.#beat;
     this.#beat = undefined;
     if (beat === undefined) this.#ticker.wake();
-    if (beat === "heartbeat" && !this.#isLeading) this.#ticker.follow(FOLLOWER_REST_MS);
+    const { leftMs } = this.#rest;
+    if (beat === "heartbeat" && !this.#isLeading) this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
+    if (beat === "heartbeat-ack" && leftMs > 0) this.#ticker.rest(leftMs + LEADER_REST_MS);
     this.#scheduleTurn();
   }
 
   #onPayload(link: LinkId, payload: Uint8Array): void {
     const beat = this.#inbox.take(link, payload);
-    if (beat === undefined) this.#ticker.wake();
+    if (beat === undefined) this.#wake();
     else this.#beat = beat;
+  }
+
+  /** There is work. If it ends a rest the others wake too, so that they can replace a leader that has died meanwhile. */
+  #wake(): void {
+    this.#ticker.wake();
+    if (this.#rest.end()) this.#groups.home.mail.sendWake();
   }
 
   #onTimer(lateMs: number): void {
@@ -244,17 +261,31 @@ export class KvdNode {
       this.#health.space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
     this.#transport.tick(nowMs);
     this.#members.peers.tick(nowMs);
+    group.mail.withdraw(group.consensus.view);
     const hasBeaten = group.tick();
     this.#change(this.#members.founding.tick());
-    group.mail.withdraw(group.consensus.view);
+    // After the withdrawal, which would drop the held Accepts because their slots are chosen.
+    group.mail.spare.release();
     this.#groups.tick(nowMs);
     this.#router.tick();
     this.#change(this.#members.upkeep.tick());
     this.#principalsCopy.tick();
     this.#endTurn();
-    // Resting only makes time-outs less exact. Elections, writes and transfers of snapshots need exact ones.
-    if (!group.isIdle || this.#groups.isAwake || this.#commits.isWriting) this.#ticker.wake();
-    else if (hasBeaten || this.#roster.members.length === 1) this.#ticker.rest(LEADER_REST_MS);
+    this.#planTick(hasBeaten);
+  }
+
+  /** Fewer ticks only make time-outs less exact. Elections, writes and transfers of snapshots need exact ones. */
+  #planTick(hasBeaten: boolean): void {
+    const { home, mayRest, isAwake } = this.#groups;
+    if (mayRest) this.#rest.onQuiet();
+    else if (this.#rest.end()) {
+      home.mail.sendWake();
+      this.#ticker.wake();
+    }
+    const { leftMs } = this.#rest;
+    if (!home.isIdle || isAwake || this.#commits.isWriting) this.#ticker.wake();
+    else if (hasBeaten || leftMs > 0 || this.#roster.members.length === 1)
+      this.#ticker.rest(leftMs + (home.isLeading ? LEADER_REST_MS : FOLLOWER_REST_MS));
   }
 
   /** Has the leader propose this membership, if there is one. */

@@ -57,6 +57,8 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   readonly #entriesLearned: number;
   #nowMs: number;
   #beatMs = Number.NEGATIVE_INFINITY;
+  /** When a heartbeat or an Accept last told the others what is chosen. */
+  #announcedMs = Number.NEGATIVE_INFINITY;
   #isServingNoticed = false;
 
   constructor(ballot: Ballot, deps: LeadershipDeps, start: LeadershipStart) {
@@ -147,6 +149,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   propose(value: Value): Slot {
+    if (this.#phaseTwo.isUnannounced) this.#announcedMs = this.#nowMs;
     return this.#phaseTwo.propose(value, this.#nowMs);
   }
 
@@ -243,7 +246,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     this.#reads.settle(this);
     this.#change.settle(this, this.#nowMs);
     // An idle leader tells the others by a heartbeat what is chosen. A busy one does so with its next Accept.
-    const isQuiet = this.#phaseTwo.inFlight === 0 && this.#nowMs - this.#beatMs >= TICK_MS;
+    const isQuiet = this.#phaseTwo.inFlight === 0 && this.#nowMs - this.#announcedMs >= TICK_MS;
     if (isQuiet && this.#phaseTwo.isUnannounced) this.startRound();
     return "continue";
   }
@@ -257,6 +260,7 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
     const { others: members } = configuration;
     truncation.onEverywhere(this.#followers.stateDurableEverywhere(members, truncation.stateDurable));
     this.#beatMs = this.#nowMs;
+    this.#announcedMs = this.#nowMs;
     this.#phaseTwo.onAnnounced();
     outbox.broadcast(others, {
       kind: "heartbeat",

@@ -10,7 +10,8 @@ import type {
 } from "../paxos/messages.ts";
 import { amountField, countField, malformed, positiveField, slotField, usedBallotField } from "./fields.ts";
 import { encodePayload, MESSAGE_TYPE } from "./payload.ts";
-import { type Received, received, type StatePoint, stateBody, stateField } from "./received.ts";
+import type { Piggyback } from "./received.ts";
+import { type Received, received, stateBody, stateField } from "./received.ts";
 import { kvd } from "./schema.generated.js";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
@@ -50,10 +51,26 @@ export function decodeAccepted(reader: protobuf.Reader): Received {
 export function encodeHeartbeat(
   group: GroupId,
   message: HeartbeatMessage,
-  timeMs: number,
-  state: StatePoint | undefined,
+  { timeMs, state, rests }: Piggyback,
 ): Uint8Array {
-  const body = { group, timeMs, ...message, ...stateBody(state) };
+  const { ballot, round, chosen, digest, durableEverywhere, serving, leaseMs, settled } = message;
+  const { stateAt, stateHash } = stateBody(state);
+  // Field by field, because every linearizable read pays for this.
+  const body = {
+    group,
+    ballot,
+    round,
+    chosen,
+    digest,
+    durableEverywhere,
+    serving,
+    timeMs,
+    leaseMs,
+    settled,
+    stateAt,
+    stateHash,
+    rests,
+  };
   return encodePayload(MESSAGE_TYPE.heartbeat, kvd.Heartbeat, body);
 }
 
@@ -70,14 +87,18 @@ export function decodeHeartbeat(reader: protobuf.Reader): Received {
     leaseMs: amountField(body.leaseMs, "lease"),
     settled: positiveField(body.settled, "settled epoch"),
   };
-  return received(body.group, message, amountField(body.timeMs, "cluster time"), stateField(body));
+  return received(body.group, message, {
+    timeMs: amountField(body.timeMs, "cluster time"),
+    state: stateField(body),
+    rests: body.rests,
+  });
 }
 
 /** `state` is the hash of the sender's state. */
 export function encodeHeartbeatAck(
   group: GroupId,
   message: HeartbeatAckMessage,
-  state: StatePoint | undefined,
+  { state, rests }: Piggyback,
 ): Uint8Array {
   const { ballot, round, digest, granted, progress } = message;
   const { learned, stateDurable, writeAgeMs, epoch } = progress;
@@ -94,6 +115,7 @@ export function encodeHeartbeatAck(
     epoch,
     stateAt,
     stateHash,
+    rests,
   };
   return encodePayload(MESSAGE_TYPE["heartbeat-ack"], kvd.HeartbeatAck, body);
 }
@@ -108,7 +130,7 @@ export function decodeHeartbeatAck(reader: protobuf.Reader): Received {
     granted: body.granted,
     progress: progressField(body),
   };
-  return received(body.group, message, 0, stateField(body));
+  return received(body.group, message, { timeMs: 0, state: stateField(body), rests: body.rests });
 }
 
 /** Checks that the slots ascend and that there is at least one. Reuses the decoder's array. */

@@ -8,18 +8,27 @@ export interface StatePoint {
   readonly hash: number;
 }
 
-/** A decoded message of a member. */
-export interface Received {
-  readonly group: GroupId;
-  readonly message: Message;
+/** The fields of the runtime that travel with heartbeats and their acknowledgements. */
+export interface Piggyback {
   /** The sender's cluster time, ms: with a heartbeat; otherwise 0. */
   readonly timeMs: number;
   /** The majority's hash in a heartbeat, the sender's in its acknowledgement, and otherwise undefined. */
   readonly state: StatePoint | undefined;
+  /** Whether a heartbeat offers a rest, or its acknowledgement agrees to one. */
+  readonly rests: boolean;
 }
 
-export function received(group: number, message: Message, timeMs = 0, state?: StatePoint): Received {
-  return { group: groupField(group), message, timeMs, state };
+/** For all other messages. */
+export const NO_PIGGYBACK: Piggyback = { timeMs: 0, state: undefined, rests: false };
+
+/** A decoded message of a member. */
+export interface Received extends Piggyback {
+  readonly group: GroupId;
+  readonly message: Message;
+}
+
+export function received(group: number, message: Message, { timeMs, state, rests } = NO_PIGGYBACK): Received {
+  return { group: groupField(group), message, timeMs, state, rests };
 }
 
 interface StateBody {

@@ -140,7 +140,7 @@ function decoderTarget(
 }
 
 export function openTargets(): readonly Target[] {
-  const peers = fc.sample(message, SAMPLES).map((one) => encodePeer(0 as GroupId, one, 1));
+  const peers = fc.sample(message, SAMPLES).map((one) => encodePeer(0 as GroupId, one));
   const requests = fc.sample(request, SAMPLES).map(encodeRequest);
   const replies = fc.sample(reply, SAMPLES).map(encodeReply);
   return [

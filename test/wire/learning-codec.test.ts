@@ -21,8 +21,7 @@ t.test("a page of chosen values or a read index that no member sends is refused 
     ["no id", { kind: "read-index", id: Number.NaN }, /id NaN/],
     ["an index below zero", { kind: "read-index-reply", id: 1, index: at(-1) }, /index -1/],
   ];
-  for (const [title, message, reason] of bad)
-    t.match(decodePeer(encodePeer(GROUP, message, 0)), reason, title);
+  for (const [title, message, reason] of bad) t.match(decodePeer(encodePeer(GROUP, message)), reason, title);
 });
 
 t.test("a refused read index has none", async (t) => {
@@ -30,12 +29,12 @@ t.test("a refused read index has none", async (t) => {
   const granted: Message = { kind: "read-index-reply", id: 3, index: at(0) };
   for (const message of [refused, granted]) {
     const expected = { group: GROUP, message, timeMs: 0, state: undefined };
-    t.strictSame(decodePeer(encodePeer(GROUP, message, 0)), expected);
+    t.strictSame(decodePeer(encodePeer(GROUP, message)), expected);
   }
 });
 
 t.test("kinds and values of a page must match one to one", async (t) => {
   const page: Message = { kind: "chosen", from: at(1), values: [], learned: at(2), firstKept: at(1) };
-  const payload = encodePeer(GROUP, page, 0);
+  const payload = encodePeer(GROUP, page);
   t.match(decodePeer(new Uint8Array([...payload, 0x2a, 1, 1])), /1 kinds for 0 values/);
 });

@@ -5,6 +5,7 @@ import type { Ballot, GroupId, Slot } from "../../src/base/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
 import { payloadKind } from "../../src/wire/payload.ts";
 import { decodePeer, encodePeer } from "../../src/wire/peer-codec.ts";
+import { NO_PIGGYBACK } from "../../src/wire/received.ts";
 import { amount, group } from "./arbitraries.ts";
 import { survivesDamage } from "./hostile-bytes.ts";
 import { message } from "./message-arbitraries.ts";
@@ -18,13 +19,14 @@ t.test("every message comes back as it was sent", async (t) => {
   fc.assert(
     fc.property(group, message, amount, (group, message, timeMs) => {
       seen.add(message.kind);
-      const payload = encodePeer(group as GroupId, message, timeMs);
+      const payload = encodePeer(group as GroupId, message, { ...NO_PIGGYBACK, timeMs });
       deepStrictEqual(payloadKind(payload), "peer");
       const expected = {
         group,
         message,
         timeMs: message.kind === "heartbeat" ? timeMs : 0,
         state: undefined,
+        rests: false,
       };
       const decoded = decodePeer(payload);
       deepStrictEqual(decoded, expected);
@@ -44,7 +46,7 @@ t.test("a value travels byte for byte, and is a view of the payload", async (t) 
       chosen: at(6),
       value: { kind: "batch", bytes },
     };
-    const payload = encodePeer(GROUP, accept, 0);
+    const payload = encodePeer(GROUP, accept);
     const decoded = decodePeer(payload);
     if (typeof decoded === "string" || decoded.message.kind !== "accept") throw new Error("not an accept");
     t.same(Buffer.from(decoded.message.value.bytes), Buffer.from(bytes));
@@ -54,14 +56,14 @@ t.test("a value travels byte for byte, and is a view of the payload", async (t) 
 });
 
 t.test("payloads made one after the other do not share memory", async (t) => {
-  const first = encodePeer(GROUP, { kind: "fetch", from: at(1) }, 0);
+  const first = encodePeer(GROUP, { kind: "fetch", from: at(1) });
   const copy = new Uint8Array(first);
-  encodePeer(GROUP, { kind: "fetch", from: at(2) }, 0);
+  encodePeer(GROUP, { kind: "fetch", from: at(2) });
   t.same(first, copy);
 });
 
 t.test("a minus zero does not get in", async (t) => {
-  const decoded = decodePeer(encodePeer(GROUP, { kind: "fetch", from: at(-0) }, 0));
+  const decoded = decodePeer(encodePeer(GROUP, { kind: "fetch", from: at(-0) }));
   t.ok(typeof decoded !== "string" && decoded.message.kind === "fetch" && Object.is(decoded.message.from, 0));
 });
 
@@ -73,13 +75,13 @@ t.test("a payload that is not a member's message is refused", async (t) => {
 });
 
 t.test("a field of a newer version is passed over", async (t) => {
-  const payload = encodePeer(GROUP, { kind: "fetch", from: at(9) }, 0);
+  const payload = encodePeer(GROUP, { kind: "fetch", from: at(9) });
   const newer = new Uint8Array([...payload, 0xf8, 0x7f, 1]);
   const message = { kind: "fetch", from: 9 };
-  t.strictSame(decodePeer(newer), { group: GROUP, message, timeMs: 0, state: undefined });
+  t.strictSame(decodePeer(newer), { group: GROUP, message, timeMs: 0, state: undefined, rests: false });
 });
 
 t.test("damaged payloads are refused, not thrown over", async (t) => {
-  const samples = fc.sample(message, { numRuns: 400, seed: 7 }).map((sample) => encodePeer(GROUP, sample, 1));
+  const samples = fc.sample(message, { numRuns: 400, seed: 7 }).map((sample) => encodePeer(GROUP, sample));
   survivesDamage(t, decodePeer, samples);
 });

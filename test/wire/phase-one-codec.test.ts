@@ -23,8 +23,7 @@ t.test("a promise, a reject or a vote that no member sends is refused with a rea
     ["a hand-over of nobody", { ...prepare, handOver: 7 as Ballot }, /hand-over ballot 7/],
     ["a hand-over without a ballot", { kind: "hand-over", ballot: 0 as Ballot, chosen: at(1) }, /missing/],
   ];
-  for (const [title, message, reason] of bad)
-    t.match(decodePeer(encodePeer(GROUP, message, 0)), reason, title);
+  for (const [title, message, reason] of bad) t.match(decodePeer(encodePeer(GROUP, message)), reason, title);
 });
 
 function promise(from: number, next: number, slots: readonly number[]): Message {

@@ -2,6 +2,7 @@ import t from "tap";
 import type { Ballot, GroupId, Slot } from "../../src/base/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
 import { decodePeer, encodePeer } from "../../src/wire/peer-codec.ts";
+import { NO_PIGGYBACK } from "../../src/wire/received.ts";
 
 const GROUP = 0 as GroupId;
 const BALLOT = 1025 as Ballot;
@@ -42,11 +43,16 @@ t.test("an accept, its answer and a heartbeat that no member sends are refused w
     ["an age below zero", accepted([1], -1), /write age/],
     ["a round below zero", { ...heartbeat, round: -1 }, /round/],
   ];
-  for (const [title, message, reason] of bad)
-    t.match(decodePeer(encodePeer(GROUP, message, 0)), reason, title);
-  t.match(decodePeer(encodePeer(GROUP, heartbeat, Number.NaN)), /cluster time/);
-  t.match(decodePeer(encodePeer(GROUP, heartbeat, 0, { at: at(-1), hash: 1 })), /watermark -1/);
-  t.match(decodePeer(encodePeer(GROUP, heartbeat, 0, { at: at(1), hash: 0.5 })), /state hash 0.5/);
+  for (const [title, message, reason] of bad) t.match(decodePeer(encodePeer(GROUP, message)), reason, title);
+  t.match(decodePeer(encodePeer(GROUP, heartbeat, { ...NO_PIGGYBACK, timeMs: Number.NaN })), /cluster time/);
+  t.match(
+    decodePeer(encodePeer(GROUP, heartbeat, { ...NO_PIGGYBACK, state: { at: at(-1), hash: 1 } })),
+    /watermark -1/,
+  );
+  t.match(
+    decodePeer(encodePeer(GROUP, heartbeat, { ...NO_PIGGYBACK, state: { at: at(1), hash: 0.5 } })),
+    /state hash 0.5/,
+  );
 });
 
 function NOOP() {
@@ -67,13 +73,14 @@ t.test(
       ...{ kind: "heartbeat-ack", ballot: BALLOT, round: 1, digest: 2, granted: false },
       progress,
     };
-    t.strictSame(decodePeer(encodePeer(GROUP, ack, 0, state)), {
+    t.strictSame(decodePeer(encodePeer(GROUP, ack, { timeMs: 0, state, rests: true })), {
       group: GROUP,
       message: ack,
       timeMs: 0,
       state,
+      rests: true,
     });
-    const expected = { group: GROUP, message: ack, timeMs: 0, state: undefined };
-    t.strictSame(decodePeer(encodePeer(GROUP, ack, 0)), expected);
+    const expected = { group: GROUP, message: ack, timeMs: 0, state: undefined, rests: false };
+    t.strictSame(decodePeer(encodePeer(GROUP, ack)), expected);
   },
 );

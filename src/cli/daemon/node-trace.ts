@@ -1,3 +1,4 @@
+import { TICK_MS } from "../../base/limits.ts";
 import type { Clock, Crypto } from "../../base/seams.ts";
 import type { Log } from "../../node/log.ts";
 import type { Step } from "../../node/trace/step.ts";
@@ -50,16 +51,21 @@ export class NodeTrace {
   }
 
   readonly onStep = (step: Step): void => {
-    const text = this.#steps.encode(step, step.nowMs);
+    const at = this.#deps.clock.nowMs();
+    const { view, nowMs } = step;
+    // The protocol's clock is behind the node's by the group's rests. Rounding drops the step's own duration.
+    const leaseUntilMs =
+      view.leaseUntilMs && view.leaseUntilMs + Math.round((at - nowMs) / TICK_MS) * TICK_MS;
+    const text = this.#steps.encode({ ...step, view: { ...view, leaseUntilMs } }, at);
     if (text === undefined) return;
-    this.#tellClock(step.nowMs);
+    this.#tellClock(at);
     this.#file.addText(text);
   };
 
   /** Writes to both the node's log and the trace. */
   readonly log: Log = (level, event, fields) => {
     this.#deps.log(level, event, fields);
-    if (level === "debug") return;
+
     const at = this.#deps.clock.nowMs();
     this.#file.add({ type: "event", at, who: this.#node, kind: event, detail: JSON.stringify(fields) });
   };

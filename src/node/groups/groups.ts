@@ -11,6 +11,7 @@ import type { Member, Membership } from "../../paxos/membership.ts";
 import type { GroupStatus } from "../../wire/status-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group, SharedParts } from "../group.ts";
+import { RESTING_HEARTBEAT_MS } from "./home-rest.ts";
 import { HostedGroup } from "./hosted-group.ts";
 
 /** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
@@ -66,6 +67,15 @@ export class Groups {
   /** Whether a group besides home needs ticks. */
   get isAwake(): boolean {
     return this.#awake.size > 0;
+  }
+
+  /** Whether no group needs anything before the next heartbeat of a rest. A leader's lease needs a running clock. */
+  get mayRest(): boolean {
+    const { isSettled, queries, snapshots, state } = this.home;
+    if (!isSettled || queries.isWaiting || snapshots.isWriting || this.isAwake) return false;
+    const dueMs =
+      this.#hosted.size > 0 ? Math.min(state.machine.dueMs, this.#restUntilMs) : state.machine.dueMs;
+    return state.machine.leaderLeaseMs === 0 && dueMs - this.#time.timeMs > 2 * RESTING_HEARTBEAT_MS;
   }
 
   /** Whether a state is being written, made or deleted. */

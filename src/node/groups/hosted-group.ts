@@ -10,7 +10,6 @@ import { Group } from "../group.ts";
 import { State } from "../state/state.ts";
 import { BorrowedClock } from "./borrowed-clock.ts";
 import { LeaderBalance } from "./leader-balance.ts";
-import { PausingClock } from "./pausing-clock.ts";
 
 /** A leader lets its group rest after this long without a request. */
 const QUIET_MS = 1_000;
@@ -24,7 +23,7 @@ export class HostedGroup {
   readonly group: Group;
   readonly #clock: Clock;
   readonly #homeTime: ClusterClock;
-  readonly #protocolClock: PausingClock;
+
   #activeMs: number;
   /** When this node last knew home well enough to serve. After a start, home gets a moment for its election. */
   #currentMs: number;
@@ -39,8 +38,8 @@ export class HostedGroup {
     this.#homeTime = homeTime;
     this.#activeMs = clock.nowMs();
     this.#currentMs = this.#activeMs;
-    this.#protocolClock = new PausingClock(clock);
-    const consensus = new Consensus(id, { ...node, clock: this.#protocolClock }, options.tail);
+
+    const consensus = new Consensus(id, node, options.tail);
     const state = new State(id, { storage, crypto, log: consensus }, consensus.view.chosen);
     const head = { applied: slot(0), revision: state.machine.revision, leader: undefined };
     this.group = new Group({ consensus, state, time: new BorrowedClock(homeTime, clock), head }, shared);
@@ -56,7 +55,7 @@ export class HostedGroup {
   }
 
   get isResting(): boolean {
-    return this.#protocolClock.isPaused;
+    return this.group.consensus.clock.isPaused;
   }
 
   get stateBytes(): number {
@@ -67,7 +66,7 @@ export class HostedGroup {
 
   /** Wakes the group at all of its members, and keeps it awake for a while. */
   wake(): void {
-    if (this.isResting) this.group.mail.sendRest(BALLOT_ZERO, slot(0));
+    if (this.isResting) this.group.mail.sendWake();
     this.#wakeHere();
   }
 
@@ -83,11 +82,11 @@ export class HostedGroup {
   onRest({ ballot, chosen }: RestMessage): void {
     if (ballot === BALLOT_ZERO) return this.#wakeHere();
     const { view } = this.group.consensus;
-    if (view.ballot === ballot && view.chosen === chosen && this.#isSettled)
-      return this.#protocolClock.pause();
+    if (view.ballot === ballot && view.chosen === chosen && this.group.isSettled)
+      return this.group.consensus.clock.pause();
     // This member is behind, and needs the leader.
     this.#wakeHere();
-    this.group.mail.sendRest(BALLOT_ZERO, slot(0));
+    this.group.mail.sendWake();
   }
 
   /** A tick while the group is awake. */
@@ -96,9 +95,9 @@ export class HostedGroup {
     const { view } = group.consensus;
     group.mail.withdraw(view);
     // No heartbeat follows the word to rest, or it would wake the others again.
-    if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.#isSettled) {
+    if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
       group.mail.sendRest(view.ballot, view.chosen);
-      return this.#protocolClock.pause();
+      return this.group.consensus.clock.pause();
     }
     group.tick();
     if (this.#homeTime.isCurrent) this.#currentMs = nowMs;
@@ -127,13 +126,8 @@ export class HostedGroup {
     return hasChores ? timeMs : wakeMs;
   }
 
-  get #isSettled(): boolean {
-    const { isIdle, isWriting, state, consensus } = this.group;
-    return isIdle && !isWriting && state.applied === consensus.view.chosen;
-  }
-
   #wakeHere(): void {
     this.#activeMs = this.#clock.nowMs();
-    this.#protocolClock.resume();
+    this.group.consensus.clock.resume();
   }
 }

@@ -13,7 +13,7 @@ export interface StatusDeps {
   /** The name of this node. */
   readonly name: string;
   readonly version: string;
-  readonly node: Pick<NodeDeps, "storage" | "network" | "clock">;
+  readonly node: Pick<NodeDeps, "storage" | "network">;
   readonly transport: TransportService;
   readonly roster: Roster;
   readonly peers: PeerLinks;
@@ -33,7 +33,7 @@ export class Status {
   /** With the figures of one group. One literal, since the lab asks thousands of times a second. */
   of(group: Group): NodeStatus {
     const { name, version, node, transport, health } = this.#deps;
-    const { storage, network, clock } = node;
+    const { storage, network } = node;
     const { identity } = storage;
     const { state, time, consensus, replies } = group;
     const { view } = consensus;
@@ -63,7 +63,7 @@ export class Status {
       keys: machine.keyCount,
       timeMs: time.timeMs,
       leaderLeaseMs: machine.leaderLeaseMs,
-      leased: view.leaseUntilMs > clock.nowMs(),
+      leased: view.leaseUntilMs > consensus.clock.nowMs(),
       logBytes: storage.logBytes(),
       stateBytes: state.bytes,
       startCount: identity.startCount,

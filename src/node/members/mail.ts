@@ -1,4 +1,6 @@
 import type { Ballot, GroupId, NodeId, Slot } from "../../base/ids.ts";
+import { BALLOT_ZERO, slot } from "../../base/ids.ts";
+import type { Clock } from "../../base/seams.ts";
 import type { Broadcast, Envelope, ReplicaView } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { TransportService, Withdrawable } from "../../transport/service.ts";
@@ -6,26 +8,34 @@ import { encodePeer } from "../../wire/peer-codec.ts";
 import { encodeRest } from "../../wire/shard-codec.ts";
 import { encodeSnapshotMessage, type SnapshotMessage } from "../../wire/snapshot-codec.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
+import type { HomeRest } from "../groups/home-rest.ts";
 import type { Agreement } from "./agreement.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import type { Roster } from "./roster.ts";
+import type { Letter } from "./spare-followers.ts";
+import { SpareFollowers } from "./spare-followers.ts";
 
 export interface MailDeps {
+  readonly clock: Pick<Clock, "nowMs">;
   readonly transport: Pick<TransportService, "sendDatagram" | "sendMessage" | "withdraw">;
   readonly roster: Pick<Roster, "members">;
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly agreement: Pick<Agreement, "toTell">;
   readonly time: Pick<ClusterClock, "toldMs">;
+  /** Only home has one. */
+  readonly rest?: Pick<HomeRest, "onSent"> | undefined;
 }
 
 /** Sends the messages of one group to its members. A member without a link misses them, and asks for what it lacks. */
 export class Mail {
   readonly #group: GroupId;
   readonly #deps: MailDeps;
+  readonly spare: SpareFollowers;
 
   constructor(group: GroupId, deps: MailDeps) {
     this.#group = group;
     this.#deps = deps;
+    this.spare = new SpareFollowers(deps.roster, (to, letter) => this.#post(to, letter));
   }
 
   /** The members that have a link to this node. */
@@ -36,18 +46,16 @@ export class Mail {
 
   /** Sends one message to several members. */
   broadcast({ to, message }: Broadcast): void {
-    const { transport, peers, agreement, time } = this.#deps;
+    const { clock, agreement, time, rest } = this.#deps;
     const timeMs = message.kind === "heartbeat" ? time.toldMs : 0;
-    const payload = encodePeer(this.#group, message, timeMs, agreement.toTell(message.kind));
-    for (const node of to) {
-      const link = peers.linkTo(node);
-      if (link === undefined) continue;
-      if (message.kind === "heartbeat" || message.kind === "heartbeat-ack") {
-        transport.sendDatagram(link, payload);
-      } else {
-        transport.sendMessage(link, payload, subjectOf(this.#group, message));
-      }
-    }
+    const payload = encodePeer(this.#group, message, {
+      timeMs,
+      state: agreement.toTell(message.kind),
+      rests: rest?.onSent(message) ?? false,
+    });
+    const letter = { message, payload };
+    const nowMs = clock.nowMs();
+    for (const node of to) this.spare.send(node, letter, nowMs);
   }
 
   /** Sends messages whose writes are on disk. */
@@ -56,7 +64,7 @@ export class Mail {
     for (const { to, message } of envelopes) {
       const link = peers.linkTo(to);
       if (link !== undefined)
-        transport.sendMessage(link, encodePeer(this.#group, message, 0), subjectOf(this.#group, message));
+        transport.sendMessage(link, encodePeer(this.#group, message), subjectOf(this.#group, message));
     }
   }
 
@@ -67,7 +75,12 @@ export class Mail {
     this.#deps.transport.sendMessage(link, encodeSnapshotMessage(this.#group, message), undefined, urgency);
   }
 
-  /** Tells the other members that the group falls silent, or with BALLOT_ZERO that it wakes. */
+  /** Wakes the group at the other members. */
+  sendWake(): void {
+    this.sendRest(BALLOT_ZERO, slot(0));
+  }
+
+  /** Tells the other members that the group falls silent. */
   sendRest(ballot: Ballot, chosen: Slot): void {
     const { transport, roster, peers } = this.#deps;
     const payload = encodeRest({ group: this.#group, ballot, chosen });
@@ -85,6 +98,15 @@ export class Mail {
       if (link !== undefined)
         transport.withdraw(link, { channel: this.#group, epoch: promised, position: chosen });
     }
+  }
+
+  #post(to: NodeId, { message, payload }: Letter): void {
+    const { transport, peers } = this.#deps;
+    const link = peers.linkTo(to);
+    if (link === undefined) return;
+    if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
+      transport.sendDatagram(link, payload);
+    else transport.sendMessage(link, payload, subjectOf(this.#group, message));
   }
 }
 

@@ -1,6 +1,6 @@
-import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
+import type { GroupId, Slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { Effects, Input } from "../../paxos/effects.ts";
+import type { Effects, Input, ReplicaView } from "../../paxos/effects.ts";
 import type { LogEntry } from "../../paxos/log-reader.ts";
 import { Replica, type ReplicaDeps } from "../../paxos/replica.ts";
 import { EMPTY_LIST } from "./block-format.ts";
@@ -28,6 +28,9 @@ export class RecordedReplica extends Replica {
   readonly #supplied: { list: unknown[] };
   #stepsToCheckpoint = 0;
   #checkpointDueMs = 0;
+  /** The view after the last step, which the node asks for too. */
+  #view: ReplicaView | undefined;
+  #viewMs = 0;
 
   constructor(deps: RecordedReplicaDeps, [options, seams, recovered, nowMs]: ReplicaArguments) {
     const supplied = { list: [] as unknown[] };
@@ -38,7 +41,7 @@ export class RecordedReplica extends Replica {
 
   override step(input: Input, stepMs: number): Effects {
     const { group, clock, tape, requests } = this.#deps;
-    const nowMs = group === GROUP_ZERO ? stepMs : clock.nowMs();
+    const nowMs = clock.nowMs();
     const replicaMs = stepMs === nowMs ? undefined : stepMs;
     if (--this.#stepsToCheckpoint < 0 || nowMs >= this.#checkpointDueMs) this.#checkpoint(nowMs);
     const supplied: unknown[] = [];
@@ -52,7 +55,9 @@ export class RecordedReplica extends Replica {
     }
     requests.tick(nowMs);
     const commands = input.kind === "propose" ? requests.commandsIn(input.bytes) : undefined;
-    const view = this.view(stepMs);
+    const view = super.view(stepMs);
+    this.#view = view;
+    this.#viewMs = stepMs;
     tape.add(
       { type: "step", group, commands, replicaMs, nowMs, input, supplied, effects: lasting(effects), view },
       heldBytes(input),
@@ -60,7 +65,12 @@ export class RecordedReplica extends Replica {
     return effects;
   }
 
+  override view(nowMs: number): ReplicaView {
+    return this.#view !== undefined && nowMs === this.#viewMs ? this.#view : super.view(nowMs);
+  }
+
   override read(slot: Slot): LogEntry | "damaged" | undefined {
+    this.#view = undefined;
     const { group, clock, tape } = this.#deps;
     this.#supplied.list = [];
     const entry = super.read(slot);

@@ -90,8 +90,7 @@ export class Recorder implements NodeRecorder {
     return this.#requests.onRequest(group, link, request);
   }
 
-  readonly log: Log = (level, kind, fields) => {
-    if (level === "debug") return;
+  readonly log: Log = (_level, kind, fields) => {
     // The reason for a refusal may quote a prefix of keys.
     const detail = kind === "request_forbidden" ? "" : JSON.stringify(fields);
     this.#protocolTape.add({ type: "event", nowMs: this.#deps.clock.nowMs(), kind, detail });

@@ -1,46 +1,14 @@
 import t from "tap";
-import { present } from "../../../src/base/assert.ts";
 import { nodeId } from "../../../src/base/ids.ts";
 import { HOME_AGE_MS_MAX } from "../../../src/base/limits.ts";
-import { Client } from "../../../src/client/client.ts";
-import { settledPromises } from "../../../src/io/settled-promises.ts";
-import { SystemCrypto } from "../../../src/io/system-crypto.ts";
-import { ShardedCluster } from "../../../src/lab/shards/cluster.ts";
 import { awaitMoves, awaitOrder } from "../../../src/lab/shards/recovery.ts";
-import type { Member } from "../../../src/lab/world/member.ts";
-import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
-import { CALM } from "../../../src/lab/world/simulated-network.ts";
-import { drawPlan, FAULTS } from "../../../src/lab/world/swarm-plan.ts";
+import { virtualCluster } from "../virtual-cluster.ts";
 
 /** A cluster without faults in virtual time, with `p/` spread over some groups. */
 async function spreadCluster(members: number, groups: number) {
-  const random = new SeededRandom(1);
-  const plan = {
-    ...drawPlan(random, 0, FAULTS),
-    members,
-    transport: "plain",
-    weather: CALM,
-    pace: [0.1, 1],
-  } as const;
-  const cluster = new ShardedCluster({ plan, random, crypto: new SystemCrypto(), settle: settledPromises });
-  const host = cluster.newHost("c1");
-  host.start(() => undefined);
-  const client = new Client(
-    { endpoints: cluster.members.map(({ address }) => address) },
-    cluster.seams(host),
-  );
-  /** Lets virtual time pass until the call has ended. */
-  async function ended<Answer>(call: Promise<Answer>): Promise<Answer> {
-    let isSettled = false;
-    void Promise.allSettled([call]).then(() => {
-      isSettled = true;
-    });
-    await cluster.runFor(60_000, () => isSettled);
-    return call;
-  }
+  const { cluster, client, ended, node } = virtualCluster(members);
   await ended(client.shards.spread("p/", groups));
   await awaitMoves(cluster);
-  const node = (id: number): Member => present(cluster.members[id - 1], "the node exists");
   return { cluster, client, ended, node };
 }
 

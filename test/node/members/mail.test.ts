@@ -22,6 +22,7 @@ t.test(
       peers: { linkTo: (node: number) => (node === N2 ? 7 : undefined) },
       agreement: { toTell: () => undefined },
       time: { toldMs: 5 },
+      clock: { nowMs: () => 0 },
     } as unknown as MailDeps);
     const at = ballot(1, nodeId(1));
     t.same(mail.linked, [N2]);
