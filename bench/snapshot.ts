@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { GROUP_ZERO, nodeId, slot } from "../src/base/ids.ts";
 import type { Fatal, Timers } from "../src/base/seams.ts";
+import { openStateThread } from "../src/cli/daemon/state-thread.ts";
 import { SystemTimers } from "../src/io/system-timers.ts";
 import type { Row } from "../src/kv/slot-effects.ts";
 import { FRESH_META } from "../src/kv/state.ts";
@@ -55,7 +56,7 @@ async function openNew(directory: string): Promise<Storage> {
     genesis: membership,
   };
   await initDataDirectory(directory, identity, CRYPTO);
-  return openDataDirectory(directory, { crypto: CRYPTO, timers: new TimedTimers(), fatal });
+  return openDataDirectory(directory, { crypto: CRYPTO, timers: new TimedTimers(), fatal, openStateThread });
 }
 
 class Writer {

@@ -9,7 +9,7 @@ import { syncInBackground } from "./background-files.ts";
 import { fenceOf, liftFence } from "./directory-contents.ts";
 import type { GroupState } from "./group-state.ts";
 import type { HangGuard } from "./hang-guard.ts";
-import type { OpenCommitThread } from "./large-commits.ts";
+import type { OpenStateThread } from "./large-commits.ts";
 import { failStop } from "./lmdb-environment.ts";
 import { LmdbSnapshots } from "./lmdb-snapshots.ts";
 import type { OpenedLog } from "./log-directory.ts";
@@ -27,7 +27,7 @@ export interface StorageDeps {
   readonly timers: Timers;
   readonly fatal: Fatal;
   /** Absent: all rows of the state are written from this thread. */
-  readonly openCommitThread?: OpenCommitThread;
+  readonly openStateThread?: OpenStateThread;
   readonly onStateLost?: OnStateLost;
 }
 

@@ -5,6 +5,7 @@ import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { decodeEvents } from "../kv/event-layout.ts";
 import { decodeExecuted } from "../kv/executed-layout.ts";
 import type { KeyHead, KeyRecord } from "../kv/key-record.ts";
+import { keyText } from "../kv/key-text.ts";
 import type { Principal } from "../kv/principal.ts";
 import type { ExecutedRecord } from "../kv/slot-effects.ts";
 import type { EventRow, Expiry, Lease } from "../kv/state.ts";
@@ -12,6 +13,7 @@ import { EventTrim, type StoredChanges } from "./event-trim.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
 import type { HangGuard } from "./hang-guard.ts";
 import type { GrowingCommit, LargeCommits } from "./large-commits.ts";
+import { SMALL_COMMIT_ROWS_MAX } from "./large-commits.ts";
 import {
   failStop,
   type LmdbEnvironment,
@@ -34,12 +36,12 @@ import {
   userKey,
 } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
-import type { StoredRow } from "./snapshot-chunks.ts";
-import type { SnapshotWriter, WalkedState } from "./snapshot-writer.ts";
+import { snapshotRows } from "./snapshot-rows.ts";
+import type { SnapshotWriter, WalkedState, WalkStart, WalkStep } from "./snapshot-writer.ts";
+import { walkStep } from "./snapshot-writer.ts";
 import { stateOperation, unsealedOperation } from "./state-operation.ts";
 import { encodeStateMark } from "./state-rows.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
-import { isSoundRow } from "./stored-row.ts";
 import { decodeTombstone } from "./tombstone-rows.ts";
 import { takeForTurn } from "./turn-rows.ts";
 import { SliceReferences, ValueReferences } from "./value-references.ts";
@@ -75,10 +77,14 @@ export class GroupState implements StateStorage, WalkedState {
   /** The LMDB snapshot that reads use. It moves at the end of a flush, so they see no slice before `done`. */
   #snapshot: ReadTransaction;
   #flush: Flush | undefined;
+  /** Resolves when readers see the last commit. */
+  #committed = Promise.resolve();
   /** The mark of the state as readers see it. The next slice begins at its watermark. */
   #mark: StateMark;
   /** Writes a snapshot of this state, while one is being made. */
   writer: SnapshotWriter | undefined;
+  /** Resolves when the last step of a walk has ended. The environment must stay open until then. */
+  walked = Promise.resolve();
 
   constructor(deps: GroupStateDeps, group: GroupId, mark: StateMark) {
     this.#deps = deps;
@@ -149,7 +155,7 @@ export class GroupState implements StateStorage, WalkedState {
       `I14: a slice from ${slice.from} cannot follow ${this.#mark.watermark}`,
     );
     assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
-    const trim = new EventTrim(this.#storedChanges(), slice, {
+    const trim = new EventTrim(this.#storedChanges(slice), slice, {
       counts: this.#mark.counts,
       revision: this.#mark.machine.revision,
     });
@@ -165,14 +171,15 @@ export class GroupState implements StateStorage, WalkedState {
     return this.#flush !== undefined;
   }
 
-  *storedRows(table: RowTable, after: Uint8Array | undefined): Generator<StoredRow> {
-    const { start, end } = this.#all();
-    const bounds = { start: after === undefined ? start : concatBytes([after, ZERO_BYTE]), end };
-    for (const { key, value } of this.#rows(table, bounds)) {
-      const row = this.#references.whole({ table, key, value });
-      if (!isSoundRow(this.#deps.crypto, row)) this.#damaged("a record fails its checks");
-      yield row;
-    }
+  walk(start: WalkStart, done: (step: WalkStep) => void): void {
+    const { machine, counts } = this.#mark;
+    const thread =
+      machine.keyCount + counts.eventRows > SMALL_COMMIT_ROWS_MAX ? this.#deps.commits.thread : undefined;
+    if (thread === undefined) return done(this.#walkHere(start));
+    // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
+    const stepping = Promise.all([thread, this.#committed]).then(([opened]) => opened?.walk(start));
+    // A failed step is repeated here, which tells damage from trouble with the thread.
+    this.walked = stepping.catch(() => undefined).then((step) => done(step ?? this.#walkHere(start)));
   }
 
   bytes(): number {
@@ -182,6 +189,15 @@ export class GroupState implements StateStorage, WalkedState {
   snapshotBytesMax(): number {
     // A snapshot has each referenced value twice.
     return this.bytes() + this.#reading(() => this.#deps.environment.largeRowBytes("events"));
+  }
+
+  #walkHere(start: WalkStart): WalkStep {
+    const { crypto, environment } = this.#deps;
+    try {
+      return walkStep(snapshotRows(crypto, environment, this.#snapshot, start));
+    } catch (error) {
+      return this.#damaged(error instanceof Error ? error.message : String(error), error);
+    }
   }
 
   #trim(flush: Flush): void {
@@ -226,7 +242,7 @@ export class GroupState implements StateStorage, WalkedState {
     const value = unsealedRecord(RECORD_TYPE.stateMeta, body);
     guard.begin();
     growing.add([{ table: "meta", key, value }]);
-    growing.commit().then(
+    this.#committed = growing.commit().then(
       () => {
         guard.end();
         environment.unpin(this.#snapshot);
@@ -240,8 +256,9 @@ export class GroupState implements StateStorage, WalkedState {
     );
   }
 
-  #storedChanges(): StoredChanges {
+  #storedChanges({ rows }: Slice): StoredChanges {
     const all = this.#all();
+    let written: ReadonlySet<string> | undefined;
     return {
       rows: (after, through) => {
         const end = eventKey(this.#group, through + 1, 0);
@@ -253,7 +270,12 @@ export class GroupState implements StateStorage, WalkedState {
       tombstone: (key) => this.tombstone(key),
       rescue: (key, body) => {
         const row = this.#references.dissolve(key, body);
-        return row && stateOperation(this.#deps.crypto, this.#group, row);
+        if (row === undefined) return undefined;
+        // If the same commit overwrote the rescued value, LMDB would keep its pages.
+        written ??= new Set(rows.flatMap((one) => (one.table === "keys" ? keyText(one.key) : [])));
+        return written.has(keyText(row.key))
+          ? undefined
+          : stateOperation(this.#deps.crypto, this.#group, row);
       },
       removal: (key) => ({ table: "tombstones", key: userKey(this.#group, key), value: undefined }),
     };

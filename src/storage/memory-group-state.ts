@@ -13,7 +13,8 @@ import { memoryRows } from "./memory-rows.ts";
 import { eventKey, type RowTable, userKey } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
-import type { SnapshotWriter, WalkedState } from "./snapshot-writer.ts";
+import type { SnapshotWriter, WalkedState, WalkStart, WalkStep } from "./snapshot-writer.ts";
+import { walkStep } from "./snapshot-writer.ts";
 import { stateOperation } from "./state-operation.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
 
@@ -123,7 +124,11 @@ export class MemoryGroupState implements StateStorage, WalkedState {
     return { watermark, machine, digest, stateHash, membership: known, counts };
   }
 
-  *storedRows(table: RowTable, after: Uint8Array | undefined): Generator<StoredRow> {
+  walk({ table, after }: WalkStart, done: (step: WalkStep) => void): void {
+    done(walkStep(this.#storedRows(table, after)));
+  }
+
+  *#storedRows(table: RowTable, after: Uint8Array | undefined): Generator<StoredRow> {
     const { crypto, group } = this.#deps;
     const rows: StoredRow[] = [];
     for (const { row, record } of memoryRows(this.#state, table)) {

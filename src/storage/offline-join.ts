@@ -3,7 +3,7 @@ import { LmdbEnvironment } from "./lmdb-environment.ts";
 import { stateRows } from "./offline-base.ts";
 import { STATE_TABLES } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
-import { ChunkCutter, type StoredRow, sealChunk } from "./snapshot-chunks.ts";
+import { ChunkCutter, type StoredRow, sealChunk, streamOf } from "./snapshot-chunks.ts";
 import { makeManifest } from "./snapshot-manifest.ts";
 
 /**
@@ -60,7 +60,7 @@ export class JoinedRows {
 
   *#contents(mark: StateMark, cutter: ChunkCutter): Generator<Uint8Array> {
     for (const rows of stateRows(this.#environment, mark, this.#crypto)) {
-      for (const row of rows) cutter.add(row);
+      cutter.add(streamOf(rows));
       yield* cutter.take().contents;
     }
     cutter.end();

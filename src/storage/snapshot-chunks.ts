@@ -65,12 +65,31 @@ export class ChunkChain {
   }
 }
 
+/** Rows as a part of the stream, in a buffer of its own. */
+export function streamOf(rows: readonly RowOperation[]): Uint8Array<ArrayBuffer> {
+  const stream = new Uint8Array(
+    rows.reduce((sum, { key, value }) => sum + HEADER_BYTES + key.length + (value?.length ?? 0), 0),
+  );
+  let at = 0;
+  for (const { table, key, value } of rows) {
+    const index = ROW_TABLES.indexOf(table as RowTable);
+    assert(index >= 0, "I18: a snapshot has rows of the state's tables");
+    putU32(stream, at, (index << 24) | (value === undefined ? 0 : 1 << 16) | key.length);
+    putU32(stream, at + 4, value?.length ?? 0);
+    stream.set(key, at + HEADER_BYTES);
+    at += HEADER_BYTES + key.length;
+    if (value !== undefined) stream.set(value, at);
+    at += value?.length ?? 0;
+  }
+  return stream;
+}
+
 /** Cuts a stream of rows into chunks. */
 export class ChunkCutter {
   readonly #chain: ChunkChain;
   /** Contents of full chunks that `take` has not returned yet. */
   #full: Uint8Array[] = [];
-  readonly #header = new Uint8Array(HEADER_BYTES);
+
   #open = new Uint8Array(CHUNK_BYTES);
   #length = 0;
   #count = 0;
@@ -97,16 +116,16 @@ export class ChunkCutter {
     return this.#chain.hash;
   }
 
-  /** Copies the row into the stream. */
-  add(row: RowOperation): void {
-    const header = this.#header;
-    const table = ROW_TABLES.indexOf(row.table as RowTable);
-    assert(table >= 0, "I18: a snapshot has rows of the state's tables");
-    putU32(header, 0, (table << 24) | (row.value === undefined ? 0 : 1 << 16) | row.key.length);
-    putU32(header, 4, row.value?.length ?? 0);
-    this.#append(header);
-    this.#append(row.key);
-    if (row.value !== undefined) this.#append(row.value);
+  /** Copies a result of `streamOf`. */
+  add(bytes: Uint8Array): void {
+    let from = 0;
+    while (from < bytes.length) {
+      const count = Math.min(bytes.length - from, CHUNK_BYTES - this.#length);
+      this.#open.set(count === bytes.length ? bytes : bytes.subarray(from, from + count), this.#length);
+      this.#length += count;
+      from += count;
+      if (this.#length === CHUNK_BYTES) this.#close();
+    }
   }
 
   /** Call after the last row. */
@@ -119,17 +138,6 @@ export class ChunkCutter {
     const contents = this.#full;
     this.#full = [];
     return { first: this.#count - contents.length, contents };
-  }
-
-  #append(bytes: Uint8Array): void {
-    let from = 0;
-    while (from < bytes.length) {
-      const count = Math.min(bytes.length - from, CHUNK_BYTES - this.#length);
-      this.#open.set(count === bytes.length ? bytes : bytes.subarray(from, from + count), this.#length);
-      this.#length += count;
-      from += count;
-      if (this.#length === CHUNK_BYTES) this.#close();
-    }
   }
 
   #close(): void {

@@ -1,23 +1,41 @@
 import { assert } from "../base/assert.ts";
-import { compareBytes } from "../base/bytes.ts";
+import { compareBytes, copyBytes } from "../base/bytes.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { ROW_TABLES, type RowTable } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
-import { ChunkCutter, type StoredRow, sealChunk } from "./snapshot-chunks.ts";
+import { ChunkCutter, type StoredRow, sealChunk, streamOf } from "./snapshot-chunks.ts";
 import { makeManifest } from "./snapshot-manifest.ts";
 import { takeForTurn } from "./turn-rows.ts";
 
 /** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
 const CHUNKS_WAITING_MAX = 4;
 
-/** The state that is walked, as its readers see it. */
+/** The rows of a table above a key; without a key, all of them. */
+export interface WalkStart {
+  readonly table: RowTable;
+  readonly after: Uint8Array | undefined;
+}
+
+/** Consecutive rows of one table. */
+export interface WalkStep {
+  readonly stream: Uint8Array<ArrayBuffer>;
+  /** The key of the last row; undefined at the end of the table. */
+  readonly last: Uint8Array | undefined;
+}
+
+/** Takes the work of some turns from `rows`, and closes them. */
+export function walkStep(rows: Generator<StoredRow>, turns = 1): WalkStep {
+  const { taken, hasEnded } = takeForTurn(rows, turns);
+  rows.return(undefined);
+  const last = hasEnded ? undefined : taken.at(-1)?.key;
+  return { stream: streamOf(taken), last: last && copyBytes(last) };
+}
+
+/** The state that is walked. */
 export interface WalkedState {
-  /**
-   * Rows of the table above `after`, ascending; undefined starts at the first. They are consumed within the
-   * turn.
-   */
-  storedRows(table: RowTable, after: Uint8Array | undefined): Iterable<StoredRow>;
+  /** `done` gets the rows as readers see them when it is called, which may be at once. */
+  walk(start: WalkStart, done: (step: WalkStep) => void): void;
   readonly mark: StateMark;
 }
 
@@ -38,9 +56,13 @@ export interface SnapshotWriterDeps {
 }
 
 /** The position of the walk. The stream holds the present version of all rows up to here. */
-type Position =
-  | { readonly kind: "walking"; readonly table: number; readonly after: Uint8Array | undefined }
-  | { readonly kind: "ended"; readonly mark: StateMark };
+type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
+
+interface Walking {
+  readonly kind: "walking";
+  readonly table: number;
+  readonly after: Uint8Array | undefined;
+}
 
 /**
  * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the
@@ -54,8 +76,9 @@ export class SnapshotWriter {
   readonly #cutter: ChunkCutter;
   #position: Position = { kind: "walking", table: 0, after: undefined };
   /** The rows of the last flush that are still to be looked at. The walk stands still meanwhile. */
-  #redo: Iterator<RowOperation> | undefined;
+  #redo: { readonly rows: Iterator<RowOperation>; readonly upTo: Walking } | undefined;
   #onRedone: (() => void) | undefined;
+  #isStepping = false;
   #isSinkBusy = false;
   #isTurnDue = false;
   #isDropped = false;
@@ -66,10 +89,10 @@ export class SnapshotWriter {
     this.#continue();
   }
 
-  /** Runs `action` once the rows of the last flush are in the stream, which may be at once. */
+  /** Runs `action` once the rows of the last flush and of the last step are in the stream, which may be at once. */
   whenRedone(action: () => void): void {
     assert(this.#onRedone === undefined, "one flush at a time");
-    if (this.#redo === undefined || this.#isDropped) action();
+    if ((this.#redo === undefined && !this.#isStepping) || this.#isDropped) action();
     else this.#onRedone = action;
   }
 
@@ -78,9 +101,10 @@ export class SnapshotWriter {
    */
   onFlushed(operations: Iterable<RowOperation>): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
-    const { kind } = this.#position;
-    if (kind === "ended" || this.#isDropped) return;
-    this.#redo = operations[Symbol.iterator]();
+    const upTo = this.#position;
+    if (upTo.kind === "ended" || this.#isDropped) return;
+    // A step that is under way sees this flush itself.
+    this.#redo = { rows: operations[Symbol.iterator](), upTo };
   }
 
   /** Stops the writer for good. */
@@ -90,39 +114,33 @@ export class SnapshotWriter {
     this.#releaseFlush();
   }
 
-  #isPassed({ table, key }: RowOperation): boolean {
-    const position = this.#position;
-    if (position.kind === "ended") return false;
-    const index = ROW_TABLES.indexOf(table as RowTable);
-    if (index !== position.table) return index >= 0 && index < position.table;
-    return position.after !== undefined && compareBytes(key, position.after) <= 0;
-  }
-
   #continue(): void {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
     this.#deps.timers.soon(() => {
       this.#isTurnDue = false;
-      if (!this.#isDropped) this.#turn();
+      if (!this.#isDropped && !this.#isStepping) this.#turn();
     });
   }
 
   #turn(): void {
     this.#addRedo();
-    if (this.#redo === undefined) {
-      // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the
-      // same place for ever.
-      this.#walk();
-      this.#releaseFlush();
-    }
+    // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the same place.
+    if (this.#redo === undefined) this.#walk();
+    else this.#endTurn();
+  }
+
+  #endTurn(): void {
+    if (this.#redo === undefined) this.#releaseFlush();
     this.#write();
     if (this.#position.kind === "walking" && this.#cutter.waiting < CHUNKS_WAITING_MAX) this.#continue();
   }
 
   #addRedo(): void {
     if (this.#redo === undefined) return;
-    const { taken, hasEnded } = takeForTurn(this.#redo);
-    for (const row of taken) if (this.#isPassed(row)) this.#cutter.add(row);
+    const { rows, upTo } = this.#redo;
+    const { taken, hasEnded } = takeForTurn(rows);
+    this.#cutter.add(streamOf(taken.filter((row) => isPassed(row, upTo))));
     if (hasEnded) this.#redo = undefined;
   }
 
@@ -134,20 +152,21 @@ export class SnapshotWriter {
 
   #walk(): void {
     const position = this.#position;
-    if (position.kind === "ended") return;
+    if (position.kind === "ended") return this.#endTurn();
     const table = ROW_TABLES[position.table];
     if (table === undefined) {
       this.#cutter.end();
       this.#position = { kind: "ended", mark: this.#deps.state.mark };
-      return;
+      return this.#endTurn();
     }
-    const rows = this.#deps.state.storedRows(table, position.after)[Symbol.iterator]();
-    const { taken, hasEnded } = takeForTurn(rows);
-    rows.return?.();
-    for (const row of taken) this.#cutter.add(row);
-    this.#position = hasEnded
-      ? { kind: "walking", table: position.table + 1, after: undefined }
-      : { kind: "walking", table: position.table, after: taken.at(-1)?.key };
+    this.#isStepping = true;
+    this.#deps.state.walk({ table, after: position.after }, ({ stream, last }) => {
+      this.#isStepping = false;
+      if (this.#isDropped) return;
+      this.#cutter.add(stream);
+      this.#position = { kind: "walking", table: position.table + (last === undefined ? 1 : 0), after: last };
+      this.#endTurn();
+    });
   }
 
   #write(): void {
@@ -175,4 +194,10 @@ export class SnapshotWriter {
     const { count: chunks, bytes, chain } = this.#cutter;
     onEnd(makeManifest(crypto, { ...mark, clusterId, chunks, bytes, chain }));
   }
+}
+
+function isPassed({ table, key }: RowOperation, position: Walking): boolean {
+  const index = ROW_TABLES.indexOf(table as RowTable);
+  if (index !== position.table) return index >= 0 && index < position.table;
+  return position.after !== undefined && compareBytes(key, position.after) <= 0;
 }

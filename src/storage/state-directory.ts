@@ -18,7 +18,7 @@ import { removeInBackground, syncInBackground } from "./background-files.ts";
 import type { FoundingState } from "./founding-state.ts";
 import { GroupState, type GroupStateDeps } from "./group-state.ts";
 import { HangGuard } from "./hang-guard.ts";
-import { LargeCommits, type OpenCommitThread } from "./large-commits.ts";
+import { LargeCommits, type OpenStateThread } from "./large-commits.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, createEnvironment, LmdbEnvironment } from "./lmdb-environment.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
@@ -43,7 +43,7 @@ export interface StateDirectoryDeps {
   readonly timers: Timers;
   /** The encoded identity. A state with another one belongs to another data directory, and is refused. */
   readonly identity: Uint8Array;
-  readonly openCommitThread?: OpenCommitThread;
+  readonly openStateThread?: OpenStateThread;
   readonly unsafeNoSync?: boolean;
 }
 
@@ -73,7 +73,7 @@ export class StateDirectory {
       writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
     this.#deps = {
       environment,
-      commits: new LargeCommits(environment, deps.crypto, deps.openCommitThread),
+      commits: new LargeCommits(environment, deps.crypto, deps.openStateThread),
       crypto: deps.crypto,
       timers: deps.timers,
       guard: this.#guard,
@@ -112,6 +112,7 @@ export class StateDirectory {
 
   async close(): Promise<void> {
     this.#guard.stop();
+    await this.state.walked;
     await this.#deps.commits.close();
     await this.#environment.close();
   }

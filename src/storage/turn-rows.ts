@@ -4,14 +4,17 @@ import type { RowOperation } from "./lmdb-environment.ts";
 const ROWS_MAX = 256;
 const BYTES_MAX = 256 * 1024;
 
-/** Takes as many rows as one turn of the loop may work on. The iterator stays open for the next turn. */
-export function takeForTurn(rows: Iterator<RowOperation>): {
+/** Takes as many rows as `turns` turns of the loop may work on. The iterator stays open for the next turn. */
+export function takeForTurn(
+  rows: Iterator<RowOperation>,
+  turns = 1,
+): {
   readonly taken: readonly RowOperation[];
   readonly hasEnded: boolean;
 } {
   const taken: RowOperation[] = [];
   let bytes = 0;
-  while (taken.length < ROWS_MAX && bytes <= BYTES_MAX) {
+  while (taken.length < turns * ROWS_MAX && bytes <= turns * BYTES_MAX) {
     const { done, value: row } = rows.next();
     if (done === true) return { taken, hasEnded: true };
     taken.push(row);

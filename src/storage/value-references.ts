@@ -18,7 +18,7 @@ import { withChecksum } from "./state-operation.ts";
 /**
  * A large value is stored once, in the change that wrote it. Its key's row is then a reference: a record that has the
  * key of that change's row in place of the value. The commit that removes the change moves the value into the record.
- * References never leave a state: snapshots have whole records, which every version reads.
+ * References never leave a state: snapshots have whole records, which older members can install.
  */
 
 /** From this size on a change has a row and pages of its own. Below it, a second lookup costs more than a copy saves. */

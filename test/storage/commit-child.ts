@@ -1,7 +1,7 @@
 import { writeSync } from "node:fs";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
-import { openCommitThread } from "../../src/cli/daemon/commit-thread.ts";
+import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
 import { openStorage } from "../../src/storage/data-directory.ts";
 import { SMALL_COMMIT_ROWS_MAX } from "../../src/storage/large-commits.ts";
 import {
@@ -30,7 +30,7 @@ const fatal: Fatal = (reason) => {
   process.exit(1);
 };
 const options = mode === "nosync" ? { unsafeNoSync: true } : {};
-const storage = await openStorage(directory, { ...deps, fatal, openCommitThread }, options);
+const storage = await openStorage(directory, { ...deps, fatal, openStateThread }, options);
 const { end } = storage.recoverLog(GROUP_ZERO);
 
 function next(at: number, last: number): void {

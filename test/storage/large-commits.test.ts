@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import t from "tap";
-import { openCommitThread } from "../../src/cli/daemon/commit-thread.ts";
+import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { LargeCommits, SMALL_COMMIT_ROWS_MAX } from "../../src/storage/large-commits.ts";
 import { checkLmdbFile } from "../../src/storage/lmdb-check.ts";
@@ -20,7 +20,7 @@ const LARGE = SMALL_COMMIT_ROWS_MAX + 1;
 t.test("small and large commits take turns, and a pinned reader sees neither", async (t) => {
   const environment = await createEnvironment(scratch(t), ["a", "b"]);
   const madeHere = t.capture(environment, "commit", environment.commit);
-  const commits = new LargeCommits(environment, crypto, openCommitThread);
+  const commits = new LargeCommits(environment, crypto, openStateThread);
   const all = { start: byte(0), end: byte(255) };
   for (const [round, rows] of [1, LARGE, 1, LARGE].entries()) {
     const pinned = environment.pin("a", byte(0));
@@ -48,7 +48,7 @@ t.test("small and large commits take turns, and a pinned reader sees neither", a
 t.test("the last operation on each key counts, and a commit that fails late leaves nothing", async (t) => {
   const path = scratch(t);
   const environment = await createEnvironment(path, ["a"]);
-  const commits = new LargeCommits(environment, crypto, openCommitThread);
+  const commits = new LargeCommits(environment, crypto, openStateThread);
   const random = new SeededRandom(1);
   const model = new Map<string, number | undefined>();
   for (let round = 0; round < 5; round++) {
@@ -83,7 +83,7 @@ t.test("the states of many groups share one thread, which outlives each of them"
   t.teardown(() => process.off("worker", count));
   const use = async (rounds: number) => {
     const environment = await createEnvironment(scratch(t), ["a"]);
-    const commits = new LargeCommits(environment, crypto, openCommitThread);
+    const commits = new LargeCommits(environment, crypto, openStateThread);
     for (let round = 0; round < rounds; round++) {
       const growing = commits.begin(LARGE);
       growing.add([{ table: "a", key: byte(round), value: record(0) }]);
@@ -101,7 +101,7 @@ t.test("without a thread a large commit is made all the same, with a warning", a
   const environment = await createEnvironment(scratch(t), ["a"]);
   const warning = new Promise((resolve) => process.once("warning", resolve));
   const commits = new LargeCommits(environment, crypto, (options) =>
-    openCommitThread({ ...options, tables: ["missing"] }),
+    openStateThread({ ...options, tables: ["missing"] }),
   );
   const growing = commits.begin(LARGE);
   growing.add([{ table: "a", key: byte(1), value: record(2) }]);
@@ -114,10 +114,10 @@ t.test("without a thread a large commit is made all the same, with a warning", a
 
 t.test("a process can exit in the middle of a large commit", async (t) => {
   const script = `
-    import { openCommitThread } from "../../src/cli/daemon/commit-thread.js";
+    import { openStateThread } from "../../src/cli/daemon/state-thread.js";
     import { LargeCommits } from "../../src/storage/large-commits.js";
     import { createEnvironment } from "../../src/storage/lmdb-environment.js";
-    const commits = new LargeCommits(await createEnvironment(process.argv[1], ["a"]), undefined, openCommitThread);
+    const commits = new LargeCommits(await createEnvironment(process.argv[1], ["a"]), undefined, openStateThread);
     await commits.begin(${LARGE}).commit();
     const growing = commits.begin(${LARGE});
     growing.add(Array.from({ length: 50_000 }, (_, at) => ({ table: "a", key: Buffer.from(String(at)), value: Buffer.alloc(10) })));

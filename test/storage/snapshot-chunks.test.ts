@@ -10,6 +10,7 @@ import {
   RowJoiner,
   type StoredRow,
   sealChunk,
+  streamOf,
 } from "../../src/storage/snapshot-chunks.ts";
 import { crypto, pattern, plain } from "../contract/storage-fixture.ts";
 
@@ -17,7 +18,7 @@ function cut(rows: readonly StoredRow[]) {
   const cutter = new ChunkCutter(crypto);
   const contents: Uint8Array[] = [];
   for (const row of rows) {
-    cutter.add(row);
+    cutter.add(streamOf([row]));
     const taken = cutter.take();
     if (taken.first !== contents.length) throw new Error(`chunk ${taken.first} after ${contents.length}`);
     contents.push(...taken.contents);

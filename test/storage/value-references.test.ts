@@ -1,63 +1,18 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
-import t, { type Test } from "tap";
-import { present } from "../../src/base/assert.ts";
-import { EMPTY_BYTES } from "../../src/base/bytes.ts";
-import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
-import { openCommitThread } from "../../src/cli/daemon/commit-thread.ts";
+import t from "tap";
+import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Operation } from "../../src/kv/command.ts";
-import { Machine } from "../../src/kv/machine.ts";
-import { Overlay } from "../../src/kv/overlay.ts";
-import type { AppliedState } from "../../src/kv/state.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
+import { openDataDirectory } from "../../src/storage/data-directory.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
 import { stateBase } from "../../src/storage/offline-base.ts";
 import { eventKey, STATE_TABLES } from "../../src/storage/schema.ts";
 import { decodeStoredRow } from "../../src/storage/stored-row.ts";
-import { installFrom, learn, snapshotOf } from "../contract/snapshot-contract.ts";
-import { crypto, deps, flush, IDENTITY, pattern, plain, sliceOf } from "../contract/storage-fixture.ts";
-import { batch, command, del, TestState, text } from "../kv/test-state.ts";
-import { scratch } from "./scratch.ts";
-
-function put(key: number, bytes: number, seed = key): Operation {
-  return { kind: "put", key: text(`k${key}`), value: pattern(bytes, seed), previous: false };
-}
-
-async function newStorage(t: Test) {
-  const path = join(scratch(t), "data");
-  await initDataDirectory(path, IDENTITY, crypto);
-  return { path, storage: await openDataDirectory(path, { ...deps, openCommitThread }) };
-}
-
-/** A machine on a real disk, and a second one on plain tables. Each call of `write` is a slot and a slice. */
-async function setUp(t: Test) {
-  const { path, storage } = await newStorage(t);
-  await learn(storage, 200);
-  const state = storage.state(GROUP_ZERO);
-  const overlay = new Overlay(state, slot(1));
-  const machine = new Machine(overlay, state.recovered, crypto);
-  const model = new TestState();
-  const twin = new Machine(model, model.recovered(), crypto);
-  let [next, sequence] = [1, 0];
-  const write = async (...operations: Operation[]) => {
-    const content = batch(0, ...operations.map((operation) => command(operation, { sequence: ++sequence })));
-    overlay.add(machine.apply(slot(next), content).effects);
-    model.add(twin.apply(slot(next++), content).effects);
-    overlay.seal();
-    await flush(state, {
-      ...sliceOf(next - 1, next, [], 0),
-      ...present(overlay.nextSlice(slot(next)), "sealed"),
-    });
-    overlay.flushed(slot(next));
-  };
-  return { path, storage, state, model, write };
-}
-
-function contentOf(state: AppliedState, compacted = 0): unknown {
-  const items = [...state.range(EMPTY_BYTES, undefined)];
-  return plain([items, items.map(([key]) => state.get(key)), [...state.eventRows(compacted + 1)]]);
-}
+import { installFrom, snapshotOf } from "../contract/snapshot-contract.ts";
+import { crypto, deps } from "../contract/storage-fixture.ts";
+import { del, TestState, text } from "../kv/test-state.ts";
+import { contentOf, newStorage, put, setUp } from "./disk-machine.ts";
 
 t.test("a large value takes its room once: when written, installed, and compacted", async (t) => {
   const { storage, state, model, write } = await setUp(t);
@@ -108,10 +63,11 @@ t.test(
   },
 );
 
-t.test("a state opens again after one slice has compacted a large value and overwritten it", async (t) => {
-  const { path, storage, model, write } = await setUp(t);
+t.test("a large value that one slice compacts and overwrites gives its room back", async (t) => {
+  const { path, storage, state, model, write } = await setUp(t);
   await write(put(1, 30_000), put(2, 30_000));
   await write({ kind: "compact", revision: 2 }, put(1, 9), put(2, 5000));
+  t.ok(state.bytes() < 40_000, `${state.bytes()} bytes`);
   await storage.close();
   const again = await openDataDirectory(path, deps);
   deepStrictEqual(contentOf(again.state(GROUP_ZERO)), contentOf(model, 2));

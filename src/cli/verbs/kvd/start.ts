@@ -29,7 +29,6 @@ import { readMovedMembers } from "../../../storage/moved-file.ts";
 import { writeSecrets } from "../../../storage/secrets-file.ts";
 import type { Storage } from "../../../storage/storage.ts";
 import { Endpoint } from "../../../transport/endpoint.ts";
-import { openCommitThread } from "../../daemon/commit-thread.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
 import { allowHeapGrowth } from "../../daemon/heap-growth.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
@@ -40,6 +39,7 @@ import { LogOutput } from "../../daemon/log-output.ts";
 import { machineFigures } from "../../daemon/machine-figures.ts";
 import { NodeRecords } from "../../daemon/node-records.ts";
 import { ServiceReport } from "../../daemon/service-report.ts";
+import { openStateThread } from "../../daemon/state-thread.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
@@ -175,7 +175,7 @@ function newInsider(random: Random): Insider & { readonly key: string } {
 
 async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> {
   try {
-    return await openDataDirectory(path, { ...deps, openCommitThread });
+    return await openDataDirectory(path, { ...deps, openStateThread });
   } catch (error) {
     throw dataDirectoryProblem(error);
   }

@@ -1,0 +1,54 @@
+import { join } from "node:path";
+import type { Test } from "tap";
+import { present } from "../../src/base/assert.ts";
+import { EMPTY_BYTES } from "../../src/base/bytes.ts";
+import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
+import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
+import type { Operation } from "../../src/kv/command.ts";
+import { Machine } from "../../src/kv/machine.ts";
+import { Overlay } from "../../src/kv/overlay.ts";
+import type { AppliedState } from "../../src/kv/state.ts";
+import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
+import { learn } from "../contract/snapshot-contract.ts";
+import { crypto, deps, flush, IDENTITY, pattern, plain, sliceOf } from "../contract/storage-fixture.ts";
+import { batch, command, TestState, text } from "../kv/test-state.ts";
+import { scratch } from "./scratch.ts";
+
+export function put(key: number, bytes: number, seed = key): Operation {
+  return { kind: "put", key: text(`k${key}`), value: pattern(bytes, seed), previous: false };
+}
+
+export async function newStorage(t: Test) {
+  const path = join(scratch(t), "data");
+  await initDataDirectory(path, IDENTITY, crypto);
+  return { path, storage: await openDataDirectory(path, { ...deps, openStateThread }) };
+}
+
+/** A machine on a real disk, and a second one on plain tables. Each call of `write` is a slot and a slice. */
+export async function setUp(t: Test) {
+  const { path, storage } = await newStorage(t);
+  await learn(storage, 200);
+  const state = storage.state(GROUP_ZERO);
+  const overlay = new Overlay(state, slot(1));
+  const machine = new Machine(overlay, state.recovered, crypto);
+  const model = new TestState();
+  const twin = new Machine(model, model.recovered(), crypto);
+  let [next, sequence] = [1, 0];
+  const write = async (...operations: Operation[]) => {
+    const content = batch(0, ...operations.map((operation) => command(operation, { sequence: ++sequence })));
+    overlay.add(machine.apply(slot(next), content).effects);
+    model.add(twin.apply(slot(next++), content).effects);
+    overlay.seal();
+    await flush(state, {
+      ...sliceOf(next - 1, next, [], 0),
+      ...present(overlay.nextSlice(slot(next)), "sealed"),
+    });
+    overlay.flushed(slot(next));
+  };
+  return { path, storage, state, model, write };
+}
+
+export function contentOf(state: AppliedState, compacted = 0): unknown {
+  const items = [...state.range(EMPTY_BYTES, undefined)];
+  return plain([items, items.map(([key]) => state.get(key)), [...state.eventRows(compacted + 1)]]);
+}
