@@ -3,6 +3,8 @@ import type { Clock, Timer, Timers } from "./seams.ts";
 
 /** Ticks go on this long after the last event, for its acknowledgements and first retransmissions. */
 const AWAKE_TICKS = 10;
+/** Events that come faster than this, such as the heartbeats of reads, do not each cause a tick. */
+const FOLLOW_MS_MIN = 4 * TICK_MS;
 
 export interface TickerDeps {
   readonly clock: Pick<Clock, "nowMs">;
@@ -64,7 +66,7 @@ export class Ticker {
     const nowMs = this.#deps.clock.nowMs();
     // An overdue timer is about to fire, and tells the owner how late it is.
     if (nowMs > this.#dueMs) return;
-    const isRepeat = nowMs - this.#restedMs < TICK_MS && this.#dueMs <= nowMs + delayMs;
+    const isRepeat = nowMs - this.#restedMs < FOLLOW_MS_MIN && this.#dueMs <= nowMs + delayMs;
     if (isRepeat) return;
     this.rest(delayMs);
     this.#onTick(0);

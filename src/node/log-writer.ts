@@ -30,7 +30,7 @@ export class LogWriter {
 
   /** A commit is on disk: that is an input of each group that wrote, and what waited for it may follow. */
   #onCommitted(commit: Commit, elapsedMs: number): void {
-    const { health, commits, members } = this.#shared;
+    const { health, commits, members, transport, node } = this.#shared;
     health.measures.committed(elapsedMs);
     health.counters.add("log_commits");
     health.counters.add("log_commit_ms", elapsedMs);
@@ -42,6 +42,8 @@ export class LogWriter {
     for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.mail.send(envelopes);
     // Nothing leaves because a member was remembered: it has to say hello once more.
     if (commit.groups.size + commit.messages.length > 0) this.#scheduleTurn();
+    // The answers leave before the next commit is encoded.
+    transport.flush(node.clock.nowMs());
     this.begin();
   }
 }

@@ -228,6 +228,8 @@ export class KvdNode {
     this.#transport.receive(datagram, from, nowMs);
     const beat = this.#beat;
     this.#beat = undefined;
+    // Reads wait for a heartbeat's answer, and for the replies that this allows. Gathering would only delay them.
+    if (beat !== undefined && !this.#isTurnScheduled) this.#transport.flush(nowMs);
     if (beat === undefined) this.#ticker.wake();
     const { leftMs } = this.#rest;
     if (beat === "heartbeat" && !this.#isLeading) this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
