@@ -175,14 +175,8 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
       t.match(await kvadm(`snapshot ${line}`), { status: 8, stderr: /keys are missing/ }, line);
   });
 
-  await t.test("groups are kept, replaced and removed", async (t) => {
-    const same = await kvadm("group members 3 n3 n1 n2 -o json");
-    const { added, moves, removed } = JSON.parse(same.stdout);
-    t.strictSame([added, moves, removed], [[], [], []]);
-    t.match(same.stderr, /group 3 already has these members/);
-    t.match(await json("group add n1 n2 n3"), { added: [{ group: 4 }] });
-    t.match(await json("shard move users/ 4 --from 3"), { moves: [{ from: 3, to: 4 }], done: true });
-    t.match(await json("group remove 3"), { removed: [3], done: true });
+  await t.test("groups are replaced and removed", async (t) => {
+    t.match(await json("group members 3 n1 n2 n3"), { added: [{ group: 4 }], removed: [3], done: true });
     t.match(await json("group members 4"), { members: ["n1", "n2", "n3"], pinned: true });
     t.match(await json("group remove 4"), { moves: [{ to: 1 }, { to: 2 }], done: true });
     t.match(await json("shard move users/ home --shards 0-9,20"), {

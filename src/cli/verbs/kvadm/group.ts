@@ -1,6 +1,5 @@
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../../base/ids.ts";
-import { groupOf, type ShardMap } from "../../../kv/shards/map.ts";
-import type { MapChange } from "../../../kv/shards/map-change.ts";
+import { groupOf } from "../../../kv/shards/map.ts";
 import { leastLoaded, removalPlan, replacementPlan } from "../../../kv/shards/plans.ts";
 import { nodeName } from "../../monitor/group-survey.ts";
 import { memberNamed } from "../../monitor/survey.ts";
@@ -70,27 +69,16 @@ function add(run: Run): Promise<Result> {
   });
 }
 
-async function replace(run: Run): Promise<Result> {
+function replace(run: Run): Promise<Result> {
   const id = groupIn(run);
-  let staysUnpinned = false;
-  const result = await editMap(run, (layout) => {
-    const changes = membersPlan(layout.map, id, namedNodes(run, layout));
-    staysUnpinned = changes.length === 0 && groupOf(layout.map, id)?.isPinned === false;
-    return changes;
+  return editMap(run, (layout) => {
+    const { map } = layout;
+    const members = namedNodes(run, layout);
+    const group = groupOf(map, knownGroup(map, id));
+    if (group?.isRetired !== false) throw usageError(`group ${id} is being removed; see kvadm shard ls`);
+    const isSame = group.isPinned && group.members.join() === members.join();
+    return isSame ? [] : replacementPlan(map, id, { members, isPinned: true });
   });
-  if (staysUnpinned && !run.args.flag("quiet"))
-    run.terminal.err(
-      `kvadm: group ${id} already has these members, but the cluster may still move it to balance the nodes; ` +
-        `to keep its shards there, use kvadm group add NODES, then kvadm shard move --from ${id}\n`,
-    );
-  return result;
-}
-
-/** Replaces a group by one that is pinned to `members` (ascending). The plan is empty if it has them already. */
-export function membersPlan(map: ShardMap, id: GroupId, members: readonly NodeId[]): readonly MapChange[] {
-  const group = groupOf(map, knownGroup(map, id));
-  if (group?.isRetired !== false) throw usageError(`group ${id} is being removed; see kvadm shard ls`);
-  return group.members.join() === members.join() ? [] : replacementPlan(map, id, { members, isPinned: true });
 }
 
 async function showMembers(run: Run): Promise<Result> {
