@@ -89,7 +89,7 @@ export class Dispatcher implements LinksHandler {
     this.#unsettled += 1;
     if (call.target.kind === "replica") this.#replicaReads += 1;
     this.#dispatch(call, this.#deps.clock.nowMs());
-    this.links.onRequest();
+    this.links.onRequest(options.changes);
     return call;
   }
 

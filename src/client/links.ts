@@ -37,9 +37,11 @@ const REFUSED_MS = 2_000;
 /** A full queue has room again after about this. */
 const FULL_MS = 10;
 const PROBE = encodeRequest({ kind: "ping", id: 0 });
-/** The parts of a burst of requests. The first is shorter, because the node is idle until it comes. */
-const FIRST_PART = 32;
+/** A burst of requests leaves in parts of this length. */
 const PART = 64;
+/** The node is idle until the first part comes, so that of reads is short. Changes gain more from sharing a commit. */
+const FIRST_READS = 32;
+const FIRST_CHANGES = 96;
 
 export interface LinksDeps {
   readonly network: Network;
@@ -141,8 +143,9 @@ export class Links implements LinkHandler {
    * Call after each new request. A long burst leaves in parts, so that the node works on one while this process makes
    * the next.
    */
-  onRequest(): void {
-    if (++this.#requestsOfTurn % PART === FIRST_PART) this.#transport.flush(this.#deps.clock.nowMs());
+  onRequest(changes: boolean): void {
+    const further = ++this.#requestsOfTurn - (changes ? FIRST_CHANGES : FIRST_READS);
+    if (further >= 0 && further % PART === 0) this.#transport.flush(this.#deps.clock.nowMs());
   }
 
   flushSoon(): void {

@@ -139,6 +139,7 @@ t.test("a long burst begins to leave within its turn, and a short one does not",
     return hasLeft;
   };
   t.ok(await leavesEarly(100, () => client.put("a", "2")));
+  t.notOk(await leavesEarly(95, () => client.put("a", "2")));
   t.ok(await leavesEarly(100, () => client.get("a")));
   t.notOk(await leavesEarly(31, () => client.get("a")));
   client.close();

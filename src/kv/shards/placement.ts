@@ -51,7 +51,7 @@ export function placementPlan(
 }
 
 /** A group that has shards or may get some, and could decide nothing any more if only these nodes were left. */
-export function strandedGroup(map: ShardMap, nodes: readonly NodeId[]): ShardGroup | undefined {
+export function groupWithoutMajority(map: ShardMap, nodes: readonly NodeId[]): ShardGroup | undefined {
   return map.groups.find(
     ({ id, members, isRetired }) => !hasMajority(members, nodes) && (!isRetired || isInUse(map, id)),
   );

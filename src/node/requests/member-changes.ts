@@ -4,7 +4,7 @@ import type { NodeId } from "../../base/ids.ts";
 import { NOBODY } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { ShardGroup, ShardMap } from "../../kv/shards/map.ts";
-import { strandedGroup } from "../../kv/shards/placement.ts";
+import { groupWithoutMajority } from "../../kv/shards/placement.ts";
 import type { ChangeRefusal } from "../../paxos/change-refusal.ts";
 import type { Membership } from "../../paxos/membership.ts";
 import type { Identity } from "../../storage/storage.ts";
@@ -112,15 +112,15 @@ export class MemberChanges {
     if (epoch !== 0 && current.epoch !== epoch) return asBody(changedSince(epoch, current.epoch), false);
     const next = nextMembership(current, step);
     if ("code" in next) return asBody(next, false);
-    const stranded = step.kind === "remove" && !isBegun ? this.#strandedWithout(step.name) : undefined;
-    if (stranded === undefined) return this.#begin(waiting, next, nowMs);
+    const endangered = step.kind === "remove" && !isBegun ? this.#groupThatNeeds(step.name) : undefined;
+    if (endangered === undefined) return this.#begin(waiting, next, nowMs);
     if (nowMs < waiting.obstaclesUntilMs) return undefined;
-    const message = `without ${step.name}, no majority of group ${stranded.id} answers: start its other members, or wait until its shards have moved (kvadm shard ls)`;
+    const message = `without ${step.name}, no majority of group ${endangered.id} answers: start its other members, or wait until its shards have moved (kvadm shard ls)`;
     return asBody(failure("unsafe", "not_applied", message), false);
   }
 
   /** A group that needs this member for a live majority. */
-  #strandedWithout(name: string): ShardGroup | undefined {
+  #groupThatNeeds(name: string): ShardGroup | undefined {
     const {
       roster,
       groups: { map, answering },
@@ -129,7 +129,7 @@ export class MemberChanges {
     const staying = roster.members
       .map(({ id }) => id)
       .filter((id) => id !== leaving && answering.includes(id));
-    return strandedGroup(
+    return groupWithoutMajority(
       { ...map, groups: map.groups.filter(({ members }) => members.includes(leaving)) },
       staying,
     );
