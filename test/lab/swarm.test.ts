@@ -8,6 +8,9 @@ const [FIRST, LAST] = (ASKED ?? "1..50").split("..").map(Number) as [number, num
 /** Room for a machine that has other things to do. */
 const MS_PER_SEED_MAX = 60_000;
 
+/** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
+const DIGESTS = [530191014, 602593746, 1244549103, 4199849012, 1868318274, 1832069963];
+
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const past = ASKED === undefined ? PAST_FAILURES.map(({ seed }) => seed) : [];
 const seeds = [...new Set([...range, ...past])];
@@ -16,7 +19,10 @@ t.setTimeout(seeds.length * MS_PER_SEED_MAX);
 
 for (const seed of seeds) {
   t.test(`seed ${seed}: nothing acknowledged is lost, and the cluster recovers`, async (t) => {
-    const { failure } = await runSeed(seed);
+    const { failure, digest } = await runSeed(seed);
     t.equal(failure, undefined, failure ?? "clean");
+    const before = DIGESTS[seed - 1];
+    if (before !== undefined)
+      t.equal(digest, before, "the digest is as before; if you meant to change it, say why in the commit");
   });
 }
