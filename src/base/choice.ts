@@ -1,6 +1,5 @@
 /**
- * Finds the choice that the user typed, in upper or lower case. An exact match goes first. Undefined when
- * there is none.
+ * Finds the choice that the user typed, in upper or lower case. An exact match goes first. Undefined without a match.
  */
 export function choiceOf<Choice extends string>(
   text: string,

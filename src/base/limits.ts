@@ -85,8 +85,8 @@ export const PAST_MOVES_MAX = 256;
 /** While there are groups, home stamps a batch at least this often. */
 export const HOME_STAMP_MS = 5_000;
 /**
- * A node serves shards only while its copy of home is younger than this. That bounds how long a revoked principal is
- * served, and how far a group's time is ahead of home's after a restart of all nodes.
+ * A node serves shards only while its copy of home is younger than this. The limit bounds how long a revoked principal
+ * is served, and how far a group's time is ahead of home's after a restart of all nodes.
  */
 export const HOME_AGE_MS_MAX = 10_000;
 

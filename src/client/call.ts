@@ -8,7 +8,7 @@ import type { KnownNode } from "./directory.ts";
 import type { Target } from "./target.ts";
 
 export type CallPhase =
-  /** No link to anyone suitable yet. */
+  /** Waits for a link to a suitable node. */
   | { readonly kind: "parked" }
   | { readonly kind: "backing-off"; readonly untilMs: number }
   | {
@@ -16,7 +16,7 @@ export type CallPhase =
       readonly id: number;
       readonly node: KnownNode;
       readonly atMs: number;
-      /** For how long an answer is waited for before another node is tried. */
+      /** How long to wait for an answer before trying another node. */
       readonly timeoutMs: number;
     }
   | { readonly kind: "settled" };
@@ -52,7 +52,7 @@ export interface Call extends CallOptions {
   isDoubtful: boolean;
   /** Why the last attempt failed. */
   lastFailure: Failure | undefined;
-  /** Not the first choice for the next attempt. */
+  /** The next attempt goes to this node only if no other is available. */
   avoid: KnownNode | undefined;
   /** Earlier attempts, whose late answers still count. */
   readonly abandoned: number[];
@@ -82,7 +82,7 @@ export function newCall(options: CallOptions): Call {
   };
 }
 
-/** Given by the log itself, so that they speak of every attempt and not of the one that they answer. */
+/** These refusals come from applying the log, so they hold for all attempts of a request. */
 const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   "sequence_reused",
   "expired",
@@ -97,8 +97,8 @@ const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ]);
 
 /**
- * The last word on a call that `refusal` ends: `not_applied` only when every attempt was refused so, or
- * when the log's own answer says so.
+ * The final failure of a call that `refusal` ends. A change is `not_applied` only if every attempt was refused with
+ * that outcome, or if the answer from the log says so.
  */
 export function verdict(call: Call, refusal: Failure): Failure {
   // A read changes nothing, whatever became of it.

@@ -21,7 +21,7 @@ import type { Mutation, Writer } from "./writer.ts";
 const TIMEOUT_MS = 5_000;
 /** Leaves a margin, because this client's estimate of cluster time may be ahead. */
 const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
-/** Clocks differ in rate: cluster time older than this is asked for again before a deadline rests on it. */
+/** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
 
 type Answer<Kind extends ReplyBody["kind"]> = Extract<ReplyBody, { kind: Kind }>;
@@ -69,7 +69,7 @@ export class Caller {
     return this.#call({ target, changes: false, request, options });
   }
 
-  /** Has an operation executed; rejects when `make` throws. */
+  /** Asks the cluster to execute an operation. Rejects when `make` throws. */
   async change<Kind extends Operation["kind"]>(
     make: () => Extract<Operation, { kind: Kind }>,
     options: ChangeOptions,
@@ -135,7 +135,7 @@ export class Caller {
         }
         signal?.removeEventListener("abort", onAbort);
         if (mutation !== undefined) this.#deps.writer.finish(mutation, final.outcome);
-        // Perhaps the deadline rested on a wrong idea of the time; the next one shall not.
+        // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
         if (final.code === "expired") void this.#refreshTime();
         reject(
           new KvdError(final, mutation === undefined ? undefined : this.#deps.writer.requestIdText(mutation)),
@@ -187,7 +187,7 @@ export class Caller {
   }
 }
 
-/** The answer that belongs to the question; throws when the node gave another. */
+/** Returns the body of a reply. Throws unless it has the expected kind. */
 export function expectBody<Kind extends ReplyBody["kind"]>(reply: Reply, kind: Kind): Answer<Kind> {
   if (reply.body.kind !== kind) throw surprising(reply);
   return reply.body as Answer<Kind>;

@@ -27,13 +27,13 @@ export interface KnownNode {
   readonly endpoint: string;
   readonly address: Address;
   phase: NodePhase;
-  /** Attempts that wait for its answer, and those among them that it was asked to answer late. */
+  /** The attempts that await this node's answer. `patient` counts those that the node may hold open. */
   outstanding: number;
   patient: number;
   /** When it was last heard of, or when the oldest wait began, whichever is later: silence counts from here. */
   quietSinceMs: number;
   probedMs: number;
-  /** How often in a row it refused this client's key, or to speak with it at all. */
+  /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Its link's queue was full: nothing is offered before this. */
   fullUntilMs: number;
@@ -76,12 +76,12 @@ export class Directory {
     return this.#places.get(formatEndpoint(place));
   }
 
-  /** The node is sought at this IP address and port. */
+  /** Records the IP address and port at which the client contacts the node. */
   place(node: KnownNode, place: Address): void {
     this.#places.set(formatEndpoint(place), node);
   }
 
-  /** The node at the address, made known when it is new. */
+  /** Returns the node with this address, and adds it first if it is new. */
   add(address: Address): KnownNode {
     const endpoint = formatEndpoint(address);
     const known = this.#nodes.get(endpoint);

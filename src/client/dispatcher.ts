@@ -30,7 +30,7 @@ const LATE_TICK_MS = 90;
 const REST_MS = 250;
 /** Without links they do nothing. */
 const UNLINKED_REST_MS = 60_000;
-/** A node that lives but does not answer an attempt for this long has it tried elsewhere; doubles with each. */
+/** An attempt that a live node leaves unanswered this long is retried elsewhere. The time-out doubles each time. */
 const ATTEMPT_TIMEOUT_MS = 2_000;
 /** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
 const FORWARD_TIMEOUT_MS = 500;
@@ -53,17 +53,17 @@ export class Dispatcher implements LinksHandler {
   #backingOff: Call[] = [];
   #lastId = 0;
   #unsettled = 0;
-  /** A process whose ticks all come late is not forgiven each of them: its requests would never be over. */
+  /** Whether the last tick counted as a pause. Two in a row never do, or a slow process would never time out. */
   #wasLate = false;
   #lastSweepMs: number;
   #isClosed = false;
   #isFetchingMap = false;
-  /** Replica reads since the last sweep: worth a link to every member. */
+  /** Replica reads since the last sweep. With enough of them, the client opens links to more members. */
   #replicaReads = 0;
   /** The session's token: the highest applied slot in any answer. */
   token = 0 as Slot;
 
-  /** `onlySeeds`: no node is asked but these, whatever they say of others. */
+  /** With `onlySeeds`, the client contacts only the seeds, and none of the nodes that they name. */
   constructor(seeds: readonly Address[], deps: LinksDeps, onlySeeds = false) {
     this.directory = new Directory(seeds, onlySeeds);
     this.#deps = deps;
@@ -112,7 +112,7 @@ export class Dispatcher implements LinksHandler {
   onReply(reply: Reply, node: KnownNode): void {
     if (reply.applied > this.token) this.token = reply.applied;
     const call = this.#attempts.get(reply.id);
-    // Only home tells a token. The answer of another group does not say which it is, but its attempt does.
+    // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
     if (reply.applied > 0) this.#learnLeader(GROUP_ZERO, reply, node);
     else if (call?.phase.kind === "sent" && call.phase.id === reply.id)
       this.#learnLeader(call.group, reply, node);
@@ -315,7 +315,7 @@ export class Dispatcher implements LinksHandler {
     if (leader === undefined) {
       if (known === node) this.directory.setLeader(group, undefined);
     } else if (leader.name === servedBy) {
-      // It is where it answers, wherever the members believe it to be.
+      // Keep the address from which the leader answered, even if the membership has another.
       this.directory.setLeader(group, node);
     } else if (known?.address.port !== leader.port || known.address.host !== leader.host) {
       this.directory.setLeader(group, this.directory.add(leader));

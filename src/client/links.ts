@@ -24,7 +24,7 @@ type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
 const LINKS_MAX = 1024;
 const IDLE_TIMEOUT_MS = 5_000;
-/** Silence that a probe is sent into, and after which a node that has not answered that either is taken for dead. */
+/** A silent node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
 const PRESSING = { probeMs: 150, silenceMs: 400 };
 /** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
 const PATIENT = { probeMs: 500, silenceMs: 1_300 };
@@ -34,12 +34,15 @@ const REOPEN_MS = 200;
 const UNKNOWN_HOST_MS = 1_000;
 /** A node that said no is not likely to change its mind soon. */
 const REFUSED_MS = 2_000;
-/** A full queue has room again after about this. */
+/** How long to wait before sending to a link whose queue was full. */
 const FULL_MS = 10;
 const PROBE = encodeRequest({ kind: "ping", id: 0 });
 /** A burst of requests leaves in parts of this length. */
 const PART = 64;
-/** The node is idle until the first part comes, so that of reads is short. Changes gain more from sharing a commit. */
+/**
+ * The length of a burst's first part. It is short for reads, because the node is idle until it arrives. Changes gain
+ * more from sharing a commit.
+ */
 const FIRST_READS = 32;
 const FIRST_CHANGES = 96;
 
@@ -84,7 +87,7 @@ export class Links implements LinkHandler {
   readonly #names: HostNames;
   #isFlushDue = false;
   #requestsOfTurn = 0;
-  /** Empty until the first welcome: from then on no node of another cluster is listened to. */
+  /** Empty until the first welcome. From then on, the client accepts only nodes of this cluster. */
   clusterId: Uint8Array = EMPTY_BYTES;
   /** The reason of the last node that refused this client. */
   lastRefusal: string | undefined;

@@ -14,7 +14,7 @@ interface Doubtful {
 export class SequenceWindow {
   #last = 0;
   #acknowledged = 0;
-  /** Finished above `acknowledged`, behind a sequence that is not. */
+  /** Finished sequences that cannot be acknowledged yet, because an earlier one is unfinished. */
   readonly #finished = new Set<number>();
   #doubtful: Doubtful[] = [];
 

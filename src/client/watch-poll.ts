@@ -29,7 +29,7 @@ export interface WatchDeps {
   /** One page, from whichever node can give it; rejects with a KvdError. */
   readonly ask: (poll: Poll) => Promise<WatchPage>;
   readonly timers: Timers;
-  /** The map as the client knows it. Each answer `moved` has it fetched again. */
+  /** The client's copy of the map. It is fetched again after each `moved` answer. */
   readonly map: () => ShardMap;
   /** How the current revision is read for a watch that starts now. */
   readonly consistency: () => Consistency;

@@ -66,7 +66,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#end({ kind: "closed" });
   }
 
-  /** Ends it, and makes the iteration throw. */
+  /** Ends the watch, and makes the iteration throw. */
   fail(reason: Failure): void {
     this.#end({ kind: "failed", error: new KvdError(reason) });
   }

@@ -11,7 +11,7 @@ import { SequenceWindow } from "./sequence-window.ts";
 
 type Named = Pick<ChangeOptions, "requestId" | "identity">;
 
-/** A change through all its attempts: its id and its bytes are fixed with the first of them. */
+/** The state of a change across its attempts. The first attempt fixes its id and its bytes. */
 export interface Mutation {
   readonly operation: Operation;
   readonly repeatableMs: number;
@@ -58,8 +58,8 @@ export class Writer {
   }
 
   /**
-   * Whether `refusal` says that the deadline was fixed by a wrong idea of cluster time, which the first
-   * node that was talked to may have had; then the next attempt, one time, gets another.
+   * Returns true if `refusal` says that the deadline is too far ahead, and the next attempt gets a new one. This
+   * happens at most once for each change. The first node contacted may have reported a wrong cluster time.
    */
   canDateAnew(mutation: Mutation, refusal: Failure): boolean {
     if (refusal.code !== "deadline_too_far" || refusal.outcome !== "not_applied") return false;
@@ -88,7 +88,7 @@ export class Writer {
   }
 
   #encode(mutation: Mutation): Uint8Array {
-    // A given id is of another client object, whose other requests this one knows nothing about.
+    // An id from the caller belongs to another client, whose other requests this one cannot acknowledge.
     const acknowledged = mutation.sequence === undefined ? 0 : this.#window.acknowledged;
     mutation.id ??= {
       client: mutation.chosen?.client ?? this.#client,

@@ -13,7 +13,7 @@ export class LeaderClock {
   #timeMs: number;
   #nowMs: number;
 
-  /** `timeMs` 0 means that nothing was ever stamped, so no deadline exists yet: the wall is as good as any. */
+  /** `timeMs` 0 means that nothing was ever stamped, so no deadline exists yet: the clock starts at wall time. */
   constructor(timeMs: number, nowMs: number, wallMs: number) {
     this.#timeMs = timeMs === 0 ? wallMs : timeMs;
     this.#nowMs = nowMs;
@@ -61,7 +61,7 @@ export class ClusterTimeEstimate {
     this.#stamped = undefined;
   }
 
-  /** A batch was applied that this node did not propose; cluster time is `timeMs` since. */
+  /** Call after applying a batch that another node proposed. `timeMs` is the cluster time after it. */
   onApplied(timeMs: number, nowMs: number): void {
     this.#stamped = { timeMs, atMs: nowMs };
     if (timeMs < this.#heardMs + (nowMs - this.#atMs)) return;
@@ -76,9 +76,9 @@ export class ClusterTimeEstimate {
   }
 
   /**
-   * Where a new leader's clock begins: never ahead of the clock that stamped last, or leases would end early. A batch
-   * of which no leader's word was heard since may be of one whose clock this node never knew: then
-   * only the stamp is sure.
+   * The time at which a new leader's clock starts. It must not be ahead of the clock that stamped last, or leases would
+   * end early. If no leader has reported its time since the last batch, that batch may come from a clock that this node
+   * never heard, so only its stamp is trusted.
    */
   successionMs(nowMs: number): number {
     const { timeMs, atMs } = this.#stamped ?? { timeMs: this.#heardMs, atMs: this.#atMs };

@@ -26,7 +26,7 @@ export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Op
   return declared;
 }
 
-/** Most operations are puts without options, so these have short ways through codecs and checks. */
+/** Most operations are puts without options, so these have fast paths through codecs and checks. */
 export function isPlainPut({ condition, lifetime, owner, fence }: OperationOf<"put">): boolean {
   return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
 }
@@ -59,7 +59,7 @@ export interface Batch {
   readonly stampMs: number;
   /** The leader's wall clock, in ms since 1970. It is only shown to people. */
   readonly wallMs: number;
-  /** The ballot at which its stamp was given. A batch brought back behind a later leader's has no effect on time. */
+  /** The ballot under which the batch was stamped. A batch recovered after a later leader's does not move time. */
   readonly stampBallot: Ballot;
   readonly commands: readonly Command[];
 }

@@ -250,7 +250,10 @@ export class Draft {
       this.#events.push(touchNote(key, this.#takeRevision()));
   }
 
-  /** Writes or removes a key that moves with its shard. That is no change of the key, and takes no revision. */
+  /**
+   * Writes or removes a key that moves with its shard. This does not count as a change of the key, and takes no
+   * revision.
+   */
   place({ key, record: moved, expiresMs }: MovedRow): void {
     const text = keyText(key);
     if (this.get(key) !== undefined) this.#keyCount--;
@@ -279,7 +282,7 @@ export class Draft {
     else changed.record = record;
   }
 
-  /** The revision at which a key was deleted that is made again now; 0 when that is not known. */
+  /** Removes the tombstone of a key that is created again. Returns the revision of its delete, or 0 if unknown. */
   #recall(key: Uint8Array): number {
     const own = this.#tombstones?.get(keyText(key));
     const revision = (own === undefined ? this.#reader.tombstone(key) : own.revision) ?? 0;

@@ -57,7 +57,7 @@ export type Verdict =
 export class ExactlyOnce {
   readonly #clients = new Map<string, ClientHistory>();
   readonly #superseded = new Heap<ExecutedRow>((left, right) => left.slot < right.slot);
-  /** Ascending by slot; dropped ones are left in place until they are the half. */
+  /** Ascending by slot. Dropped rows stay in place until they make up half of the list. */
   #rows: ExecutedRow[] = [];
   /** Everything before it in `#rows` is dropped. */
   #oldest = 0;
@@ -292,7 +292,7 @@ function repeat(record: ExecutedRecord, payloadHash: number): CommandOutcome {
 }
 
 function expired(identity: RequestIdentity, timeMs: number): CommandOutcome {
-  // Within the grace a record of it would still be here, so it was surely never executed.
+  // Within the grace period an executed request would still have its record, so this one was never executed.
   const outcome: Outcome = timeMs <= identity.deadlineMs + RESULT_GRACE_MS ? "not_applied" : "unknown";
   const lateMs = timeMs - identity.deadlineMs;
   const message = `the request's deadline passed ${lateMs} ms (cluster time) before it could be executed`;

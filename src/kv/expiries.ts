@@ -13,11 +13,11 @@ interface HeldLease {
   readonly lease: Lease;
   /** Its keys, as text. */
   readonly keys: Set<string>;
-  /** Since the lease began to end: its keys, descending. No key joins any more; some may have left. */
+  /** The lease's keys when it began to expire, descending. No key is added later, but some may have been detached. */
   ending: string[] | undefined;
 }
 
-/** Stale entries beyond as many as count are not worth sweeping out. */
+/** Stale entries are swept out only when they outnumber the live ones, with this margin. */
 const STALE_MIN = 64;
 
 /**
@@ -114,7 +114,7 @@ export class Expiries {
     return texts.slice(0, limit).map(textBytes);
   }
 
-  /** The next key of a lease that ends: they come ascending as long as they are taken away one by one. */
+  /** The lowest remaining key of an expiring lease. The caller removes it before asking for the next. */
   nextEnding(id: number): Uint8Array | undefined {
     const held = this.#leases.get(id);
     if (held === undefined) return undefined;

@@ -11,7 +11,7 @@ export class Heap<Item> {
     return this.#items.length;
   }
 
-  /** The lowest, which stays. */
+  /** Returns the lowest item without removing it. */
   get first(): Item | undefined {
     return this.#items[0];
   }

@@ -24,7 +24,7 @@ export function invalidIntervalReason(start: Uint8Array, end: Uint8Array | undef
   return tooLarge("range's end", end.length, bytesMax, "key_bytes_max");
 }
 
-/** Why a range cannot be deleted: one that holds nothing by its bounds is a mistake. */
+/** Why a range cannot be deleted. Bounds that can hold no key count as a mistake. */
 export function invalidRangeReason({ start, end }: KeyInterval): Failure | undefined {
   const invalid = invalidIntervalReason(start, end);
   if (invalid !== undefined || end === undefined || compareBytes(start, end) < 0) return invalid;

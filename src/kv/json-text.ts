@@ -1,4 +1,4 @@
-/** Deeper nesting is refused: reading it would end in the stack's overflow, on every node alike. */
+/** Deeper nesting is refused, because parsing it could overflow the stack on every node. */
 const DEPTH_MAX = 128;
 
 /**

@@ -131,7 +131,7 @@ export class Machine {
     return this.#principals;
   }
 
-  /** Cluster time at which something is to end, or may be forgotten; infinite when nothing is. */
+  /** The cluster time at which a key, lease or stored result is next due for removal; infinite if none is. */
   get dueMs(): number {
     return Math.min(this.#executed.dueMs, this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY);
   }
@@ -188,7 +188,7 @@ export class Machine {
     const payloadHash = this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;
     const verdict = this.#executed.examine(identity, payloadHash, timeMs);
-    // Another group may have executed the request, so only a stored answer is true without the shard.
+    // A group without the shard may only repeat a stored answer: another group may have executed the request.
     const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.holdings, command.operation);
     if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;

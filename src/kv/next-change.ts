@@ -7,9 +7,9 @@ import type { EventReader, KeyEvent } from "./event.ts";
 const STEPS_UP = 8;
 
 /**
- * The search for a key's first change above a revision, which goes on over turns. It goes down the key's own
- * changes from the newest, and up all changes from the revision, by turns: a key that changes often is met
- * soon on the way up, one that changes rarely is down soon.
+ * Finds a key's first change above a revision, over several turns. It alternates between two searches: backwards
+ * through the key's own changes, and forwards through all changes from the revision. The first is fast for a key that
+ * rarely changes, the second for one that changes often.
  */
 export class NextChange {
   readonly #events: EventReader;
@@ -20,7 +20,7 @@ export class NextChange {
   /** All changes above the revision and below this are of other keys. */
   #up: number;
 
-  /** `revision` is `compacted` or above it, and must be so at each run. */
+  /** `revision` must be at least `compacted`, now and at each call of `run`. */
   constructor(events: EventReader, key: Uint8Array, revision: number) {
     this.#events = events;
     this.#key = key;

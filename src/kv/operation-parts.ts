@@ -2,7 +2,7 @@ import type { KeyInterval, KeyRecord } from "./key-record.ts";
 
 /** How long a key lives after it is put; without one it stays. */
 export type Lifetime =
-  /** So long in cluster time, by itself. */
+  /** The key expires after `ttlMs` of cluster time, without a lease. */
   | { readonly kind: "ttl"; readonly ttlMs: number }
   /** The key ends with the lease. */
   | { readonly kind: "lease"; readonly leaseId: number }
@@ -27,7 +27,7 @@ export interface Fenced {
   readonly fence?: Fence;
 }
 
-/** How much of a range goes in one request, 10,000 keys at most. */
+/** How much of a range one request deletes: 10,000 keys at most. */
 export type Extent =
   /** At most this many keys. The answer says whether there are more. */
   | { readonly kind: "up-to"; readonly keys: number }
@@ -49,12 +49,15 @@ export type Change =
       readonly kind: "incr" | "max" | "min" | "append" | "prepend" | "set-if-absent" | "json-merge";
       readonly argument: Uint8Array;
     }
-  /** Stores `argument` in the place of exactly `expected`. */
+  /** Stores `argument` if the current value equals `expected`. */
   | { readonly kind: "cas"; readonly expected: Uint8Array; readonly argument: Uint8Array };
 
 export type Relation = "=" | "!=" | "<" | ">";
 
-/** A question about a key. The numbers of an absent one are 0; its value equals none, and is above and below none. */
+/**
+ * A condition on a key. For an absent key all numbers are 0, and the value is neither equal to, above nor below any
+ * other.
+ */
 export type Compare =
   | { readonly target: "exists"; readonly key: Uint8Array; readonly exists: boolean }
   | {
@@ -79,7 +82,7 @@ export type TxnStep =
       readonly previous: boolean;
       readonly lifetime?: Lifetime;
     }
-  /** Its answer is that of a put. `newTtlMs`: as of a kept lifetime. */
+  /** Answered like a put. `newTtlMs` applies only if this step creates the key; 0 makes it permanent. */
   | {
       readonly kind: "modify";
       readonly key: Uint8Array;

@@ -39,7 +39,7 @@ export class PastRange {
     this.#start = query.start;
   }
 
-  /** The page, or from which revision on a key of it is known; undefined when the effort ran out first. */
+  /** Returns the page, or `forgotten` if one of its records is compacted. Undefined when the effort ran out first. */
   run(effort: Effort): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
     for (const [key, known] of this.#knownKeys()) {
       const found = this.#find(key, known, effort);

@@ -12,7 +12,7 @@ export interface PastSource<State = Pick<StateReader, "get">> {
 
 export type FoundRecord =
   | { readonly kind: "known"; readonly record: KeyRecord | undefined }
-  /** There was one, which was changed last before the window began. From `since` on it is known. */
+  /** The key existed, but its record predates the retained window. Its records are known from revision `since` on. */
   | { readonly kind: "forgotten"; readonly since: number };
 
 /** The search for a key's record as it was after a revision of the window, which goes on over turns. */

@@ -20,6 +20,6 @@ export interface PrincipalTable {
   get(id: string): Principal | undefined;
   /** Cluster time now, as well as the node can tell, ms. */
   readonly timeMs: number;
-  /** Every change that was acknowledged longer ago is in it, ms; undefined while the node cannot tell. */
+  /** The table includes every change acknowledged more than this many ms ago. Undefined if the node cannot tell. */
   readonly ageMs: number | undefined;
 }

@@ -40,7 +40,7 @@ export class RangePage {
     this.#query = query;
   }
 
-  /** Takes the next key in, ascending; false when there is no room, which there is for a first one of any size. */
+  /** Adds the next key in ascending order. False when the page is full; the first item always fits. */
   offer(key: Uint8Array, record: KeyRecord): boolean {
     const { limit, bytesMax, keysOnly } = this.#query;
     const itemBytes = ITEM_BYTES + key.length + (keysOnly ? 0 : record.value.length);

@@ -41,7 +41,7 @@ export function adminRefusal(rights: Rights): string | undefined {
   return `principal ${id} is not an admin of the whole cluster: this request needs the role admin without a prefix; ${ADVICE}`;
 }
 
-/** Why a principal may not have this done. Leases are no keys: see `narrowed`. */
+/** Why a principal may not execute this operation. `narrowed` restricts its access to leases. */
 export function operationRefusal(rights: Rights, operation: Operation): string | undefined {
   const fence = fenceOf(operation);
   // The outcome of a fence reveals something about its key.

@@ -12,7 +12,7 @@ export class SortedKeys {
     this.#isPresent = isPresent;
   }
 
-  /** The caller adds a text once, until it has removed it. */
+  /** The caller must not add a text again unless it has removed it. */
   add(text: string): void {
     this.#added.add(text);
   }
@@ -58,7 +58,7 @@ function lowerBound(sorted: readonly string[], text: string): number {
   return low;
 }
 
-/** Removed and added again, a text may stand in both, or twice in one. */
+/** Drops duplicates: a text that was removed and added again may be in both lists, or twice in one. */
 function mergeUnique(left: readonly string[], right: readonly string[]): string[] {
   const merged: string[] = [];
   let leftIndex = 0;

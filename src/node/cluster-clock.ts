@@ -19,7 +19,7 @@ export class ClusterClock {
   readonly #clock: Clock;
   readonly #state: Pick<State, "machine">;
   readonly #heard: ClusterTimeEstimate;
-  /** Since this node may stamp batches, and the ballot under which it does. */
+  /** The clock and ballot with which this node stamps batches. Set once it may stamp. */
   #leading: { readonly clock: LeaderClock; readonly ballot: Ballot } | undefined;
 
   /** Whether a leader has told the time since this process began, or this node has led. */
@@ -46,7 +46,7 @@ export class ClusterClock {
     return this.#leading === undefined || this.#state.machine.timeMs === 0 ? 0 : this.timeMs;
   }
 
-  /** Whether this node has applied what home chose lately. That can be told only while home has groups. */
+  /** Whether this node has applied a recent batch of home. Meaningful only while there are other groups. */
   get isCurrent(): boolean {
     return this.#isInformed && this.timeMs - this.#state.machine.timeMs < HOME_AGE_MS_MAX;
   }
@@ -78,7 +78,7 @@ export class ClusterClock {
     this.#isInformed = true;
   }
 
-  /** This node leads no more, and goes on from its own last word. */
+  /** Call when this node stops leading. Its estimate of cluster time continues from its own leader clock. */
   stopLeading(): void {
     if (this.#leading === undefined) return;
     this.hear(this.toldMs, this.#leading.ballot);
@@ -94,8 +94,8 @@ export class ClusterClock {
   }
 
   /**
-   * Not from the last stamp: in an idle cluster that may be old, and leases would end so much later. What was heard
-   * since from the leader that made it never runs ahead of it.
+   * Starts from the time last heard. In an idle cluster the last stamp may be old, and starting there would delay the
+   * expiry of leases. A time heard from the leader that made the stamp is never ahead of that leader's clock.
    */
   #begin(): LeaderClock {
     const nowMs = this.#clock.nowMs();

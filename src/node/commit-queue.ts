@@ -10,7 +10,7 @@ const LAZY_WRITE_MS_MAX = 100;
 export interface Commit {
   readonly groups: Map<GroupId, { readonly writes: Write[]; writeSequence: number }>;
   readonly peers: PeerRecord[];
-  /** Messages that speak of what is written here. */
+  /** Messages that may leave only once this commit is on disk. */
   readonly messages: { readonly group: GroupId; readonly envelopes: readonly Envelope[] }[];
 }
 
@@ -33,8 +33,8 @@ export class CommitQueue {
   }
 
   /**
-   * Takes the writes of one step, and the messages that may leave only after them. False: nothing is being written
-   * that these messages could speak of, so they may leave now.
+   * Queues the writes of one step, and the messages that must wait for them. Returns false if there are such messages
+   * but no pending write; the caller then sends them at once.
    */
   add(group: GroupId, effects: Effects): boolean {
     const { writes, writeSequence, urgent, messagesAfterWrites: envelopes } = effects;
@@ -49,7 +49,7 @@ export class CommitQueue {
       if (urgent) gathering.isUrgent = true;
     }
     if (envelopes.length === 0) return true;
-    // A message without a write of its own may still speak of one that is under way.
+    // A message without a write of its own may still depend on one that is under way.
     const before = this.#gathering ?? this.#writing;
     if (before === undefined) return false;
     before.messages.push({ group, envelopes });

@@ -12,10 +12,7 @@ import { PausingClock } from "./pausing-clock.ts";
 import type { ReplicaArguments } from "./trace/node-recorder.ts";
 import type { StepObserver } from "./trace/step.ts";
 
-/**
- * The replica of one group, and how the group looks from here since its last step. The effects of a step are for
- * `Group` to perform: it is the only one that takes steps.
- */
+/** The replica of one group, and its view after the last step. Only `Group` calls `step`, and performs the effects. */
 export class Consensus implements LogReader {
   readonly group: GroupId;
   readonly #replica: Replica;

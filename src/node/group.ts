@@ -53,8 +53,8 @@ export interface GroupCore {
 }
 
 /**
- * All that one consensus group has at this node. Each input goes through `step`: the protocol says what must follow,
- * and that is done here, in order: messages, writes, the messages that wait for them, what is chosen, answers.
+ * One consensus group at this node. Each input goes through `step`, which performs the protocol's effects in this
+ * order: messages, writes, messages that wait for the writes, chosen slots, answers.
  */
 export class Group {
   readonly id: GroupId;
@@ -79,7 +79,7 @@ export class Group {
   /** When each member last acknowledged a heartbeat of this node. */
   readonly #ackedMs = new Map<NodeId, number>();
   readonly #notices: Notices;
-  /** As the protocol was told last. */
+  /** The values last passed to the protocol. */
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
 
@@ -170,7 +170,7 @@ export class Group {
       this.handOver();
   }
 
-  /** Tells the protocol one thing that happened, and does all that follows from it. */
+  /** Passes one input to the protocol, and performs its effects. */
   step(input: Input): void {
     this.#follow(this.#take(input));
   }
@@ -187,7 +187,7 @@ export class Group {
     if (installed !== undefined) this.step({ kind: "state-durable", watermark: installed });
   }
 
-  /** The end of a turn: does together what was gathered during it. True when there is more to do at once. */
+  /** Processes the work gathered during this turn. True when there is more to do at once. */
   endTurn(): boolean {
     const readId = this.queries.askFor();
     if (readId !== undefined) this.step({ kind: "read", id: readId });
@@ -265,7 +265,7 @@ export class Group {
     }
   }
 
-  /** Tells the protocol how long the log has made the leader's lease. */
+  /** Tells the protocol when an applied slot has changed the length of the leader lease. */
   #followLease(): void {
     const { leaderLeaseMs: leaseMs } = this.state.machine;
     if (leaseMs === this.#leaseMs) return;
@@ -281,7 +281,7 @@ export class Group {
     this.step({ kind: "keep-log", from });
   }
 
-  /** Puts a state that was built from a snapshot in the place of the present one, once nothing is written to that. */
+  /** Replaces the current state with one built from a snapshot, once no flush or snapshot is being written. */
   #install(): void {
     const { state, snapshots } = this;
     const { ready } = snapshots;

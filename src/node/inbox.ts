@@ -36,7 +36,7 @@ export class Inbox {
 
   take(link: LinkId, payload: Uint8Array): Beat | undefined {
     const { peers } = this.#members;
-    // Once the log names the disks of the members, nothing counts that another disk says.
+    // Once the log names the members' disks, messages from a node with another disk must be ignored.
     peers.followRoster();
     const kind = payloadKind(payload);
     if (kind === "request") return void this.#router.onRequest(link, payload);

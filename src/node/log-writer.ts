@@ -28,7 +28,7 @@ export class LogWriter {
     storage.writeLog(logWrites(commit), () => this.#onCommitted(commit, clock.nowMs() - startMs));
   }
 
-  /** A commit is on disk: that is an input of each group that wrote, and what waited for it may follow. */
+  /** Reports a durable commit to each group that wrote to it, and sends the messages that waited for it. */
   #onCommitted(commit: Commit, elapsedMs: number): void {
     const { health, commits, members, transport, node } = this.#shared;
     health.measures.committed(elapsedMs);
@@ -40,7 +40,7 @@ export class LogWriter {
       this.#groups.get(group)?.onDurable(writeSequence, writes);
     for (const peer of commit.peers) members.disks.onRemembered(peer);
     for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.mail.send(envelopes);
-    // Nothing leaves because a member was remembered: it has to say hello once more.
+    // A commit that only records a member needs no turn: that member has to repeat its hello.
     if (commit.groups.size + commit.messages.length > 0) this.#scheduleTurn();
     // The answers leave before the next commit is encoded.
     transport.flush(node.clock.nowMs());

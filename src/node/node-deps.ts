@@ -14,7 +14,7 @@ import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
 import type { NodeRecorder } from "./trace/node-recorder.ts";
 import type { StepObserver } from "./trace/step.ts";
 
-/** Ends the process for good: no restart brings back what its disk has forgotten, or the place that it had. */
+/** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */
 export type Retire = (why: "forgotten" | "removed", reason: string) => never;
 
 /** The parts of the machine and the process that a node uses. */

@@ -127,7 +127,7 @@ export class KvdNode {
     this.#status = status;
   }
 
-  /** Listens and takes part. What the log holds above the state is applied meanwhile, in short turns. */
+  /** Starts listening and ticking. Chosen slots that the state lacks are applied meanwhile, in short turns. */
   start(): void {
     this.#deps.network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
     this.#ticker.start();
@@ -171,7 +171,7 @@ export class KvdNode {
     return this.#status.measured(this.#groups.home);
   }
 
-  /** Has this leader change the members, by one step from the present ones. Returns why it cannot, if so. */
+  /** Begins a one-step membership change at this leader. Returns the reason if it is refused. */
   changeMembership(next: (current: Membership) => Membership): ChangeRefusal | undefined {
     this.#wake();
     const membership = next(this.#roster.membership);
@@ -266,7 +266,7 @@ export class KvdNode {
     group.mail.withdraw(group.consensus.view);
     const hasBeaten = group.tick();
     this.#change(this.#members.founding.tick());
-    // After the withdrawal, which would drop the held Accepts because their slots are chosen.
+    // This must follow `withdraw`, which would otherwise drop the held Accepts because their slots are chosen.
     group.mail.spare.release();
     this.#groups.tick(nowMs);
     this.#router.tick();
@@ -311,7 +311,7 @@ export class KvdNode {
     const hasMore = this.#groups.endTurn();
     const hasAsked = this.#mover.run();
     this.#members.peers.followRoster();
-    // Accepts leave before the own write begins. Messages that must not are held by the commit queue.
+    // Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it.
     this.#transport.flush(this.#deps.clock.nowMs());
     this.#logWriter.begin();
     if (hasMore || hasAsked) this.#scheduleTurn();

@@ -133,7 +133,7 @@ export class Acceptor {
 
   /**
    * Whether an Accept for a slot that is known to be chosen must not be answered. Only the chosen value may
-   * be accepted again. That needs no write, because the log holds it, durably marked as learned. An Accept
+   * be accepted again. This needs no write, because the log holds it, durably marked as learned. An Accept
    * with another value, itself or its proposer having been delayed, comes from a stale leader: a later one
    * got the slot chosen. This node may have promised that later leader nothing and only fetched the value, so
    * a yes could complete a second quorum (I7). A damaged or missing record proves nothing either. No reply is

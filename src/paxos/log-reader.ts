@@ -12,7 +12,7 @@ export interface LogEntry {
 
 /** Reads one group's durable log. The replica itself remembers entries that are still being written. */
 export interface LogReader {
-  /** The entry, "damaged" when its record fails its checks, undefined when there is none. */
+  /** The entry, "damaged" when its record fails its checks, undefined when the slot has no entry. */
   read(slot: Slot): LogEntry | "damaged" | undefined;
 }
 

@@ -83,8 +83,7 @@ export class MembershipChange {
     if (!nextQuorum.isQuorum(answered)) return "no-quorum";
     // This check comes last, so that a leader does not hand over for a change that is refused anyway.
     if (!nextQuorum.isVoter(self)) return "removes-leader";
-    // A learner that fell silent may be gone for good, even if it had learned everything. Its vote would only
-    // be missing.
+    // A silent learner may be gone for good, even if it had caught up. It would become a voter that never answers.
     const isSilent = fresh.some((voter) => (answered & nextQuorum.bitOf(voter)) === 0);
     return isSilent ? "behind" : undefined;
   }

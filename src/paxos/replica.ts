@@ -131,7 +131,7 @@ export class Replica {
   /** Takes one input at monotonic time `nowMs`. The caller must carry out the effects, in order. */
   step(input: Input, nowMs: number): Effects {
     assert(nowMs >= this.#nowMs, "monotonic time runs backwards");
-    // The caller has asked as of the last step. If a member has fallen silent since, the change is dropped.
+    // The caller checked the change after the last step. If a member has fallen silent since, it is dropped.
     assert(
       input.kind !== "change" || this.changeRefusal(input.membership) === undefined,
       "I12: one change at a time, and only when safe",

@@ -28,7 +28,7 @@ export class WriteAge {
   }
 
   /**
-   * Call when this process did nothing for `stalledMs`. That time is not the disk's fault, so it does not
+   * Call when this process did nothing for `stalledMs`. The stall is not the disk's fault, so it does not
    * count.
    */
   onStall(stalledMs: number): void {

@@ -178,7 +178,7 @@ export class GroupState implements StateStorage, WalkedState {
     if (thread === undefined) return done(this.#walkHere(start));
     // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
     const stepping = Promise.all([thread, this.#committed]).then(([opened]) => opened?.walk(start));
-    // A failed step is repeated here, which tells damage from trouble with the thread.
+    // A failed step is repeated in the main thread, to tell a damaged state from a failure of the worker.
     this.walked = stepping.catch(() => undefined).then((step) => done(step ?? this.#walkHere(start)));
   }
 
@@ -208,7 +208,7 @@ export class GroupState implements StateStorage, WalkedState {
     this.#encode(flush, operations, commits.begin(trim.operations.length + slice.rows.length));
   }
 
-  /** All that a flush writes, encoded as it is read. Kept until the commit, it would burden the garbage collector. */
+  /** The rows of a flush, encoded lazily. Keeping them all until the commit would burden the garbage collector. */
   *#operations({ trim, slice }: Flush): Generator<RowOperation> {
     const references = new SliceReferences();
     yield* trim.operations;

@@ -165,7 +165,7 @@ class TreeWalk {
     const page = this.#read(number);
     const count = page.view.getUint32(OVERFLOW_COUNT, true);
     check(page, page.view.getUint16(PAGE_FLAGS, true) === OVERFLOW, "has the wrong type");
-    // A value that is replaced by a shorter one in the same commit leaves it all of its pages.
+    // A value that replaces a longer one in the same commit keeps all of that one's pages.
     check(
       page,
       count >= Math.ceil((PAGE_HEADER_BYTES + dataBytes) / this.#file.pageBytes),

@@ -222,7 +222,7 @@ export function countOperation(
 }
 
 function lost(path: string, why: string, cause?: unknown): DataDirectoryError {
-  // A reason may name the very file.
+  // The reason may already begin with the path.
   const what = why.startsWith(path) ? why : `${path} ${why}`;
   return new DataDirectoryError("amnesia", `${what}: ${REPLACE_NODE_ADVICE}`, { cause });
 }

@@ -24,7 +24,7 @@ export interface WalkStep {
   readonly last: Uint8Array | undefined;
 }
 
-/** Takes the work of some turns from `rows`, and closes them. */
+/** Takes as many rows as `turns` turns may process, and closes the generator. */
 export function walkStep(rows: Generator<StoredRow>, turns = 1): WalkStep {
   const { taken, hasEnded } = takeForTurn(rows, turns);
   rows.return(undefined);

@@ -67,7 +67,7 @@ export interface SnapshotStorage {
 /** Collects the chunks of a peer's snapshot, and builds a state from them. The chunks survive a restart. */
 export interface SnapshotReceiver {
   readonly manifest: SnapshotManifest;
-  /** The first chunk at or above `from` that was not added yet; `manifest.chunks` when there is none. */
+  /** The first chunk at or above `from` that was not added yet; `manifest.chunks` when all were added. */
   nextMissing(from: number): number;
   /**
    * Takes a chunk as it was received. False when it is damaged or not missing; it is ignored then. `done`

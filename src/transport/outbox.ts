@@ -10,7 +10,7 @@ import { WithdrawMarks } from "./withdraw-marks.ts";
 
 /**
  * Whole messages that may start after the oldest unacknowledged one: the receiver tells ids apart only
- * within this window, so a message that outlived it would be taken for a repeat.
+ * within this window, so a message that fell behind it would be taken for a repeat.
  */
 export const WHOLE_IDS_AHEAD_MAX = 65_536;
 

@@ -79,7 +79,7 @@ export interface EndpointDeps {
   /** Hands one datagram to the network; the buffer is reused after the call. */
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
   readonly handler: LinkHandler;
-  /** With one, only encrypted links are accepted; without, only plain ones. */
+  /** With a keyring, only encrypted links are accepted; without, only plain ones. */
   readonly keyring?: Keyring | undefined;
   /** How long a key of an encrypted link is used at most; KEY_LIFETIME by default. */
   readonly keyLifetime?: KeyLifetime;

@@ -15,7 +15,7 @@ import { formatCursor } from "./watch-cursor.ts";
 import type { Lane, WatchPosition } from "./watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
 
-/** After this many answers `moved` in a row without a move under way, the map has forgotten the way. */
+/** After this many `moved` answers in a row with no move under way, assume that the map has dropped a needed move. */
 const LOST_AFTER = 100;
 
 /** A request of one lane, until its answer is taken. */
@@ -44,7 +44,7 @@ export class SpreadWatch {
   #movedInARow = 0;
   #onOutcome: (() => void) | undefined;
 
-  /** `from` is where the watch stood in home; it counts unless the plan has a position. */
+  /** `from` is the revision that the watch had reached in home. It is ignored if the plan has a position. */
   constructor(
     plan: WatchPlan,
     deps: WatchDeps,
@@ -142,7 +142,7 @@ export class SpreadWatch {
     return lanesOf(map, starting.length > 0 ? starting : marks);
   }
 
-  /** One revision is a position of several tags only if home had all of them then. */
+  /** A watch over several tags can start from a revision only if home held all of them at that revision. */
   #refuseForeignRevision(map: ShardMap, prefix: Uint8Array): void {
     const before = this.#position
       .filter(({ from }) => from > 1)

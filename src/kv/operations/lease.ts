@@ -5,7 +5,7 @@ import { endLease, newAllowance } from "./expire.ts";
 import { foundLease, leaseNotFound } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 
-// A lease whose time is over is not found, even while its keys still go.
+// An expired lease counts as not found, even while its keys are still being deleted.
 
 const GRANTED = { leaseId: field("positive", 21, "lease id"), ttlMs: field("positive", 22, "time to live") };
 
@@ -33,7 +33,7 @@ export const leaseGrant = operation({
   },
 });
 
-/** Lets a lease's whole time begin again. */
+/** Restarts a lease's time to live. */
 export const leaseKeepAlive = operation({
   kind: "lease-keep-alive",
   type: 9,

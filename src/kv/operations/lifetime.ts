@@ -5,7 +5,7 @@ import { keyText } from "../key-text.ts";
 import type { Lifetime } from "../operation-parts.ts";
 import type { Expiry, Lease } from "../state.ts";
 
-/** The lease, if it lives and `owner` finds it; without an owner all are found. */
+/** The lease, if it has not expired and belongs to `owner`. Without an `owner`, any live lease matches. */
 export function foundLease(leaseId: number, owner: string | undefined, draft: Draft): Lease | undefined {
   const lease = draft.expiries.aliveLease(leaseId, draft.timeMs);
   return owner === undefined || owner === lease?.owner ? lease : undefined;

@@ -21,7 +21,7 @@ export type Next =
   | { readonly kind: "same"; readonly record: KeyRecord }
   | { readonly kind: "refused"; readonly failure: Failure };
 
-/** Makes a key's value anew from its present one. The key ends when it would have ended before. */
+/** Computes a key's new value from its current one. The key keeps its expiry. */
 export const modify = operation({
   kind: "modify",
   type: 5,

@@ -7,7 +7,7 @@ import { operation } from "./operation.ts";
 
 // These operations manage principals. They change no key, so they take no revision.
 
-/** Nothing that a token, a header or a shell reads as more than a name; no dot, which ends it in a token. */
+/** Excludes characters that are special in a token, a header or a shell. In a token, a dot ends the id. */
 const ID_PATTERN = /^[A-Za-z0-9_-]{1,64}$/;
 
 export const principalCreate = operation({

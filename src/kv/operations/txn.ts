@@ -15,7 +15,7 @@ import { operation } from "./operation.ts";
 import { rangeKeys } from "./range-keys.ts";
 import { changedBySteps, stepAccess, stepsOf } from "./txn-steps.ts";
 
-/** If all compares hold the steps are done, in order, otherwise the others: all of a list or nothing. */
+/** Runs `steps` if all compares hold, and else `otherwise`. The list runs in order and atomically. */
 export const txn = operation({
   kind: "txn",
   type: 6,

@@ -165,7 +165,7 @@ export class Holdings {
     this.#encode();
   }
 
-  /** Begins or ends to serve shards, and forgets the transfers at `compacted` and before. */
+  /** Starts or stops serving shards, and forgets the transfers at `compacted` and before. */
   transfer(transfer: Transfer, compacted: number): void {
     // The copy keeps no page alive.
     const prefix = copyBytes(transfer.prefix);

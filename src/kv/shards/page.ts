@@ -53,7 +53,7 @@ export function firstCursor(prefix: Uint8Array): CopyCursor {
 
 const KEY = checked(BYTES, (key) => invalidKeyReason(key) === undefined, "a key");
 const VALUE = checked(BYTES, (value) => invalidValueReason(value) === undefined, "a value");
-/** The bound leaves room to count on. */
+/** The upper bound keeps later increments within the safe integers. */
 const POSITIVE = checked(WHOLE, (number) => number >= 1 && number < 2 ** 52, "a revision");
 const COUNT = checked(WHOLE, (number) => number < 2 ** 52, "a count");
 const POSITION = struct<RowPosition>({ row: COUNT, done: COUNT });

@@ -55,7 +55,7 @@ export class KnownPrincipals {
   }
 }
 
-/** Without the secret before a rotation: a node that has no state cannot tell until when that is good. */
+/** Omits the secret from before a rotation, because a node without a state cannot tell when it expires. */
 export type CopiedPrincipal = Omit<Principal, "former">;
 export type CopiedPrincipals = ReadonlyMap<string, CopiedPrincipal>;
 

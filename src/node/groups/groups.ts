@@ -37,7 +37,7 @@ export class Groups {
   /** A group that the map has dropped, and the slot of home below which it did so. */
   #leaving: { readonly group: Group; readonly below: Slot } | undefined;
   #isRegrouping = false;
-  /** The groups of the map when this node last had exactly its share of them. */
+  /** The map's groups as of the last time that this node had no group left to add or remove. */
   #followed: ShardMap["groups"] | undefined;
   /** The inputs from which the leaders were spread last. */
   #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
@@ -93,7 +93,7 @@ export class Groups {
     return [this.#shared.node.storage.identity.node, ...this.home.mail.linked];
   }
 
-  /** The same by heartbeats, which only home's leader can tell. */
+  /** This node, and the members that have answered recent heartbeats. Meaningful only at home's leader. */
   get answering(): readonly NodeId[] {
     return [this.#shared.node.storage.identity.node, ...this.home.answering];
   }
@@ -164,7 +164,10 @@ export class Groups {
     }
   }
 
-  /** A member that has come or gone wakes the groups: they may lack a leader, or the member their last slots. */
+  /**
+   * Recomputes the preferred leaders. Wakes the groups when a member has come or gone, because they may lack a leader,
+   * or the member may lack their last slots.
+   */
   #spreadLeaders(): void {
     const { map, alive } = this;
     const before = this.#spread;

@@ -94,7 +94,7 @@ export class HostedGroup {
     const { group } = this;
     const { view } = group.consensus;
     group.mail.withdraw(view);
-    // No heartbeat follows the word to rest, or it would wake the others again.
+    // No heartbeat follows the rest message, or it would wake the others again.
     if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
       group.mail.sendRest(view.ballot, view.chosen);
       return this.group.consensus.clock.pause();

@@ -29,7 +29,10 @@ export class LeaderBalance {
     return this.#pauseMs;
   }
 
-  /** Writes wait until the successor has every slot. So it must keep up: being near may still take a snapshot. */
+  /**
+   * Notes whether the preferred member keeps up, because writes wait until a successor has every slot. A small lag is
+   * not enough to tell: the member may still need a snapshot.
+   */
   onProgress(
     { learned, writeAgeMs }: Pick<Progress, "learned" | "writeAgeMs">,
     chosen: Slot,

@@ -136,7 +136,7 @@ export class Mover {
   #onAnswer(errand: Errand, body: ReplyBody): void {
     if (errand !== this.#awaited) return;
     const nowMs = this.#shared.node.clock.nowMs();
-    // A request that ran out of time stays awaited, so that the next one gets more.
+    // A request that timed out stays in `#awaited`, so that the next one gets a longer time-out.
     if (body.kind === "failure" && nowMs >= this.#nextMs) return;
     this.#awaited = undefined;
     const isUseful = this.#learn(errand, body);

@@ -1,4 +1,4 @@
-/** Named counts since the start, as of what was dropped or refused, by reason. */
+/** Named counters since the start, such as drops and refusals by reason. */
 export class Counters {
   readonly #counts = new Map<string, number>();
   readonly #requests = new Map<string, number>();

@@ -8,7 +8,7 @@ import type { Space } from "./space.ts";
 /** Changes of the leader are remembered this long. */
 const LEADERS_MS = 10 * 60_000;
 const LEADERS_MAX = 64;
-/** Status tells what was free on the disk this long ago. */
+/** The status reports the free disk space as it was at these ages. */
 const SPACE_AGES_MS = { hour: 3_600_000, day: 24 * 3_600_000 } as const;
 
 export interface MeasuresDeps {
@@ -53,7 +53,7 @@ export class Measures {
     this.#leadersMs = [...this.#recentLeaders(nowMs), nowMs].slice(-LEADERS_MAX);
   }
 
-  /** `isFounded`: whether the cluster is. */
+  /** The measurements for the status. `isFounded`: whether the cluster has been founded. */
   report(isFounded: boolean): NodeMeasures {
     const { clock, settings } = this.#deps;
     const timings = new Map(this.#timings.all);

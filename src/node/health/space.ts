@@ -189,7 +189,7 @@ export class FreeSpaceTrail {
     if (this.#notes.length > NOTES_MAX) this.#notes.shift();
   }
 
-  /** The oldest note that is not older than `ageMsMax`; undefined when there is none. */
+  /** The oldest note that is not older than `ageMsMax`, if any. */
   within(ageMsMax: number, nowMs: number): PastSpace | undefined {
     const note = this.#notes.find(({ atMs }) => nowMs - atMs <= ageMsMax);
     return note && { freeBytes: note.freeBytes, ageMs: nowMs - note.atMs };

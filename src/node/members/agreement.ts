@@ -7,7 +7,10 @@ import type { Alarms } from "../health/alarms.ts";
 import type { StateHashes } from "../state/state-hashes.ts";
 import type { Roster } from "./roster.ts";
 
-/** A leader that most voters differ from hands over no more often: where all differ, leadership would go round and round. */
+/**
+ * The least time between hand-overs by a leader whose state differs from most voters'. Without it, leadership would
+ * keep circling when all states differ.
+ */
 const HAND_OVER_MS = 60_000;
 
 export interface AgreementDeps {
@@ -15,7 +18,7 @@ export interface AgreementDeps {
   readonly roster: Pick<Roster, "members" | "nameOf">;
   readonly hashes: Pick<StateHashes, "at" | "watermark" | "last">;
   readonly alarms: Pick<Alarms, "raise" | "clear">;
-  /** Ends the process, and has no later one use the present state. */
+  /** Ends the process, and prevents later starts from using the current state. */
   readonly fence: Fatal;
 }
 
@@ -27,7 +30,7 @@ export interface AgreementDeps {
  */
 export class Agreement {
   readonly #deps: AgreementDeps;
-  /** The last watermark at which a member's hash was this node's, and that of each whose was not. */
+  /** By member: the last watermark at which its hash equalled this node's, and at which it differed. */
   readonly #equal = new Map<NodeId, number>();
   readonly #differing = new Map<NodeId, number>();
   #handedOverMs = Number.NEGATIVE_INFINITY;

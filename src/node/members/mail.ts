@@ -90,7 +90,7 @@ export class Mail {
     }
   }
 
-  /** Stops retransmitting what is chosen by now, or of an old ballot: a member that lacks it asks for it. */
+  /** Stops retransmitting messages about chosen slots or old ballots. A member that lacks a slot fetches it. */
   withdraw({ promised, chosen }: Pick<ReplicaView, "promised" | "chosen">): void {
     const { transport, roster, peers } = this.#deps;
     for (const { id } of roster.members) {
@@ -111,8 +111,9 @@ export class Mail {
 }
 
 /**
- * By this a message can be withdrawn, and is not sent again while it is still on its way. Of the long pages that others
- * ask for again when they do not come in time, one is on its way at a time, whatever it begins with.
+ * The subject by which the transport withdraws a message and drops repeats that are still in flight. Members ask again
+ * for large pages that are late, so pages share a subject whatever their first slot, and only one is in flight at a
+ * time.
  */
 function subjectOf(channel: GroupId, message: Message): Withdrawable | undefined {
   switch (message.kind) {

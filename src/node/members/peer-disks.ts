@@ -200,7 +200,7 @@ export class PeerDisks {
   #amnesiaReason(hello: PeerHello): string | undefined {
     const own = this.#deps.consensus.view;
     const holdsBallots = hello.witnessPromised <= own.promised && hello.witnessAccepted <= own.acceptedMax;
-    // By ballots only, a copy would pass that lacks the last slots under the present ballot.
+    // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
     if (holdsBallots && hello.witnessEnd <= own.end) return undefined;
     return (
       `member ${hello.node} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
@@ -250,7 +250,7 @@ type PromisingMessage = Extract<
 >;
 
 /**
- * Whether the message's ballot is promised on its sender's disk. That holds for the messages of a proposer, too: its
+ * Whether the message's ballot is promised on its sender's disk. This holds for the messages of a proposer, too: its
  * round is on disk before it is used. Its own entry need not be written when it proposes a slot.
  */
 function impliesPromise(message: Message): message is PromisingMessage {

@@ -182,7 +182,7 @@ export class PeerLinks {
     }
   }
 
-  /** Has the name of the member's host looked up again: it may have another address by now. */
+  /** Resolves the member's host name again, because its address may have changed. */
   #doubtAddress({ id }: Peer): void {
     const { names, roster } = this.#deps;
     const member = roster.members.find((one) => one.id === id);

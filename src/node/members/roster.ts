@@ -140,8 +140,8 @@ export interface MovedMember {
 }
 
 /**
- * Where the member is. What an operator told holds as long as the membership names the address `from`; any other address
- * in the membership is newer.
+ * The member's address. An operator's override applies while the membership still has the address `from`; any other
+ * address in the membership is newer.
  */
 export function placeOf({ name, address }: Member, moved: readonly MovedMember[]): Address {
   const move = moved.find((one) => one.name === name && isSamePlace(one.from, address));

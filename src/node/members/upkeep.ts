@@ -21,7 +21,7 @@ export interface MembershipUpkeepDeps {
  */
 export class MembershipUpkeep {
   readonly #deps: MembershipUpkeepDeps;
-  /** Since when nothing speaks against the vote of each member that joins. */
+  /** For each joining member, the time since which it has been eligible for a vote. */
   readonly #caughtUpMs = new Map<NodeId, number>();
 
   constructor(deps: MembershipUpkeepDeps) {

@@ -37,7 +37,7 @@ export class Forwards {
     this.#deps = deps;
   }
 
-  /** Sends a command to the leader. `principal`: for whom, unless the asker may do everything. */
+  /** Forwards a command to the leader on behalf of `principal`, which is undefined for a sender with all rights. */
   send(origin: Origin, { timeoutMs, command }: MutateRequest, principal: string | undefined): void {
     const { clock, transport, replies } = this.#deps;
     const leaderLink = this.#leaderLink;
@@ -69,7 +69,7 @@ export class Forwards {
     this.#deps.replies.passOn(forward.origin, reply);
   }
 
-  /** Gives up what no answer will come to: its time is over, or the leader is another one or cannot be heard. */
+  /** Fails the requests that have timed out, or whose leader has changed or become unreachable. */
   tick(): void {
     if (this.#byId.size === 0) return;
     const nowMs = this.#deps.clock.nowMs();

@@ -20,7 +20,7 @@ import type { Origin, Replies } from "../replies.ts";
 
 /** Requests that wait; beyond it the node refuses with `overloaded`. */
 const WAITING_MAX = 64;
-/** Obstacles that pass by themselves, as another change or a voter that is held up, are waited for this long. */
+/** How long a change waits for a temporary obstacle, such as another change or a stalled voter. */
 const OBSTACLE_MS_MAX = 2_000;
 
 export interface MemberChangesDeps {
@@ -182,7 +182,7 @@ export class MemberChanges {
       : failure("no_leader", "not_applied", "the new leader is not ready yet; try again");
   }
 
-  /** With the keys that a node's directory is made with, after a step that needs one. */
+  /** The reply to a step. After `add` or `update` it includes the keys for making the node's data directory. */
   #viewFor(step: MemberStep, membership: Membership): ReplyBody {
     const { keyring: keys } = this.#deps;
     const view = this.#viewOf(membership);

@@ -33,7 +33,7 @@ type DataKind =
   | "cancel"
   | "ping";
 
-/** The requests of those who look after the cluster. */
+/** Administrative requests. */
 export type OperatorRequest = Exclude<Request, { kind: DataKind }>;
 
 export interface OperatorRequestsDeps {

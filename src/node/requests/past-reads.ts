@@ -11,7 +11,7 @@ export const EFFORT_PER_TURN = 4_000;
 const EFFORT_PER_READ = 1_000;
 /** The cost of a read that is answered at once. */
 const READ_COST = 8;
-/** Reads that go on by turns, each with a page that fills; the others wait until one of these ends. */
+/** At most this many reads take turns, each filling a page. The others wait until one of them ends. */
 const UNDER_WAY_MAX = 16;
 /** Beyond it the node refuses with `overloaded`. */
 export const PAST_READS_MAX = 4_096;
@@ -20,7 +20,7 @@ export interface PastRead {
   readonly origin: Origin;
   readonly request: PastRequest;
   readonly deadlineMs: number;
-  /** As it was when the read began: the past that it tells does not change. */
+  /** The freshness when the read began. It stays valid, because the past does not change. */
   readonly freshness: Freshness;
   readonly past: PastAnswer;
 }
@@ -71,7 +71,7 @@ export class PastReads {
     });
   }
 
-  /** Refuses the reads for which there is a reason now. */
+  /** Refuses each read for which `refusal` returns a failure. */
   refuseWhere(refusal: (read: PastRead) => Failure | undefined): void {
     this.#reads = this.#reads.filter((read) => {
       const reason = refusal(read);

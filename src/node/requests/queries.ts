@@ -44,7 +44,7 @@ export class Queries {
     this.#watches = new Watches({ state, replies, consensus });
   }
 
-  /** Everything that was acknowledged longer ago, at any node, is in the state here, ms; undefined: not known. */
+  /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
   get ageMs(): number | undefined {
     return this.#reads.ageMs;
   }
@@ -88,7 +88,7 @@ export class Queries {
     this.#reads.onOutcome(id, index);
   }
 
-  /** A slot was applied, which may have taken the right to an answer from a request that waits. */
+  /** Call after each applied slot. Refuses the waiting requests that have lost their rights or their shard. */
   onApplied(): void {
     const { principals, holdings } = this.#deps.state.machine;
     if (principals.changes !== this.#principalChanges) this.refuseForbidden();

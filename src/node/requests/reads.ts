@@ -53,7 +53,7 @@ export class Reads {
     this.#await({ applied, revision: consistency.minRevision ?? 0, isConfirmed: false }, read);
   }
 
-  /** Everything that was acknowledged longer ago, at any node, is in the state here, ms; undefined: not known. */
+  /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
   get ageMs(): number | undefined {
     this.#staleness.onApplied(this.#deps.state.applied);
     return this.#staleness.ageMs(this.#deps.clock.nowMs());
@@ -92,7 +92,7 @@ export class Reads {
       this.#answer(read, isConfirmed);
   }
 
-  /** Refuses the reads for which there is a reason now. */
+  /** Refuses each read for which `refusal` returns a failure. */
   refuseWhere(refusal: (read: WaitingRead) => Failure | undefined): void {
     for (const read of this.#waiting.takeWhere((read) => refusal(read) !== undefined)) {
       const reason = refusal(read);

@@ -115,7 +115,7 @@ export class Relay {
     else this.replies.refuse(origin, refusal);
   }
 
-  /** Gives up what no answer will come to. */
+  /** Fails the requests that have timed out, lost their link, or wait for a silent node that no longer leads. */
   tick(nowMs: number): void {
     for (const [id, relayed] of this.#byId) {
       const { origin, group, to, link, dueMs, deadlineMs } = relayed;

@@ -66,7 +66,7 @@ export function watchEnd(holdings: Holdings, request: WatchRequest): number | Fa
   const [first] = later;
   if (first === undefined) return readRefusal(holdings, request) ?? Number.POSITIVE_INFINITY;
   const { prefix } = request.scope ?? first;
-  // Shards of different prefixes do not compare. That happens when a merged prefix overlaps a later one.
+  // Shards of different prefixes cannot be compared. Both occur here when a merged prefix overlaps a later one.
   const foreign = later.findLast((one) => !equalBytes(one.prefix, prefix));
   const location = locate([{ prefix }], request);
   const wanted = location.kind === "tag" ? shardBit(location.shard) : request.scope?.shards;

@@ -118,7 +118,7 @@ export class Watches {
     if (watch !== undefined) this.#takeOut(watch);
   }
 
-  /** Refuses the watches for which there is a reason now. */
+  /** Refuses each watch for which `refusal` returns a failure. */
   refuseWhere(refusal: (watch: Pick<Watch, "origin" | "request" | "until">) => Failure | undefined): void {
     for (const watch of [...this.#live, ...this.#behind]) {
       const reason = refusal(watch);
@@ -202,7 +202,7 @@ export class Watches {
     }
   }
 
-  /** Has one watch go on. Returns the cost, in events. */
+  /** Advances one watch through the old events. Returns the cost, in events. */
   #leadOn(
     watch: Watch,
     { nowMs, unfinished }: { readonly nowMs: number; readonly unfinished: Watch[] },

@@ -87,7 +87,7 @@ export class Writes {
     if (this.#deps.time.isLeading) this.#compact();
   }
 
-  /** The batch that is to be proposed now; undefined when there is none. */
+  /** The batch to propose now, if any. */
   next(): ProposedBatch | undefined {
     if (!this.#deps.time.canStamp) return undefined;
     if (this.#founding !== undefined) {
@@ -96,7 +96,7 @@ export class Writes {
       return this.#batchOf(founding);
     }
     if (this.#proposals.queued > 0) return this.#batchOf(this.#proposals.takeBatch());
-    // Usually other batches move time far enough; but they may be rare, or too full to end what is due.
+    // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
     return this.#isTimeDue() ? this.#batchOf([]) : undefined;
   }
 
@@ -106,7 +106,7 @@ export class Writes {
     if (proposed.origins.length === 0) this.#duePace.proposed(slot, this.#deps.clock.nowMs());
   }
 
-  /** This node does not lead: refuses all that waits, if it did. */
+  /** Call when this node is a follower. If it led until now, refuses all waiting commands. */
   stopLeading(): void {
     this.#readyAt = undefined;
     if (!this.#deps.time.isLeading && this.#proposals.isEmpty) return;
@@ -136,7 +136,7 @@ export class Writes {
     this.#readyAt = undefined;
     time.lead(ballot);
     if (!isFounding) return;
-    // In one batch, the first of all: a later leader finds it applied, or nothing at all.
+    // These commands form the very first batch, so a later leader finds all of them applied, or none.
     this.#founding = foundingOperations(founder, state.machine.principals.get(founder.id)).map((operation) =>
       this.#ownCommand(operation),
     );
@@ -147,7 +147,7 @@ export class Writes {
     return { origin: undefined, ...this.#ownRequests.make(operation, this.#deps.time.timeMs) };
   }
 
-  /** Has changes forgotten that are older than the window. */
+  /** Queues a compaction of the changes that are older than the retained window. */
   #compact(): void {
     const { clock, state, time } = this.#deps;
     const { revision, compacted, holdings } = state.machine;

@@ -15,7 +15,7 @@ export class Backlog {
   readonly #log: LogReader;
   #next: Slot;
   #end: Slot;
-  /** Contiguous, at or above `#next`. What is missing before and after them is in the log. */
+  /** Contiguous, at or above `#next`. The slots before and after them are read from the log. */
   readonly #queue: ChosenEntry[] = [];
   #queuedBytes = 0;
 
@@ -50,7 +50,7 @@ export class Backlog {
   }
 
   /**
-   * The value of the next slot. Undefined when there is none, when its row is damaged, or when it is still being
+   * The value of the next slot. Undefined when the backlog is empty, when its row is damaged, or when it is still being
    * written: a later call will find it. At and above `learnedDurable` the log may still hold a value that was
    * accepted once and lost, so nothing is read back from there.
    */

@@ -20,7 +20,7 @@ export interface ReplayDeps {
   readonly timers: Pick<Timers, "soon">;
   /** Called after each slot, in order; may throw, too. */
   readonly onApplied: (slot: Slot, value: Value) => void;
-  /** All of it is in the state on disk; or what was thrown. */
+  /** Called when all slots are in the state on disk, or with the error that ended the replay. */
   readonly onEnd: (error?: unknown) => void;
 }
 
@@ -28,7 +28,7 @@ export interface ReplayDeps {
 export class Replay {
   readonly #deps: ReplayDeps;
   readonly #state: State;
-  /** Passes only while there is nothing to apply, so that slices are full. */
+  /** A virtual clock. It advances only while there is nothing to apply, so that slices are full. */
   #nowMs = 0;
   #isTurnDue = false;
   #isOver = false;

@@ -39,7 +39,7 @@ export class SliceMarks {
     this.#memberships = [...this.#memberships, { since: offsetSlot(slot, 1), membership: entry.membership }];
   }
 
-  /** As every slot below `watermark` left them. */
+  /** The digest and the membership after all slots below `watermark`. */
   at(watermark: Slot): Pick<Slice, "digest" | "membership"> {
     return { digest: this.#digestAt(watermark), membership: this.#membershipAt(watermark) };
   }

@@ -31,7 +31,7 @@ export interface BlockEntry {
   readonly checkpoints: readonly number[];
 }
 
-/** Something for each tape, oldest first. */
+/** A list of items for each tape, oldest first. */
 export type ByTape<Item> = Readonly<Record<TapeName, readonly Item[]>>;
 
 /** The recording of one process. */

@@ -81,7 +81,7 @@ type Image =
   | { readonly of: string; readonly items: readonly unknown[] }
   /** An object that came before, by the order of first appearance. */
   | { readonly seen: number }
-  /** A function or another part without state. A new replica has its like at the same place. */
+  /** A function or another part without state. A new replica has an equivalent one at the same place. */
   | { readonly isStateless: true };
 
 /** Copies the whole state of a replica between two steps; undefined when it is too large. */

@@ -37,7 +37,7 @@ export interface StepLine {
   readonly node: string;
   readonly group: number;
   readonly input: JsonObject;
-  /** Those that are not empty. */
+  /** Only the effects that are not empty. */
   readonly effects: JsonObject;
   readonly view: JsonObject;
 }
@@ -70,7 +70,7 @@ export function encodeTraceLine(line: TraceLine): string {
   return `${JSON.stringify(line)}\n`;
 }
 
-/** Why a text is no line of a trace. A text that is no JSON may be the beginning of a line. */
+/** Why a text is not a valid trace line. Invalid JSON may be a truncated line. */
 export interface UnreadLine {
   readonly reason: string;
   readonly kind: "no-json" | "unknown-type" | "wrong";

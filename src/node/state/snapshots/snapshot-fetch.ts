@@ -80,7 +80,7 @@ export class SnapshotFetch {
   #least: Slot | undefined;
   /** The member that was asked last. */
   #asked: NodeId | undefined;
-  /** So many members are still to be asked for the very snapshot of which chunks are here. */
+  /** How many more members to ask for the same snapshot that is partly received. */
   #asksForSame: number | undefined;
   #silenceMs = SILENCE_MS_MIN;
   /** When a member last made or gave a snapshot, or none was needed. */
@@ -96,7 +96,7 @@ export class SnapshotFetch {
     return this.#state.kind === "ready" ? this.#state.ready : undefined;
   }
 
-  /** No member has given the snapshot that is needed, or begun to make one, for so long that waiting may not help. */
+  /** Whether VAIN_MS have passed since a member last offered or began the needed snapshot, so waiting may not help. */
   isInVain(nowMs: number): boolean {
     return this.#hopeMs !== undefined && nowMs - this.#hopeMs >= VAIN_MS;
   }
@@ -204,7 +204,7 @@ export class SnapshotFetch {
       case "receiving":
       case "ready":
         return least === undefined || state.receiver.manifest.watermark < least;
-      // It ends by itself.
+      // A build runs to its end.
       case "building":
         return false;
       default:
@@ -305,7 +305,7 @@ export class SnapshotFetch {
   }
 }
 
-/** Late by no more than this, a chunk is asked for as if it were in time. */
+/** Pacing makes up for a delay of at most this long. */
 const TICKS_BEHIND_MS = 20;
 
 function withinSilence(ms: number): number {

@@ -13,7 +13,7 @@ const SAVING_MS = 30_000;
 
 export type SaverRequest = Extract<Request, { kind: "snapshot" | "chunk" }>;
 
-/** When an operator asks. */
+/** The time of an operator's request. */
 export interface SaverMoment {
   /** Monotonic. */
   readonly nowMs: number;

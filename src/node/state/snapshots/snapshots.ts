@@ -46,7 +46,7 @@ export class Snapshots {
     this.#fetch = new SnapshotFetch({ snapshots, mail, space, consensus });
   }
 
-  /** A state that may take the present one's place, as soon as nothing is being written to that. */
+  /** A fetched state that may replace the current one once its writes have ended. */
   get ready(): ReadyState | undefined {
     return this.#fetch.ready;
   }
@@ -55,7 +55,7 @@ export class Snapshots {
     return this.#deps.snapshots.isWriting;
   }
 
-  /** From where the log is kept because it continues a snapshot that may be needed; undefined: there is none. */
+  /** The first slot that the log must keep to continue a snapshot; undefined if no snapshot needs the log. */
   logNeededFrom(nowMs: number): Slot | undefined {
     const asked = this.#server.neededFrom(nowMs);
     if (!this.#isAlone) return asked;
@@ -98,12 +98,12 @@ export class Snapshots {
     this.#reportRoom();
   }
 
-  /** The state that was ready is on its way to take the present one's place. */
+  /** Call when the install of the ready state begins. */
   installing(): void {
     this.#isInstalling = true;
   }
 
-  /** It is in place. */
+  /** Call when the new state is in place. */
   installed(): void {
     this.#isInstalling = false;
     this.#isRefetching = false;
