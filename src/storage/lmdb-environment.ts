@@ -118,6 +118,9 @@ export class LmdbEnvironment {
       pageSize: PAGE_BYTES,
       mapSize: OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize,
       maxDbs: TABLES_MAX,
+      // Keys are read at random, and a page that is not in memory stalls the main thread. Reading ahead made that five
+      // times as long. Scans of such pages take twice as long without it.
+      ...(options.tables.includes("keys") && { noReadAhead: true }),
       readOnly: options.mode === "read",
       ...noSync,
     });

@@ -1,5 +1,4 @@
 import { readSync } from "node:fs";
-import { compareBytes } from "../base/bytes.ts";
 
 /**
  * LMDB trusts the numbers in its pages, and a wrong one can end the process. So this module checks every
@@ -94,6 +93,8 @@ interface Page {
 class TreeWalk {
   readonly #file: TreeFile;
   readonly #seen = new Set<number>();
+  /** Pages that were visited, for their memory. */
+  readonly #spare: Page[] = [];
 
   constructor(file: TreeFile) {
     this.#file = file;
@@ -121,19 +122,18 @@ class TreeWalk {
     check(page, lower % 2 === 0 && lower <= upper, "has invalid bounds");
     if (depth === 1) counts.leaves++;
     else counts.branches++;
-    let before: Uint8Array | undefined;
+    let before: number | undefined;
     for (let at = PAGE_HEADER_BYTES; at < lower; at += 2) {
       const node = PAGE_HEADER_BYTES + page.view.getUint16(at, true);
       check(page, node >= upper && node + NODE_HEADER_BYTES <= this.#file.pageBytes, "points outside");
-      const start = node + NODE_HEADER_BYTES;
-      const key = page.bytes.subarray(start, start + page.view.getUint16(node + NODE_KEY_BYTES, true));
-      const sorted = before === undefined || !ordered || compareBytes(before, key) < 0;
+      const sorted = before === undefined || !ordered || isBelow(page, before, node);
       check(page, sorted, "has keys out of order");
       // LMDB never reads the first key of a branch.
-      before = depth > 1 && at === PAGE_HEADER_BYTES ? undefined : key;
+      before = depth > 1 && at === PAGE_HEADER_BYTES ? undefined : node;
       if (depth === 1) this.#visitLeafNode(page, node, counts);
       else this.#visitPage(childOf(page, node), depth - 1, ordered, counts);
     }
+    this.#spare.push(page);
   }
 
   #visitLeafNode(page: Page, node: number, counts: Counts): void {
@@ -172,15 +172,17 @@ class TreeWalk {
       "has the wrong length",
     );
     for (let next = number + 1; next < number + count; next++) this.#take(next);
+    this.#spare.push(page);
     return count;
   }
 
   #read(number: number): Page {
     this.#take(number);
     const { file, pageBytes, transaction } = this.#file;
-    const bytes = new Uint8Array(pageBytes);
+    const spare = this.#spare.pop();
+    const bytes = spare?.bytes ?? new Uint8Array(pageBytes);
     readSync(file, bytes, 0, pageBytes, number * pageBytes);
-    const page = { number, bytes, view: new DataView(bytes.buffer) };
+    const page = { number, bytes, view: spare?.view ?? new DataView(bytes.buffer) };
     check(page, readNumber(page.view, 0) === number, "has the wrong page number");
     check(page, readNumber(page.view, PAGE_TRANSACTION) <= transaction, "belongs to a later transaction");
     return page;
@@ -194,6 +196,17 @@ class TreeWalk {
     if (this.#seen.has(number)) throw new TreeDamage(`refers to page ${number} twice`);
     this.#seen.add(number);
   }
+}
+
+/** Whether the key of one node is below that of another. It makes no views, because a start compares every key. */
+function isBelow({ bytes, view }: Page, left: number, right: number): boolean {
+  const leftBytes = view.getUint16(left + NODE_KEY_BYTES, true);
+  const rightBytes = view.getUint16(right + NODE_KEY_BYTES, true);
+  for (let at = NODE_HEADER_BYTES, end = at + Math.min(leftBytes, rightBytes); at < end; at++) {
+    const difference = (bytes[left + at] ?? 0) - (bytes[right + at] ?? 0);
+    if (difference !== 0) return difference < 0;
+  }
+  return leftBytes < rightBytes;
 }
 
 function childOf(page: Page, node: number): number {
