@@ -176,10 +176,16 @@ export class GroupState implements StateStorage, WalkedState {
     const thread =
       machine.keyCount + counts.eventRows > SMALL_COMMIT_ROWS_MAX ? this.#deps.commits.thread : undefined;
     if (thread === undefined) return done(this.#walkHere(start));
+    this.#deps.guard.begin();
     // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
     const stepping = Promise.all([thread, this.#committed]).then(([opened]) => opened?.walk(start));
     // A failed step is repeated in the main thread, to tell a damaged state from a failure of the worker.
-    this.walked = stepping.catch(() => undefined).then((step) => done(step ?? this.#walkHere(start)));
+    this.walked = stepping
+      .catch(() => undefined)
+      .then((step) => {
+        this.#deps.guard.end();
+        done(step ?? this.#walkHere(start));
+      });
   }
 
   bytes(): number {

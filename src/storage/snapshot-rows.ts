@@ -9,7 +9,7 @@ import { type WalkStart, type WalkStep, walkStep } from "./snapshot-writer.ts";
 import { isSoundRow } from "./stored-row.ts";
 import { ValueReferences } from "./value-references.ts";
 
-/** A step in a thread holds up only the state's next commit, so it may be longer than a turn. */
+/** A step in a thread holds up only the commits of states, so it may be longer than a turn. */
 const THREAD_TURNS = 16;
 
 /** Reads and verifies the rows of a state as a snapshot has them. Throws when one is damaged. */

@@ -54,7 +54,8 @@ function enqueue(job: StateJob): Promise<StateAnswer> {
 async function run(job: StateJob): Promise<StateAnswer> {
   worker ??= new Worker(WORKER, { workerData: busy, resourceLimits: WORKER_LIMITS, execArgv: [] }).once(
     "error",
-    () => {
+    (error) => {
+      process.emitWarning(`the thread that writes the state has ended: ${error}`);
       worker = undefined;
     },
   );
