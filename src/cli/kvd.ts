@@ -1,11 +1,11 @@
 import type { Run } from "./program/command.ts";
-import type { ExitCode } from "./program/exit-codes.ts";
 import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./program/exit-codes.ts";
+import { tableText } from "./program/output.ts";
 import type { Program } from "./program/program.ts";
 import { runProgram } from "./program/program.ts";
 import { usageError } from "./program/program-error.ts";
+import type { Result } from "./program/result.ts";
 import { obeySignalsAsFirstProcess } from "./program/signals.ts";
-import { columnsOf, formatTable } from "./terminal/table.ts";
 import { processTerminal } from "./terminal/terminal.ts";
 import { configOf, SETTING_OPTIONS } from "./verbs/kvd/config-options.ts";
 import { initCommand } from "./verbs/kvd/init.ts";
@@ -20,6 +20,14 @@ export const KVD: Program = {
   commands: [initCommand, startCommand, nodeKeyCommand, moveCommand],
   options: {
     ...SETTING_OPTIONS,
+    // The default keeps KVD_OUTPUT, which is meant for the clients, from changing what scripts read here.
+    output: {
+      alias: "o",
+      type: "string",
+      choices: ["table", "json"],
+      default: "table",
+      describe: "format of results; the log has its own",
+    },
     "check-config": { type: "boolean", describe: "validate the settings and report any errors" },
     "print-config": { type: "boolean", describe: "show every setting and where it comes from" },
   },
@@ -41,17 +49,18 @@ export async function main(): Promise<void> {
   else process.exit(status);
 }
 
-async function inspectConfig(run: Run): Promise<ExitCode> {
-  const { args, terminal } = run;
+async function inspectConfig(run: Run): Promise<Result> {
+  const { args } = run;
   if (!args.flag("check-config") && !args.flag("print-config")) {
     throw usageError("a command is missing: use init, start, key or move; see kvd --help");
   }
   const { settings } = await configOf(run);
-  if (args.flag("print-config")) {
-    const rows = settings.map(({ key, value, origin }) => [key, value ?? "-", origin]);
-    terminal.out(formatTable(["SETTING", "VALUE", "ORIGIN"], rows, columnsOf(terminal)));
-  } else {
-    terminal.out("the configuration is good\n");
-  }
-  return EXIT_CODES.done;
+  if (!args.flag("print-config"))
+    return { kind: "config", json: { valid: true }, text: "the configuration is good\n" };
+  const rows = settings.map(({ key, value, origin }) => [key, value ?? "-", origin]);
+  return {
+    kind: "settings",
+    json: { settings: settings.map(({ key, value, origin }) => ({ key, value: value ?? null, origin })) },
+    text: tableText(run, ["SETTING", "VALUE", "ORIGIN"], rows),
+  };
 }

@@ -362,8 +362,8 @@ async function finishReplacing(
   const dryRun = run.args.flag("dry-run");
   const view = await client.operator.members();
   if (memberOfView(view, fresh).role !== "voter") {
-    print(run, `${fresh} does not vote yet; once it does: kvadm member replace ${old} ${fresh}\n`);
-    return EXIT_CODES.negative;
+    const text = `${fresh} does not vote yet; once it does: kvadm member replace ${old} ${fresh}\n`;
+    return { kind: "replacement_pending", json: { old, new: fresh }, text, status: EXIT_CODES.negative };
   }
   const wanted: MemberStep = { kind: "remove", name: old };
   const isGone = view.membership.members.every(({ name }) => name !== old);

@@ -16,9 +16,10 @@ import {
   plannedNodeOf,
 } from "../../daemon/new-node.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { printResult } from "../../program/output.ts";
 import { ProgramError, usageError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
 import { isForExisting } from "../../settings/node-file.ts";
 import { formatNodeKeys } from "../../settings/node-keys-text.ts";
 
@@ -54,21 +55,20 @@ export const initCommand: Command = {
   run: init,
 };
 
-async function init(run: Run): Promise<ExitCode> {
-  const { args, terminal } = run;
+async function init(run: Run): Promise<Result> {
+  const { args } = run;
   const [file, ...more] = ["file", "join", "node-file"].flatMap((name) => args.optionalText(name) ?? []);
   if (more.length > 0) throw usageError(`one file is enough: '${file}' or '${more[0]}'`);
   if (args.flag("add-keys")) return addKeys(run, file);
   const node = file === undefined ? await newNodeOf(run) : await plannedNew(run, file);
   try {
-    await make(node, terminal);
+    return await make(node);
   } catch (error) {
     const isThere = error instanceof DataDirectoryError && error.code === "not_empty";
     if (!isThere || !args.flag("if-missing")) throw dataDirectoryProblem(error);
     if (file !== undefined) await refuseOther(node);
-    terminal.out(`${node.directory}: left as it is\n`);
+    return resultOf(node, "unchanged", "left as it is");
   }
-  return EXIT_CODES.done;
 }
 
 /**
@@ -78,7 +78,7 @@ async function init(run: Run): Promise<ExitCode> {
 export async function initMissing(run: Run, file: string): Promise<void> {
   try {
     const { directory } = await placeOf(run);
-    if (isMissing(directory)) await make(await plannedNew(run, file), run.terminal);
+    if (isMissing(directory)) printResult(run, await make(await plannedNew(run, file)));
   } catch (error) {
     throw dataDirectoryProblem(error);
   }
@@ -93,10 +93,19 @@ function isMissing(directory: string): boolean {
   }
 }
 
-async function make({ directory, identity, name, keys }: NewNode, terminal: Run["terminal"]): Promise<void> {
+async function make(node: NewNode): Promise<Result> {
+  const { directory, identity, name, keys } = node;
   const secrets = keys && formatNodeKeys(keys);
   await initDataDirectory(directory, identity, new SystemCrypto(), { secrets });
-  terminal.out(`${directory}: node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}\n`);
+  return resultOf(node, "created", `node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}`);
+}
+
+function resultOf(
+  { directory }: NewNode,
+  outcome: "created" | "unchanged" | "keys_added",
+  text: string,
+): Result {
+  return { kind: "init", json: { directory, outcome }, text: `${directory}: ${text}\n` };
 }
 
 async function plannedNew(run: Run, file: string): Promise<NewNode> {
@@ -106,7 +115,7 @@ async function plannedNew(run: Run, file: string): Promise<NewNode> {
   return nodeOf(plan, (await placeOf(run)).directory);
 }
 
-async function addKeys(run: Run, file: string | undefined): Promise<ExitCode> {
+async function addKeys(run: Run, file: string | undefined): Promise<Result> {
   if (file === undefined)
     throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
   const node = nodeOf(await plannedNodeOf(run, file), (await placeOf(run)).directory);
@@ -122,8 +131,7 @@ async function addKeys(run: Run, file: string | undefined): Promise<ExitCode> {
   } catch (error) {
     throw dataDirectoryProblem(error);
   }
-  run.terminal.out(`${directory}: node ${name} has keys, and is encrypted from its next start on\n`);
-  return EXIT_CODES.done;
+  return resultOf(node, "keys_added", `node ${name} has keys, and is encrypted from its next start on`);
 }
 
 /** Throws if the directory belongs to a different node than the file. */

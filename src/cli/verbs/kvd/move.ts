@@ -8,8 +8,8 @@ import { readLogOffline } from "../../../storage/offline-log.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
 import { memberNamed } from "../../members/named-member.ts";
 import type { Command, Run } from "../../program/command.ts";
-import { EXIT_CODES, type ExitCode } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
 import { formatMoved, parseMoved } from "../../settings/moved-text.ts";
 import { typedAddress } from "../../syntax/member-address.ts";
 
@@ -25,7 +25,7 @@ export const moveCommand: Command = {
   run: move,
 };
 
-async function move({ args, terminal }: Run): Promise<ExitCode> {
+async function move({ args, terminal }: Run): Promise<Result> {
   const directory = args.optionalText("data-dir") ?? terminal.environment["KVD_SERVER_DATA_DIR"];
   if (directory === undefined) throw usageError("--data-dir is missing: the directory of the node");
   const path = resolve(directory);
@@ -38,8 +38,12 @@ async function move({ args, terminal }: Run): Promise<ExitCode> {
     const earlier = parseMoved(readMovedMembers(path));
     const isNews = ({ name }: MovedMember): boolean => moved.every((one) => one.name !== name);
     await writeMovedMembers(path, formatMoved([...earlier.filter(isNews), ...moved]));
-    for (const { name, to } of moved) terminal.out(`${name} is at ${formatEndpoint(to)}\n`);
-    return EXIT_CODES.done;
+    const members = moved.map(({ name, to }) => ({ name, address: formatEndpoint(to) }));
+    return {
+      kind: "move",
+      json: { members },
+      text: members.map(({ name, address }) => `${name} is at ${address}\n`),
+    };
   } catch (error) {
     throw dataDirectoryProblem(error);
   }

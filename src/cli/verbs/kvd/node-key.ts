@@ -2,9 +2,9 @@ import { writeFile } from "node:fs/promises";
 import { toHex } from "../../../base/bytes.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
 import type { Command, Run } from "../../program/command.ts";
-import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
+import type { Result } from "../../program/result.ts";
 import { newKeyPair } from "../../settings/cluster-secrets.ts";
 
 /** `kvd key new`: for a private key that must never leave its machine. */
@@ -25,7 +25,7 @@ export const nodeKeyCommand: Command = {
   ],
 };
 
-async function create({ args, terminal }: Run): Promise<ExitCode> {
+async function create({ args }: Run): Promise<Result> {
   const path = args.text("file");
   const { publicKey, privateKey } = newKeyPair(new SystemRandom());
   try {
@@ -36,6 +36,5 @@ async function create({ args, terminal }: Run): Promise<ExitCode> {
       code === "EEXIST" ? `'${path}' exists already; name another file` : `cannot write '${path}': ${code}`;
     throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
   }
-  terminal.out(`${toHex(publicKey)}\n`);
-  return EXIT_CODES.done;
+  return { kind: "node_key", json: { public_key: toHex(publicKey) }, text: `${toHex(publicKey)}\n` };
 }

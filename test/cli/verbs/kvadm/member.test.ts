@@ -87,6 +87,11 @@ t.test("an impossible change is refused with its reason", async (t) => {
   for (const [argv, status, stderr] of refusals)
     t.match(await member(...argv), { status, stderr }, argv.join(" "));
   t.match(await member("replace", "n1", "n2"), { status: 1, stdout: /n2 does not vote yet; once it does/ });
+  t.match(JSON.parse((await member("replace", "n1", "n2", "-o", "json")).stdout), {
+    kind: "replacement_pending",
+    old: "n1",
+    new: "n2",
+  });
   const elsewhere = await member("replace", "n1", "n2", "127.0.0.1:3");
   t.match(elsewhere, {
     status: 2,
