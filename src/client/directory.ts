@@ -27,9 +27,9 @@ export interface KnownNode {
   readonly endpoint: string;
   readonly address: Address;
   phase: NodePhase;
-  /** The attempts that await this node's answer. `patient` counts those that the node may hold open. */
+  /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
   outstanding: number;
-  patient: number;
+  longPolls: number;
   /** When it was last heard of, or when the oldest wait began, whichever is later: silence counts from here. */
   quietSinceMs: number;
   probedMs: number;
@@ -91,7 +91,7 @@ export class Directory {
       address: { host: address.host, port: address.port },
       phase: { kind: "closed", notBeforeMs: this.#onlySeeds ? Number.POSITIVE_INFINITY : 0 },
       outstanding: 0,
-      patient: 0,
+      longPolls: 0,
       quietSinceMs: 0,
       probedMs: 0,
       refusals: 0,

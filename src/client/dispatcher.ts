@@ -142,7 +142,7 @@ export class Dispatcher implements LinksHandler {
     }
     for (const call of unanswered) this.#tryElsewhere(call, node, nowMs);
     node.outstanding = 0;
-    node.patient = 0;
+    node.longPolls = 0;
     if (this.directory.isClosed) this.#refuseAll();
     else this.#dispatchParked(nowMs);
   }
@@ -223,9 +223,9 @@ export class Dispatcher implements LinksHandler {
       return;
     }
     // The node's silence counts from here, because no prompt answer was due before.
-    if (node.outstanding === node.patient) node.quietSinceMs = nowMs;
+    if (node.outstanding === node.longPolls) node.quietSinceMs = nowMs;
     node.outstanding += 1;
-    if (call.waitMs > 0) node.patient += 1;
+    if (call.waitMs > 0) node.longPolls += 1;
     const isForwarded = call.target.kind === "leader" && node !== this.directory.leaderOf(group);
     const baseMs = isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
     const timeoutMs = call.waitMs + baseMs * 2 ** Math.min(call.abandoned.length, 4);
@@ -412,5 +412,5 @@ export class Dispatcher implements LinksHandler {
 /** An attempt at the node has come to its end. */
 function leave(node: KnownNode, { waitMs }: Call): void {
   node.outstanding -= 1;
-  if (waitMs > 0) node.patient -= 1;
+  if (waitMs > 0) node.longPolls -= 1;
 }

@@ -27,7 +27,7 @@ const IDLE_TIMEOUT_MS = 5_000;
 /** A silent node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
 const PRESSING = { probeMs: 150, silenceMs: 400 };
 /** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
-const PATIENT = { probeMs: 500, silenceMs: 1_300 };
+const WAITING = { probeMs: 500, silenceMs: 1_300 };
 /** A node that went silent is not tried again before this. */
 const REOPEN_MS = 200;
 /** A host whose name is not known is looked up again after this long. */
@@ -171,14 +171,14 @@ export class Links implements LinkHandler {
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
-      const { probeMs, silenceMs } = node.outstanding > node.patient ? PRESSING : PATIENT;
+      const { probeMs, silenceMs } = node.outstanding > node.longPolls ? PRESSING : WAITING;
       const quietMs = nowMs - node.quietSinceMs;
       const rttMs = this.#transport.stats(link)?.rttMs ?? 0;
       if (quietMs >= Math.max(silenceMs, 8 * rttMs)) {
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
-        if (node.probedMs < node.quietSinceMs && node.outstanding > node.patient)
+        if (node.probedMs < node.quietSinceMs && node.outstanding > node.longPolls)
           this.#alertAnother(node, nowMs);
         node.probedMs = nowMs;
         this.send(node, link, PROBE, nowMs);
