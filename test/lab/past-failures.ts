@@ -26,4 +26,5 @@ export const PAST_FAILURES: readonly PastFailure[] = [
   { seed: 695, found: "the simulated storage could not be closed while a snapshot was being written" },
   { seed: 972, found: "a link that the other end had given up was kept, beside the one that it had opened" },
   { seed: 34, found: "the rule for watermarks did not know that a later Accept proves the founding entry" },
+  { seed: 1474, found: "the lab wiped a founder before the founding, and then demanded service" },
 ];

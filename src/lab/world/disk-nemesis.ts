@@ -197,10 +197,17 @@ export class DiskNemesis {
     });
   }
 
+  /** A cluster that loses a founder's disk before this can never serve, by design. The founding trial covers that. */
+  get #isFounded(): boolean {
+    return this.#deps.members.some(
+      (member) => member !== this.#cursed && member.disk.log(GROUP_ZERO).summary.learned > 1,
+    );
+  }
+
   #tryToExchange(exchange: () => boolean, tries: number): void {
     const { scheduler } = this.#deps;
     if (this.#isHealing || this.#cursed.isLost || this.#cursed.storage.isReplaced) return;
-    if (tries === EXCHANGE_TRIES_MAX || exchange()) return;
+    if (tries === EXCHANGE_TRIES_MAX || (this.#isFounded && exchange())) return;
     scheduler.after(EXCHANGE_RETRY_MS, () => this.#tryToExchange(exchange, tries + 1));
   }
 
