@@ -9,7 +9,7 @@ import { Scheduler } from "../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 
 /**
- * Microseconds, from "Where a put's time goes" in docs/PERFORMANCE.md. `put` is the total with 256 requests outstanding,
+ * Microseconds, as bench:stages gives them on a slow, busy machine. `put` is the total with 256 requests outstanding,
  * and `alone` that with one. Of the latter, all groups of a node share `turn`: a follower's event loop and storage.
  */
 export const COST_US = {
