@@ -29,18 +29,26 @@ export function getU32(bytes: Uint8Array, offset: number): number {
 
 /** Writes a safe integer >= 0 as 8 bytes, big-endian, so that byte order is number order. */
 export function putSafeInteger(view: DataView, offset: number, value: number): void {
-  // Here and below the message does not name the value: building the text would cost more than the write
-  // itself.
-  assert(Number.isSafeInteger(value) && value >= 0, "a stored number is a safe integer >= 0");
-  view.setUint32(offset, Math.floor(value / TWO_TO_32));
+  view.setUint32(offset, highHalf(value));
   // The store keeps the low 32 bits.
   view.setUint32(offset + 4, value);
 }
 
+/** The upper 32 bits of a number that is to be stored. */
+export function highHalf(value: number): number {
+  // Here and below the message does not name the value: building the text would cost more than the write
+  // itself.
+  assert(Number.isSafeInteger(value) && value >= 0, "a stored number is a safe integer >= 0");
+  return Math.floor(value / TWO_TO_32);
+}
+
 /** Reads a number that `putSafeInteger` wrote. Throws LayoutError when it is no safe integer. */
 export function getSafeInteger(view: DataView, offset: number): number {
-  const high = view.getUint32(offset);
-  const low = view.getUint32(offset + 4);
+  return joinHalves(view.getUint32(offset), view.getUint32(offset + 4), offset);
+}
+
+/** Joins the two 32-bit halves of the number that is stored at `offset`. Throws LayoutError. */
+export function joinHalves(high: number, low: number, offset: number): number {
   // After a product V8 would keep even a small number as an object, in every field that it reaches.
   if (high === 0) return low;
   const value = high * TWO_TO_32 + low;

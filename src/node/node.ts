@@ -243,7 +243,7 @@ export class KvdNode {
     else this.#beat = beat;
   }
 
-  /** There is work. If it ends a rest the others wake too, so that they can replace a leader that has died meanwhile. */
+  /** Ends a rest, also at the other members, so that they can replace a leader that has died meanwhile. */
   #wake(): void {
     this.#ticker.wake();
     if (this.#rest.end()) this.#groups.home.mail.sendWake();

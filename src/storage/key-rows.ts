@@ -1,5 +1,4 @@
-import { assert } from "../base/assert.ts";
-import { getU32, LayoutError, putU32 } from "../base/layout.ts";
+import { getU32, highHalf, joinHalves, LayoutError, putU32 } from "../base/layout.ts";
 import { newBytes } from "../base/new-bytes.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 
@@ -32,13 +31,10 @@ export function decodeKeyRecord(bytes: Uint8Array, start = 0): KeyRecord {
 }
 
 function putNumber(bytes: Uint8Array, at: number, value: number): void {
-  assert(Number.isSafeInteger(value) && value >= 0, "a stored number is a safe integer >= 0");
-  putU32(bytes, at, Math.floor(value / 2 ** 32));
+  putU32(bytes, at, highHalf(value));
   putU32(bytes, at + 4, value);
 }
 
 function getNumber(bytes: Uint8Array, at: number): number {
-  const value = getU32(bytes, at) * 2 ** 32 + getU32(bytes, at + 4);
-  if (!Number.isSafeInteger(value)) throw new LayoutError(`the number at ${at} is above 2^53`);
-  return value;
+  return joinHalves(getU32(bytes, at), getU32(bytes, at + 4), at);
 }

@@ -84,7 +84,7 @@ export type ReplyBody =
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }
-  /** The last revision that is known to have the requested age; 0 if there is none. */
+  /** The newest revision known to be at least as old as the request asks, or 0 if no revision is. */
   | { readonly kind: "age"; readonly last: number }
   | ({ readonly kind: "log" } & LogPage)
   | ({ readonly kind: "state-hash" } & HashAnswer)

@@ -60,12 +60,8 @@ export class Mail {
 
   /** Sends messages whose writes are on disk. */
   send(envelopes: readonly Envelope[]): void {
-    const { transport, peers } = this.#deps;
-    for (const { to, message } of envelopes) {
-      const link = peers.linkTo(to);
-      if (link !== undefined)
-        transport.sendMessage(link, encodePeer(this.#group, message), subjectOf(this.#group, message));
-    }
+    for (const { to, message } of envelopes)
+      this.#post(to, { message, payload: encodePeer(this.#group, message) });
   }
 
   sendSnapshot(to: NodeId, message: SnapshotMessage): void {
