@@ -11,7 +11,7 @@ import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
 import { rejoin } from "./rejoin.ts";
 
-const RESTART_MS_MAX = 30_000;
+const RESTART_MS_MAX = 300_000;
 
 /** The setting that each curve varies, its default points, and their bounds. */
 export const CURVES = {

@@ -168,7 +168,7 @@ export class LmdbEnvironment {
   }
 
   /** Number of rows in [start, end), counted by walking them. */
-  count(table: string, bounds: RangeBounds): number {
+  count(table: string, bounds: Partial<RangeBounds>): number {
     return this.#table(table).getKeysCount({ ...bounds });
   }
 

@@ -1,4 +1,4 @@
-import { readSync } from "node:fs";
+import { type Page, readPages } from "./file-pages.ts";
 
 /**
  * LMDB trusts the numbers in its pages, and a wrong one can end the process. So this module checks every
@@ -24,6 +24,11 @@ const NODE_IS_TREE = 2;
 const TREE_RECORD_BYTES = 48;
 const LARGE_RECORD_BYTES = 24;
 const NO_PAGE = 0xffff_ffff_ffff_ffffn;
+
+/** The large values that wait for their check are bounded, because each takes an object. */
+const OVERFLOWS_WAITING_MAX = 65_536;
+/** Neighbouring leaves are compared by this many bytes of their keys, which fit a number. */
+const KEY_HEAD_BYTES = 6;
 
 /** A tree as its record describes it. */
 export interface TreeRecord {
@@ -58,7 +63,7 @@ export function readTreeRecord(view: DataView, offset: number): TreeRecord {
 }
 
 function readNumber(view: DataView, offset: number): number {
-  return Number(view.getBigUint64(offset, true));
+  return view.getUint32(offset, true) + view.getUint32(offset + 4, true) * 2 ** 32;
 }
 
 class TreeDamage extends Error {}
@@ -77,82 +82,87 @@ export function findTreeDamage(file: TreeFile, trees: readonly TreeRecord[]): st
   }
 }
 
-interface Counts {
+/** What the walk of one tree has found so far. */
+interface Found {
   branches: number;
   leaves: number;
   overflows: number;
   entries: number;
-}
-
-interface Page {
-  readonly number: number;
-  readonly bytes: Uint8Array;
-  readonly view: DataView;
+  readonly isOrdered: boolean;
+  readonly largeValues: { readonly number: number; readonly bytes: number }[];
 }
 
 class TreeWalk {
   readonly #file: TreeFile;
-  readonly #seen = new Set<number>();
-  /** Pages that were visited, for their memory. */
-  readonly #spare: Page[] = [];
+  /** A bit for each page. */
+  readonly #used: Uint8Array;
 
   constructor(file: TreeFile) {
     this.#file = file;
+    this.#used = new Uint8Array(Math.ceil(file.fileBytes / file.pageBytes / 8));
   }
 
-  visitTree(tree: TreeRecord, ordered: boolean): void {
-    const counts: Counts = { branches: 0, leaves: 0, overflows: 0, entries: 0 };
-    if (tree.root !== undefined) this.#visitPage(tree.root, tree.depth, ordered, counts);
+  /** Goes level by level, so that the pages of a level can be read in the order of the file. */
+  visitTree(tree: TreeRecord, isOrdered: boolean): void {
+    const found: Found = { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, largeValues: [] };
+    let level = tree.root === undefined ? [] : [tree.root];
+    for (let depth = tree.depth; depth > 1 && level.length > 0; depth--)
+      level = this.#visitBranches(level, found);
+    if (tree.depth > 0) this.#visitLeaves(level, found);
+    this.#visitLargeValues(found);
     const complete =
-      counts.branches === tree.branches &&
-      counts.leaves === tree.leaves &&
-      counts.overflows === tree.overflows &&
-      counts.entries === tree.entries;
+      found.branches === tree.branches &&
+      found.leaves === tree.leaves &&
+      found.leaves === level.length &&
+      found.overflows === tree.overflows &&
+      found.entries === tree.entries;
     if (!complete) throw new TreeDamage(`has a tree at page ${tree.root ?? "none"} that is not complete`);
   }
 
-  #visitPage(number: number, depth: number, ordered: boolean, counts: Counts): void {
-    const page = this.#read(number);
-    const flags = page.view.getUint16(PAGE_FLAGS, true);
-    check(page, depth >= 1 && flags === (depth === 1 ? LEAF : BRANCH), "has the wrong type");
-    // All positions within a page count from the end of its header.
-    const lower = PAGE_HEADER_BYTES + page.view.getUint16(PAGE_LOWER, true);
-    const upper = PAGE_HEADER_BYTES + page.view.getUint16(PAGE_UPPER, true);
-    // An emptied tree may keep one page without nodes.
-    check(page, lower % 2 === 0 && lower <= upper, "has invalid bounds");
-    if (depth === 1) counts.leaves++;
-    else counts.branches++;
-    let before: number | undefined;
-    for (let at = PAGE_HEADER_BYTES; at < lower; at += 2) {
-      const node = PAGE_HEADER_BYTES + page.view.getUint16(at, true);
-      check(page, node >= upper && node + NODE_HEADER_BYTES <= this.#file.pageBytes, "points outside");
-      const sorted = before === undefined || !ordered || isBelow(page, before, node);
-      check(page, sorted, "has keys out of order");
+  /** Returns the next level. Both are in the order of their keys. */
+  #visitBranches(level: readonly number[], found: Found): number[] {
+    const children = new Array<number[]>(level.length);
+    for (const page of this.#read(level, BRANCH)) {
+      found.branches++;
       // LMDB never reads the first key of a branch.
-      before = depth > 1 && at === PAGE_HEADER_BYTES ? undefined : node;
-      if (depth === 1) this.#visitLeafNode(page, node, counts);
-      else this.#visitPage(childOf(page, node), depth - 1, ordered, counts);
+      children[page.index] = nodesOf(page, found.isOrdered, 1).map((node) => childOf(page, node));
     }
-    this.#spare.push(page);
+    return children.flat();
   }
 
-  #visitLeafNode(page: Page, node: number, counts: Counts): void {
-    counts.entries++;
+  #visitLeaves(level: readonly number[], found: Found): void {
+    // The heads of the first and the last key of each leaf.
+    const heads = new Float64Array(2 * level.length).fill(Number.NaN);
+    for (const page of this.#read(level, LEAF)) {
+      found.leaves++;
+      const nodes = nodesOf(page, found.isOrdered, 0);
+      for (const node of nodes) this.#visitLeafNode(page, node, found);
+      if (found.largeValues.length >= OVERFLOWS_WAITING_MAX) this.#visitLargeValues(found);
+      // An emptied tree may keep one page without nodes.
+      if (nodes.length === 0 || !found.isOrdered) continue;
+      heads[2 * page.index] = keyHead(page, nodes[0] as number);
+      heads[2 * page.index + 1] = keyHead(page, nodes.at(-1) as number);
+    }
+    const wrong = heads.findIndex((head, at) => at > 0 && head < (heads[at - 1] as number));
+    if (wrong >= 0) throw new TreeDamage(`has a page ${level[wrong >>> 1]} that has keys out of order`);
+  }
+
+  #visitLeafNode(page: Page, node: number, found: Found): void {
+    found.entries++;
     const { view } = page;
-    const dataBytes = view.getUint16(node, true) + view.getUint16(node + 2, true) * 0x10000;
+    const bytes = view.getUint32(node, true);
     const data = node + NODE_HEADER_BYTES + view.getUint16(node + NODE_KEY_BYTES, true);
-    const flags = view.getUint16(node + NODE_FLAGS, true);
-    const fits = (length: number): boolean => data + length <= this.#file.pageBytes;
-    switch (flags) {
+    const room = page.bytes.length - data;
+    switch (view.getUint16(node + NODE_FLAGS, true)) {
       case 0:
-        check(page, fits(dataBytes), "has a value that runs past its end");
+        check(page, bytes <= room, "has a value that runs past its end");
         return;
       case NODE_IS_LARGE:
-        check(page, fits(LARGE_RECORD_BYTES), "has a value that runs past its end");
-        counts.overflows += this.#visitOverflow(readNumber(view, data), dataBytes);
+        check(page, LARGE_RECORD_BYTES <= room, "has a value that runs past its end");
+        found.largeValues.push({ number: readNumber(view, data), bytes });
         return;
       case NODE_IS_TREE:
-        check(page, dataBytes === TREE_RECORD_BYTES && fits(dataBytes), "has a table that runs past its end");
+        check(page, bytes === TREE_RECORD_BYTES && bytes <= room, "has a table that runs past its end");
         this.visitTree(readTreeRecord(view, data), true);
         return;
       default:
@@ -160,32 +170,32 @@ class TreeWalk {
     }
   }
 
-  /** Returns how many pages the value takes. */
-  #visitOverflow(number: number, dataBytes: number): number {
-    const page = this.#read(number);
-    const count = page.view.getUint32(OVERFLOW_COUNT, true);
-    check(page, page.view.getUint16(PAGE_FLAGS, true) === OVERFLOW, "has the wrong type");
-    // A value that replaces a longer one in the same commit keeps all of that one's pages.
-    check(
-      page,
-      count >= Math.ceil((PAGE_HEADER_BYTES + dataBytes) / this.#file.pageBytes),
-      "has the wrong length",
-    );
-    for (let next = number + 1; next < number + count; next++) this.#take(next);
-    this.#spare.push(page);
-    return count;
+  #visitLargeValues(found: Found): void {
+    const values = found.largeValues.splice(0);
+    const numbers = values.map(({ number }) => number);
+    for (const page of this.#read(numbers, OVERFLOW)) {
+      const count = page.view.getUint32(OVERFLOW_COUNT, true);
+      const bytes = PAGE_HEADER_BYTES + (values[page.index]?.bytes as number);
+      // A value that replaces a longer one in the same commit keeps all of that one's pages.
+      check(page, count * page.bytes.length >= bytes, "has the wrong length");
+      for (let next = 1; next < count; next++) this.#take(page.number + next);
+      found.overflows += count;
+    }
   }
 
-  #read(number: number): Page {
-    this.#take(number);
-    const { file, pageBytes, transaction } = this.#file;
-    const spare = this.#spare.pop();
-    const bytes = spare?.bytes ?? new Uint8Array(pageBytes);
-    readSync(file, bytes, 0, pageBytes, number * pageBytes);
-    const page = { number, bytes, view: spare?.view ?? new DataView(bytes.buffer) };
-    check(page, readNumber(page.view, 0) === number, "has the wrong page number");
-    check(page, readNumber(page.view, PAGE_TRANSACTION) <= transaction, "belongs to a later transaction");
-    return page;
+  *#read(numbers: readonly number[], type: number): Generator<Page> {
+    for (const number of numbers) this.#take(number);
+    for (const page of readPages(this.#file, numbers)) {
+      const { view } = page;
+      check(page, readNumber(view, 0) === page.number, "has the wrong page number");
+      check(
+        page,
+        readNumber(view, PAGE_TRANSACTION) <= this.#file.transaction,
+        "belongs to a later transaction",
+      );
+      check(page, view.getUint16(PAGE_FLAGS, true) === type, "has the wrong type");
+      yield page;
+    }
   }
 
   /** Notes that a page is used. No page may be used twice. */
@@ -193,9 +203,38 @@ class TreeWalk {
     const { lastPage, pageBytes, fileBytes } = this.#file;
     const exists = number >= 2 && number <= lastPage && (number + 1) * pageBytes <= fileBytes;
     if (!exists) throw new TreeDamage(`refers to a page ${number} that it does not have`);
-    if (this.#seen.has(number)) throw new TreeDamage(`refers to page ${number} twice`);
-    this.#seen.add(number);
+    const at = Math.floor(number / 8);
+    const bit = 1 << (number % 8);
+    const bits = this.#used[at] as number;
+    if ((bits & bit) !== 0) throw new TreeDamage(`refers to page ${number} twice`);
+    this.#used[at] = bits | bit;
   }
+}
+
+/** The offsets of a page's nodes. If `isOrdered`, their keys must ascend from index `from` on. */
+function nodesOf(page: Page, isOrdered: boolean, from: number): number[] {
+  const { view, bytes } = page;
+  // All positions within a page count from the end of its header.
+  const lower = PAGE_HEADER_BYTES + view.getUint16(PAGE_LOWER, true);
+  const upper = PAGE_HEADER_BYTES + view.getUint16(PAGE_UPPER, true);
+  check(page, lower % 2 === 0 && lower <= upper, "has invalid bounds");
+  const nodes: number[] = [];
+  for (let at = PAGE_HEADER_BYTES, before = 0; at < lower; at += 2) {
+    const node = PAGE_HEADER_BYTES + view.getUint16(at, true);
+    check(page, node >= upper && node + NODE_HEADER_BYTES <= bytes.length, "points outside");
+    check(page, !isOrdered || nodes.length <= from || isBelow(page, before, node), "has keys out of order");
+    nodes.push(node);
+    before = node;
+  }
+  return nodes;
+}
+
+function keyHead({ bytes, view }: Page, node: number): number {
+  const length = view.getUint16(node + NODE_KEY_BYTES, true);
+  let head = 0;
+  for (let at = 0; at < KEY_HEAD_BYTES; at++)
+    head = head * 256 + (at < length ? (bytes[node + NODE_HEADER_BYTES + at] as number) : 0);
+  return head;
 }
 
 /** Whether the key of one node is below that of another. It makes no views, because a start compares every key. */

@@ -31,7 +31,7 @@ import {
 } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
 import { SnapshotFileError } from "./snapshot-file.ts";
-import { decodeStateMark, encodeStateMark } from "./state-rows.ts";
+import { decodeStateMark, encodeStateMark, rowCounts } from "./state-rows.ts";
 
 /** A file that marks a state directory as found damaged while it was in use. */
 export const CONDEMNED_FILE = "condemned";
@@ -153,18 +153,13 @@ function readChecked(environment: LmdbEnvironment, deps: StateDirectoryDeps, log
   if (meta.watermark === log.learned && meta.digest !== log.digest) {
     throw new Error(`its digest ${meta.digest} at ${meta.watermark} is not the log's ${log.digest}`);
   }
-  // A damaged page may lose rows without any other trace, so count them by walking the keys.
-  const bounds = { start: groupKey(GROUP_ZERO), end: groupKey((GROUP_ZERO + 1) as GroupId) };
-  const { keyCount, leaseCount, expiryCount, principalCount } = meta.machine;
-  for (const [table, expected] of [
-    ["keys", keyCount],
-    ["leases", leaseCount],
-    ["expiries", expiryCount],
-    ["principals", principalCount],
-    ["events", meta.counts.eventRows],
-    ["tombstones", meta.counts.tombstones],
-  ] as const) {
-    const rows = environment.count(table, bounds);
+  // The check of the file has compared LMDB's counts with its pages. A damaged key may still lie outside of the group.
+  const above = { start: groupKey((GROUP_ZERO + 1) as GroupId) };
+  for (const [table, expected] of Object.entries(rowCounts(meta))) {
+    const rows =
+      environment.rows(table) -
+      environment.count(table, above) -
+      environment.count(table, { end: groupKey(GROUP_ZERO) });
     if (rows !== expected) throw new Error(`it holds ${rows} ${table} instead of ${expected}`);
   }
   return meta;

@@ -34,7 +34,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/storage/kernel-lock.ts",
       "src/storage/lmdb-check.ts",
       "src/storage/lmdb-environment.ts",
-      "src/storage/lmdb-trees.ts",
+      "src/storage/file-pages.ts",
       "src/storage/group-directory.ts",
       "src/storage/moved-file.ts",
       "src/storage/map-bytes.ts",

@@ -1,0 +1,62 @@
+import { readSync } from "node:fs";
+
+/** One read takes up to this many pages. */
+const RUN_PAGES_MAX = 128;
+/** Reading this many pages in vain costs less than another request to the disk. */
+const GAP_PAGES_MAX = 16;
+
+/** A page of a file. Its memory is valid until the next page is read. */
+export interface Page {
+  readonly number: number;
+  /** Its place in the list that was asked for. */
+  readonly index: number;
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+/**
+ * Reads pages in the order of the file, and neighbours together. The pages of a tree lie all over its file, so in the
+ * order of their keys each would wait for the disk by itself.
+ */
+export function* readPages(
+  { file, pageBytes }: { readonly file: number; readonly pageBytes: number },
+  numbers: readonly number[],
+): Generator<Page> {
+  const order = numbers
+    .map((_, index) => index)
+    .sort((left, right) => (numbers[left] as number) - (numbers[right] as number));
+  const ascending = order.map((index) => numbers[index] as number);
+  let buffer = new ArrayBuffer(0);
+  for (let at = 0; at < ascending.length; ) {
+    const end = endOfRun(ascending, at);
+    const first = ascending[at] as number;
+    const length = ((ascending[end - 1] as number) + 1 - first) * pageBytes;
+    if (length > buffer.byteLength) buffer = new ArrayBuffer(length);
+    readWhole(file, new Uint8Array(buffer, 0, length), first * pageBytes);
+    for (; at < end; at++) {
+      const number = ascending[at] as number;
+      const offset = (number - first) * pageBytes;
+      const bytes = new Uint8Array(buffer, offset, pageBytes);
+      yield { number, index: order[at] as number, bytes, view: new DataView(buffer, offset, pageBytes) };
+    }
+  }
+}
+
+function endOfRun(ascending: readonly number[], start: number): number {
+  const limit = (ascending[start] as number) + RUN_PAGES_MAX;
+  let end = start + 1;
+  for (; end < ascending.length; end++) {
+    const number = ascending[end] as number;
+    if (number >= limit || number - (ascending[end - 1] as number) > GAP_PAGES_MAX) break;
+  }
+  return end;
+}
+
+/** A read stops short in front of a bad sector, and only the next one reports the error. */
+function readWhole(file: number, bytes: Uint8Array, position: number): void {
+  for (let done = 0; done < bytes.length; ) {
+    const count = readSync(file, bytes, done, bytes.length - done, position + done);
+    if (count === 0) return void bytes.fill(0, done);
+    done += count;
+  }
+}
