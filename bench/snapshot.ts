@@ -5,6 +5,7 @@ import { GROUP_ZERO, nodeId, slot } from "../src/base/ids.ts";
 import type { Fatal, Timers } from "../src/base/seams.ts";
 import { openStateThread } from "../src/cli/daemon/state-thread.ts";
 import { SystemTimers } from "../src/io/system-timers.ts";
+import { NO_CHANGES } from "../src/kv/packed-rows.ts";
 import type { Row } from "../src/kv/slot-effects.ts";
 import { FRESH_META } from "../src/kv/state.ts";
 import { initDataDirectory, openDataDirectory } from "../src/storage/data-directory.ts";
@@ -104,7 +105,16 @@ class Writer {
     const from = slot(this.#watermark);
     this.#watermark++;
     const meta = { ...FRESH_META, revision, keyCount: this.#keys };
-    const slice = { from, watermark: slot(this.#watermark), rows, meta, digest: 0, stateHash: 0, membership };
+    const slice = {
+      from,
+      watermark: slot(this.#watermark),
+      rows,
+      meta,
+      digest: 0,
+      stateHash: 0,
+      changes: NO_CHANGES,
+      membership,
+    };
     return new Promise((resolve) => this.#storage.state(GROUP_ZERO).flush(slice, resolve));
   }
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { ballot, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
 import { SystemTimers } from "../../src/io/system-timers.ts";
+import { NO_CHANGES } from "../../src/kv/packed-rows.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import type { Write } from "../../src/paxos/effects.ts";
@@ -87,7 +88,16 @@ class Disk {
     this.#flushed = offsetSlot(from, 1);
     const meta = { ...FRESH_META, revision: from, timeMs: from, keyCount: KEYS };
     const { genesis: membership } = this.#storage.identity;
-    const slice = { from, watermark: this.#flushed, rows, meta, digest: 0, stateHash: 0, membership };
+    const slice = {
+      from,
+      watermark: this.#flushed,
+      rows,
+      meta,
+      digest: 0,
+      stateHash: 0,
+      changes: NO_CHANGES,
+      membership,
+    };
     this.#storage.state(GROUP_ZERO).flush(slice, done);
   }
 

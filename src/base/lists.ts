@@ -4,3 +4,19 @@ export function append<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item)
   if (list === undefined) lists.set(key, [item]);
   else list.push(item);
 }
+
+/** The index of the first item whose number is at least `least`, or else the length. The numbers must not descend. */
+export function firstAtLeast<Item>(
+  items: readonly Item[],
+  least: number,
+  numberOf: (item: Item) => number,
+): number {
+  let low = 0;
+  let high = items.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (numberOf(items[middle] as Item) < least) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,4 +1,5 @@
 import { EVENT_ROW_BYTES_MAX } from "../base/limits.ts";
+import { firstAtLeast } from "../base/lists.ts";
 import type { KeyEvent } from "./event.ts";
 import { changeBytes } from "./event-layout.ts";
 import type { EventRow } from "./state.ts";
@@ -28,12 +29,5 @@ function rowOf(events: readonly KeyEvent[], part: number): EventRow {
 
 /** The index of the first row of revision `from` or later; `rows.length` without such a row. */
 export function firstEventRow(rows: readonly EventRow[], from: number): number {
-  let low = 0;
-  let high = rows.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((rows[middle] as EventRow).revision < from) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstAtLeast(rows, from, (row) => row.revision);
 }

@@ -3,13 +3,12 @@ import { copyBytes } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
 import { SLICE_BYTES_MAX, SLICE_ROWS_MAX } from "../base/limits.ts";
 import { SerialMap } from "../base/serial-map.ts";
-import { firstEventRow } from "./event-rows.ts";
 import { keyText } from "./key-text.ts";
 import { PackedChanges } from "./packed-changes.ts";
 import { resultBytes } from "./result-memory.ts";
 import type { StateSlice } from "./slice.ts";
 import type { Row, SlotEffects } from "./slot-effects.ts";
-import type { EventRow, MachineMeta, TombstoneRow } from "./state.ts";
+import type { MachineMeta, TombstoneRow } from "./state.ts";
 
 /** The memory of a slot without its rows, roughly. */
 const SLOT_BYTES = 300;
@@ -47,12 +46,6 @@ export class Generation {
     return this.#watermark;
   }
 
-  /** Rows of revision `from` and later, ascending. */
-  *eventRows(from: number): Iterable<EventRow> {
-    const { rows } = this.changes;
-    for (let index = firstEventRow(rows, from); index < rows.length; index++) yield rows[index] as EventRow;
-  }
-
   /** A key's tombstone row; undefined when these slots did not change it. */
   tombstone(key: Uint8Array): TombstoneRow | undefined {
     return this.#tombstones.size === 0 ? undefined : this.#tombstones.get(keyText(key));
@@ -65,10 +58,10 @@ export class Generation {
 
   /** Whether no further slot should go in. A slot is never cut, so a generation may be past its bounds. */
   get isFull(): boolean {
-    const { keyCount, rows } = this.changes;
+    const { keys, rows } = this.changes;
     const others = this.#executed.size + this.#leases.size + this.#expiries.size + this.#principals.size;
     // Changes are appended to their table, which costs less than rows all over it, so they count apart.
-    const isLong = keyCount + others > SLICE_ROWS_MAX || rows.length > SLICE_ROWS_MAX;
+    const isLong = keys.length + others > SLICE_ROWS_MAX || rows.revisions.length > SLICE_ROWS_MAX;
     return isLong || this.bytes > SLICE_BYTES_MAX;
   }
 
@@ -87,19 +80,18 @@ export class Generation {
     const rows: Row[] = [];
     for (const table of [this.#executed, this.#leases, this.#expiries, this.#principals])
       for (const row of table.values()) rows.push(row);
-    this.#addChanges(rows, meta.compacted);
-    for (const row of this.changes.keyRows()) rows.push(row);
-    return { from: this.from, watermark: this.#watermark, rows, meta };
+    this.#addTombstones(rows, meta.compacted);
+
+    return { from: this.from, watermark: this.#watermark, rows, changes: this.changes, meta };
   }
 
-  /** Leaves out the changes that are compacted already. */
-  #addChanges(rows: Row[], compacted: number): void {
+  /** Removes those that are compacted already. */
+  #addTombstones(rows: Row[], compacted: number): void {
     for (const row of this.#tombstones.values()) {
       const { table, key, revision } = row;
       const isForgotten = revision !== undefined && revision <= compacted;
       rows.push(isForgotten ? { table, key, revision: undefined } : row);
     }
-    for (const row of this.changes.rows) if (row.revision > compacted) rows.push(row);
   }
 
   #addRow(row: Row): void {

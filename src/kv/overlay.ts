@@ -4,7 +4,8 @@ import type { Slot } from "../base/ids.ts";
 import { Generation } from "./generation.ts";
 import { keyHash } from "./key-index.ts";
 import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
-import type { PackedChanges, PackedKeyRow } from "./packed-changes.ts";
+import type { PackedChanges } from "./packed-changes.ts";
+import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
 import type { StateSlice } from "./slice.ts";
 import type { SlotEffects } from "./slot-effects.ts";
 import type { AppliedState, EventRow, KeyRow } from "./state.ts";
@@ -99,10 +100,11 @@ export class Overlay implements AppliedState {
   }
 
   *eventRows(from: number): Iterable<EventRow> {
-    const first = this.#generations.find(({ changes }) => changes.rows.length > 0)?.changes.firstRevision;
+    const first = this.#generations.find(({ changes }) => changes.firstRevision !== undefined)?.changes
+      .firstRevision;
     // Watches mostly ask for changes that are newer than all on disk.
     if (first === undefined || from < first) yield* this.#base.eventRows(from);
-    for (const generation of this.#generations) yield* generation.eventRows(from);
+    for (const { changes } of this.#generations) yield* packedEventRows(changes, from);
   }
 
   /**

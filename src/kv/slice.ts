@@ -1,4 +1,6 @@
 import type { Slot } from "../base/ids.ts";
+import type { ChangeBlocks } from "./packed-rows.ts";
+import { packedEventRows, packedKeyRows } from "./packed-rows.ts";
 import type { Row } from "./slot-effects.ts";
 import type { MachineMeta } from "./state.ts";
 
@@ -9,7 +11,13 @@ import type { MachineMeta } from "./state.ts";
 export interface StateSlice {
   readonly from: Slot;
   readonly watermark: Slot;
-  /** Changes come before the rows of keys, so that the storage can store their values once. */
+  /** The rows besides those in `changes`. */
   readonly rows: readonly Row[];
+  readonly changes: ChangeBlocks;
   readonly meta: MachineMeta;
+}
+
+/** All rows that a slice writes. Changes that are compacted already are left out. */
+export function sliceRows({ rows, changes, meta }: StateSlice): Row[] {
+  return [...rows, ...packedEventRows(changes, meta.compacted + 1), ...packedKeyRows(changes)];
 }

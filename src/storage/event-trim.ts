@@ -1,29 +1,24 @@
 import { broken } from "../base/assert.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
 import { countDeletes, decodeEvents } from "../kv/event-layout.ts";
 import { keyText } from "../kv/key-text.ts";
-import type { Row } from "../kv/slot-effects.ts";
-import type { EventRow } from "../kv/state.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
+import { type PinnedState, rowsAfter } from "./pinned-state.ts";
+import { eventKey, readChunk, readRevision, readUserKey, userKey } from "./schema.ts";
 import type { ChangeCounts } from "./snapshot.ts";
-import type { Slice } from "./storage.ts";
+import { unsealedOperation } from "./state-operation.ts";
 import { TrimAllowance } from "./trim-allowance.ts";
 
 /** Reading much more in one turn would hold up everything else. */
 const ROWS_PER_STEP_MAX = 256;
 const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
 
-/** The changes on disk before the slice is written. */
-export interface StoredChanges {
-  /**
-   * Rows of changes with keys above `after` and revisions up to `through`, ascending. Undefined `after`: from
-   * the first row on.
-   */
-  rows(after: Uint8Array | undefined, through: number): Iterable<{ key: Uint8Array; body: Uint8Array }>;
-  tombstone(key: Uint8Array): number | undefined;
-  /** The operation that removes a key's tombstone. */
-  removal(key: Uint8Array): RowOperation;
-  /** The operation that moves a value out of this row of changes, if its key still refers to it. */
-  rescue(key: Uint8Array, body: Uint8Array): RowOperation | undefined;
+/** What a trim has to know of its slice. */
+export interface TrimmingSlice {
+  readonly compacted: number;
+  readonly rows: readonly RowOperation[];
+  /** Whether the slice writes or removes this key. */
+  writes(key: Uint8Array): boolean;
 }
 
 /**
@@ -31,10 +26,10 @@ export interface StoredChanges {
  * them, and counts the rows that are there afterwards.
  */
 export class EventTrim {
-  readonly #stored: StoredChanges;
-  readonly #compacted: number;
-  readonly #allowance: TrimAllowance;
-  /** These come before the slice's own rows, because the slice may write the same keys again. */
+  readonly #stored: PinnedState;
+  readonly #slice: TrimmingSlice;
+  readonly #allowance = new TrimAllowance();
+  /** Unsealed. These come before the slice's own rows, because the slice may write the same keys again. */
   readonly operations: RowOperation[] = [];
   /** Keys of the removed tombstones, as text. */
   readonly #removed = new Set<string>();
@@ -45,18 +40,15 @@ export class EventTrim {
   #eventRows: number;
   #tombstones: number;
 
-  /** `before`: the row counts and the revision after the last slice. */
-  constructor(
-    stored: StoredChanges,
-    slice: Slice,
-    before: { readonly counts: ChangeCounts; readonly revision: number },
-  ) {
+  constructor(stored: PinnedState, slice: TrimmingSlice) {
+    const { machine, counts } = stored.mark;
     this.#stored = stored;
-    this.#compacted = slice.meta.compacted;
-    this.#allowance = new TrimAllowance(slice);
-    this.#revision = before.revision;
-    this.#eventRows = before.counts.eventRows;
-    this.#tombstones = before.counts.tombstones;
+    this.#slice = slice;
+    for (const { table, value } of slice.rows)
+      if (table === "events") this.#allowance.add(value?.length ?? 0);
+    this.#revision = machine.revision;
+    this.#eventRows = counts.eventRows;
+    this.#tombstones = counts.tombstones;
   }
 
   /** The row counts once the slice is written. */
@@ -66,10 +58,12 @@ export class EventTrim {
 
   /** Removes a bounded number of rows. True when there may be more to remove. */
   step(): boolean {
-    if (this.#eventRows === 0 || this.#compacted === 0) return false;
+    const { compacted } = this.#slice;
+    if (this.#eventRows === 0 || compacted === 0) return false;
+    const bounds = { ...rowsAfter(this.#last), end: eventKey(GROUP_ZERO, compacted + 1, 0) };
     let rows = 0;
     let bytes = 0;
-    for (const { key, body } of this.#stored.rows(this.#last, this.#compacted)) {
+    for (const { key, body } of this.#stored.eventBodies(bounds)) {
       if (this.#allowance.isSpent) return false;
       if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
       this.#take(key, body);
@@ -80,15 +74,16 @@ export class EventTrim {
   }
 
   /** Counts a row of the slice. Call after all steps, with the rows of changes in their order. */
-  count(row: Row): void {
-    if (row.table === "events") this.#countChanges(row);
+  count(row: RowOperation): void {
+    if (row.table === "events") this.#countChanges(readRevision(row.key), readChunk(row.key));
     if (row.table !== "tombstones") return;
-    const wasThere = !this.#removed.has(keyText(row.key)) && this.#stored.tombstone(row.key) !== undefined;
+    const key = readUserKey(row.key);
+    const wasThere = !this.#removed.has(keyText(key)) && this.#stored.tombstone(key) !== undefined;
     if (wasThere) this.#tombstones--;
-    if (row.revision !== undefined) this.#tombstones++;
+    if (row.value !== undefined) this.#tombstones++;
   }
 
-  #countChanges({ revision, part }: EventRow): void {
+  #countChanges(revision: number, part: number): void {
     const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
     // These rows are appended, and LMDB would silently leave out one that is not in order.
     if (!isAbove)
@@ -103,13 +98,15 @@ export class EventTrim {
     this.#allowance.take(body.length);
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
-    const rescue = this.#stored.rescue(key, body);
-    if (rescue !== undefined) this.operations.push(rescue);
+    const rescued = this.#stored.references.dissolve(key, body);
+    // If the same commit overwrote the rescued value, LMDB would keep its pages.
+    if (rescued !== undefined && !this.#slice.writes(rescued.key))
+      this.operations.push(unsealedOperation(GROUP_ZERO, rescued));
     if (countDeletes(body) === 0) return;
     for (const event of decodeEvents(body)) {
       // If the key was made and deleted again since, its tombstone is younger and stays.
       if (event.record !== undefined || this.#stored.tombstone(event.key) !== event.revision) continue;
-      this.operations.push(this.#stored.removal(event.key));
+      this.operations.push({ table: "tombstones", key: userKey(GROUP_ZERO, event.key), value: undefined });
       this.#removed.add(keyText(event.key));
       this.#tombstones--;
     }

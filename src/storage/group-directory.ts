@@ -9,7 +9,7 @@ import { syncInBackground } from "./background-files.ts";
 import { fenceOf, liftFence } from "./directory-contents.ts";
 import type { GroupState } from "./group-state.ts";
 import type { HangGuard } from "./hang-guard.ts";
-import type { OpenStateThread } from "./large-commits.ts";
+import type { OpenStateThread } from "./lazy-thread.ts";
 import { failStop } from "./lmdb-environment.ts";
 import { LmdbSnapshots } from "./lmdb-snapshots.ts";
 import type { OpenedLog } from "./log-directory.ts";

@@ -1,31 +1,22 @@
 import { assert, present } from "../base/assert.ts";
 import { equalBytes } from "../base/bytes.ts";
-import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import type { Timers } from "../base/seams.ts";
 import type { GroupState } from "./group-state.ts";
-import type { HangGuard } from "./hang-guard.ts";
 import { failStop } from "./lmdb-environment.ts";
+import type { NewStateDeps } from "./new-state-directory.ts";
 import { NewStateDirectory } from "./new-state-directory.ts";
-import {
-  type ReceivedChunks,
-  ReceivedSnapshot,
-  type SealedChunk,
-  type UnusedState,
-} from "./received-snapshot.ts";
+import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./received-snapshot.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "./snapshot.ts";
+import type { SealedChunk } from "./snapshot-chunks.ts";
 import { chunkKey } from "./snapshot-chunks.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshot-directory.ts";
 import { manifestOf } from "./snapshot-manifest.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 
-export interface LmdbSnapshotsDeps {
+export interface LmdbSnapshotsDeps extends NewStateDeps {
   readonly dataDirectory: string;
-  readonly crypto: Crypto;
   readonly timers: Timers;
-  readonly fatal: Fatal;
-  readonly guard: HangGuard;
   readonly clusterId: Uint8Array;
-  /** The encoded identity of the data directory. */
-  readonly identity: Uint8Array;
   /** N of the `state-N` in use. */
   readonly stateNumber: number;
   readonly state: () => GroupState;
@@ -202,7 +193,8 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.#newState = made;
     return {
       number: made.number,
-      write: (rows, done, compacted) => made.write(rows, done, compacted),
+      stepChunks: () => made.stepChunks(),
+      write: (step, done) => made.write(step, done),
       finish: (manifest, done) => made.finish(manifest, done),
       remove: () => this.#await(made.remove()),
     };

@@ -6,6 +6,7 @@ import { eventRowBytes } from "../kv/event-layout.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import { keyText } from "../kv/key-text.ts";
 import type { Principal } from "../kv/principal.ts";
+import { sliceRows } from "../kv/slice.ts";
 import type { ExecutedRecord, Row } from "../kv/slot-effects.ts";
 import { type EventRow, type Expiry, FRESH_META, type Lease, type MachineMeta } from "../kv/state.ts";
 import type { Write } from "../paxos/effects.ts";
@@ -169,8 +170,9 @@ export class MemoryState {
 
   /** Applies a slice. Returns the rows that it removed besides the ones the slice names. */
   apply(slice: Slice): Trimmed {
-    const trimmed = this.#trim(slice);
-    for (const row of slice.rows) this.write(row);
+    const rows = sliceRows(slice);
+    const trimmed = this.#trim(rows, slice.meta.compacted);
+    for (const row of rows) this.write(row);
     this.setMark({ ...slice, machine: slice.meta });
     return trimmed;
   }
@@ -184,12 +186,14 @@ export class MemoryState {
   }
 
   /** Removes some of the forgotten changes, and the tombstones that belong to them. */
-  #trim(slice: Slice): Trimmed {
-    const allowance = new TrimAllowance(slice);
+  #trim(added: readonly Row[], compacted: number): Trimmed {
+    const allowance = new TrimAllowance();
+    for (const row of added)
+      if (row.table === "events") allowance.add(row.encoded?.length ?? eventRowBytes(row.events));
     const tombstones: string[] = [];
     let count = 0;
     for (const row of this.events) {
-      if (row.revision > slice.meta.compacted || allowance.isSpent) break;
+      if (row.revision > compacted || allowance.isSpent) break;
       allowance.take(eventRowBytes(row.events));
       count++;
       for (const { key, revision } of row.events) {

@@ -5,6 +5,7 @@ import type { Crypto, Fatal } from "../base/seams.ts";
 import { firstEventRow } from "../kv/event-rows.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import { keyText, textBytes } from "../kv/key-text.ts";
+import { sliceRows } from "../kv/slice.ts";
 import type { EventRow } from "../kv/state.ts";
 import type { Membership } from "../paxos/membership.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
@@ -12,7 +13,8 @@ import type { MemoryState, StateRecord, Trimmed } from "./memory-disk.ts";
 import { memoryRows } from "./memory-rows.ts";
 import { eventKey, type RowTable, userKey } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
-import type { StoredRow } from "./snapshot-chunks.ts";
+import type { CutChunks, StoredRow, StreamParts } from "./snapshot-chunks.ts";
+import { cutChunks } from "./snapshot-chunks.ts";
 import type { SnapshotWriter, WalkedState, WalkStart, WalkStep } from "./snapshot-writer.ts";
 import { walkStep } from "./snapshot-writer.ts";
 import { stateOperation } from "./state-operation.ts";
@@ -128,6 +130,10 @@ export class MemoryGroupState implements StateStorage, WalkedState {
     done(walkStep(this.#storedRows(table, after)));
   }
 
+  cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
+    done(cutChunks(this.#deps.crypto, parts));
+  }
+
   *#storedRows(table: RowTable, after: Uint8Array | undefined): Generator<StoredRow> {
     const { crypto, group } = this.#deps;
     const rows: StoredRow[] = [];
@@ -146,7 +152,7 @@ export class MemoryGroupState implements StateStorage, WalkedState {
     return [
       ...trimmed.events.map(({ revision, part }) => removed("events", eventKey(group, revision, part))),
       ...trimmed.tombstones.map((text) => removed("tombstones", userKey(group, textBytes(text)))),
-      ...slice.rows.map((row) => stateOperation(crypto, group, row)),
+      ...sliceRows(slice).map((row) => stateOperation(crypto, group, row)),
     ];
   }
 

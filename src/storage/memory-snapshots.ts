@@ -178,9 +178,14 @@ export class MemorySnapshots implements SnapshotStorage {
     const name = `build ${number}`;
     return {
       number,
-      write: (rows, done) => {
-        build.write(rows);
-        commit(name, () => undefined, done);
+      stepChunks: () => 1,
+      write: (step, done) => {
+        const progress = build.write(step);
+        commit(
+          name,
+          () => undefined,
+          () => done(progress),
+        );
       },
       finish: (manifest, done) => {
         const built = build.finish(manifest);

@@ -3,8 +3,9 @@ import type { Crypto } from "../base/seams.ts";
 import { type MemorySnapshot, MemoryState } from "./memory-disk.ts";
 import { readChunk, readRevision } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
-import type { StoredRow } from "./snapshot-chunks.ts";
-import { type NewState, StateBuild } from "./state-build.ts";
+import type { StreamProgress } from "./snapshot-chunks.ts";
+import type { BuildStep } from "./state-build.ts";
+import { joinChunks, type NewState, StateBuild } from "./state-build.ts";
 import { decodeStoredRow } from "./stored-row.ts";
 
 /** Builds a state in memory from a snapshot's rows. */
@@ -16,11 +17,14 @@ export class MemoryStateBuild {
     this.#crypto = crypto;
   }
 
-  write(rows: readonly StoredRow[]): void {
-    for (const row of rows) {
+  /** Undefined when a chunk is damaged. */
+  write(step: BuildStep): StreamProgress | undefined {
+    const joined = joinChunks(this.#crypto, step);
+    for (const row of joined?.rows ?? []) {
       if (row.table === "events" && row.value === undefined) this.#removeChanges(row.key);
       else this.#state.write(decodeStoredRow(this.#crypto, row));
     }
+    return joined?.progress;
   }
 
   /** Undefined when the number of rows differs from the manifest's. */
@@ -52,10 +56,8 @@ export function restoreState(crypto: Crypto, { manifest, chunks }: MemorySnapsho
   const build = new MemoryStateBuild(crypto);
   let built: MemoryState | undefined;
   const state: NewState = {
-    write: (rows, done) => {
-      build.write(rows);
-      done();
-    },
+    stepChunks: () => manifest.chunks,
+    write: (step, done) => done(build.write(step)),
     finish: (_manifest, done) => {
       built = build.finish(manifest);
       done(built !== undefined);
@@ -63,7 +65,6 @@ export function restoreState(crypto: Crypto, { manifest, chunks }: MemorySnapsho
   };
   let isSound = false;
   new StateBuild({
-    crypto,
     timers: { soon: (action) => action() },
     manifest,
     readChunk: (index) => chunks.get(index),

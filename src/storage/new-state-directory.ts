@@ -1,25 +1,20 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { compareBytes } from "../base/bytes.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import type { Crypto, Fatal } from "../base/seams.ts";
 import { removeInBackground, syncInBackground } from "./background-files.ts";
+import { writeChunks } from "./built-rows.ts";
 import type { HangGuard } from "./hang-guard.ts";
-import { createEnvironment, failStop, type LmdbEnvironment, type RowOperation } from "./lmdb-environment.ts";
+import type { OpenStateThread } from "./lazy-thread.ts";
+import { LazyThread } from "./lazy-thread.ts";
+import { createEnvironment, failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
-import {
-  groupKey,
-  IDENTITY_KEY,
-  type RowTable,
-  readRevision,
-  STATE_TABLES,
-  stateDirectoryName,
-} from "./schema.ts";
+import { groupKey, IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
-import type { StoredRow } from "./snapshot-chunks.ts";
-import type { NewState } from "./state-build.ts";
+import type { StreamProgress } from "./snapshot-chunks.ts";
+import { CHUNK_BYTES } from "./snapshot-chunks.ts";
+import type { BuildStep, NewState } from "./state-build.ts";
 import { encodeStateMark, rowCounts } from "./state-rows.ts";
-import { ValueReferences } from "./value-references.ts";
 
 export interface NewStateDeps {
   readonly crypto: Crypto;
@@ -27,7 +22,11 @@ export interface NewStateDeps {
   readonly guard: HangGuard;
   /** The encoded identity of the data directory. */
   readonly identity: Uint8Array;
+  readonly openStateThread?: OpenStateThread;
 }
+
+/** The main thread reads this many chunks in about two milliseconds. The other thread commits them with one sync. */
+const THREAD_STEP_CHUNKS = 8;
 
 /** A `state-N` that is being built from a snapshot. The log's pointer does not name it yet. */
 export class NewStateDirectory implements NewState {
@@ -36,8 +35,7 @@ export class NewStateDirectory implements NewState {
   readonly #dataDirectory: string;
   readonly #deps: NewStateDeps;
   readonly #opening: Promise<LmdbEnvironment>;
-  /** The last key of each table. Rows above it are appended, which lets LMDB fill its pages. */
-  readonly #lastKeys = new Map<RowTable, Uint8Array>();
+  #thread: LazyThread | undefined;
   #committed: Promise<unknown>;
   #isRemoved = false;
 
@@ -52,10 +50,20 @@ export class NewStateDirectory implements NewState {
     this.#opening.catch((error: unknown) => failStop("state", deps.fatal, error));
   }
 
-  write(rows: readonly StoredRow[], done: () => void, compacted: number): void {
-    const operations = rows.map((row) => ({ ...row, isLast: row.value !== undefined && this.#isLast(row) }));
-    // References come first, because these rows may hold a newer record of the same key.
-    this.#commit((environment) => [...this.#references(environment, rows, compacted), ...operations], done);
+  stepChunks(): number {
+    return this.#thread?.opened === undefined ? 1 : THREAD_STEP_CHUNKS;
+  }
+
+  write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void {
+    const { crypto, openStateThread } = this.#deps;
+    this.#commit(async (environment) => {
+      this.#thread ??= new LazyThread(environment.options, openStateThread);
+      const thread = await this.#thread.open(step.chunks.some(({ length }) => length >= CHUNK_BYTES));
+      return (
+        thread?.run("build", step, step.chunks) ??
+        writeChunks({ crypto, environment }, step, (operations) => environment.commit(operations))
+      );
+    }, done);
   }
 
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void {
@@ -68,7 +76,10 @@ export class NewStateDirectory implements NewState {
       { table: "meta", key: IDENTITY_KEY, value: owner },
     ];
     this.#commit(
-      () => operations,
+      async (environment) => {
+        await this.#thread?.close();
+        await environment.commit(operations);
+      },
       () => {
         this.#syncNames().then(
           () => this.#check(manifest, done),
@@ -82,6 +93,7 @@ export class NewStateDirectory implements NewState {
     this.#isRemoved = true;
     await this.#committed;
     const environment = await this.#opening;
+    await this.#thread?.close();
     await environment.close();
     await removeInBackground(this.path);
   }
@@ -98,43 +110,18 @@ export class NewStateDirectory implements NewState {
     return createEnvironment(this.path, STATE_TABLES);
   }
 
-  #isLast({ table, key }: StoredRow): boolean {
-    const last = this.#lastKeys.get(table);
-    if (last !== undefined && compareBytes(key, last) <= 0) return false;
-    this.#lastKeys.set(table, key);
-    return true;
-  }
-
-  /** Replaces the stored records whose large values come again with these rows. */
-  *#references(
-    environment: LmdbEnvironment,
-    rows: readonly StoredRow[],
-    compacted: number,
-  ): Generator<RowOperation> {
-    const { crypto, fatal } = this.#deps;
-    const latest = environment.pin("meta", IDENTITY_KEY);
-    const references = new ValueReferences(
-      crypto,
-      (table, key) => environment.get(table, key, latest),
-      fatal,
-    );
-    for (const { table, key, value } of rows) {
-      if (table !== "events" || value === undefined || readRevision(key) <= compacted) continue;
-      const reference = references.replace(key, value);
-      if (reference !== undefined) yield reference;
-    }
-    environment.unpin(latest);
-  }
-
-  #commit(operations: (environment: LmdbEnvironment) => readonly RowOperation[], done: () => void): void {
+  #commit<Result>(
+    commit: (environment: LmdbEnvironment) => Promise<Result>,
+    done: (result: Result) => void,
+  ): void {
     const { guard, fatal } = this.#deps;
     guard.begin();
-    const committed = this.#opening.then((environment) => environment.commit(operations(environment)));
+    const committed = this.#opening.then(commit);
     this.#committed = committed;
     committed.then(
-      () => {
+      (result) => {
         guard.end();
-        if (!this.#isRemoved) done();
+        if (!this.#isRemoved) done(result);
       },
       (error: unknown) => failStop("state", fatal, error),
     );

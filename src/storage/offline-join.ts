@@ -3,7 +3,8 @@ import { LmdbEnvironment } from "./lmdb-environment.ts";
 import { stateRows } from "./offline-base.ts";
 import { STATE_TABLES } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
-import { ChunkCutter, type StoredRow, sealChunk, streamOf } from "./snapshot-chunks.ts";
+import type { CutChunks } from "./snapshot-chunks.ts";
+import { cutChunks, STREAM_START, type StoredRow, streamOf } from "./snapshot-chunks.ts";
 import { makeManifest } from "./snapshot-manifest.ts";
 
 /**
@@ -37,33 +38,31 @@ export class JoinedRows {
       machine: { ...base.machine, keyCount: rows("keys"), expiryCount: rows("expiries") },
       counts: { eventRows: rows("events"), tombstones: rows("tombstones") },
     };
-    const cutter = new ChunkCutter(this.#crypto);
-    for (const _ of this.#contents(mark, cutter)) await onChunk();
-    return makeManifest(this.#crypto, {
-      ...mark,
-      chunks: cutter.count,
-      bytes: cutter.bytes,
-      chain: cutter.chain,
-    });
+    let progress = STREAM_START;
+    for (const cut of this.#cuts(mark)) {
+      progress = cut.progress;
+      for (const _ of cut.sealed) await onChunk();
+    }
+    const { chunks, bytes, chain } = progress;
+    return makeManifest(this.#crypto, { ...mark, chunks, bytes, chain });
   }
 
   /** The sealed chunks of that manifest. */
   *chunks(manifest: SnapshotManifest): Generator<Uint8Array> {
-    let index = 0;
-    for (const content of this.#contents(manifest, new ChunkCutter(this.#crypto)))
-      yield sealChunk(this.#crypto, index++, content);
+    for (const { sealed } of this.#cuts(manifest)) for (const { chunk } of sealed) yield chunk;
   }
 
   close(): Promise<void> {
     return this.#environment.close();
   }
 
-  *#contents(mark: StateMark, cutter: ChunkCutter): Generator<Uint8Array> {
+  *#cuts(mark: StateMark): Generator<CutChunks> {
+    let progress = STREAM_START;
     for (const rows of stateRows(this.#environment, mark, this.#crypto)) {
-      cutter.add(streamOf(rows));
-      yield* cutter.take().contents;
+      const cut = cutChunks(this.#crypto, { progress, streams: [streamOf(rows)], isEnd: false });
+      progress = cut.progress;
+      yield cut;
     }
-    cutter.end();
-    yield* cutter.take().contents;
+    yield cutChunks(this.#crypto, { progress, streams: [], isEnd: true });
   }
 }

@@ -1,13 +1,9 @@
 import { assert } from "../base/assert.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "./snapshot.ts";
+import type { SealedChunk } from "./snapshot-chunks.ts";
 import { openChunk } from "./snapshot-chunks.ts";
 import { type NewState, StateBuild } from "./state-build.ts";
-
-export interface SealedChunk {
-  readonly index: number;
-  readonly chunk: Uint8Array;
-}
 
 /** Stores received chunks until the state is built. */
 export interface ReceivedChunks {
@@ -101,7 +97,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   build(done: (built: BuiltState) => void): void {
     assert(this.#stage.kind === "receiving", "a snapshot is built once");
     assert(this.#durable === this.manifest.chunks, "I19: every chunk of a snapshot is on disk");
-    const { crypto, timers, chunks } = this.#deps;
+    const { timers, chunks } = this.#deps;
     const state = this.#deps.newState();
     const { manifest } = this;
     const readChunk = (index: number): Uint8Array | undefined => chunks.read(index);
@@ -113,7 +109,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
       this.abandon();
       done({ kind: "damaged" });
     };
-    const build = new StateBuild({ crypto, timers, manifest, readChunk, state, onEnd });
+    const build = new StateBuild({ timers, manifest, readChunk, state, onEnd });
     this.#stage = { kind: "building", build, state };
   }
 

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId, isSlot, type NodeId, type Slot } from "../base/ids.ts";
-import { getSafeInteger, putU32 } from "../base/layout.ts";
+import { getU32, joinHalves, LayoutError, putU32 } from "../base/layout.ts";
 
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
@@ -150,12 +150,13 @@ export function entryKey(group: GroupId, slot: Slot, chunk: number): Uint8Array 
 
 /** Reads the chunk from a key of `entryKey`, or the part from one of `eventKey`. */
 export function readChunk(key: Uint8Array): number {
-  return new DataView(key.buffer, key.byteOffset, key.length).getUint16(GROUP_BYTES + SLOT_BYTES);
+  return getU32(key, ENTRY_KEY_BYTES - 4) & 0xffff;
 }
 
 /** Reads the slot from a key of `slotKey` or `entryKey`. Throws LayoutError when it has none. */
 export function readSlot(key: Uint8Array): Slot {
-  return getSafeInteger(new DataView(key.buffer, key.byteOffset, key.length), GROUP_BYTES) as Slot;
+  if (key.length < SLOT_KEY_BYTES) throw new LayoutError("a key is too short for its slot");
+  return joinHalves(getU32(key, GROUP_BYTES), getU32(key, GROUP_BYTES + 4), GROUP_BYTES) as Slot;
 }
 
 /** (group, key of a user). */

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
-import { concatBytes } from "../base/bytes.ts";
+import { concatBytes, EMPTY_BYTES } from "../base/bytes.ts";
 import { GROUP_ZERO, type Slot } from "../base/ids.ts";
-import { LayoutError, putU32 } from "../base/layout.ts";
+import { getU32, LayoutError, putU32 } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
@@ -54,9 +54,10 @@ export function openChunk(crypto: Crypto, index: number, chunk: Uint8Array): Uin
 /** The running hash over chunks in their order. */
 export class ChunkChain {
   readonly #crypto: Pick<Crypto, "sha256">;
-  hash: Uint8Array = new Uint8Array(32);
+  hash: Uint8Array;
 
-  constructor(crypto: Pick<Crypto, "sha256">) {
+  constructor(crypto: Pick<Crypto, "sha256">, hash = STREAM_START.chain) {
+    this.hash = hash;
     this.#crypto = crypto;
   }
 
@@ -84,98 +85,87 @@ export function streamOf(rows: readonly RowOperation[]): Uint8Array<ArrayBuffer>
   return stream;
 }
 
-/** Cuts a stream of rows into chunks. */
-export class ChunkCutter {
-  readonly #chain: ChunkChain;
-  /** Contents of full chunks that `take` has not returned yet. */
-  #full: Uint8Array[] = [];
+/** How far a stream has been cut into chunks, or joined from them. It is plain data, so any thread can go on. */
+export interface StreamProgress {
+  readonly chunks: number;
+  readonly bytes: number;
+  readonly chain: Uint8Array;
+  /** The beginning of the next chunk when cutting, and of the next row when joining. */
+  readonly rest: Uint8Array;
+}
 
-  #open = new Uint8Array(CHUNK_BYTES);
-  #length = 0;
-  #count = 0;
-  #bytes = 0;
+export const STREAM_START: StreamProgress = {
+  chunks: 0,
+  bytes: 0,
+  chain: new Uint8Array(32),
+  rest: EMPTY_BYTES,
+};
 
-  constructor(crypto: Pick<Crypto, "sha256">) {
-    this.#chain = new ChunkChain(crypto);
+/** The next parts of a stream. */
+export interface StreamParts {
+  readonly progress: StreamProgress;
+  /** Results of `streamOf`. */
+  readonly streams: readonly Uint8Array[];
+  readonly isEnd: boolean;
+}
+
+export interface SealedChunk {
+  readonly index: number;
+  readonly chunk: Uint8Array;
+}
+
+export interface CutChunks {
+  readonly progress: StreamProgress;
+  readonly sealed: readonly SealedChunk[];
+}
+
+/** Hashes and seals the chunks that these parts fill. */
+export function cutChunks(crypto: Crypto, { progress, streams, isEnd }: StreamParts): CutChunks {
+  const chain = new ChunkChain(crypto, progress.chain);
+  const stream = concatBytes([progress.rest, ...streams]);
+  const end = stream.length - (isEnd ? 0 : stream.length % CHUNK_BYTES);
+  const sealed: SealedChunk[] = [];
+  for (let at = 0; at < end; at += CHUNK_BYTES) {
+    const index = progress.chunks + sealed.length;
+    const content = stream.subarray(at, at + CHUNK_BYTES);
+    chain.add(content);
+    sealed.push({ index, chunk: sealChunk(crypto, index, content) });
   }
+  const chunks = progress.chunks + sealed.length;
+  return {
+    sealed,
+    progress: { chunks, bytes: progress.bytes + end, chain: chain.hash, rest: stream.slice(end) },
+  };
+}
 
-  get count(): number {
-    return this.#count;
+/** The whole rows at the beginning of a stream as views, and a copy of the rest. Throws LayoutError. */
+export function splitRows(stream: Uint8Array): { readonly rows: StoredRow[]; readonly rest: Uint8Array } {
+  const rows: StoredRow[] = [];
+  let at = 0;
+  while (stream.length - at >= HEADER_BYTES) {
+    const recordBytes = getU32(stream, at + 4);
+    if (recordBytes > RECORD_BYTES_MAX) throw new LayoutError("a row of a snapshot is too large");
+    const recordAt = at + HEADER_BYTES + (getU32(stream, at) & 0xffff);
+    const end = recordAt + recordBytes;
+    if (end > stream.length) break;
+    const table = ROW_TABLES[stream[at] as number];
+    if (table === undefined) throw new LayoutError("a row of a snapshot belongs to an unknown table");
+    const value = stream[at + 1] === 0 ? undefined : stream.subarray(recordAt, end);
+    rows.push({ table, key: stream.subarray(at + HEADER_BYTES, recordAt), value });
+    at = end;
   }
-
-  get bytes(): number {
-    return this.#bytes;
-  }
-
-  /** Number of full chunks that `take` has not returned yet. */
-  get waiting(): number {
-    return this.#full.length;
-  }
-
-  get chain(): Uint8Array {
-    return this.#chain.hash;
-  }
-
-  /** Copies a result of `streamOf`. */
-  add(bytes: Uint8Array): void {
-    let from = 0;
-    while (from < bytes.length) {
-      const count = Math.min(bytes.length - from, CHUNK_BYTES - this.#length);
-      this.#open.set(count === bytes.length ? bytes : bytes.subarray(from, from + count), this.#length);
-      this.#length += count;
-      from += count;
-      if (this.#length === CHUNK_BYTES) this.#close();
-    }
-  }
-
-  /** Call after the last row. */
-  end(): void {
-    if (this.#length > 0) this.#close();
-  }
-
-  /** The full chunks, and the index of the first one. They belong to the caller. */
-  take(): { readonly first: number; readonly contents: readonly Uint8Array[] } {
-    const contents = this.#full;
-    this.#full = [];
-    return { first: this.#count - contents.length, contents };
-  }
-
-  #close(): void {
-    const content = this.#open.subarray(0, this.#length);
-    this.#chain.add(content);
-    this.#full.push(content);
-    this.#count++;
-    this.#bytes += this.#length;
-    this.#open = new Uint8Array(CHUNK_BYTES);
-    this.#length = 0;
-  }
+  return { rows, rest: stream.slice(at) };
 }
 
 /** Finds the rows in the contents of chunks. */
 export class RowJoiner {
   /** The beginning of a row that continues in the next chunk. */
-  #rest: Uint8Array = new Uint8Array(0);
+  #rest: Uint8Array = EMPTY_BYTES;
 
-  /** The rows that end in this chunk, each in new memory. Throws LayoutError. */
+  /** The rows that end in this chunk, in new memory. Throws LayoutError. */
   add(content: Uint8Array): StoredRow[] {
-    const bytes = this.#rest.length === 0 ? content : concatBytes([this.#rest, content]);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    const rows: StoredRow[] = [];
-    let at = 0;
-    while (bytes.length - at >= HEADER_BYTES) {
-      const keyBytes = view.getUint16(at + 2);
-      const recordBytes = view.getUint32(at + 4);
-      if (recordBytes > RECORD_BYTES_MAX) throw new LayoutError("a row of a snapshot is too large");
-      const keyAt = at + HEADER_BYTES;
-      const end = keyAt + keyBytes + recordBytes;
-      if (end > bytes.length) break;
-      const table = ROW_TABLES[view.getUint8(at)];
-      if (table === undefined) throw new LayoutError("a row of a snapshot belongs to an unknown table");
-      const value = view.getUint8(at + 1) === 0 ? undefined : bytes.slice(keyAt + keyBytes, end);
-      rows.push({ table, key: bytes.slice(keyAt, keyAt + keyBytes), value });
-      at = end;
-    }
-    this.#rest = bytes.slice(at);
+    const { rows, rest } = splitRows(concatBytes([this.#rest, content]));
+    this.#rest = rest;
     return rows;
   }
 

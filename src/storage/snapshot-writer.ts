@@ -4,7 +4,8 @@ import type { Crypto, Timers } from "../base/seams.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { ROW_TABLES, type RowTable } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
-import { ChunkCutter, type StoredRow, sealChunk, streamOf } from "./snapshot-chunks.ts";
+import type { CutChunks, SealedChunk, StreamParts } from "./snapshot-chunks.ts";
+import { CHUNK_BYTES, STREAM_START, type StoredRow, streamOf } from "./snapshot-chunks.ts";
 import { makeManifest } from "./snapshot-manifest.ts";
 import { takeForTurn } from "./turn-rows.ts";
 
@@ -36,13 +37,15 @@ export function walkStep(rows: Generator<StoredRow>, turns = 1): WalkStep {
 export interface WalkedState {
   /** `done` gets the rows as readers see them when it is called, which may be at once. */
   walk(start: WalkStart, done: (step: WalkStep) => void): void;
+  /** Runs `cutChunks`, in a thread if there is one. `done` may run at once. */
+  cut(parts: StreamParts, done: (cut: CutChunks) => void): void;
   readonly mark: StateMark;
 }
 
 /** Takes the finished chunks. One call at a time. */
 export interface ChunkSink {
   /** Makes one durable commit. `done` runs in a turn of its own. */
-  write(chunks: readonly { readonly index: number; readonly chunk: Uint8Array }[], done: () => void): void;
+  write(chunks: readonly SealedChunk[], done: () => void): void;
 }
 
 export interface SnapshotWriterDeps {
@@ -58,7 +61,7 @@ export interface SnapshotWriterDeps {
 /** The position of the walk. The stream holds the present version of all rows up to here. */
 type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
 
-interface Walking {
+export interface Walking {
   readonly kind: "walking";
   readonly table: number;
   readonly after: Uint8Array | undefined;
@@ -73,10 +76,14 @@ interface Walking {
  */
 export class SnapshotWriter {
   readonly #deps: SnapshotWriterDeps;
-  readonly #cutter: ChunkCutter;
+  #progress = STREAM_START;
+  /** Parts of the stream that wait to be cut. */
+  readonly #streams: Uint8Array[] = [];
+  /** The bytes of the stream that are in no chunk yet. */
+  #uncutBytes = 0;
   #position: Position = { kind: "walking", table: 0, after: undefined };
-  /** The rows of the last flush that are still to be looked at. The walk stands still meanwhile. */
-  #redo: { readonly rows: Iterator<RowOperation>; readonly upTo: Walking } | undefined;
+  /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
+  #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
   #onRedone: (() => void) | undefined;
   #isStepping = false;
   #isSinkBusy = false;
@@ -85,8 +92,13 @@ export class SnapshotWriter {
 
   constructor(deps: SnapshotWriterDeps) {
     this.#deps = deps;
-    this.#cutter = new ChunkCutter(deps.crypto);
+
     this.#continue();
+  }
+
+  /** How far the walk has come; undefined once it needs no more rows. */
+  get passed(): Walking | undefined {
+    return this.#position.kind === "ended" || this.#isDropped ? undefined : this.#position;
   }
 
   /** Runs `action` once the rows of the last flush and of the last step are in the stream, which may be at once. */
@@ -101,10 +113,20 @@ export class SnapshotWriter {
    */
   onFlushed(operations: Iterable<RowOperation>): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
-    const upTo = this.#position;
-    if (upTo.kind === "ended" || this.#isDropped) return;
     // A step that is under way sees this flush itself.
-    this.#redo = { rows: operations[Symbol.iterator](), upTo };
+    const { passed } = this;
+    if (passed === undefined) return;
+    const rows = operations[Symbol.iterator]();
+    this.#redo = () => {
+      const { taken, hasEnded } = takeForTurn(rows);
+      return { stream: redoStream(taken, passed), hasEnded };
+    };
+  }
+
+  /** Like `onFlushed`, with the `redoStream` of all rows. The walk must not have moved since it was made. */
+  onFlushedStream(stream: Uint8Array): void {
+    assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
+    if (this.passed !== undefined) this.#redo = () => ({ stream, hasEnded: true });
   }
 
   /** Stops the writer for good. */
@@ -133,15 +155,20 @@ export class SnapshotWriter {
   #endTurn(): void {
     if (this.#redo === undefined) this.#releaseFlush();
     this.#write();
-    if (this.#position.kind === "walking" && this.#cutter.waiting < CHUNKS_WAITING_MAX) this.#continue();
+    if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * CHUNK_BYTES)
+      this.#continue();
   }
 
   #addRedo(): void {
     if (this.#redo === undefined) return;
-    const { rows, upTo } = this.#redo;
-    const { taken, hasEnded } = takeForTurn(rows);
-    this.#cutter.add(streamOf(taken.filter((row) => isPassed(row, upTo))));
+    const { stream, hasEnded } = this.#redo();
+    this.#add(stream);
     if (hasEnded) this.#redo = undefined;
+  }
+
+  #add(stream: Uint8Array): void {
+    this.#streams.push(stream);
+    this.#uncutBytes += stream.length;
   }
 
   #releaseFlush(): void {
@@ -155,7 +182,6 @@ export class SnapshotWriter {
     if (position.kind === "ended") return this.#endTurn();
     const table = ROW_TABLES[position.table];
     if (table === undefined) {
-      this.#cutter.end();
       this.#position = { kind: "ended", mark: this.#deps.state.mark };
       return this.#endTurn();
     }
@@ -163,7 +189,7 @@ export class SnapshotWriter {
     this.#deps.state.walk({ table, after: position.after }, ({ stream, last }) => {
       this.#isStepping = false;
       if (this.#isDropped) return;
-      this.#cutter.add(stream);
+      this.#add(stream);
       this.#position = { kind: "walking", table: position.table + (last === undefined ? 1 : 0), after: last };
       this.#endTurn();
     });
@@ -171,29 +197,38 @@ export class SnapshotWriter {
 
   #write(): void {
     if (this.#isSinkBusy || this.#isDropped) return;
-    const { first, contents } = this.#cutter.take();
-    if (contents.length === 0) {
-      if (this.#position.kind === "ended") this.#end(this.#position.mark);
-      return;
-    }
-    const { crypto, sink } = this.#deps;
-    const chunks = contents.map((content, at) => {
-      const index = first + at;
-      return { index, chunk: sealChunk(crypto, index, content) };
-    });
+    const position = this.#position;
+    const isEnd = position.kind === "ended";
+    if (isEnd && this.#uncutBytes === 0) return this.#end(position.mark);
+    if (!isEnd && this.#uncutBytes < CHUNK_BYTES) return;
     this.#isSinkBusy = true;
-    sink.write(chunks, () => {
-      this.#isSinkBusy = false;
-      if (this.#position.kind === "walking") this.#continue();
-      this.#write();
-    });
+    this.#uncutBytes = isEnd ? 0 : this.#uncutBytes % CHUNK_BYTES;
+    const { state, sink } = this.#deps;
+    state.cut(
+      { progress: this.#progress, streams: this.#streams.splice(0), isEnd },
+      ({ progress, sealed }) => {
+        this.#progress = progress;
+        if (!this.#isDropped) sink.write(sealed, () => this.#onWritten());
+      },
+    );
+  }
+
+  #onWritten(): void {
+    this.#isSinkBusy = false;
+    if (this.#position.kind === "walking") this.#continue();
+    this.#write();
   }
 
   #end(mark: StateMark): void {
     const { crypto, clusterId, onEnd } = this.#deps;
-    const { count: chunks, bytes, chain } = this.#cutter;
+    const { chunks, bytes, chain } = this.#progress;
     onEnd(makeManifest(crypto, { ...mark, clusterId, chunks, bytes, chain }));
   }
+}
+
+/** The rows of a flush that lie behind the walk, as a part of the stream. */
+export function redoStream(rows: readonly RowOperation[], passed: Walking): Uint8Array {
+  return streamOf(rows.filter((row) => isPassed(row, passed)));
 }
 
 function isPassed({ table, key }: RowOperation, position: Walking): boolean {

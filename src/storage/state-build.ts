@@ -1,20 +1,46 @@
-import { equalBytes } from "../base/bytes.ts";
+import { concatBytes, EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { LayoutError } from "../base/layout.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
-import { ChunkChain, openChunk, RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
+import type { StreamProgress } from "./snapshot-chunks.ts";
+import { ChunkChain, openChunk, STREAM_START, type StoredRow, splitRows } from "./snapshot-chunks.ts";
 import { isSoundRow } from "./stored-row.ts";
 
-/** Rows of one commit, which are verified and written within one turn. */
-const ROWS_PER_COMMIT_MAX = 1000;
+/** The next chunks of a snapshot. */
+export interface BuildStep {
+  readonly progress: StreamProgress;
+  /** Sealed, and the receiver's own. */
+  readonly chunks: readonly Uint8Array[];
+  /** No row of the snapshot removes a change above this revision. */
+  readonly compacted: number;
+}
+
+/** Verifies the chunks and the rows that end in them. Undefined when any is damaged. */
+export function joinChunks(
+  crypto: Crypto,
+  { progress, chunks }: BuildStep,
+): { readonly progress: StreamProgress; readonly rows: readonly StoredRow[] } | undefined {
+  const chain = new ChunkChain(crypto, progress.chain);
+  const contents = chunks.flatMap((chunk, at) => openChunk(crypto, progress.chunks + at, chunk) ?? []);
+  if (contents.length < chunks.length) return undefined;
+  for (const content of contents) chain.add(content);
+  const bytes = contents.reduce((sum, { length }) => sum + length, progress.bytes);
+  try {
+    const { rows, rest } = splitRows(concatBytes([progress.rest, ...contents]));
+    if (!rows.every((row) => isSoundRow(crypto, row))) return undefined;
+    return { rows, progress: { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest } };
+  } catch (error) {
+    if (error instanceof LayoutError) return undefined;
+    throw error;
+  }
+}
 
 /** The state that is being built. */
 export interface NewState {
-  /**
-   * Writes and removes rows, in order, in one commit. `done` runs in a turn of its own. No later row removes a change
-   * above `compacted`.
-   */
-  write(rows: readonly StoredRow[], done: () => void, compacted: number): void;
+  /** The number of chunks that the next step should have. */
+  stepChunks(): number;
+  /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */
+  write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void;
   /**
    * Writes the mark in the manifest and brings everything to disk. `isSound` is false when the number of rows
    * differs from the mark; the state is useless then.
@@ -23,7 +49,6 @@ export interface NewState {
 }
 
 export interface StateBuildDeps {
-  readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
   readonly manifest: SnapshotManifest;
   /** Undefined when the chunk is damaged. */
@@ -36,23 +61,14 @@ export interface StateBuildDeps {
   readonly onEnd: (isSound: boolean) => void;
 }
 
-/**
- * Builds a state from a snapshot's chunks. A turn reads one chunk or writes a thousand rows. Each row is
- * verified.
- */
+/** Builds a state from a snapshot's chunks, step by step, and compares the result with the manifest. */
 export class StateBuild {
   readonly #deps: StateBuildDeps;
-  readonly #chain: ChunkChain;
-  readonly #joiner = new RowJoiner();
-  #nextChunk = 0;
-  #bytes = 0;
-  #rows: StoredRow[] = [];
   #isDropped = false;
 
   constructor(deps: StateBuildDeps) {
     this.#deps = deps;
-    this.#chain = new ChunkChain(deps.crypto);
-    deps.timers.soon(() => this.#turn());
+    deps.timers.soon(() => this.#step(STREAM_START));
   }
 
   /** Stops the build for good. */
@@ -60,57 +76,22 @@ export class StateBuild {
     this.#isDropped = true;
   }
 
-  #turn(): void {
+  #step(progress: StreamProgress | undefined): void {
     if (this.#isDropped) return;
-    const { manifest, timers } = this.#deps;
-    if (this.#rows.length > 0) {
-      this.#write();
-    } else if (this.#nextChunk < manifest.chunks) {
-      if (this.#readChunk()) timers.soon(() => this.#turn());
-      else this.#deps.onEnd(false);
-    } else {
-      this.#finish();
-    }
+    const { manifest, state, readChunk, onEnd } = this.#deps;
+    if (progress === undefined) return onEnd(false);
+    const length = Math.min(state.stepChunks(), manifest.chunks - progress.chunks);
+    if (length === 0) return this.#finish(progress);
+    const chunks = Array.from({ length }, (_, at) => readChunk(progress.chunks + at) ?? EMPTY_BYTES);
+    state.write({ progress, chunks, compacted: manifest.machine.compacted }, (next) => this.#step(next));
   }
 
-  #readChunk(): boolean {
-    const { crypto, readChunk } = this.#deps;
-    const chunk = readChunk(this.#nextChunk);
-    const content = chunk && openChunk(crypto, this.#nextChunk, chunk);
-    if (content === undefined) return false;
-    this.#chain.add(content);
-    this.#bytes += content.length;
-    this.#nextChunk++;
-    return this.#attempt(() => {
-      this.#rows = this.#joiner.add(content);
-    });
-  }
-
-  #write(): void {
-    const { crypto, state, manifest, onEnd } = this.#deps;
-    const rows = this.#rows.splice(0, ROWS_PER_COMMIT_MAX);
-    const isSound = rows.every((row) => isSoundRow(crypto, row));
-    if (isSound) state.write(rows, () => this.#turn(), manifest.machine.compacted);
-    else onEnd(false);
-  }
-
-  #finish(): void {
+  #finish({ rest, chain, bytes }: StreamProgress): void {
     const { manifest, state, onEnd } = this.#deps;
-    const isWhole = this.#attempt(() => this.#joiner.end());
-    const isRight = equalBytes(this.#chain.hash, manifest.chain) && this.#bytes === manifest.bytes;
-    if (!isWhole || !isRight) return onEnd(false);
+    if (rest.length > 0 || !equalBytes(chain, manifest.chain) || bytes !== manifest.bytes)
+      return onEnd(false);
     state.finish(manifest, (isSound) => {
       if (!this.#isDropped) onEnd(isSound);
     });
-  }
-
-  #attempt(join: () => void): boolean {
-    try {
-      join();
-      return true;
-    } catch (error) {
-      if (error instanceof LayoutError) return false;
-      throw error;
-    }
   }
 }

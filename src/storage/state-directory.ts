@@ -11,16 +11,19 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { equalBytes } from "../base/bytes.ts";
-import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import type { RecoveredLog } from "../paxos/log-reader.ts";
 import { removeInBackground, syncInBackground } from "./background-files.ts";
 import type { FoundingState } from "./founding-state.ts";
 import { GroupState, type GroupStateDeps } from "./group-state.ts";
 import { HangGuard } from "./hang-guard.ts";
-import { LargeCommits, type OpenStateThread } from "./large-commits.ts";
+import type { OpenStateThread } from "./lazy-thread.ts";
+import { LazyThread } from "./lazy-thread.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, createEnvironment, LmdbEnvironment } from "./lmdb-environment.ts";
+import type { OnDamage } from "./pinned-state.ts";
+import { ALL_ROWS } from "./pinned-state.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
 import {
   groupKey,
@@ -69,18 +72,20 @@ export class StateDirectory {
     this.#environment = environment;
 
     this.#guard = new HangGuard(deps.timers, deps.fatal, "state");
-    const condemn = (reason: string) =>
+    const damaged: OnDamage = (reason, cause) => {
       writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
+      return deps.fatal(`state: ${reason}: it will be rebuilt at the next start`, cause);
+    };
     this.#deps = {
       environment,
-      commits: new LargeCommits(environment, deps.crypto, deps.openStateThread),
+      thread: new LazyThread(environment.options, deps.openStateThread),
       crypto: deps.crypto,
       timers: deps.timers,
       guard: this.#guard,
       fatal: deps.fatal,
-      condemn,
+      damaged,
     };
-    this.state = new GroupState(this.#deps, GROUP_ZERO, mark);
+    this.state = new GroupState(this.#deps, mark);
   }
 
   /**
@@ -113,7 +118,7 @@ export class StateDirectory {
   async close(): Promise<void> {
     this.#guard.stop();
     await this.state.walked;
-    await this.#deps.commits.close();
+    await this.#deps.thread.close();
     await this.#environment.close();
   }
 
@@ -154,12 +159,12 @@ function readChecked(environment: LmdbEnvironment, deps: StateDirectoryDeps, log
     throw new Error(`its digest ${meta.digest} at ${meta.watermark} is not the log's ${log.digest}`);
   }
   // The check of the file has compared LMDB's counts with its pages. A damaged key may still lie outside of the group.
-  const above = { start: groupKey((GROUP_ZERO + 1) as GroupId) };
+
   for (const [table, expected] of Object.entries(rowCounts(meta))) {
     const rows =
       environment.rows(table) -
-      environment.count(table, above) -
-      environment.count(table, { end: groupKey(GROUP_ZERO) });
+      environment.count(table, { start: ALL_ROWS.end }) -
+      environment.count(table, { end: ALL_ROWS.start });
     if (rows !== expected) throw new Error(`it holds ${rows} ${table} instead of ${expected}`);
   }
   return meta;

@@ -1,6 +1,7 @@
 import type { GroupId, NodeId, Slot } from "../base/ids.ts";
 import type { Principal } from "../kv/principal.ts";
-import type { ExecutedRecord, Row } from "../kv/slot-effects.ts";
+import type { StateSlice } from "../kv/slice.ts";
+import type { ExecutedRecord } from "../kv/slot-effects.ts";
 import type { AppliedState, ExpiryRows, MachineMeta } from "../kv/state.ts";
 import type { Write } from "../paxos/effects.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log-reader.ts";
@@ -33,15 +34,8 @@ export type LogWrite =
   | { readonly kind: "group"; readonly group: GroupId; readonly writes: readonly Write[] }
   | { readonly kind: "peer"; readonly peer: PeerRecord };
 
-/**
- * The merged effects of the slots [from, watermark), all of them whole. Each row is as the last of them left
- * it.
- */
-export interface Slice {
-  readonly from: Slot;
-  readonly watermark: Slot;
-  readonly rows: readonly Row[];
-  readonly meta: MachineMeta;
+/** A slice of the state, with what the state's mark needs besides. */
+export interface Slice extends StateSlice {
   /** The chain digest at the watermark. */
   readonly digest: number;
   /** The hash of the state at the watermark. */

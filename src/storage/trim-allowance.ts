@@ -1,6 +1,3 @@
-import { eventRowBytes } from "../kv/event-layout.ts";
-import type { Slice } from "./storage.ts";
-
 /** A slice may remove this much even if it adds nothing. */
 const ROWS_MIN = 1024;
 const BYTES_MIN = 4 * 1024 * 1024;
@@ -13,12 +10,10 @@ export class TrimAllowance {
   #rows = ROWS_MIN;
   #bytes = BYTES_MIN;
 
-  constructor(slice: Slice) {
-    for (const row of slice.rows) {
-      if (row.table !== "events") continue;
-      this.#rows += 2;
-      this.#bytes += 2 * (row.encoded?.length ?? eventRowBytes(row.events));
-    }
+  /** Call for each row of changes that the slice adds. */
+  add(bytes: number): void {
+    this.#rows += 2;
+    this.#bytes += 2 * bytes;
   }
 
   get isSpent(): boolean {

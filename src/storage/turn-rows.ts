@@ -22,3 +22,20 @@ export function takeForTurn(
   }
   return { taken, hasEnded: false };
 }
+
+/** Long work that yields wherever the loop should get a turn. */
+export type Turns<Result> = Generator<undefined, Result>;
+
+/** Gives `use` the rows of one turn at a time, and returns its results. */
+export function* mapInTurns<Result>(
+  rows: Iterator<RowOperation>,
+  use: (taken: readonly RowOperation[]) => Result,
+): Turns<Result[]> {
+  const results: Result[] = [];
+  for (;;) {
+    const { taken, hasEnded } = takeForTurn(rows);
+    results.push(use(taken));
+    if (hasEnded) return results;
+    yield;
+  }
+}

@@ -5,15 +5,15 @@ import type { Crypto } from "../base/seams.ts";
 import type { KeyEvent } from "../kv/event.ts";
 import { decodeEvents, ROW_HEADER_BYTES, soleValue } from "../kv/event-layout.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
-import { keyText } from "../kv/key-text.ts";
-import type { Row } from "../kv/slot-effects.ts";
+import type { RowPlaces } from "../kv/packed-rows.ts";
+import { type PackedKeyRow, rowHolding } from "../kv/packed-rows.ts";
 import type { KeyRow } from "../kv/state.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "./key-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { isSoundRecord, makeRecord, RECORD_TYPE, typeOf, unsealedRecord } from "./record.ts";
 import { eventKey, type RowTable, userKey } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
-import { withChecksum } from "./state-operation.ts";
+import { unsealedOperation, withChecksum } from "./state-operation.ts";
 
 /**
  * A large value is stored once, in the change that wrote it. Its key's row is then a reference: a record that has the
@@ -100,24 +100,18 @@ export class ValueReferences {
   }
 }
 
-/** Finds the key rows of a slice whose values are in its own changes. */
-export class SliceReferences {
-  /** The last large put of each key, by the key's text. */
-  readonly #puts = new Map<string, { readonly put: LargePut; readonly changeKey: Uint8Array }>();
-
-  /** Call with each row of the slice, changes before keys. Returns the unsealed reference that replaces it, if any. */
-  offer(row: Row): RowOperation | undefined {
-    if (row.table === "events") {
-      const put = (row.encoded?.length ?? 0) > LARGE_VALUE_BYTES_MIN ? largePut(row.events) : undefined;
-      if (put !== undefined)
-        this.#puts.set(keyText(put.key), { put, changeKey: eventKey(GROUP_ZERO, row.revision, row.part) });
-    }
-    if (row.table !== "keys" || this.#puts.size === 0) return undefined;
-    const found = this.#puts.get(keyText(row.key));
-    // A slice reads each key's row from its last change, so any other memory means that the key changed again.
-    const isLast = found !== undefined && isSameMemory(found.put.record.value, row.record?.value);
-    return isLast ? reference(found.put, found.changeKey) : undefined;
+/** The unsealed row of a key that a slice has changed. It is a reference if the slice also writes its large value as a change. */
+export function keyOperation(
+  { key, record, position }: PackedKeyRow,
+  rows: RowPlaces,
+  compacted: number,
+): RowOperation {
+  if (record !== undefined && record.value.length >= LARGE_VALUE_BYTES_MIN) {
+    const change = rowHolding(rows, position);
+    if (change !== undefined && change.revision > compacted)
+      return reference({ key, record }, eventKey(GROUP_ZERO, change.revision, change.part));
   }
+  return unsealedOperation(GROUP_ZERO, { table: "keys", key, record });
 }
 
 interface LargePut {
@@ -139,8 +133,4 @@ function reference(put: LargePut, changeKey: Uint8Array): RowOperation {
   const key = userKey(GROUP_ZERO, put.key);
   const body = encodeKeyRecord({ ...put.record, value: changeKey });
   return { table: "keys", key, value: unsealedRecord(RECORD_TYPE.keyReference, body) };
-}
-
-function isSameMemory(left: Uint8Array, right: Uint8Array | undefined): boolean {
-  return left.buffer === right?.buffer && left.byteOffset === right.byteOffset;
 }

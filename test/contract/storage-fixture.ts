@@ -2,6 +2,7 @@ import { type Ballot, ballot, GROUP_ZERO, nodeId, type Slot, slot } from "../../
 import type { Fatal, Timers } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
+import { NO_CHANGES } from "../../src/kv/packed-rows.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import type { Write } from "../../src/paxos/effects.ts";
@@ -111,7 +112,7 @@ export function sliceOf(from: number, to: number, rows: readonly Row[], keyCount
   const meta = { ...FRESH_META, revision: to * 10, timeMs: 1_700_000_000_000.25 + to, keyCount };
   const { genesis: membership } = IDENTITY;
   const hashes = { digest: to * 31, stateHash: to * 37 };
-  return { from: slot(from), watermark: slot(to), rows, meta, ...hashes, membership };
+  return { from: slot(from), watermark: slot(to), rows, changes: NO_CHANGES, meta, ...hashes, membership };
 }
 
 export function slotsOf(entries: readonly LogEntry[]): Slot[] {

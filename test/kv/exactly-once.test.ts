@@ -5,6 +5,7 @@ import type { Slot } from "../../src/base/ids.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import type { CommandOutcome } from "../../src/kv/outcome.ts";
 import { Overlay } from "../../src/kv/overlay.ts";
+import { sliceRows } from "../../src/kv/slice.ts";
 import { Bench, code } from "./test-bench.ts";
 import { batch, command, del, put, TestState, testCrypto, text } from "./test-state.ts";
 
@@ -173,7 +174,7 @@ t.test(
           if (flushes || restarts) overlay.seal();
           const slice = flushes || restarts ? overlay.nextSlice(live.slot as Slot) : undefined;
           if (slice !== undefined) {
-            disk.write(slice.rows, slice.meta);
+            disk.write(sliceRows(slice), slice.meta);
             overlay.flushed(slice.watermark);
           }
           if (!restarts) continue;

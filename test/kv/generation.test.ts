@@ -1,12 +1,14 @@
 import t from "tap";
 import { Overlay } from "../../src/kv/overlay.ts";
 import type { StateSlice } from "../../src/kv/slice.ts";
+import { sliceRows } from "../../src/kv/slice.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import { at, changeRows, effects, keyRow, record } from "./test-rows.ts";
 import { TestState, text } from "./test-state.ts";
 
 const keyRowsOf = (slice?: StateSlice) =>
-  slice?.rows.flatMap((row) =>
+  slice &&
+  sliceRows(slice).flatMap((row) =>
     row.table === "keys" ? [{ table: "keys", key: row.key, record: row.record }] : [],
   );
 
@@ -20,7 +22,7 @@ t.test(
     overlay.add(effects(3, ...changeRows("a", undefined), ...changeRows("b", record(4))));
     const slice = overlay.nextSlice(at(3));
     t.same(
-      { ...slice, rows: keyRowsOf(slice) },
+      { from: slice?.from, watermark: slice?.watermark, meta: slice?.meta, rows: keyRowsOf(slice) },
       {
         from: 1,
         watermark: 3,

@@ -2,6 +2,7 @@ import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import { Overlay } from "../../src/kv/overlay.ts";
+import { sliceRows } from "../../src/kv/slice.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { at, changeRows, effects, record } from "./test-rows.ts";
 import { TestState, text } from "./test-state.ts";
@@ -53,7 +54,7 @@ t.test("reads see overlay and state as one, whatever was flushed", async () => {
         if (slice !== undefined) {
           deepStrictEqual(slice.from, flushedTo);
           deepStrictEqual(slice.watermark <= flushedTo + limit, true);
-          disk.write(slice.rows, slice.meta);
+          disk.write(sliceRows(slice), slice.meta);
           overlay.flushed(slice.watermark);
           flushedTo = slice.watermark;
         }

@@ -5,6 +5,7 @@ import type { KeyEvent } from "../../src/kv/event.ts";
 import { encodeEvents } from "../../src/kv/event-layout.ts";
 import { cutEvents } from "../../src/kv/event-rows.ts";
 import { PackedChanges } from "../../src/kv/packed-changes.ts";
+import { packedEventRows } from "../../src/kv/packed-rows.ts";
 import { record } from "./test-rows.ts";
 import { text } from "./test-state.ts";
 
@@ -30,10 +31,11 @@ t.test("changes of any size are read as they were added, and have the bytes of t
         const events = drawn.map(([key, length], index) => change(key, index + 1, length));
         const changes = packed(events);
         deepStrictEqual(
-          changes.rows.flatMap((row) => row.events),
+          [...packedEventRows(changes, 0)].flatMap((row) => row.events),
           events,
         );
-        for (const row of changes.rows) deepStrictEqual(row.encoded, encodeEvents(row.events));
+        for (const row of [...packedEventRows(changes, 0)])
+          deepStrictEqual(row.encoded, encodeEvents(row.events));
         for (const key of ["a", "b", "c"]) {
           const last = events[drawn.findLastIndex(([other]) => other === key)];
           deepStrictEqual(
@@ -51,7 +53,7 @@ t.test("nothing refers to the memory of what was added", async (t) => {
   const changes = packed([event]);
   event.key.fill(0);
   event.record?.value.fill(0);
-  t.same(changes.rows[0]?.events, [change("a", 7, 3)]);
+  t.same([...packedEventRows(changes, 0)][0]?.events, [change("a", 7, 3)]);
 });
 
 t.test("a value counts once, though its key's row and its change hold it", async (t) => {

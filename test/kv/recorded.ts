@@ -8,6 +8,7 @@ import { keyText } from "../../src/kv/key-text.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Overlay } from "../../src/kv/overlay.ts";
 import { PastChanges } from "../../src/kv/past-changes.ts";
+import { sliceRows } from "../../src/kv/slice.ts";
 import { batch, command, TestState, testCrypto, text } from "./test-state.ts";
 
 /** A state machine on an overlay and plain tables, with a record of all its changes. */
@@ -34,7 +35,7 @@ export class Recorded {
   flush(): void {
     const slice = this.state.nextSlice(this.#slot as Slot);
     if (slice === undefined) return;
-    this.#disk.write(slice.rows, slice.meta);
+    this.#disk.write(sliceRows(slice), slice.meta);
     this.state.flushed(slice.watermark);
   }
 

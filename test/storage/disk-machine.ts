@@ -18,15 +18,15 @@ export function put(key: number, bytes: number, seed = key): Operation {
   return { kind: "put", key: text(`k${key}`), value: pattern(bytes, seed), previous: false };
 }
 
-export async function newStorage(t: Test) {
+export async function newStorage(t: Test, open = openStateThread) {
   const path = join(scratch(t), "data");
   await initDataDirectory(path, IDENTITY, crypto);
-  return { path, storage: await openDataDirectory(path, { ...deps, openStateThread }) };
+  return { path, storage: await openDataDirectory(path, { ...deps, openStateThread: open }) };
 }
 
 /** A machine on a real disk, and a second one on plain tables. Each call of `write` is a slot and a slice. */
-export async function setUp(t: Test) {
-  const { path, storage } = await newStorage(t);
+export async function setUp(t: Test, open = openStateThread) {
+  const { path, storage } = await newStorage(t, open);
   await learn(storage, 200);
   const state = storage.state(GROUP_ZERO);
   const overlay = new Overlay(state, slot(1));

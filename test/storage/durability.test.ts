@@ -4,7 +4,7 @@ import { join } from "node:path";
 import t from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import { SMALL_COMMIT_ROWS_MAX } from "../../src/storage/large-commits.ts";
+import { SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
 import { deps, entryAt, pattern, plain } from "../contract/storage-fixture.ts";
 import { initialised } from "./scratch.ts";
 
@@ -58,7 +58,7 @@ t.test("after kill -9 a large slice of the state is there whole or not at all", 
   const { watermark } = state.recovered;
   t.ok(acknowledged >= 3 && watermark > acknowledged);
   const revisions = [...state.range(new Uint8Array(0), undefined)].map(([, record]) => record.modRevision);
-  t.same([revisions.length, ...new Set(revisions)], [SMALL_COMMIT_ROWS_MAX + 1, watermark]);
+  t.same([revisions.length, ...new Set(revisions)], [SMALL_ROWS_MAX + 1, watermark]);
   await storage.close();
 });
 

@@ -1,13 +1,15 @@
 import fc from "fast-check";
 import t from "tap";
+import { present } from "../../src/base/assert.ts";
 import { LayoutError } from "../../src/base/layout.ts";
 import { ROW_TABLES } from "../../src/storage/schema.ts";
 import {
   CHUNK_BYTES,
   ChunkChain,
-  ChunkCutter,
+  cutChunks,
   openChunk,
   RowJoiner,
+  STREAM_START,
   type StoredRow,
   sealChunk,
   streamOf,
@@ -15,17 +17,15 @@ import {
 import { crypto, pattern, plain } from "../contract/storage-fixture.ts";
 
 function cut(rows: readonly StoredRow[]) {
-  const cutter = new ChunkCutter(crypto);
+  let progress = STREAM_START;
   const contents: Uint8Array[] = [];
-  for (const row of rows) {
-    cutter.add(streamOf([row]));
-    const taken = cutter.take();
-    if (taken.first !== contents.length) throw new Error(`chunk ${taken.first} after ${contents.length}`);
-    contents.push(...taken.contents);
+  for (const streams of [...rows.map((row) => [streamOf([row])]), []]) {
+    const made = cutChunks(crypto, { progress, streams, isEnd: streams.length === 0 });
+    progress = made.progress;
+    for (const { chunk } of made.sealed)
+      contents.push(present(openChunk(crypto, contents.length, chunk), "chunks come in order"));
   }
-  cutter.end();
-  contents.push(...cutter.take().contents);
-  return { cutter, contents };
+  return { progress, contents };
 }
 
 function join(contents: readonly Uint8Array[]): StoredRow[] {
@@ -48,16 +48,16 @@ t.test("rows of every length come out of the chunks as they went in", async (t) 
   });
   fc.assert(
     fc.property(fc.array(row, { maxLength: 12 }), (rows) => {
-      const { cutter, contents } = cut(rows);
+      const { progress, contents } = cut(rows);
       const chain = new ChunkChain(crypto);
       for (const content of contents) chain.add(content);
       const isFull = contents.slice(0, -1).every((content) => content.length === CHUNK_BYTES);
       const bytes = contents.reduce((sum, content) => sum + content.length, 0);
       return (
         isFull &&
-        cutter.count === contents.length &&
-        cutter.bytes === bytes &&
-        Buffer.compare(cutter.chain, chain.hash) === 0 &&
+        progress.chunks === contents.length &&
+        progress.bytes === bytes &&
+        Buffer.compare(progress.chain, chain.hash) === 0 &&
         JSON.stringify(plain(join(contents))) === JSON.stringify(plain(rows))
       );
     }),

@@ -1,25 +1,15 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { STORAGE_HANG_MS } from "../../base/limits.ts";
-import type { StateThread } from "../../storage/large-commits.ts";
+import type { StateThread } from "../../storage/lazy-thread.ts";
 import type { EnvironmentOptions } from "../../storage/lmdb-environment.ts";
-import type { WalkStart, WalkStep } from "../../storage/snapshot-writer.ts";
+import type { JobKind, StateJobs } from "../../storage/state-jobs.ts";
+import { StateDamage } from "../../storage/state-jobs.ts";
+import type { StateAnswer, StateOrder } from "./state-messages.ts";
+import { ownBuffers } from "./state-messages.ts";
 
 const WORKER = new URL("./state-worker.js", import.meta.url);
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 16 };
-
-/** One piece of work for the thread. It answers with a `StateAnswer`, or with the text of an error. */
-export type StateJob = { readonly options: EnvironmentOptions } & (
-  | { readonly kind: "open" | "close" }
-  | { readonly kind: "commit"; readonly pieces: ArrayBuffer[] }
-  | { readonly kind: "walk"; readonly start: WalkStart }
-);
-
-export interface StateAnswer {
-  readonly step?: WalkStep;
-  /** These move to the main thread. */
-  readonly buffers: ArrayBuffer[];
-}
 
 /** One thread serves the states of all groups in turn, because each thread would cost a heap of its own. */
 let worker: Worker | undefined;
@@ -27,10 +17,10 @@ let lastJob: Promise<unknown> = Promise.resolve();
 /** One number, shared with the thread: 1 from when it is given a job until it has left LMDB again. */
 const busy = new Int32Array(new SharedArrayBuffer(4));
 
-/** Opens an environment in the thread that writes large slices and reads snapshots. Undefined, with a warning, when that fails. */
+/** Opens an environment in the thread that works on slices and snapshots. Undefined, with a warning, when that fails. */
 export async function openStateThread(options: EnvironmentOptions): Promise<StateThread | undefined> {
   try {
-    await enqueue({ kind: "open", options });
+    await enqueue({ job: "open", options, buffers: [] });
   } catch (error) {
     process.emitWarning(
       `large writes of the state will delay requests, because their thread did not start: ${error}`,
@@ -38,20 +28,26 @@ export async function openStateThread(options: EnvironmentOptions): Promise<Stat
     return undefined;
   }
   return {
-    commit: async (pieces) => void (await enqueue({ kind: "commit", options, pieces })),
-    walk: async (start) => (await enqueue({ kind: "walk", options, start })).step,
-    close: async () => void (await enqueue({ kind: "close", options })),
+    run: <Kind extends JobKind>(
+      kind: Kind,
+      input: StateJobs[Kind]["input"],
+      moved: readonly Uint8Array[] = [],
+    ) =>
+      enqueue({ job: { kind, input }, options, buffers: ownBuffers(moved) }) as Promise<
+        StateJobs[Kind]["output"]
+      >,
+    close: async () => void (await enqueue({ job: "close", options, buffers: [] })),
   };
 }
 
-function enqueue(job: StateJob): Promise<StateAnswer> {
-  const done = lastJob.then(() => run(job));
+function enqueue(order: StateOrder): Promise<unknown> {
+  const done = lastJob.then(() => run(order));
   // The answer is dropped, or its buffers would stay in memory until the next job.
   lastJob = Promise.allSettled([done]).then(() => undefined);
   return done;
 }
 
-async function run(job: StateJob): Promise<StateAnswer> {
+async function run(order: StateOrder): Promise<unknown> {
   worker ??= new Worker(WORKER, { workerData: busy, resourceLimits: WORKER_LIMITS, execArgv: [] }).once(
     "error",
     (error) => {
@@ -64,11 +60,11 @@ async function run(job: StateJob): Promise<StateAnswer> {
   process.once("exit", finishWork);
   Atomics.store(busy, 0, 1);
   worker.ref();
-  worker.postMessage(job, job.kind === "commit" ? job.pieces : []);
+  worker.postMessage(order, order.buffers);
   try {
-    const [answer] = await once(worker, "message");
-    if (typeof answer === "string") throw new Error(answer);
-    return answer;
+    const [answer] = (await once(worker, "message")) as [StateAnswer];
+    if ("error" in answer) throw new (answer.isDamage ? StateDamage : Error)(answer.error);
+    return answer.output;
   } finally {
     process.off("exit", finishWork);
     worker?.unref();

@@ -11,6 +11,7 @@ import { Machine } from "../../../src/kv/machine.ts";
 import type { Change, Compare, Condition, Lifetime, TxnStep } from "../../../src/kv/operation-parts.ts";
 import { Overlay } from "../../../src/kv/overlay.ts";
 import { ROLES } from "../../../src/kv/principal.ts";
+import { sliceRows } from "../../../src/kv/slice.ts";
 import { executionKey, Model } from "../../../src/lab/oracles/model.ts";
 import { changesOf } from "../recorded.ts";
 import { Bench } from "../test-bench.ts";
@@ -190,7 +191,7 @@ t.test("every operation does what a plain map would, in any batches, and a repea
           slice;
           slice = overlay.nextSlice((at + 1) as Slot)
         ) {
-          disk.write(slice.rows, slice.meta);
+          disk.write(sliceRows(slice), slice.meta);
           overlay.flushed(slice.watermark);
         }
         if (restarts) other = new Machine(overlay, disk.recovered(), testCrypto);

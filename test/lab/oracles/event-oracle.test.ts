@@ -1,6 +1,7 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import type { KeyEvent } from "../../../src/kv/event.ts";
+import { NO_CHANGES } from "../../../src/kv/packed-rows.ts";
 import type { Row } from "../../../src/kv/slot-effects.ts";
 import { checkEvents } from "../../../src/lab/oracles/event-oracle.ts";
 import { Model } from "../../../src/lab/oracles/model.ts";
@@ -39,6 +40,7 @@ function world() {
       from: slot(1),
       digest: 0,
       stateHash: 0,
+      changes: NO_CHANGES,
       membership,
       watermark: slot(4),
       rows: given,

@@ -1,6 +1,7 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
+import { NO_CHANGES } from "../../../src/kv/packed-rows.ts";
 import type { ExecutedRecord, Row } from "../../../src/kv/slot-effects.ts";
 import { Model } from "../../../src/lab/oracles/model.ts";
 import { checkState } from "../../../src/lab/oracles/state-oracle.ts";
@@ -48,6 +49,7 @@ function world(): {
       from: slot(1),
       digest: 0,
       stateHash: 0,
+      changes: NO_CHANGES,
       membership,
       watermark: slot(4),
       rows: given,

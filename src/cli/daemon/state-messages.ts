@@ -1,0 +1,23 @@
+import type { EnvironmentOptions } from "../../storage/lmdb-environment.ts";
+import type { JobKind, StateJobs } from "../../storage/state-jobs.ts";
+
+/** One piece of work for the state's thread. */
+export type StateOrder<Kind extends JobKind = JobKind> = {
+  readonly options: EnvironmentOptions;
+  /** These move to the thread and back, because the thread collects garbage too rarely to free them. */
+  readonly buffers: ArrayBuffer[];
+} & (
+  | { readonly job: "open" | "close" }
+  | { readonly job: { readonly kind: Kind; readonly input: StateJobs[Kind]["input"] } }
+);
+
+export type StateAnswer =
+  | { readonly output: unknown; readonly buffers: ArrayBuffer[] }
+  | { readonly error: string; readonly isDamage: boolean };
+
+/** The buffers that these arrays have to themselves. A message copies the others. */
+export function ownBuffers(arrays: readonly Uint8Array[]): ArrayBuffer[] {
+  return arrays.flatMap(({ buffer, length }) =>
+    length > 0 && length === buffer.byteLength ? (buffer as ArrayBuffer) : [],
+  );
+}

@@ -1,0 +1,121 @@
+import { FieldReader } from "../base/layout.ts";
+import { firstAtLeast } from "../base/lists.ts";
+import type { KeyEvent } from "./event.ts";
+import {
+  decodeEvents,
+  ROW_HEADER_BYTES,
+  readEventHead,
+  readEventKey,
+  readEventRecord,
+} from "./event-layout.ts";
+import type { KeyHead, KeyRecord } from "./key-record.ts";
+import type { EventRow, KeyRow } from "./state.ts";
+
+/** A block of changes is larger only if it holds a single change. */
+export const BLOCK_BYTES_MAX = 128 * 1024;
+
+/** A place in the blocks: the block's number times BLOCK_BYTES_MAX, plus the offset. */
+export type Position = number;
+
+/** Where the rows of changes lie. Each list has one number for each row, in the order of the rows. */
+export interface RowPlaces {
+  readonly revisions: number[];
+  readonly parts: number[];
+  readonly positions: Position[];
+  readonly lengths: number[];
+}
+
+/** Changes in their layout on disk, as plain data that another thread can take. */
+export interface ChangeBlocks {
+  readonly blocks: readonly Uint8Array[];
+  readonly rows: RowPlaces;
+  /** The last change of each key. */
+  readonly keys: readonly Position[];
+}
+
+export const NO_CHANGES: ChangeBlocks = {
+  blocks: [],
+  rows: { revisions: [], parts: [], positions: [], lengths: [] },
+  keys: [],
+};
+
+/** The rows of revision `from` and later, ascending. */
+export function* packedEventRows(
+  { blocks, rows }: Omit<ChangeBlocks, "keys">,
+  from: number,
+): Generator<PackedEventRow> {
+  const { revisions, parts, positions, lengths } = rows;
+  for (let index = firstAtLeast(revisions, from, Number); index < revisions.length; index++) {
+    const position = positions[index] as Position;
+    const start = position % BLOCK_BYTES_MAX;
+    const encoded = blockAt(blocks, position).subarray(start, start + (lengths[index] as number));
+    yield new PackedEventRow(revisions[index] as number, parts[index] as number, encoded);
+  }
+}
+
+/** The rows of all keys, in the order of their first changes. */
+export function* packedKeyRows({ blocks, keys }: ChangeBlocks): Generator<PackedKeyRow> {
+  const readers = blocks.map((block) => new FieldReader(block));
+  for (const position of keys) yield new PackedKeyRow(readers, position);
+}
+
+/** The row that holds the change at this position; undefined for a key that came with its shard. */
+export function rowHolding(
+  { revisions, parts, positions, lengths }: RowPlaces,
+  position: Position,
+): Pick<EventRow, "revision" | "part"> | undefined {
+  const index = firstAtLeast(positions, position, Number) - 1;
+  if (index < 0) return undefined;
+  const end = (positions[index] as Position) + Math.min(lengths[index] as number, BLOCK_BYTES_MAX);
+  return position < end ? { revision: revisions[index] as number, part: parts[index] as number } : undefined;
+}
+
+export function blockAt<Block>(blocks: readonly Block[], position: Position): Block {
+  return blocks[Math.floor(position / BLOCK_BYTES_MAX)] as Block;
+}
+
+/** A row of changes that is decoded only when it is read. */
+class PackedEventRow implements EventRow {
+  readonly table = "events";
+  readonly revision: number;
+  readonly part: number;
+  readonly encoded: Uint8Array;
+
+  constructor(revision: number, part: number, encoded: Uint8Array) {
+    this.revision = revision;
+    this.part = part;
+    this.encoded = encoded;
+  }
+
+  get events(): readonly KeyEvent[] {
+    return decodeEvents(this.encoded.subarray(ROW_HEADER_BYTES));
+  }
+}
+
+/** A key's row, read in place from its last change. */
+export class PackedKeyRow implements KeyRow {
+  readonly table = "keys";
+  readonly position: Position;
+  readonly #block: FieldReader;
+
+  constructor(blocks: readonly FieldReader[], position: Position) {
+    this.#block = blockAt(blocks, position);
+    this.position = position;
+  }
+
+  get key(): Uint8Array {
+    return readEventKey(this.#change());
+  }
+
+  get head(): KeyHead | undefined {
+    return readEventHead(this.#change());
+  }
+
+  get record(): KeyRecord | undefined {
+    return readEventRecord(this.#change());
+  }
+
+  #change(): FieldReader {
+    return this.#block.seek(this.position % BLOCK_BYTES_MAX);
+  }
+}

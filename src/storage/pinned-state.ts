@@ -1,0 +1,214 @@
+import { concatBytes } from "../base/bytes.ts";
+import type { GroupId, Slot } from "../base/ids.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
+import type { Crypto } from "../base/seams.ts";
+import { decodeEvents } from "../kv/event-layout.ts";
+import { decodeExecuted } from "../kv/executed-layout.ts";
+import type { KeyHead, KeyRecord } from "../kv/key-record.ts";
+import type { Principal } from "../kv/principal.ts";
+import type { ExecutedRecord } from "../kv/slot-effects.ts";
+import type { AppliedState, EventRow, Expiry, Lease } from "../kv/state.ts";
+import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
+import type { LmdbEnvironment, RangeBounds, ReadTransaction } from "./lmdb-environment.ts";
+import { decodePrincipal } from "./principal-rows.ts";
+import type { RecordType } from "./record.ts";
+import { openRecord, RECORD_TYPE } from "./record.ts";
+import type { RowTable } from "./schema.ts";
+import {
+  eventKey,
+  groupKey,
+  readChunk,
+  readLeaseId,
+  readPrincipalId,
+  readRevision,
+  readSlot,
+  readUserKey,
+  userKey,
+} from "./schema.ts";
+import type { StateMark } from "./snapshot.ts";
+import type { StoredRow } from "./snapshot-chunks.ts";
+import type { WalkStart } from "./snapshot-writer.ts";
+import { isSoundRow } from "./stored-row.ts";
+import { decodeTombstone } from "./tombstone-rows.ts";
+import { ValueReferences } from "./value-references.ts";
+
+/** The key of a state's mark. */
+export const MARK_KEY = groupKey(GROUP_ZERO);
+export const ALL_ROWS: RangeBounds = {
+  start: groupKey(GROUP_ZERO),
+  end: groupKey((GROUP_ZERO + 1) as GroupId),
+};
+
+/** The environment of a state, and what verifies its records. */
+export interface StateFiles {
+  readonly environment: LmdbEnvironment;
+  readonly crypto: Crypto;
+}
+
+/** Ends the use of a state that is damaged. */
+export type OnDamage = (reason: string, cause?: unknown) => never;
+
+/** Reads and verifies the rows of a state as of one commit. Later commits stay hidden until `advance`. */
+export class PinnedState implements AppliedState {
+  readonly references: ValueReferences;
+  readonly #environment: LmdbEnvironment;
+  readonly #crypto: Crypto;
+  readonly #damaged: OnDamage;
+  #snapshot: ReadTransaction;
+  #mark: StateMark;
+
+  /** `mark` is that of the latest commit. */
+  constructor({ environment, crypto }: StateFiles, mark: StateMark, damaged: OnDamage) {
+    this.#environment = environment;
+    this.#crypto = crypto;
+    this.#damaged = damaged;
+    this.#mark = mark;
+    this.#snapshot = environment.pin("meta", MARK_KEY);
+    this.references = new ValueReferences(crypto, (table, key) => this.#read(table, key), damaged);
+  }
+
+  get mark(): StateMark {
+    return this.#mark;
+  }
+
+  /** Moves on to the latest commit, which has this mark. */
+  advance(mark: StateMark): void {
+    this.release();
+    this.#snapshot = this.#reading(() => this.#environment.pin("meta", MARK_KEY));
+    this.#mark = mark;
+  }
+
+  /** Lets LMDB reuse the pages of the pinned commit. */
+  release(): void {
+    this.#environment.unpin(this.#snapshot);
+  }
+
+  bytes(): number {
+    return this.#reading(() => this.#environment.bytes());
+  }
+
+  snapshotBytesMax(): number {
+    // A snapshot has each referenced value twice.
+    return this.bytes() + this.#reading(() => this.#environment.largeRowBytes("events"));
+  }
+
+  /** The rows as a snapshot has them. */
+  *snapshotRows({ table, after }: WalkStart): Generator<StoredRow> {
+    for (const { key, value } of this.#rows(table, rowsAfter(after))) {
+      const row = this.references.whole({ table, key, value });
+      yield isSoundRow(this.#crypto, row) ? row : this.#damaged("a record fails its checks");
+    }
+  }
+
+  get(key: Uint8Array): KeyRecord | undefined {
+    const rowKey = userKey(GROUP_ZERO, key);
+    const record = this.#read("keys", rowKey);
+    return record && this.references.resolve(rowKey, record);
+  }
+
+  head(key: Uint8Array): KeyHead | undefined {
+    const rowKey = userKey(GROUP_ZERO, key);
+    const record = this.#read("keys", rowKey);
+    return record && this.references.open(rowKey, record);
+  }
+
+  *range(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {
+    for (const row of this.#rows("keys", this.#within(start, end))) {
+      yield [readUserKey(row.key), this.references.resolve(row.key, row.value)];
+    }
+  }
+
+  tombstone(key: Uint8Array): number | undefined {
+    if (this.#mark.counts.tombstones === 0) return undefined;
+    const rowKey = userKey(GROUP_ZERO, key);
+    const record = this.#read("tombstones", rowKey);
+    return record && decodeTombstone(this.#open(RECORD_TYPE.tombstone, rowKey, record));
+  }
+
+  *tombstones(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, number]> {
+    for (const row of this.#rows("tombstones", this.#within(start, end))) {
+      yield [readUserKey(row.key), decodeTombstone(this.#open(RECORD_TYPE.tombstone, row.key, row.value))];
+    }
+  }
+
+  *eventRows(from: number): Generator<EventRow> {
+    const bounds = { start: eventKey(GROUP_ZERO, from, 0), end: ALL_ROWS.end };
+    for (const { key, body } of this.eventBodies(bounds)) {
+      const events = decodeEvents(body);
+      yield { table: "events", revision: readRevision(key), part: readChunk(key), events };
+    }
+  }
+
+  *executed(): Generator<{ slot: Slot; records: readonly ExecutedRecord[] }> {
+    for (const row of this.#rows("executed", ALL_ROWS)) {
+      const records = decodeExecuted(this.#open(RECORD_TYPE.executed, row.key, row.value));
+      yield { slot: readSlot(row.key), records };
+    }
+  }
+
+  *leases(): Generator<{ id: number; lease: Lease }> {
+    for (const row of this.#rows("leases", ALL_ROWS)) {
+      const lease = decodeLease(this.#open(RECORD_TYPE.lease, row.key, row.value));
+      yield { id: readLeaseId(row.key), lease };
+    }
+  }
+
+  *expiries(): Generator<{ key: Uint8Array; expiry: Expiry }> {
+    for (const row of this.#rows("expiries", ALL_ROWS)) {
+      const expiry = decodeExpiry(this.#open(RECORD_TYPE.expiry, row.key, row.value));
+      yield { key: readUserKey(row.key), expiry };
+    }
+  }
+
+  *principals(): Generator<{ id: string; principal: Principal }> {
+    for (const row of this.#rows("principals", ALL_ROWS)) {
+      const principal = decodePrincipal(this.#open(RECORD_TYPE.principal, row.key, row.value));
+      yield { id: readPrincipalId(row.key), principal };
+    }
+  }
+
+  /** The range of the rows whose user keys are in [start, end). */
+  #within(start: Uint8Array, end: Uint8Array | undefined): RangeBounds {
+    return {
+      start: userKey(GROUP_ZERO, start),
+      end: end === undefined ? ALL_ROWS.end : userKey(GROUP_ZERO, end),
+    };
+  }
+
+  *eventBodies(bounds: RangeBounds): Generator<{ key: Uint8Array; body: Uint8Array }> {
+    for (const { key, value } of this.#rows("events", bounds))
+      yield { key, body: this.#open(RECORD_TYPE.events, key, value) };
+  }
+
+  *#rows(table: string, bounds: { start: Uint8Array; end: Uint8Array }) {
+    try {
+      // An error of the caller's loop does not arrive here: it only closes the range.
+      yield* this.#environment.range(table, bounds, this.#snapshot);
+    } catch (error) {
+      this.#damaged("it cannot be read", error);
+    }
+  }
+
+  /** The next read overwrites the result. */
+  #read(table: RowTable, key: Uint8Array): Uint8Array | undefined {
+    return this.#reading(() => this.#environment.peek(table, key, this.#snapshot));
+  }
+
+  #open(type: RecordType, key: Uint8Array, record: Uint8Array): Uint8Array {
+    const body = openRecord(this.#crypto, type, key, record);
+    return body ?? this.#damaged("a record fails its checks");
+  }
+
+  #reading<Result>(read: () => Result): Result {
+    try {
+      return read();
+    } catch (error) {
+      return this.#damaged("it cannot be read", error);
+    }
+  }
+}
+
+/** The range of the rows above a key; without a key, of all rows. */
+export function rowsAfter(key: Uint8Array | undefined): RangeBounds {
+  return key === undefined ? ALL_ROWS : { start: concatBytes([key, new Uint8Array(1)]), end: ALL_ROWS.end };
+}

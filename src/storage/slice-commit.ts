@@ -1,0 +1,71 @@
+import { GROUP_ZERO } from "../base/ids.ts";
+import type { Crypto } from "../base/seams.ts";
+import { keyText } from "../kv/key-text.ts";
+import { packedEventRows, packedKeyRows } from "../kv/packed-rows.ts";
+import { EventTrim } from "./event-trim.ts";
+import type { RowOperation } from "./lmdb-environment.ts";
+import type { PackedSlice } from "./packed-slice.ts";
+import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
+import { makeRecord, RECORD_TYPE } from "./record.ts";
+import type { StateMark } from "./snapshot.ts";
+import { splitRows } from "./snapshot-chunks.ts";
+import { stateOperation, unsealedOperation, withChecksum } from "./state-operation.ts";
+import { encodeStateMark } from "./state-rows.ts";
+import { keyOperation } from "./value-references.ts";
+
+/** The operations that write a slice into a state, in whichever thread: the trim, the slice's rows, and the new mark. */
+export class SliceCommit {
+  readonly #slice: PackedSlice;
+  readonly #crypto: Crypto;
+  readonly #trim: EventTrim;
+  /** All rows of the slice but those of its changed keys, without checksums. */
+  readonly #rows: RowOperation[];
+  #writtenKeys: ReadonlySet<string> | undefined;
+
+  constructor(before: PinnedState, slice: PackedSlice, crypto: Crypto) {
+    const { compacted } = slice.mark.machine;
+    this.#slice = slice;
+    this.#crypto = crypto;
+    this.#rows = slice.rows.flatMap((stream) => splitRows(stream).rows);
+    for (const row of packedEventRows(slice.changes, compacted + 1))
+      this.#rows.push(unsealedOperation(GROUP_ZERO, row));
+    this.#trim = new EventTrim(before, { compacted, rows: this.#rows, writes: (key) => this.#writes(key) });
+  }
+
+  /** The state's mark after the commit. It is known once `operations` has ended. */
+  get mark(): StateMark {
+    return { ...this.#slice.mark, counts: this.#trim.counts };
+  }
+
+  /** Looks for compacted changes to remove, for one turn. Call until it returns false, and before `operations`. */
+  trim(): boolean {
+    return this.#trim.step();
+  }
+
+  /** Encodes lazily, so that a large commit does not keep all of its records. Consume it once. */
+  *operations(): Generator<RowOperation> {
+    const crypto = this.#crypto;
+    const { changes, mark } = this.#slice;
+    for (const operation of this.#trim.operations) yield withChecksum(crypto, operation);
+    for (const operation of this.#rows) {
+      this.#trim.count(operation);
+      yield withChecksum(crypto, operation);
+    }
+    for (const row of packedKeyRows(changes))
+      yield withChecksum(crypto, keyOperation(row, changes.rows, mark.machine.compacted));
+    const value = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(this.mark));
+    yield { table: "meta", key: MARK_KEY, value };
+  }
+
+  /** The committed rows with whole records, for a snapshot that is being written. */
+  *wholeOperations(): Generator<RowOperation> {
+    yield* this.#trim.operations;
+    yield* this.#rows;
+    for (const row of packedKeyRows(this.#slice.changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
+  }
+
+  #writes(key: Uint8Array): boolean {
+    this.#writtenKeys ??= new Set(Array.from(packedKeyRows(this.#slice.changes), (row) => keyText(row.key)));
+    return this.#writtenKeys.has(keyText(key));
+  }
+}

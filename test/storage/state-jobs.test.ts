@@ -1,0 +1,138 @@
+import { deepStrictEqual } from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import t from "tap";
+import { present } from "../../src/base/assert.ts";
+import { GROUP_ZERO } from "../../src/base/ids.ts";
+import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
+import { NO_CHANGES } from "../../src/kv/packed-rows.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import type { GroupState } from "../../src/storage/group-state.ts";
+import { SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
+import { checkLmdbFile } from "../../src/storage/lmdb-check.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
+import { eventKey, STATE_TABLES } from "../../src/storage/schema.ts";
+import { streamOf } from "../../src/storage/snapshot-chunks.ts";
+import { installFrom, snapshotOf } from "../contract/snapshot-contract.ts";
+import { crypto, deps } from "../contract/storage-fixture.ts";
+import { del, text } from "../kv/test-state.ts";
+import { contentOf, newStorage, put, setUp } from "./disk-machine.ts";
+import { scratch } from "./scratch.ts";
+
+const large = (seed = 0) => Array.from({ length: SMALL_ROWS_MAX + 1 }, (_, key) => put(key, 100, seed));
+
+t.test(
+  "from the first large slice on the thread trims and commits, and a pinned reader sees no commit",
+  async (t) => {
+    const { path, storage, state, model, write } = await setUp(t);
+    const { prototype } = LmdbEnvironment;
+    const commits = t.capture(prototype, "commit", prototype.commit);
+    const ranges = t.capture(prototype, "range", prototype.range);
+    const random = new SeededRandom(1);
+    const draw = () =>
+      random.isLucky(0.3)
+        ? del(`k${random.below(4000)}`)
+        : put(random.below(4000), random.isLucky(0.05) ? 5000 : 200, random.below(99));
+    for (const [round, length] of [10, 5000, 10, 5000, 10].entries()) {
+      const compact = { kind: "compact", revision: model.meta.revision >> 1 } as const;
+      const before = state.get(text("k-1"));
+      ranges();
+      const written = write(compact, ...Array.from({ length }, draw), put(-1, 9, round));
+      for (; (state as GroupState).isFlushing; await new Promise(setImmediate))
+        deepStrictEqual(state.get(text("k-1")), before);
+      await written;
+      t.same([commits().length, ranges().length], [round === 0 ? 1 : 0, 0]);
+      deepStrictEqual(contentOf(state, model.meta.compacted), contentOf(model, model.meta.compacted));
+    }
+    await storage.close();
+    const onStateLost = (reason: string) => void t.fail(reason);
+    await (await openDataDirectory(path, { ...deps, onStateLost })).close();
+  },
+);
+
+t.test("a commit that fails late leaves nothing, and damage is told from other failures", async (t) => {
+  const { path, storage, state, write } = await setUp(t);
+  await write(put(1, 9));
+  const { mark } = state as GroupState;
+  await storage.close();
+  const environment = new LmdbEnvironment({
+    path: join(path, "state-1"),
+    tables: STATE_TABLES,
+    mode: "write",
+  });
+  await environment.commit([{ table: "events", key: eventKey(GROUP_ZERO, 1, 0), value: new Uint8Array(50) }]);
+  const thread = present(await openStateThread(environment.options), "it starts");
+  const rows = [
+    streamOf(
+      [9, 3000].map((length) => ({ table: "keys", key: new Uint8Array(length), value: new Uint8Array(50) })),
+    ),
+  ];
+  const flush = (compacted: number) => {
+    const slice = { mark: { ...mark, machine: { ...mark.machine, compacted } }, rows, changes: NO_CHANGES };
+    return thread.run("flush", { before: mark, slice, passed: undefined });
+  };
+  await t.rejects(flush(0), { name: "Error", message: /key size/ });
+  await t.rejects(flush(1), { name: "StateDamage", message: /fails its checks/ });
+  t.equal(environment.rows("keys"), 1);
+  await thread.close();
+  await environment.close();
+  checkLmdbFile(environment.options.path);
+});
+
+t.test("the main thread hashes no chunk of a large snapshot, and writes none of its rows", async (t) => {
+  const { storage, model, write } = await setUp(t);
+  await write(...large());
+  const other = (await newStorage(t)).storage;
+  const hashes = t.capture(crypto, "sha256", crypto.sha256);
+  const commits = t.capture(LmdbEnvironment.prototype, "commit", LmdbEnvironment.prototype.commit);
+  await installFrom(storage, other, await snapshotOf(storage));
+  t.same(hashes().filter(({ args: [bytes] }) => bytes.length > 1000).length, 0);
+  t.notOk(commits().some(({ args: [rows] }) => [...rows].some(({ table }) => table === "keys")));
+  deepStrictEqual(contentOf(other.state(GROUP_ZERO)), contentOf(model));
+  await Promise.all([storage.close(), other.close()]);
+});
+
+t.test("the states of many groups share one thread, which outlives each of them", async (t) => {
+  let threads = 0;
+  const count = () => threads++;
+  process.on("worker", count);
+  t.teardown(() => process.off("worker", count));
+  const use = async (rounds: number) => {
+    const { storage, state, write } = await setUp(t);
+    for (let round = 0; round < rounds; round++) await write(...large(round));
+    t.equal(state.get(text("k7"))?.version, rounds);
+    await storage.close();
+  };
+  await Promise.all([1, 2, 5].map(use));
+  t.ok(threads <= 1, `${threads} threads were started`);
+});
+
+t.test("without a thread the same work is done, with a warning", async (t) => {
+  const warning = new Promise((resolve) => process.once("warning", resolve));
+  const fail: typeof openStateThread = (options) => openStateThread({ ...options, tables: ["missing"] });
+  const { storage, model, write } = await setUp(t, fail);
+  await write(...large());
+  const other = (await newStorage(t, fail)).storage;
+  await installFrom(storage, other, await snapshotOf(storage));
+  deepStrictEqual(contentOf(other.state(GROUP_ZERO)), contentOf(model));
+  t.match(await warning, { message: /their thread did not start/ });
+  await Promise.all([storage.close(), other.close()]);
+});
+
+t.test("a process can exit in the middle of a large commit", async (t) => {
+  const script = `
+    import { openStateThread } from "../../src/cli/daemon/state-thread.js";
+    import { NO_CHANGES } from "../../src/kv/packed-rows.js";
+    import { emptyState } from "../../src/storage/founding-state.js";
+    import { createEnvironment } from "../../src/storage/lmdb-environment.js";
+    import { streamOf } from "../../src/storage/snapshot-chunks.js";
+    import { IDENTITY } from "../contract/storage-fixture.js";
+    const thread = await openStateThread((await createEnvironment(process.argv[1], ["meta", "keys"])).options);
+    const { mark } = emptyState(IDENTITY.genesis);
+    const rows = [streamOf(Array.from({ length: 50_000 }, (_, at) => ({ table: "keys", key: Buffer.from(String(at)), value: Buffer.alloc(10) })))];
+    thread.run("flush", { before: mark, slice: { mark, rows, changes: NO_CHANGES } });
+    setTimeout(() => process.exit(3), 60);`;
+  const options = { cwd: import.meta.dirname, timeout: 60_000 };
+  t.equal(spawnSync(process.execPath, ["--input-type=module", "-e", script, scratch(t)], options).status, 3);
+});
