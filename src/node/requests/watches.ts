@@ -12,8 +12,10 @@ import type { WatchRequest } from "../../wire/request-messages.ts";
 import type { Consensus } from "../consensus.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
-import { IntervalIndex, type TextInterval } from "./interval-index.ts";
+import { IntervalIndex } from "./interval-index.ts";
 import { watchEnd } from "./shard-reads.ts";
+import type { LateWatch } from "./untouched-watches.ts";
+import { skipUntouched } from "./untouched-watches.ts";
 import { WatchPage } from "./watch-page.ts";
 
 /** Watches that wait; beyond it the node refuses with `overloaded`. Each takes about a kilobyte. */
@@ -31,13 +33,10 @@ export interface WatchesDeps {
   readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
 }
 
-interface Watch {
+interface Watch extends LateWatch {
   readonly origin: Origin;
   readonly request: WatchRequest;
-  readonly interval: TextInterval;
-  readonly page: WatchPage;
-  /** The revision at which some of its shards have left this group; else infinity. */
-  readonly until: number;
+
   readonly deadlineMs: number;
 }
 
@@ -191,6 +190,7 @@ export class Watches {
 
   #catchUp(nowMs: number): void {
     let budget = EVENTS_PER_TURN_MAX;
+    if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#deps.state.events);
     const unfinished: Watch[] = [];
     for (const watch of this.#behind) {
       if (budget <= 0) break;

@@ -341,3 +341,36 @@ t.test("a question under the id of another one takes its place", async (t) => {
   bench.hub.run(2);
   t.equal(bench.told(first.id), "b@2 >3");
 });
+
+t.test("watches that ask again together share one pass over the events that they have missed", async (t) => {
+  const bench = new Bench((log) => {
+    for (let index = 1; index <= 400; index++) log.change(index % 100 === 0 ? "hot" : `k${index}`);
+  });
+  const quiet = Array.from({ length: 300 }, (_, index) =>
+    bench.watch({ ...one(`k${index}`), from: index + 1 }),
+  );
+  const late = bench.watch({ ...one("k399"), from: 7 });
+  const skipping = bench.watch({ ...one("hot"), from: 300, skip: 1 });
+  while (bench.hub.run(0));
+  t.ok(bench.log.looked < 2000, "each by itself, they would look at 75,000 events");
+  t.same(
+    [bench.told(late.id), bench.told(skipping.id), bench.answers.size],
+    ["k399@399 >401", "hot@400 >401", 2],
+  );
+  bench.log.change("k5");
+  bench.hub.run(1);
+  t.equal(bench.told(quiet[5]?.id ?? 0), "k5@401 >402");
+});
+
+t.test("a shared pass that ends within a revision skips nothing of it", async (t) => {
+  const bench = new Bench((log) => {
+    log.change("x");
+    log.change(...Array.from({ length: 1500 }, (_, index) => `k${index}`));
+  });
+  const watches = ["k3", "k1499"].map((key) => bench.watch({ ...one(key), from: 1 }));
+  while (bench.hub.run(0));
+  t.same(
+    watches.map(({ id }) => bench.told(id)),
+    ["k3@2 >3", "k1499@2 >3"],
+  );
+});
