@@ -11,7 +11,7 @@ import type { Groups } from "./groups/groups.ts";
 import type { HomeRest } from "./groups/home-rest.ts";
 import type { Health } from "./health/health.ts";
 import type { Members } from "./members/members.ts";
-import type { Router } from "./requests/router.ts";
+import type { Arrival, Router } from "./requests/router.ts";
 
 /** A heartbeat of home or its acknowledgement: the only payloads that leave a node at rest. */
 export type Beat = "heartbeat" | "heartbeat-ack";
@@ -24,6 +24,8 @@ export class Inbox {
   readonly #members: Members;
   readonly #health: Health;
   readonly #clock: Clock;
+  /** Holds for a run of requests in one datagram. Any other payload may change the rights. */
+  #arrival: Arrival | undefined;
 
   constructor(groups: Groups, router: Router, rest: HomeRest, { members, health, node }: SharedParts) {
     this.#groups = groups;
@@ -35,11 +37,14 @@ export class Inbox {
   }
 
   take(link: LinkId, payload: Uint8Array): Beat | undefined {
+    const kind = payloadKind(payload);
+    if (kind === "request" && this.#arrival?.link === link)
+      return void this.#router.onRequest(this.#arrival, payload);
     const { peers } = this.#members;
     // Once the log names the members' disks, messages from a node with another disk must be ignored.
     peers.followRoster();
-    const kind = payloadKind(payload);
-    if (kind === "request") return void this.#router.onRequest(link, payload);
+    this.#arrival = kind === "request" ? this.#router.arrivalAt(link) : undefined;
+    if (this.#arrival !== undefined) return void this.#router.onRequest(this.#arrival, payload);
     if (kind === "reply") return void this.#router.onReply(link, payload);
     if (kind === undefined) return this.#drop("payload_unknown");
     const from = peers.memberOf(link);
@@ -51,6 +56,10 @@ export class Inbox {
       this.#groups.wake(decoded.group)?.snapshots.onMessage(from, decoded.message, this.#clock.nowMs());
     else this.#groups.touch(decoded.group)?.onRest(decoded);
     return undefined;
+  }
+
+  endDatagram(): void {
+    this.#arrival = undefined;
   }
 
   #onPeerMessage(from: NodeId, payload: Uint8Array): Beat | undefined {

@@ -226,6 +226,7 @@ export class KvdNode {
     if (this.#isStopped) return;
     const nowMs = this.#deps.clock.nowMs();
     this.#transport.receive(datagram, from, nowMs);
+    this.#inbox.endDatagram();
     const beat = this.#beat;
     this.#beat = undefined;
     // Reads wait for a heartbeat's answer, and for the replies that this allows. Gathering would only delay them.

@@ -18,6 +18,8 @@ import { leaseBody, leaseField } from "./lease-fields.ts";
 import { logBody, readLog } from "./log-fields.ts";
 import { membersBody, membersField } from "./member-fields.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "./payload.ts";
+import { readPlainReply, writePlainReply } from "./plain-replies.ts";
+import { readPlainRequest, writePlainRequest } from "./plain-requests.ts";
 import { principalBody, principalField } from "./principal-fields.ts";
 import {
   failureBody,
@@ -43,9 +45,9 @@ import { statusBody, statusField } from "./status-fields.ts";
 /** Fields of a reply besides its items. */
 const REPLY_FIELDS_MAX = 11;
 
-/** The payload of a client's request, in memory of its own. */
+/** The payload of a client's request. */
 export function encodeRequest(request: Request): Uint8Array {
-  return routedPayload(declarationOf(request).encode(request), request);
+  return routedPayload(writePlainRequest(request) ?? declarationOf(request).encode(request), request);
 }
 
 /**
@@ -53,6 +55,10 @@ export function encodeRequest(request: Request): Uint8Array {
  * the sizes of keys later, so that it can name the limit in its answer.
  */
 export function decodeRequest(payload: Uint8Array): Request | string {
+  return readPlainRequest(payload) ?? decodeAnyRequest(payload);
+}
+
+export function decodeAnyRequest(payload: Uint8Array): Request | string {
   if (payload[0] !== MESSAGE_TYPE.groupRequest) return decodeBytes(payload, readRequest);
   return decodeBytes(payload, (reader) => readRouted(reader.skip(1), readRequest));
 }
@@ -67,8 +73,13 @@ function readRequest(reader: protobuf.Reader): Request {
   return read(reader);
 }
 
-/** The payload of a reply, in memory of its own. */
+/** The payload of a reply. */
 export function encodeReply(reply: Reply): Uint8Array {
+  return writePlainReply(reply) ?? encodeAnyReply(reply);
+}
+
+/** Like `encodeReply`, always with the generated code. */
+export function encodeAnyReply(reply: Reply): Uint8Array {
   const { id, body, applied, revision, leader, servedBy } = reply;
   const head: ReplyHead = { id, applied, revision, servedBy, leader: leader ?? null };
   switch (body.kind) {
@@ -150,6 +161,10 @@ export function encodeReply(reply: Reply): Uint8Array {
 
 /** Decodes a reply, whose arrays are views of `payload`, or says why it is malformed. Never throws. */
 export function decodeReply(payload: Uint8Array): Reply | string {
+  return readPlainReply(payload) ?? decodeAnyReply(payload);
+}
+
+export function decodeAnyReply(payload: Uint8Array): Reply | string {
   return decodeBytes(payload, readReply);
 }
 

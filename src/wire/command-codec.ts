@@ -5,11 +5,16 @@ import { CLIENT_BYTES } from "../kv/command.ts";
 import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "./fields.ts";
 import { encodeOperation, readOperation } from "./operation-codec.ts";
 import { decodeBytes, encodeBody } from "./payload.ts";
+import { readPlainBatch, readPlainPut, writePlainPut } from "./plain-commands.ts";
 import { PlainReader } from "./plain-reader.ts";
 import { kvd } from "./schema.generated.js";
 
 /** Encodes a command as it is sent and stored. A retry must send the same bytes, because their hash identifies it. */
 export function encodeCommand(identity: RequestIdentity, operation: Operation): Uint8Array {
+  return writePlainPut(identity, operation) ?? encodeAnyCommand(identity, operation);
+}
+
+export function encodeAnyCommand(identity: RequestIdentity, operation: Operation): Uint8Array {
   const payload = encodeOperation(operation);
   const { client, sequence, acknowledged, deadlineMs } = identity;
   return encodeBody(kvd.Command, { client, sequence, acknowledged, deadlineMs, payload });
@@ -20,7 +25,7 @@ export function encodeCommand(identity: RequestIdentity, operation: Operation): 
  * and values.
  */
 export function decodeCommand(bytes: Uint8Array): Command | string {
-  return new PlainReader(bytes).put(bytes.length) ?? decodeAnyCommand(bytes);
+  return readPlainPut(new PlainReader(bytes), bytes.length) ?? decodeAnyCommand(bytes);
 }
 
 function decodeAnyCommand(bytes: Uint8Array): Command | string {
@@ -40,7 +45,7 @@ export function encodeBatch(
  * whole batch malformed.
  */
 export function decodeBatch(bytes: Uint8Array): Batch | string {
-  return new PlainReader(bytes).batch(decodeAnyCommand) ?? decodeBytes(bytes, readBatch);
+  return readPlainBatch(bytes, decodeAnyCommand) ?? decodeBytes(bytes, readBatch);
 }
 
 function readBatch(reader: protobuf.Reader): Batch {

@@ -3,6 +3,7 @@ import type { Freshness } from "./reply-messages.ts";
 import type { ReadLevel } from "./request-messages.ts";
 
 export const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
+export const LINEARIZABLE_LEVEL = wordNumber(READ_LEVELS, "linearizable");
 
 /** The fields of every answer to a read. */
 export interface FreshnessBody {

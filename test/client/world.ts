@@ -83,7 +83,7 @@ export class World implements Clock, Timers, Random {
     if (isPast(request))
       return present(pastAnswer(request, { state, events }).run(new Effort(1e9)), "it is found");
     const nowMs = this.timeMs + this.#nowMs;
-    return readAnswer(request, { state, revision, machine: this.#machine, nowMs });
+    return readAnswer(request, { state, revision, machine: this.#machine, time: { timeMs: nowMs } });
   }
 
   /** Applies a command in the next slot. */

@@ -28,8 +28,8 @@ export interface ReadSource {
   /** The store's revision. */
   readonly revision: number;
   readonly machine: Giver["machine"] & Pick<Machine, "principals">;
-  /** Cluster time now, as well as the node can tell: remaining times count from here. */
-  readonly nowMs: number;
+  /** Cluster time. It is read only for what expires. */
+  readonly time: { readonly timeMs: number };
 }
 
 export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
@@ -113,8 +113,8 @@ function endOf(expiry: Expiry, { machine }: ReadSource): number {
   return expiry.kind === "ttl" ? expiry.expiresMs : (machine.expiries.lease(expiry.leaseId)?.expiresMs ?? 0);
 }
 
-function timeLeft(expiresMs: number, { nowMs }: ReadSource): number {
-  return Math.max(0, Math.ceil(expiresMs - nowMs));
+function timeLeft(expiresMs: number, { time }: ReadSource): number {
+  return Math.max(0, Math.ceil(expiresMs - time.timeMs));
 }
 
 function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {

@@ -151,7 +151,7 @@ export class Reads {
       });
       return pastReads.add({ origin, request, deadlineMs, freshness, past });
     }
-    const source = { state: reader, revision: machine.revision, machine, nowMs: time.timeMs };
+    const source = { state: reader, revision: machine.revision, machine, time };
     replies.answer(origin, readAnswer(request, source), freshness);
   }
 }

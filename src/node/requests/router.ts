@@ -28,6 +28,13 @@ export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
   readonly counters: Pick<Counters, "add" | "addRequest">;
 }
 
+/** What all requests of one packet share. */
+export interface Arrival {
+  readonly link: LinkId;
+  readonly rights: Rights | undefined;
+  readonly nowMs: number;
+}
+
 /** Requests whose latency is measured. The others wait on purpose. */
 const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "history"]);
 
@@ -45,13 +52,18 @@ export class Router {
     this.#forwards = new Forwards({ clock, transport, peers, consensus, replies });
   }
 
-  onRequest(link: LinkId, payload: Uint8Array): void {
-    const { counters, rights: linkRights } = this.#deps;
+  arrivalAt(link: LinkId): Arrival {
+    const { rights, clock } = this.#deps;
+    return { link, rights: rights.of(link), nowMs: clock.nowMs() };
+  }
+
+  onRequest(arrival: Arrival, payload: Uint8Array): void {
+    const { counters } = this.#deps;
     const request = decodeRequest(payload);
     if (typeof request === "string") return counters.add("request_malformed");
     counters.addRequest(request.kind);
-    const origin = this.#originOf(link, request);
-    const rights = linkRights.of(link);
+    const origin = this.#originOf(arrival, request);
+    const { rights } = arrival;
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden === undefined) this.#route(origin, request, rights);
     else this.#refuse(origin, request, forbidden);
@@ -189,12 +201,11 @@ export class Router {
   }
 
   /** The latency of a forwarded request is measured at the node that the client asked. */
-  #originOf(link: LinkId, request: Request): Origin {
+  #originOf({ link, nowMs }: Arrival, request: Request): Origin {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id };
-    const { clock, recorder } = this.#deps;
-    const onAnswer = recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
-    return { link, id, timed: { kind, sinceMs: clock.nowMs() }, onAnswer };
+    const onAnswer = this.#deps.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
+    return { link, id, timed: { kind, sinceMs: nowMs }, onAnswer };
   }
 }

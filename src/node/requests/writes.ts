@@ -46,6 +46,8 @@ export class Writes {
   #readyAt: Slot | undefined;
   /** The first commands of a new cluster, until they are proposed. */
   #founding: readonly Admitted[] | undefined;
+  /** Cluster time at the first admission of this turn, which is exact enough for all of them. */
+  #turnTimeMs: number | undefined;
 
   constructor(deps: WritesDeps) {
     this.#deps = deps;
@@ -63,9 +65,10 @@ export class Writes {
   admit(origin: Origin, { bytes, command }: EncodedCommand): void {
     const { state, time, space, replies } = this.#deps;
     const { machine } = state;
+    this.#turnTimeMs ??= time.timeMs;
     const refusal = admissionRefusal(command, {
       commandBytes: bytes.length,
-      timeMs: time.timeMs,
+      timeMs: this.#turnTimeMs,
       isFull: this.#proposals.isFull || !state.hasRoom,
       results: machine.tableSize,
       expiries: machine.expiries.size,
@@ -84,6 +87,7 @@ export class Writes {
   /** Call before `next` in each turn: begins to stamp when it is time, and adds what the leader itself wants. */
   prepare(): void {
     this.#becomeReady();
+    this.#turnTimeMs = undefined;
     if (this.#deps.time.isLeading) this.#compact();
   }
 

@@ -23,7 +23,7 @@ t.test("reads return the remaining time of keys and leases", async (t) => {
     state: bench.state,
     revision: bench.machine.revision,
     machine: bench.machine,
-    nowMs: 1100,
+    time: { timeMs: 1100 },
   };
   const get = (key: string) => readAnswer({ kind: "get", key: text(key), ...READ }, source);
   t.match(get("a"), { kind: "record", timeLeftMs: 400 });
@@ -58,7 +58,7 @@ t.test("the list of principals has no verifiers", async (t) => {
     state: bench.state,
     revision: bench.machine.revision,
     machine: bench.machine,
-    nowMs: 1100,
+    time: { timeMs: 1100 },
   };
   t.strictSame(readAnswer({ kind: "principals", ...READ }, source), {
     kind: "principals",

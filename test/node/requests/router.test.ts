@@ -166,7 +166,7 @@ class Bench {
   ask(request: Request, link = CLIENT): "forbidden" | "done" | string {
     this.done.length = 0;
     this.answers.length = 0;
-    this.router.onRequest(link, encodeRequest(request));
+    this.router.onRequest(this.router.arrivalAt(link), encodeRequest(request));
     const [answer] = this.answers;
     return answer?.kind === "failure" ? answer.failure.code : "done";
   }
@@ -321,7 +321,7 @@ t.test("a link that was opened with a secret before the last one has no rights a
 t.test("a request for a dropped group is answered with moved, although home stamps no time", async (t) => {
   const { router, answers } = new Bench();
   router.onRequest(
-    CLIENT,
+    router.arrivalAt(CLIENT),
     encodeRequest({
       kind: "get",
       id: 1,

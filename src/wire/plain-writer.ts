@@ -1,0 +1,71 @@
+/** A message that waits for its acknowledgement keeps its whole block alive, so blocks are small. */
+const BLOCK_BYTES = 8192;
+/** More than the tags, lengths and numbers of any plain message. */
+const FIXED_BYTES_MAX = 96;
+
+/**
+ * Writes the same bytes as the generated encoders, for the messages of every put and get. Messages are written one
+ * behind the other into a block, where they stay: the general writer copies each one out.
+ */
+class PlainWriter {
+  #buffer = new ArrayBuffer(0);
+  #bytes = new Uint8Array(this.#buffer);
+  #view = new DataView(this.#buffer);
+  #start = 0;
+  #at = 0;
+
+  /** Begins a message whose arrays have this many bytes in all. */
+  begin(arrayBytes: number): this {
+    const room = FIXED_BYTES_MAX + arrayBytes;
+    if (this.#at + room > this.#bytes.length) {
+      this.#buffer = new ArrayBuffer(room > BLOCK_BYTES / 2 ? room : BLOCK_BYTES);
+      this.#bytes = new Uint8Array(this.#buffer);
+      this.#view = new DataView(this.#buffer);
+      this.#at = 0;
+    }
+    this.#start = this.#at;
+    return this;
+  }
+
+  byte(value: number): this {
+    this.#view.setUint8(this.#at++, value);
+    return this;
+  }
+
+  double(tag: number, value: number): this {
+    if (value === 0) return this;
+    this.#view.setUint8(this.#at, tag);
+    this.#view.setFloat64(this.#at + 1, value, true);
+    this.#at += 9;
+    return this;
+  }
+
+  /** Begins a field whose content has this length. */
+  enter(tag: number, length: number): this {
+    this.byte(tag);
+    let rest = length;
+    for (; rest > 0x7f; rest >>>= 7) this.byte(rest | 0x80);
+    return this.byte(rest);
+  }
+
+  bytes(tag: number, value: Uint8Array): this {
+    return value.length === 0 ? this : this.enter(tag, value.length).raw(value);
+  }
+
+  raw(encoded: Uint8Array): this {
+    this.#bytes.set(encoded, this.#at);
+    this.#at += encoded.length;
+    return this;
+  }
+
+  finish(): Uint8Array {
+    return new Uint8Array(this.#buffer, this.#start, this.#at - this.#start);
+  }
+}
+
+export const PLAIN_WRITER = new PlainWriter();
+
+/** The length of what `bytes` writes. */
+export function fieldBytes({ length }: Uint8Array): number {
+  return length === 0 ? 0 : 1 + Math.ceil((32 - Math.clz32(length)) / 7) + length;
+}
