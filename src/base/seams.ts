@@ -66,6 +66,8 @@ export interface Aead {
    * what was sealed.
    */
   open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
+  /** Does the part of the next `seal` or `open` that needs only its nonce. A wrong guess costs only time. */
+  prepare(use: "seal" | "open", nonce: Uint8Array): void;
 }
 
 /**

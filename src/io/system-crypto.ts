@@ -1,4 +1,5 @@
 import {
+  type CipherGCM,
   createCipheriv,
   createDecipheriv,
   createHash,
@@ -6,10 +7,12 @@ import {
   createPrivateKey,
   createPublicKey,
   createSecretKey,
+  type DecipherGCM,
   diffieHellman,
   type KeyObject,
 } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { copyBytes, equalBytes } from "../base/bytes.ts";
 import type { Aead, Crypto, KeyPair } from "../base/seams.ts";
 import { SHORT_BYTES_MAX, shortCrc32 } from "./short-crc.ts";
 
@@ -70,14 +73,24 @@ function privateKeyOf(bytes: Uint8Array): KeyObject {
 }
 
 class AesGcm implements Aead {
-  readonly #key: KeyObject;
+  readonly #ciphers: { readonly seal: NextCipher<CipherGCM>; readonly open: NextCipher<DecipherGCM> };
 
-  constructor(key: Uint8Array) {
-    this.#key = createSecretKey(key);
+  constructor(bytes: Uint8Array) {
+    const key = createSecretKey(bytes);
+    // Without a stated length, a tag cut to four bytes would pass.
+    const options = { authTagLength: TAG_BYTES };
+    this.#ciphers = {
+      seal: new NextCipher((nonce) => createCipheriv(CIPHER, key, nonce, options)),
+      open: new NextCipher((nonce) => createDecipheriv(CIPHER, key, nonce, options)),
+    };
+  }
+
+  prepare(use: "seal" | "open", nonce: Uint8Array): void {
+    this.#ciphers[use].prepare(nonce);
   }
 
   seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void {
-    const cipher = createCipheriv(CIPHER, this.#key, nonce, { authTagLength: TAG_BYTES });
+    const cipher = this.#ciphers.seal.take(nonce);
     cipher.setAAD(associated);
     sealed.set(cipher.update(plaintext));
     cipher.final();
@@ -87,8 +100,7 @@ class AesGcm implements Aead {
   open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     const length = sealed.length - TAG_BYTES;
     if (length < 0) return undefined;
-    // Without a stated length, a tag cut to four bytes would pass.
-    const decipher = createDecipheriv(CIPHER, this.#key, nonce, { authTagLength: TAG_BYTES });
+    const decipher = this.#ciphers.open.take(nonce);
     decipher.setAAD(associated);
     decipher.setAuthTag(sealed.subarray(length));
     const plaintext = decipher.update(sealed.subarray(0, length));
@@ -99,5 +111,25 @@ class AesGcm implements Aead {
     }
     // A plain view: the slices of a Buffer share its memory, which callers do not expect.
     return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
+  }
+}
+
+/** Node needs a new cipher object for each nonce, which takes as long to make as a small packet takes to seal. */
+class NextCipher<Cipher> {
+  readonly #make: (nonce: Uint8Array) => Cipher;
+  #prepared: { readonly nonce: Uint8Array; readonly cipher: Cipher } | undefined;
+
+  constructor(make: (nonce: Uint8Array) => Cipher) {
+    this.#make = make;
+  }
+
+  prepare(nonce: Uint8Array): void {
+    this.#prepared ??= { nonce: copyBytes(nonce), cipher: this.#make(nonce) };
+  }
+
+  take(nonce: Uint8Array): Cipher {
+    const prepared = this.#prepared;
+    this.#prepared = undefined;
+    return prepared !== undefined && equalBytes(prepared.nonce, nonce) ? prepared.cipher : this.#make(nonce);
   }
 }

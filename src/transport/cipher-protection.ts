@@ -1,4 +1,5 @@
 import type { Aead, Crypto } from "../base/seams.ts";
+import { writeU48 } from "./octets.ts";
 import { numberOf, PACKET_OFFSET, PHASE_BIT, TAG_BYTES } from "./packet.ts";
 import type { Protection } from "./protection.ts";
 
@@ -123,6 +124,17 @@ export class CipherProtection implements Protection {
     if (!isCurrent) this.#change();
     this.#noteCurrent(number);
     return payload;
+  }
+
+  prepareNext(): void {
+    this.#prepareFor("seal", this.#sending, this.#newestSealed + 1);
+    this.#prepareFor("open", this.#receiving, this.#newestOpened + 1);
+  }
+
+  #prepareFor(use: "seal" | "open", { aead, salt }: Keys, number: number): void {
+    writeU48(this.#header, PACKET_OFFSET.number, number);
+    this.#prepare(this.#header, salt);
+    aead.prepare(use, this.#nonce);
   }
 
   #openWith(keys: Keys, datagram: Uint8Array): Uint8Array | undefined {

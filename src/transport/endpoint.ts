@@ -205,11 +205,15 @@ export class Endpoint implements TransportService {
       const hello = attempt.due(nowMs);
       if (hello !== undefined) this.#deps.transmit(attempt.to, hello);
     }
+    const flushed: Link[] = [];
     for (let left = this.#flushable.length; left > 0; left--) {
       const link = this.#flushable.shift() as Link;
       link.isFlushWanted = false;
       link.flush(nowMs);
+      flushed.push(link);
     }
+    // This overlaps with the way of the packets, instead of delaying their answers.
+    for (const { peer } of flushed) peer.protection.prepareNext();
   }
 
   stats(id: LinkId): LinkStats | undefined {

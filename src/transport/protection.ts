@@ -11,6 +11,8 @@ export interface Protection {
   seal(buffer: Uint8Array, length: number): Uint8Array;
   /** The payload in clear, without header and tag; undefined when the tag does not match. */
   open(datagram: Uint8Array): Uint8Array | undefined;
+  /** Gets ready for the next packet in each direction. Call when no packet waits. */
+  prepareNext(): void;
   /** The other end has opened the packet with this number. */
   onAcknowledged(number: number): void;
   /** Updates and discards keys when they are due. */
@@ -59,4 +61,6 @@ export class ChecksumProtection implements Protection {
   onAcknowledged(): void {}
 
   tick(): void {}
+
+  prepareNext(): void {}
 }

@@ -71,6 +71,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
         return {
           seal: (_, ...rest) => aead.seal(nonce, ...rest),
           open: (_, ...rest) => aead.open(nonce, ...rest),
+          prepare: (use) => aead.prepare(use, nonce),
         };
       });
     },
