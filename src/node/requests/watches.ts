@@ -2,6 +2,7 @@ import { compareBytes } from "../../base/bytes.ts";
 import { compacted, type Failure, failure } from "../../base/errors.ts";
 import { NOBODY } from "../../base/ids.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../base/limits.ts";
+import { Effort } from "../../kv/effort.ts";
 import type { KeyEvent } from "../../kv/event.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
@@ -13,9 +14,9 @@ import type { Consensus } from "../consensus.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
 import { IntervalIndex } from "./interval-index.ts";
+import type { LateWatch } from "./missed-events.ts";
+import { missedChanges, skipUntouched } from "./missed-events.ts";
 import { watchEnd } from "./shard-reads.ts";
-import type { LateWatch } from "./untouched-watches.ts";
-import { skipUntouched } from "./untouched-watches.ts";
 import { WatchPage } from "./watch-page.ts";
 
 /** Watches that wait; beyond it the node refuses with `overloaded`. Each takes about a kilobyte. */
@@ -36,7 +37,6 @@ export interface WatchesDeps {
 interface Watch extends LateWatch {
   readonly origin: Origin;
   readonly request: WatchRequest;
-
   readonly deadlineMs: number;
 }
 
@@ -85,7 +85,17 @@ export class Watches {
     const interval = { start: keyText(start), end: end === undefined ? undefined : keyText(end) };
     // A request with the id of a watch that waits replaces it.
     this.cancel(origin);
-    const watch = { origin, request, interval, page: new WatchPage(request, bounds), until, deadlineMs };
+    const key = request.scope === undefined && interval.end === `${interval.start}\0` ? start : undefined;
+    const watch = {
+      origin,
+      request,
+      interval,
+      key,
+      isTouched: false,
+      page: new WatchPage(request, bounds),
+      until,
+      deadlineMs,
+    };
     this.#behind.add(watch);
     this.#remember(watch);
     this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, deadlineMs);
@@ -223,11 +233,16 @@ export class Watches {
   }
 
   /** Stops only between two revisions, or where the page is full, since only there it can go on later. */
-  #scan({ page, request, until }: Watch): {
+  #scan(watch: Watch): {
     readonly end: "all-seen" | "full" | "budget";
     readonly cost: number;
   } {
-    let cost = 1;
+    const { page, request, until } = watch;
+    watch.isTouched = false;
+    const { events, machine } = this.#deps.state;
+    const effort = new Effort(EVENTS_PER_WATCH_MAX / 2);
+    const missed = missedChanges(watch, events, machine.holdings, effort) ?? events.events(page.revision);
+    let cost = 1 + effort.spent;
     const previousOf = request.previous
       ? (event: KeyEvent): KeyRecord | undefined => {
           cost += PREVIOUS_COST;
@@ -235,7 +250,7 @@ export class Watches {
         }
       : undefined;
     let last = page.revision;
-    for (const event of this.#deps.state.events.events(page.revision)) {
+    for (const event of missed) {
       if (event.revision >= until) break;
       if (event.revision !== last && cost > EVENTS_PER_WATCH_MAX) {
         page.passed(event.revision - 1);

@@ -146,8 +146,8 @@ t.test("a revision of very many changes is looked at whole", async (t) => {
   const keys = Array.from({ length: 1500 }, (_, index) => `x/${index}`);
   const bench = new Bench((log) => log.change(...keys, "a"));
   bench.log.change(...keys);
-  const { id } = bench.watch({ from: 1, ...one("a") });
-  const none = bench.watch({ from: 1, ...one("none"), waitMs: 10 });
+  const { id } = bench.watch({ from: 1, ...prefix("a") });
+  const none = bench.watch({ from: 1, ...prefix("none"), waitMs: 10 });
   for (let turn = 0; turn < 5; turn++) bench.hub.run(0);
   t.equal(bench.told(id), "a@1 >2");
   bench.hub.expire(10);
@@ -213,21 +213,21 @@ t.test("a compacted revision is refused with the oldest one, whenever it was com
 
 t.test("old events are read a few at a time, and every watch gets a turn", async (t) => {
   const bench = new Bench((log) => {
-    for (let index = 0; index < 5000; index++) log.change("x");
+    for (let index = 0; index < 8000; index++) log.change("x");
     log.change("a");
   });
-  const slow = Array.from({ length: 6 }, () => bench.watch({ from: 1, ...one("a") }));
-  const quick = bench.watch({ from: 5001 });
+  const slow = Array.from({ length: 6 }, () => bench.watch({ from: 1, ...prefix("a") }));
+  const quick = bench.watch({ from: 8001 });
   let turns = 0;
   for (let more = true; more; turns++) {
     const before = bench.log.looked;
     more = bench.hub.run(0);
     t.ok(bench.log.looked - before <= EVENTS_PER_TURN_MAX + 600, "a bounded number");
-    if (turns === 3) t.equal(bench.told(quick.id), "a@5001 >5002", "the others are not waited for");
+    if (turns === 3) t.equal(bench.told(quick.id), "a@8001 >8002", "the others are not waited for");
   }
-  for (const { id } of slow) t.equal(bench.told(id), "a@5001 >5002");
+  for (const { id } of slow) t.equal(bench.told(id), "a@8001 >8002");
   t.ok(turns > 10);
-  const due = bench.watch({ from: 1, ...one("none"), waitMs: 10 }, 0);
+  const due = bench.watch({ from: 1, ...prefix("none"), waitMs: 10 }, 0);
   bench.hub.run(0);
   bench.hub.expire(10);
   t.match(bench.told(due.id), /^>[1-9]\d\d$/, "time is up for one behind, too: it goes on from there");
@@ -342,35 +342,41 @@ t.test("a question under the id of another one takes its place", async (t) => {
   t.equal(bench.told(first.id), "b@2 >3");
 });
 
-t.test("watches that ask again together share one pass over the events that they have missed", async (t) => {
-  const bench = new Bench((log) => {
-    for (let index = 1; index <= 400; index++) log.change(index % 100 === 0 ? "hot" : `k${index}`);
+for (const [what, interval] of [
+  ["keys", one],
+  ["prefixes", prefix],
+] as const) {
+  t.test(`watches of ${what} that ask again do not each read the events that they have missed`, async (t) => {
+    const bench = new Bench((log) => {
+      for (let index = 1; index <= 400; index++)
+        log.change(index % 100 > 0 ? `k${index}.` : index === 300 ? "-hot" : "hot");
+    });
+    const quiet = Array.from({ length: 300 }, (_, index) =>
+      bench.watch({ ...interval(`k${index}.`), from: index + 1 }),
+    );
+    const late = bench.watch({ ...interval("k399."), from: 7 });
+    const skipping = bench.watch({ ...interval("hot"), from: 200, skip: 1 });
+    while (bench.hub.run(0));
+    t.ok(bench.log.looked < 2000, "each by itself, they would look at 75,000 events");
+    t.same(
+      [bench.told(late.id), bench.told(skipping.id), bench.answers.size],
+      ["k399.@399 >401", "-hot@300 hot@400 >401", 2],
+    );
+    bench.log.change("k5.");
+    bench.hub.run(1);
+    t.equal(bench.told(quiet[5]?.id ?? 0), "k5.@401 >402");
   });
-  const quiet = Array.from({ length: 300 }, (_, index) =>
-    bench.watch({ ...one(`k${index}`), from: index + 1 }),
-  );
-  const late = bench.watch({ ...one("k399"), from: 7 });
-  const skipping = bench.watch({ ...one("hot"), from: 300, skip: 1 });
-  while (bench.hub.run(0));
-  t.ok(bench.log.looked < 2000, "each by itself, they would look at 75,000 events");
-  t.same(
-    [bench.told(late.id), bench.told(skipping.id), bench.answers.size],
-    ["k399@399 >401", "hot@400 >401", 2],
-  );
-  bench.log.change("k5");
-  bench.hub.run(1);
-  t.equal(bench.told(quiet[5]?.id ?? 0), "k5@401 >402");
-});
+}
 
 t.test("a shared pass that ends within a revision skips nothing of it", async (t) => {
   const bench = new Bench((log) => {
     log.change("x");
-    log.change(...Array.from({ length: 1500 }, (_, index) => `k${index}`));
+    log.change(...Array.from({ length: 1500 }, (_, index) => `k${index}.`));
   });
-  const watches = ["k3", "k1499"].map((key) => bench.watch({ ...one(key), from: 1 }));
+  const watches = ["k3.", "k1499."].map((key) => bench.watch({ ...prefix(key), from: 1 }));
   while (bench.hub.run(0));
   t.same(
     watches.map(({ id }) => bench.told(id)),
-    ["k3@2 >3", "k1499@2 >3"],
+    ["k3.@2 >3", "k1499.@2 >3"],
   );
 });
