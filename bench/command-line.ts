@@ -1,5 +1,6 @@
 import { constants } from "node:os";
 import yargs from "yargs";
+import { sizeBytes } from "../src/base/size.ts";
 
 /** A command line that cannot be run. The message says why. */
 export class PlanError extends Error {
@@ -41,16 +42,26 @@ export async function runCommand(main: () => Promise<void>): Promise<void> {
 
 export function whole(option: string, value: number, max: number, min = 1): number {
   if (Number.isInteger(value) && value >= min && value <= max) return value;
-  throw new PlanError(`--${option}: ${value} is no whole number from ${min} to ${max}`);
+  throw new PlanError(`--${option}: ${shown(value)} is no whole number from ${min} to ${max}`);
 }
 
+/** A list with commas. Numbers may have a unit of size, such as `64KiB`. */
 export function wholes(option: string, list: string, max: number, min = 1): readonly number[] {
-  return list.split(",").map((text) => whole(option, Number(text), max, min));
+  return list.split(",").map((text) => {
+    const value = /b$/i.test(text) ? (sizeBytes(text) ?? Number.NaN) : Number(text);
+    if (Number.isNaN(value)) throw new PlanError(`--${option}: "${text}" is not a number`);
+    return whole(option, value, max, min);
+  });
+}
+
+/** The parser has already turned any other text into NaN. */
+function shown(value: number): string {
+  return Number.isNaN(value) ? "the value" : `${value}`;
 }
 
 export function positive(option: string, value: number): number {
   if (value > 0 && Number.isFinite(value)) return value;
-  throw new PlanError(`--${option}: ${value} is not above 0`);
+  throw new PlanError(`--${option}: ${shown(value)} is not a number above 0`);
 }
 
 export function choices<T extends string>(option: string, list: string, known: readonly T[]): readonly T[] {

@@ -20,8 +20,10 @@ export interface Figures {
   /** The sum of all windows. */
   readonly errors: number;
   readonly rounds: number;
-  /** (largest - smallest) / median of the windows' operations per second. */
+  /** (largest - smallest) / median of the windows' operations per second; NaN for one window. */
   readonly spread: number;
+  /** Set when the warm-up ended before the compilers had done their work. */
+  readonly isCold?: boolean;
 }
 
 /** One load on one cluster. */
@@ -31,7 +33,10 @@ export interface Cell extends Load, Figures {
 }
 
 export function figuresOf(windows: readonly Window[]): Figures {
-  const over = (value: (window: Window) => number): number => round(median(windows.map(value)), 3);
+  // A window without an answer has no latency and no cost per operation.
+  const served = windows.filter(({ ops }) => ops > 0);
+  const over = (value: (window: Window) => number, among: readonly Window[] = served): number =>
+    among.length === 0 ? Number.NaN : round(median(among.map(value)), 3);
   const perOp = (cost: keyof Cost): number => over((window) => window[cost] / window.ops);
   const rates = windows.map(({ ops, secs }) => ops / secs);
   const opsPerSecond = median(rates);
@@ -46,10 +51,11 @@ export function figuresOf(windows: readonly Window[]): Figures {
     leaderCpuUsPerOp: perOp("leaderCpuUs"),
     leaderMainUsPerOp: perOp("leaderMainUs"),
     bytesWrittenPerOp: perOp("bytesWritten"),
-    otherCpus: over(({ otherCpuUs, secs }) => otherCpuUs / 1e6 / secs),
+    otherCpus: over(({ otherCpuUs, secs }) => otherCpuUs / 1e6 / secs, windows),
     errors: windows.reduce((sum, { errors }) => sum + errors, 0),
     rounds: windows.length,
-    spread: opsPerSecond === 0 ? 0 : round((Math.max(...rates) - Math.min(...rates)) / opsPerSecond, 3),
+    spread:
+      windows.length === 1 ? Number.NaN : round((Math.max(...rates) - Math.min(...rates)) / opsPerSecond, 3),
   };
 }
 
@@ -57,9 +63,9 @@ export type Ratios = Readonly<Record<"opsPerSecond" | "p50" | "p99" | "serverCpu
 
 /** Divides each figure by the best that any rival reached in that figure. NaN where there is no rival. */
 export function ratiosOf(own: Figures, rivals: readonly Figures[]): Ratios {
-  // A rival that answered nothing has latencies of 0.
+  // A rival that answered nothing has no latencies.
   const served = rivals.filter(({ opsPerSecond }) => opsPerSecond > 0);
-  const to = (best: typeof Math.max, figure: keyof Figures): number =>
+  const to = (best: typeof Math.max, figure: Exclude<keyof Figures, "isCold">): number =>
     served.length === 0 ? Number.NaN : round(own[figure] / best(...served.map((rival) => rival[figure])), 2);
   return {
     opsPerSecond: to(Math.max, "opsPerSecond"),

@@ -22,7 +22,10 @@ export const SCHEDULE_OPTIONS = {
 
 export function scheduleOf(options: InferredOptionTypes<typeof SCHEDULE_OPTIONS>): Schedule {
   const seconds = positive("seconds", options.seconds);
-  const warmUpSeconds = positive("warm-up", options["warm-up"] ?? Math.min(WARM_UP_SECONDS_MAX, seconds));
+  const warmUpSeconds =
+    options["warm-up"] === 0
+      ? 0
+      : positive("warm-up", options["warm-up"] ?? Math.min(WARM_UP_SECONDS_MAX, seconds));
   return { seconds, rounds: whole("rounds", options.rounds, 1000), warmUpSeconds };
 }
 
@@ -35,7 +38,7 @@ export const LOAD_OPTIONS = {
     describe: "requests in flight: 1,16,64,256 by default; with --rate their limit, 4096",
   },
   rate: { type: "string", describe: "requests per second of an open loop; without it the loop is closed" },
-  "value-bytes": { type: "string", default: "256", describe: "value sizes" },
+  "value-bytes": { type: "string", default: "256", describe: "value sizes, such as 16,64KiB" },
   keys: { type: "string", describe: "numbers of keys: 10000 by default, fewer for large values" },
   distribution: { type: "string", default: "uniform", describe: `any of ${DISTRIBUTIONS.join(",")}` },
   connections: { type: "string", default: "1", describe: "numbers of clients, each with its own socket" },

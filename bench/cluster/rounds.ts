@@ -30,7 +30,7 @@ export interface Trial {
  * so that a slow minute or a drift of the machine affects all trials alike.
  */
 export async function measureRounds(trials: readonly Trial[], schedule: Schedule): Promise<readonly Cell[]> {
-  await warmUp(trials, schedule.warmUpSeconds);
+  const cold = await warmUp(trials, schedule.warmUpSeconds);
   const runs = trials.map((trial) => ({ ...trial, windows: [] as Window[] }));
   for (let round = 1; round <= schedule.rounds; round++) {
     for (const { cluster, load, windows } of round % 2 === 1 ? runs : runs.toReversed()) {
@@ -48,6 +48,7 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
     nodes: system.servers.length,
     ...load,
     ...figuresOf(windows),
+    isCold: cold.some((trial) => trial.cluster.system === system && trial.load.op === load.op),
   }));
 }
 
@@ -55,21 +56,23 @@ export async function measureCell(trial: Trial, schedule: Schedule): Promise<Cel
   return (await measureRounds([trial], schedule))[0] as Cell;
 }
 
-/** Writes the keys of all trials, and runs each of their ops once on each cluster. */
-export async function warmUp(trials: readonly Trial[], seconds: number): Promise<void> {
+/** Writes the keys of all trials, and runs each of their ops once on each cluster. Returns those that stayed cold. */
+export async function warmUp(trials: readonly Trial[], seconds: number): Promise<readonly Trial[]> {
+  const cold: Trial[] = [];
   for (const trial of trials) {
     const { cluster, load } = trial;
     await cluster.fill(load);
     const first = trials.find((other) => other.cluster === cluster && other.load.op === load.op);
-    if (trial !== first || seconds === 0) continue;
+    if (trial !== first) continue;
     console.error(`warming up: ${cluster.system.name}, ${load.op}`);
-    await warmUpOp(trial, seconds);
+    if (seconds === 0 || !(await warmUpOp(trial, seconds))) cold.push(trial);
     await settle(cluster);
   }
+  return cold;
 }
 
 /** Runs many requests at once, and then single ones: code that runs once per batch stays cold while batches are large. */
-async function warmUpOp({ cluster, load }: Trial, seconds: number): Promise<void> {
+async function warmUpOp({ cluster, load }: Trial, seconds: number): Promise<boolean> {
   const run = (outstanding: number, length: number) =>
     measureWindow(cluster, { ...load, rate: 0, outstanding }, { ...timingOf(length), warmUpMs: 0 });
   const busySeconds = Math.min(BUSY_SECONDS_MAX, seconds / 2);
@@ -79,6 +82,7 @@ async function warmUpOp({ cluster, load }: Trial, seconds: number): Promise<void
     requests += (await run(1, Math.min(left, 2))).ops;
   if (requests < WARM_REQUESTS)
     console.error(`not fully warm after ${requests} of ${WARM_REQUESTS} single requests: raise --warm-up`);
+  return requests >= WARM_REQUESTS;
 }
 
 /** Waits for the work that a cluster has deferred, which would otherwise slow the next cluster's window. */

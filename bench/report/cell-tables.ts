@@ -39,12 +39,16 @@ export const FIGURE_COLUMNS = {
 /** The reasons not to trust these figures. */
 export function warningsOf(cells: readonly Figures[]): readonly string[] {
   const noisy = cells.filter(({ otherCpus }) => otherCpus > OTHER_CPUS_MAX).length;
-  const failing = cells.filter(({ errors, opsPerSecond }) => errors > 0 || opsPerSecond === 0).length;
+  const failing = cells.filter(({ errors }) => errors > 0).length;
+  const silent = cells.filter(({ opsPerSecond }) => opsPerSecond === 0).length;
+  const cold = cells.filter(({ isCold }) => isCold).length;
   const warning = (count: number, what: string): string[] =>
     count === 0 ? [] : [`Warning: ${what} in ${count} of ${cells.length} cells.`];
   return [
     ...warning(noisy, `other work used more than ${OTHER_CPUS_MAX} CPUs`),
-    ...warning(failing, "requests failed or went unanswered"),
+    ...warning(failing, "requests failed"),
+    ...warning(silent, "no request was answered"),
+    ...warning(cold, "--warm-up was too short for the compilers"),
   ];
 }
 

@@ -92,3 +92,9 @@ t.test("noise and failed requests cause warnings", async (t) => {
 t.test("names are escaped in the page", async (t) => {
   t.notMatch(pageSection(cellTable([cellOf(1, "<b>"), cellOf(2)], SCHEDULE)), /<b>/);
 });
+
+t.test("what was not measured is no figure, and a cold or silent cell says so", async (t) => {
+  const silent = figuresOf([{ ...windowOf(1), ops: 0, errors: 0, otherCpuUs: 0 }]);
+  t.ok([silent.p50Ms, silent.p99Ms, silent.spread].every(Number.isNaN));
+  t.match(warningsOf([{ ...silent, isCold: true }]), [/no request was answered/, /--warm-up was too short/]);
+});

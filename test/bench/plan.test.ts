@@ -51,8 +51,8 @@ t.test("an invalid command line is refused with its reason", async (t) => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ["--ops put,scan", /"scan" is none of put, get, sget/],
     ["--outstanding 0", /--outstanding: 0 is no whole number/],
-    ["--outstanding 1,x", /--outstanding: NaN/],
-    ["--seconds 0", /--seconds: 0 is not above 0/],
+    ["--outstanding 1,x", /--outstanding: "x" is not a number/],
+    ["--seconds 0", /--seconds: 0 is not a number above 0/],
     ["--rounds 1.5", /--rounds: 1.5 is no whole number/],
     ["--attach 127.0.0.1:7400", /--attach runs one load/],
     ["--attach :7400 --ops put --outstanding 1", /":7400" is not HOST:PORT/],
