@@ -129,6 +129,7 @@ export class Group {
       self,
       snapshots: storage.snapshots(group),
       period: options.snapshotPeriod,
+      notices: this.#notices,
       mail,
       alarms,
     });

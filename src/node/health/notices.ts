@@ -3,6 +3,7 @@ import { formatBallot, GROUP_ZERO } from "../../base/ids.ts";
 import type { Notice } from "../../paxos/effects.ts";
 import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";
+import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
 import type { Alarms } from "./alarms.ts";
 import type { Counters } from "./counters.ts";
 import type { Measures } from "./measures.ts";
@@ -24,7 +25,7 @@ export class Notices {
     this.#deps = deps;
   }
 
-  add(notice: Notice): void {
+  add(notice: Notice | FetchNotice): void {
     const { group, log, alarms, counters, measures } = this.#deps;
     const isHome = group === GROUP_ZERO;
     // Alerts count home's elections, so those of other groups have names of their own.
@@ -32,15 +33,19 @@ export class Notices {
     counters.add(event);
     if (isHome && (notice.kind === "following" || notice.kind === "serving")) measures.onLeader();
     if (notice.kind === "alarm") return alarms.raise(notice.text, notice.text);
-    log(notice.kind === "slow-disk" ? "warning" : "info", event, this.#fieldsOf(notice));
+    log(
+      notice.kind === "slow-disk" || notice.kind === "snapshot-damaged" ? "warning" : "info",
+      event,
+      this.#fieldsOf(notice),
+    );
   }
 
-  #fieldsOf({ kind: _, ...rest }: Notice): Readonly<Record<string, string | number>> {
+  #fieldsOf({ kind: _, ...rest }: Notice | FetchNotice): Readonly<Record<string, string | number>> {
     const { roster, group } = this.#deps;
     const fields: Record<string, string | number> = group === GROUP_ZERO ? {} : { group };
     for (const [name, value] of Object.entries(rest)) {
       if (name === "ballot") fields[name] = formatBallot(value);
-      else if (name === "leader") fields[name] = roster.nameOf(value);
+      else if (name === "leader" || name === "source") fields[name] = roster.nameOf(value);
       else if (name === "target") fields["to"] = roster.nameOf(value);
       else if (name === "writeAgeMs") fields["write_age"] = `${Math.round(value)} ms`;
       else fields[name] = value;

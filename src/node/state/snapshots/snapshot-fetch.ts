@@ -19,6 +19,8 @@ const SILENCE_MS_MAX = 60_000;
 const SILENCE_FACTOR = 4;
 /** While the state is being built, the sender is asked this often, so that it keeps the log that follows. */
 const REMIND_MS = 5000;
+/** The log shows the progress of a transfer this often. */
+const PROGRESS_MS = 5000;
 /** An operator is told when no member has given or begun to make a snapshot for this long. */
 const VAIN_MS = 10_000;
 /** The room that is needed, in sizes of the snapshot: the chunks, the state built from them, and its pages. */
@@ -28,7 +30,22 @@ const NO_ROOM_MS = 1000;
 /** After this many bad chunks the node asks another member. */
 const WRONG_CHUNKS_MAX = 3;
 
+/** A step of a fetch, for the node's log. */
+export type FetchNotice =
+  | { readonly kind: "snapshot-needed"; readonly least: Slot }
+  | {
+      readonly kind: "snapshot-fetching";
+      readonly source: NodeId;
+      readonly bytes: number;
+      readonly percent: number;
+    }
+  | {
+      readonly kind: "snapshot-building" | "snapshot-damaged" | "snapshot-installed";
+      readonly watermark: Slot;
+    };
+
 export interface SnapshotFetchDeps {
+  readonly notices: { add(notice: FetchNotice): void };
   readonly snapshots: SnapshotStorage;
   readonly mail: Pick<Mail, "sendSnapshot" | "linked">;
   readonly space: Pick<Space, "hasRoomFor">;
@@ -53,6 +70,7 @@ interface Receiving {
   askMs: number;
   heardMs: number;
   wrong: number;
+  progressMs: number;
 }
 
 type State =
@@ -107,6 +125,8 @@ export class SnapshotFetch {
 
   /** `least`: the least watermark that helps; undefined: nothing is needed any more. */
   tick(least: Slot | undefined, nowMs: number): void {
+    if (this.#least === undefined && least !== undefined)
+      this.#deps.notices.add({ kind: "snapshot-needed", least });
     this.#least = least;
     if (least === undefined) this.lacksRoom = false;
     const state = this.#state;
@@ -162,6 +182,7 @@ export class SnapshotFetch {
       askMs: nowMs,
       heardMs: nowMs,
       wrong: 0,
+      progressMs: nowMs,
     };
     this.#state = receiving;
     this.#askChunks(receiving, nowMs);
@@ -191,6 +212,9 @@ export class SnapshotFetch {
 
   /** The state that was ready is in use now. */
   installed(): void {
+    const { ready } = this;
+    if (ready !== undefined)
+      this.#deps.notices.add({ kind: "snapshot-installed", watermark: ready.manifest.watermark });
     this.#state = IDLE;
   }
 
@@ -275,6 +299,11 @@ export class SnapshotFetch {
   #askChunks(state: Receiving, nowMs: number): void {
     const { manifest } = state.receiver;
     const { chunks, bytes, hash } = manifest;
+    if (nowMs >= state.progressMs) {
+      state.progressMs = nowMs + PROGRESS_MS;
+      const percent = Math.floor((100 * state.receiver.nextMissing(0)) / Math.max(1, chunks));
+      this.#deps.notices.add({ kind: "snapshot-fetching", source: state.source, bytes, percent });
+    }
     while (state.underWay.size < CHUNKS_ASKED_MAX && nowMs >= state.askMs) {
       const index = state.receiver.nextMissing(state.next);
       if (index >= chunks) break;
@@ -294,10 +323,14 @@ export class SnapshotFetch {
     if (state.underWay.size > 0 || receiver.nextMissing(0) < receiver.manifest.chunks) return;
     const building: State = { kind: "building", source: state.source, receiver, remindMs: 0 };
     this.#state = building;
+    const { watermark } = receiver.manifest;
+    this.#deps.notices.add({ kind: "snapshot-building", watermark });
     receiver.build((built) => {
       if (this.#state !== building) return;
-      if (built.kind === "damaged") this.#state = IDLE;
-      else {
+      if (built.kind === "damaged") {
+        this.#deps.notices.add({ kind: "snapshot-damaged", watermark });
+        this.#state = IDLE;
+      } else {
         const ready = { manifest: receiver.manifest, state: built.state };
         this.#state = { kind: "ready", receiver, ready };
       }

@@ -7,12 +7,13 @@ import type { Alarms } from "../../health/alarms.ts";
 import type { Space } from "../../health/space.ts";
 import type { Mail } from "../../members/mail.ts";
 import type { State } from "../state.ts";
+import type { SnapshotFetchDeps } from "./snapshot-fetch.ts";
 import { type ReadyState, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SnapshotMaker, type SnapshotPeriod } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
 
-export interface SnapshotsDeps {
+export interface SnapshotsDeps extends Pick<SnapshotFetchDeps, "notices"> {
   readonly self: NodeId;
   readonly snapshots: SnapshotStorage;
   readonly period: SnapshotPeriod;
@@ -43,7 +44,7 @@ export class Snapshots {
     this.#maker = maker;
     this.#server = new SnapshotServer({ snapshots, maker, state, consensus, mail });
     this.savers = new SnapshotSavers({ snapshots, maker, state, consensus });
-    this.#fetch = new SnapshotFetch({ snapshots, mail, space, consensus });
+    this.#fetch = new SnapshotFetch(deps);
   }
 
   /** A fetched state that may replace the current one once its writes have ended. */

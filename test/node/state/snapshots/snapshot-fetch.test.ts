@@ -1,6 +1,7 @@
 import t from "tap";
 import { NOBODY, type NodeId, nodeId, type Slot } from "../../../../src/base/ids.ts";
 import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../../src/base/limits.ts";
+import type { FetchNotice } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
 import { SnapshotFetch } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
 import type { SnapshotManifest } from "../../../../src/storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../../src/wire/snapshot-codec.ts";
@@ -13,6 +14,7 @@ const N3 = nodeId(3);
 class Bench {
   readonly snapshots: FakeSnapshots;
   readonly sent: { to: NodeId; message: SnapshotMessage }[] = [];
+  readonly notices: FetchNotice[] = [];
   readonly fetch: SnapshotFetch;
   nowMs = 0;
   needed: Slot | undefined = at(10);
@@ -21,6 +23,7 @@ class Bench {
   constructor(snapshots = new FakeSnapshots(), sources: readonly NodeId[] = [N2, N3]) {
     this.snapshots = snapshots;
     this.fetch = new SnapshotFetch({
+      notices: { add: (notice) => this.notices.push(notice) },
       snapshots,
       mail: { linked: sources, sendSnapshot: (to, message) => this.sent.push({ to, message }) },
       consensus: { view: { leader: NOBODY } },
@@ -81,6 +84,12 @@ t.test("a snapshot that is needed is asked for, pulled, built, and ready", async
   t.match(bench.fetch.ready, { manifest: { watermark: 20 }, state: 2 });
   bench.fetch.installed();
   t.equal(bench.fetch.isIdle, true);
+  t.same(bench.notices, [
+    { kind: "snapshot-needed", least: 10 },
+    { kind: "snapshot-fetching", source: N2, bytes: manifest.bytes, percent: 0 },
+    { kind: "snapshot-building", watermark: 20 },
+    { kind: "snapshot-installed", watermark: 20 },
+  ]);
 });
 
 t.test("one that is being made is waited for, one that reaches too short is not taken", async (t) => {
