@@ -85,7 +85,7 @@ export class Generation {
     return { from: this.from, watermark: this.#watermark, rows, changes: this.changes, meta };
   }
 
-  /** Removes those that are compacted already. */
+  /** A tombstone that is compacted already becomes a removal. */
   #addTombstones(rows: Row[], compacted: number): void {
     for (const row of this.#tombstones.values()) {
       const { table, key, revision } = row;

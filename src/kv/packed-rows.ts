@@ -33,6 +33,7 @@ export interface ChangeBlocks {
   readonly keys: readonly Position[];
 }
 
+/** For a slice that has all of its rows as objects. */
 export const NO_CHANGES: ChangeBlocks = {
   blocks: [],
   rows: { revisions: [], parts: [], positions: [], lengths: [] },

@@ -32,11 +32,12 @@ export function* readPages(
     const first = ascending[at] as number;
     const length = ((ascending[end - 1] as number) + 1 - first) * pageBytes;
     if (length > buffer.byteLength) buffer = new ArrayBuffer(length);
-    readWhole(file, new Uint8Array(buffer, 0, length), first * pageBytes);
+    const isRead = tryRead(file, new Uint8Array(buffer, 0, length), first * pageBytes);
     for (; at < end; at++) {
       const number = ascending[at] as number;
       const offset = (number - first) * pageBytes;
       const bytes = new Uint8Array(buffer, offset, pageBytes);
+      if (!isRead) readSync(file, bytes.fill(0), 0, pageBytes, number * pageBytes);
       yield { number, index: order[at] as number, bytes, view: new DataView(buffer, offset, pageBytes) };
     }
   }
@@ -52,11 +53,11 @@ function endOfRun(ascending: readonly number[], start: number): number {
   return end;
 }
 
-/** A read stops short in front of a bad sector, and only the next one reports the error. */
-function readWhole(file: number, bytes: Uint8Array, position: number): void {
-  for (let done = 0; done < bytes.length; ) {
-    const count = readSync(file, bytes, done, bytes.length - done, position + done);
-    if (count === 0) return void bytes.fill(0, done);
-    done += count;
+/** A run may hold a bad sector in a page that nothing uses, so its failure alone is no error. */
+function tryRead(file: number, bytes: Uint8Array, position: number): boolean {
+  try {
+    return readSync(file, bytes, 0, bytes.length, position) === bytes.length;
+  } catch {
+    return false;
   }
 }

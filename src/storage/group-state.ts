@@ -30,6 +30,8 @@ export interface GroupStateDeps {
 
 /** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
 export const SMALL_ROWS_MAX = 2048;
+/** The checksums of this much take about as long. */
+const SMALL_BYTES_MAX = 2 * 1024 * 1024;
 
 /** The applied state of one group in LMDB. Readers see a slice from the turn in which its flush is done. */
 export class GroupState extends PinnedState implements StateStorage, WalkedState {
@@ -71,10 +73,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     assert(slice.from === watermark, `I14: a slice from ${slice.from} cannot follow ${watermark}`);
     assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
     this.#isFlushing = true;
-    const { rows, changes } = slice;
-    const opening = this.#deps.thread.open(
-      rows.length + changes.rows.revisions.length + changes.keys.length > SMALL_ROWS_MAX,
-    );
+    // Small commits of several groups overlap, while the thread would sync them one after the other.
+    const opening = isLarge(slice) ? this.#deps.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
       this.#inTurns(thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done));
     if (opening === undefined) begin();
@@ -91,7 +91,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const stepping = Promise.all([opening, this.#committed]).then(([opened]) =>
       opened?.run("walk", { mark: this.mark, start }),
     );
-    this.walked = this.#guarded(stepping, (step) => done(step ?? walkHere()));
+    // A failed step is repeated in the main thread, because a failure of the worker has harmed nothing.
+    this.walked = this.#guarded(
+      stepping.catch(() => undefined),
+      (step) => done(step ?? walkHere()),
+    );
   }
 
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
@@ -160,4 +164,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         error instanceof StateDamage ? damaged(error.message) : failStop("state", fatal, error),
     );
   }
+}
+
+function isLarge({ rows, changes }: Slice): boolean {
+  const count = rows.length + changes.rows.revisions.length + changes.keys.length;
+  return (
+    count > SMALL_ROWS_MAX ||
+    changes.blocks.reduce((bytes, { length }) => bytes + length, 0) > SMALL_BYTES_MAX
+  );
 }

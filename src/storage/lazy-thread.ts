@@ -31,7 +31,7 @@ export class LazyThread {
     return this.#opened;
   }
 
-  /** The thread for a job, if it gets one. Once started, the thread takes small jobs too. */
+  /** Starts the thread for a large job. Returns it if it was ever started. */
   open(isLarge: boolean): Promise<StateThread | undefined> | undefined {
     if (isLarge)
       this.#opening ??= this.#openThread?.(this.#options).then((thread) => {

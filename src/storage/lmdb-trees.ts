@@ -1,3 +1,4 @@
+import { keyText } from "../kv/key-text.ts";
 import { type Page, readPages } from "./file-pages.ts";
 
 /**
@@ -27,8 +28,8 @@ const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
 /** The large values that wait for their check are bounded, because each takes an object. */
 const OVERFLOWS_WAITING_MAX = 65_536;
-/** Neighbouring leaves are compared by this many bytes of their keys, which fit a number. */
-const KEY_HEAD_BYTES = 6;
+/** The bound of every leaf is in memory during the check, so a longer one is cut. */
+const BOUND_BYTES_MAX = 64;
 
 /** A tree as its record describes it. */
 export interface TreeRecord {
@@ -92,6 +93,13 @@ interface Found {
   readonly largeValues: { readonly number: number; readonly bytes: number }[];
 }
 
+/** The pages of one level of a tree, in the order of their keys. */
+interface Level {
+  readonly pages: readonly number[];
+  /** The least key that a search looks for in each page, as text. */
+  readonly bounds: readonly string[];
+}
+
 class TreeWalk {
   readonly #file: TreeFile;
   /** A bit for each page. */
@@ -105,46 +113,46 @@ class TreeWalk {
   /** Goes level by level, so that the pages of a level can be read in the order of the file. */
   visitTree(tree: TreeRecord, isOrdered: boolean): void {
     const found: Found = { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, largeValues: [] };
-    let level = tree.root === undefined ? [] : [tree.root];
-    for (let depth = tree.depth; depth > 1 && level.length > 0; depth--)
+    let level: Level = { pages: tree.root === undefined ? [] : [tree.root], bounds: [""] };
+    for (let depth = tree.depth; depth > 1 && level.pages.length > 0; depth--)
       level = this.#visitBranches(level, found);
     if (tree.depth > 0) this.#visitLeaves(level, found);
     this.#visitLargeValues(found);
     const complete =
       found.branches === tree.branches &&
       found.leaves === tree.leaves &&
-      found.leaves === level.length &&
+      found.leaves === level.pages.length &&
       found.overflows === tree.overflows &&
       found.entries === tree.entries;
     if (!complete) throw new TreeDamage(`has a tree at page ${tree.root ?? "none"} that is not complete`);
   }
 
-  /** Returns the next level. Both are in the order of their keys. */
-  #visitBranches(level: readonly number[], found: Found): number[] {
-    const children = new Array<number[]>(level.length);
-    for (const page of this.#read(level, BRANCH)) {
+  /** Returns the next level. */
+  #visitBranches(level: Level, found: Found): Level {
+    const pages = new Array<number[]>(level.pages.length);
+    const bounds = new Array<string[]>(level.pages.length);
+    for (const page of this.#read(level.pages, BRANCH)) {
       found.branches++;
       // LMDB never reads the first key of a branch.
-      children[page.index] = nodesOf(page, found.isOrdered, 1).map((node) => childOf(page, node));
+      const nodes = nodesOf(page, found.isOrdered, 1);
+      pages[page.index] = nodes.map((node) => childOf(page, node));
+      bounds[page.index] = nodes.map((node, at) =>
+        at === 0 ? (level.bounds[page.index] as string) : boundOf(page, node),
+      );
     }
-    return children.flat();
+    return { pages: pages.flat(), bounds: bounds.flat() };
   }
 
-  #visitLeaves(level: readonly number[], found: Found): void {
-    // The heads of the first and the last key of each leaf.
-    const heads = new Float64Array(2 * level.length).fill(Number.NaN);
-    for (const page of this.#read(level, LEAF)) {
+  #visitLeaves({ pages, bounds }: Level, found: Found): void {
+    for (const page of this.#read(pages, LEAF)) {
       found.leaves++;
       const nodes = nodesOf(page, found.isOrdered, 0);
       for (const node of nodes) this.#visitLeafNode(page, node, found);
       if (found.largeValues.length >= OVERFLOWS_WAITING_MAX) this.#visitLargeValues(found);
       // An emptied tree may keep one page without nodes.
-      if (nodes.length === 0 || !found.isOrdered) continue;
-      heads[2 * page.index] = keyHead(page, nodes[0] as number);
-      heads[2 * page.index + 1] = keyHead(page, nodes.at(-1) as number);
+      if (nodes.length > 0 && found.isOrdered)
+        check(page, isWithinBounds(page, nodes, bounds), "has keys out of order");
     }
-    const wrong = heads.findIndex((head, at) => at > 0 && head < (heads[at - 1] as number));
-    if (wrong >= 0) throw new TreeDamage(`has a page ${level[wrong >>> 1]} that has keys out of order`);
   }
 
   #visitLeafNode(page: Page, node: number, found: Found): void {
@@ -229,12 +237,19 @@ function nodesOf(page: Page, isOrdered: boolean, from: number): number[] {
   return nodes;
 }
 
-function keyHead({ bytes, view }: Page, node: number): number {
-  const length = view.getUint16(node + NODE_KEY_BYTES, true);
-  let head = 0;
-  for (let at = 0; at < KEY_HEAD_BYTES; at++)
-    head = head * 256 + (at < length ? (bytes[node + NODE_HEADER_BYTES + at] as number) : 0);
-  return head;
+function boundOf({ bytes, view }: Page, node: number): string {
+  const start = node + NODE_HEADER_BYTES;
+  return keyText(
+    bytes.subarray(start, start + Math.min(view.getUint16(node + NODE_KEY_BYTES, true), BOUND_BYTES_MAX)),
+  );
+}
+
+/** Whether a search finds the keys of a leaf. It would report any other as absent. */
+function isWithinBounds(page: Page, nodes: readonly number[], bounds: readonly string[]): boolean {
+  const next = bounds[page.index + 1];
+  const last = boundOf(page, nodes.at(-1) as number);
+  const isBelowNext = next === undefined || last < next || (last === next && last.length === BOUND_BYTES_MAX);
+  return isBelowNext && boundOf(page, nodes[0] as number) >= (bounds[page.index] as string);
 }
 
 /** Whether the key of one node is below that of another. It makes no views, because a start compares every key. */

@@ -1,6 +1,5 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { GROUP_ZERO } from "../base/ids.ts";
 import type { Crypto, Fatal } from "../base/seams.ts";
 import { removeInBackground, syncInBackground } from "./background-files.ts";
 import { writeChunks } from "./built-rows.ts";
@@ -8,8 +7,9 @@ import type { HangGuard } from "./hang-guard.ts";
 import type { OpenStateThread } from "./lazy-thread.ts";
 import { LazyThread } from "./lazy-thread.ts";
 import { createEnvironment, failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
+import { MARK_KEY } from "./pinned-state.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
-import { groupKey, IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "./schema.ts";
+import { IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import type { StreamProgress } from "./snapshot-chunks.ts";
 import { CHUNK_BYTES } from "./snapshot-chunks.ts";
@@ -68,11 +68,10 @@ export class NewStateDirectory implements NewState {
 
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void {
     const { crypto, identity } = this.#deps;
-    const key = groupKey(GROUP_ZERO);
-    const mark = makeRecord(crypto, RECORD_TYPE.stateMeta, key, encodeStateMark(manifest));
+    const mark = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(manifest));
     const owner = makeRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity);
     const operations = [
-      { table: "meta", key, value: mark },
+      { table: "meta", key: MARK_KEY, value: mark },
       { table: "meta", key: IDENTITY_KEY, value: owner },
     ];
     this.#commit(

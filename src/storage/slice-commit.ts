@@ -18,7 +18,7 @@ export class SliceCommit {
   readonly #slice: PackedSlice;
   readonly #crypto: Crypto;
   readonly #trim: EventTrim;
-  /** All rows of the slice but those of its changed keys, without checksums. */
+  /** All rows of the slice but those of its changed keys. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
   #writtenKeys: ReadonlySet<string> | undefined;
 
@@ -48,6 +48,7 @@ export class SliceCommit {
     const { changes, mark } = this.#slice;
     for (const operation of this.#trim.operations) yield withChecksum(crypto, operation);
     for (const operation of this.#rows) {
+      // Within a commit lmdb reads its own writes, so a row is counted before it is written.
       this.#trim.count(operation);
       yield withChecksum(crypto, operation);
     }
@@ -57,7 +58,7 @@ export class SliceCommit {
     yield { table: "meta", key: MARK_KEY, value };
   }
 
-  /** The committed rows with whole records, for a snapshot that is being written. */
+  /** The committed rows with whole records, for a snapshot that is being written. Call after `operations`. */
   *wholeOperations(): Generator<RowOperation> {
     yield* this.#trim.operations;
     yield* this.#rows;

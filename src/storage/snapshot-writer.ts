@@ -92,7 +92,6 @@ export class SnapshotWriter {
 
   constructor(deps: SnapshotWriterDeps) {
     this.#deps = deps;
-
     this.#continue();
   }
 

@@ -9,7 +9,7 @@ import { isSoundRow } from "./stored-row.ts";
 /** The next chunks of a snapshot. */
 export interface BuildStep {
   readonly progress: StreamProgress;
-  /** Sealed, and the receiver's own. */
+  /** Sealed chunks. They may move to another thread, so the caller must not use them again. */
   readonly chunks: readonly Uint8Array[];
   /** No row of the snapshot removes a change above this revision. */
   readonly compacted: number;

@@ -11,7 +11,6 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { equalBytes } from "../base/bytes.ts";
-import { GROUP_ZERO } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import type { RecoveredLog } from "../paxos/log-reader.ts";
 import { removeInBackground, syncInBackground } from "./background-files.ts";
@@ -23,15 +22,9 @@ import { LazyThread } from "./lazy-thread.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, createEnvironment, LmdbEnvironment } from "./lmdb-environment.ts";
 import type { OnDamage } from "./pinned-state.ts";
-import { ALL_ROWS } from "./pinned-state.ts";
+import { ALL_ROWS, MARK_KEY } from "./pinned-state.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
-import {
-  groupKey,
-  IDENTITY_KEY,
-  STATE_DIRECTORY_PATTERN,
-  STATE_TABLES,
-  stateDirectoryName,
-} from "./schema.ts";
+import { IDENTITY_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
 import { SnapshotFileError } from "./snapshot-file.ts";
 import { decodeStateMark, encodeStateMark, rowCounts } from "./state-rows.ts";
@@ -140,9 +133,8 @@ function readMark(environment: LmdbEnvironment, deps: StateDirectoryDeps): State
   const identity = owner && openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
   if (identity === undefined || !equalBytes(identity, deps.identity))
     throw new Error("it does not belong to this node");
-  const key = groupKey(GROUP_ZERO);
-  const record = environment.get("meta", key);
-  const body = record && openRecord(crypto, RECORD_TYPE.stateMeta, key, record);
+  const record = environment.get("meta", MARK_KEY);
+  const body = record && openRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, record);
   if (body === undefined) throw new Error("its watermark is lost");
   return decodeStateMark(body);
 }
@@ -159,7 +151,6 @@ function readChecked(environment: LmdbEnvironment, deps: StateDirectoryDeps, log
     throw new Error(`its digest ${meta.digest} at ${meta.watermark} is not the log's ${log.digest}`);
   }
   // The check of the file has compared LMDB's counts with its pages. A damaged key may still lie outside of the group.
-
   for (const [table, expected] of Object.entries(rowCounts(meta))) {
     const rows =
       environment.rows(table) -
@@ -188,11 +179,10 @@ export async function createStateDirectory(
     for await (const rows of founding.rows()) await commitNew(environment, path, rows);
     const wrong = miscounted(environment, founding.mark);
     if (wrong !== undefined) throw wrong;
-    const key = groupKey(GROUP_ZERO);
-    const mark = makeRecord(crypto, RECORD_TYPE.stateMeta, key, encodeStateMark(founding.mark));
+    const mark = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(founding.mark));
     const owner = makeRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity);
     await commitNew(environment, path, [
-      { table: "meta", key, value: mark },
+      { table: "meta", key: MARK_KEY, value: mark },
       { table: "meta", key: IDENTITY_KEY, value: owner },
     ]);
   } finally {

@@ -1,5 +1,7 @@
+import { assert } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
+import { EVENT_ROW_BYTES_MAX } from "../base/limits.ts";
 import { newCopy } from "../base/new-bytes.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { KeyEvent } from "../kv/event.ts";
@@ -23,6 +25,7 @@ import { unsealedOperation, withChecksum } from "./state-operation.ts";
 
 /** From this size on a change has a row and pages of its own. Below it, a second lookup costs more than a copy saves. */
 const LARGE_VALUE_BYTES_MIN = 2048;
+assert(LARGE_VALUE_BYTES_MIN > EVENT_ROW_BYTES_MAX, "a change with a large value has a row of its own");
 
 /** Reads a sealed record of one state. The next read may overwrite its memory. */
 type ReadRecord = (table: RowTable, key: Uint8Array) => Uint8Array | undefined;

@@ -31,5 +31,16 @@ t.test(
       writeFileSync(file, bytes);
       t.throws(() => checkLmdbFile(path), /has keys out of order/);
     }
+    // A branch's second key is cut to four bytes. The page stays in order, but searches would miss its first child.
+    const branches = Array.from({ length: sound.length / 4096 }, (_, page) => page * 4096).filter(
+      (at) => sound.readUint16LE(at + 18) === 1,
+    );
+    t.ok(branches.length > 2);
+    for (const at of branches) {
+      const bytes = Buffer.from(sound);
+      bytes.writeUint16LE(4, at + 24 + bytes.readUint16LE(at + 26) + 6);
+      writeFileSync(file, bytes);
+      t.throws(() => checkLmdbFile(path), /has keys out of order/);
+    }
   },
 );

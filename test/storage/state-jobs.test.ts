@@ -23,7 +23,7 @@ import { scratch } from "./scratch.ts";
 const large = (seed = 0) => Array.from({ length: SMALL_ROWS_MAX + 1 }, (_, key) => put(key, 100, seed));
 
 t.test(
-  "from the first large slice on the thread trims and commits, and a pinned reader sees no commit",
+  "the thread trims and commits the large slices, and a reader sees no slice before its end",
   async (t) => {
     const { path, storage, state, model, write } = await setUp(t);
     const { prototype } = LmdbEnvironment;
@@ -42,7 +42,8 @@ t.test(
       for (; (state as GroupState).isFlushing; await new Promise(setImmediate))
         deepStrictEqual(state.get(text("k-1")), before);
       await written;
-      t.same([commits().length, ranges().length], [round === 0 ? 1 : 0, 0]);
+      t.equal(commits().length, length === 10 ? 1 : 0);
+      if (length > 10) t.equal(ranges().length, 0);
       deepStrictEqual(contentOf(state, model.meta.compacted), contentOf(model, model.meta.compacted));
     }
     await storage.close();
