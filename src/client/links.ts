@@ -4,6 +4,7 @@ import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "..
 import { HINT, hintText } from "../transport/hint.ts";
 import { HostNames } from "../transport/host-names.ts";
 import type { Credentials } from "../transport/keyring.ts";
+import { RTT_INITIAL_MS } from "../transport/rtt.ts";
 import type {
   Admission,
   DownReason,
@@ -173,7 +174,7 @@ export class Links implements LinkHandler {
       const { link } = node.phase;
       const { probeMs, silenceMs } = node.outstanding > node.longPolls ? PRESSING : WAITING;
       const quietMs = nowMs - node.quietSinceMs;
-      const rttMs = this.#transport.stats(link)?.rttMs ?? 0;
+      const rttMs = this.#transport.stats(link)?.rttMs || RTT_INITIAL_MS;
       if (quietMs >= Math.max(silenceMs, 8 * rttMs)) {
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);

@@ -212,7 +212,7 @@ export class Endpoint implements TransportService {
       link.flush(nowMs);
       flushed.push(link);
     }
-    // This overlaps with the way of the packets, instead of delaying their answers.
+    // The peers are busy with these packets now, so this work delays no answer.
     for (const { peer } of flushed) peer.protection.prepareNext();
   }
 

@@ -165,7 +165,7 @@ export class Link {
   get stats(): LinkStats {
     const { keysAgeMs } = this.peer.protection;
     return {
-      rttMs: this.#rtt.smoothedMs,
+      rttMs: this.#rtt.measuredMs,
       queuedBytes: this.#outbox.heldBytes,
       inFlightBytes: this.#sent.bytes,
       windowBytes: this.#windows.congestionBytes,

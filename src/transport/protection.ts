@@ -11,7 +11,7 @@ export interface Protection {
   seal(buffer: Uint8Array, length: number): Uint8Array;
   /** The payload in clear, without header and tag; undefined when the tag does not match. */
   open(datagram: Uint8Array): Uint8Array | undefined;
-  /** Gets ready for the next packet in each direction. Call when no packet waits. */
+  /** Gets ready for the next packet in each direction. Call after a flush. */
   prepareNext(): void;
   /** The other end has opened the packet with this number. */
   onAcknowledged(number: number): void;

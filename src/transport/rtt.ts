@@ -6,7 +6,7 @@ export const ACK_DELAY_MS = 5;
 export const ACK_DELAY_MS_MAX = ACK_DELAY_MS + TICK_MS;
 
 /** Before the first sample: a slow local network. */
-const RTT_INITIAL_MS = 50;
+export const RTT_INITIAL_MS = 50;
 const VARIATION_MIN_MS = 0.25;
 /** Event loops stall for a few ms under load; a probe earlier than this would mostly be wasted. */
 export const PROBE_MS_MIN = 20;
@@ -35,6 +35,11 @@ export class RttEstimator {
 
   get smoothedMs(): number {
     return this.#smoothedMs;
+  }
+
+  /** Like `smoothedMs`, but 0 instead of a guess before the first sample. */
+  get measuredMs(): number {
+    return Number.isFinite(this.#smallestMs) ? this.#smoothedMs : 0;
   }
 
   /** The shortest round trip of the last seconds; 0 before the first sample. */

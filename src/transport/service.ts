@@ -92,6 +92,7 @@ export type TransportFactory = (options: EndpointOptions, deps: EndpointDeps) =>
 
 /** Measurements of one link's path. Times in ms. */
 export interface LinkStats {
+  /** The smoothed round trip; 0 until one was measured. */
   readonly rttMs: number;
   /** Share of packets lost lately, 0..1. */
   readonly loss: number;

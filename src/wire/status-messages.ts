@@ -9,6 +9,7 @@ export interface LeaderHint {
 export interface PeerStatus {
   readonly name: string;
   readonly up: boolean;
+  /** The smoothed round trip; 0 until one was measured. */
   readonly rttMs: number;
   /** 0..1 */
   readonly loss: number;

@@ -3,7 +3,9 @@ import { ACK_DELAY_MS_MAX, PROBE_MS_MAX, PROBE_MS_MIN, RttEstimator } from "../.
 
 t.test("the first sample counts whole, later ones by an eighth", async (t) => {
   const rtt = new RttEstimator();
+  t.equal(rtt.measuredMs, 0, "the first guess is not reported");
   rtt.sample(8, 0, 0);
+  t.equal(rtt.measuredMs, 8);
   t.equal(rtt.smoothedMs, 8);
   rtt.sample(16, 0, 0);
   t.equal(rtt.smoothedMs, 9);

@@ -99,7 +99,7 @@ function nodeActivity({ name, status }: Surveyed, { before, leader, newest }: Be
     logBytes: status?.logBytes,
     stateBytes: status?.stateBytes,
     memoryBytes: status?.measures?.figures.get("process_rss_bytes"),
-    rttMs: path?.up === true ? path.rttMs : undefined,
+    rttMs: path?.up === true && path.rttMs > 0 ? path.rttMs : undefined,
     loss: path?.up === true ? path.loss : undefined,
     alarms: status?.alarms ?? [],
   };

@@ -37,7 +37,7 @@ export function statusTable(members: readonly Surveyed[], columns?: number): str
 function row(member: Surveyed, leader: NodeStatus | undefined, newest: number): readonly string[] {
   const { name, endpoint, status } = member;
   const path = leader?.peers.find((peer) => peer.name === name);
-  const rtt = path?.up === true ? `${path.rttMs.toFixed(1)}ms` : "-";
+  const rtt = path?.up === true && path.rttMs > 0 ? `${path.rttMs.toFixed(1)}ms` : "-";
   const loss = path?.up === true ? `${(path.loss * 100).toFixed(1)}%` : "-";
   if (status === undefined)
     return [name, endpoint, "no answer", ...HEADER.slice(3, -4).map(() => "-"), rtt, loss, "-", "-"];

@@ -72,7 +72,7 @@ export function netText(members: readonly Surveyed[]): string {
 
 function pathCells({ up, rttMs, loss, path }: PeerStatus): readonly string[] {
   if (!up) return ["no link"];
-  const measured = [`${rttMs.toFixed(1)}ms`, `${(loss * 100).toFixed(1)}%`];
+  const measured = [rttMs > 0 ? `${rttMs.toFixed(1)}ms` : "-", `${(loss * 100).toFixed(1)}%`];
   if (path === undefined) return measured;
   const { acked, lost, windowBytes, queuedBytes, datagramBytes, keysAgeMs } = path;
   const sizes = [windowBytes, queuedBytes].map(formatBytes);
