@@ -15,6 +15,8 @@ export interface Figures {
   readonly leaderCpuUsPerOp: number;
   readonly leaderMainUsPerOp: number;
   readonly bytesWrittenPerOp: number;
+  /** Below the watches' share of the keys, they fall behind. */
+  readonly watchEventsPerOp: number;
   /** Cores that other work on the machine kept busy. */
   readonly otherCpus: number;
   /** The sum of all windows. */
@@ -51,6 +53,7 @@ export function figuresOf(windows: readonly Window[]): Figures {
     leaderCpuUsPerOp: perOp("leaderCpuUs"),
     leaderMainUsPerOp: perOp("leaderMainUs"),
     bytesWrittenPerOp: perOp("bytesWritten"),
+    watchEventsPerOp: over(({ watchEvents = 0, ops }) => watchEvents / ops),
     otherCpus: over(({ otherCpuUs, secs }) => otherCpuUs / 1e6 / secs, windows),
     errors: windows.reduce((sum, { errors }) => sum + errors, 0),
     rounds: windows.length,

@@ -73,6 +73,7 @@ export async function measureCurve(
     columns: {
       [setting]: SETTING_COLUMNS[setting],
       ...FIGURE_COLUMNS,
+      ...(curve === "watchers" && { watchEventsPerOp: "watch events/op" }),
       residentMiB: "resident MiB",
       anonymousMiB: "MiB without files",
       restartMs: "restart ms",

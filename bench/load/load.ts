@@ -49,6 +49,8 @@ export interface Timing {
 
 /** A generator's result of one window. Latencies are in ms. */
 export interface LoadResult {
+  /** The changes that watches reported within the window. Only kvd's generator has watches. */
+  readonly watchEvents?: number;
   readonly secs: number;
   readonly ops: number;
   readonly errors: number;

@@ -52,14 +52,25 @@ export class Workload {
     for (const spare of this.#clients.splice(load.connections)) spare.close();
     while (this.#clients.length < load.connections) await this.#connect();
     const watches = await this.#watch(load);
-    const consumed = Promise.all(watches.map(consume));
+    let [reported, watchEvents] = [0, 0];
+    const consumed = Promise.all(
+      watches.map(async (watch) => {
+        for await (const _ of watch) reported++;
+      }),
+    );
     const loop = {
       ...timing,
       outstanding: load.outstanding,
       clock: new SystemClock(),
       request: requestOf(load, this.#clients),
-      onStart: () => console.log("START"),
-      onEnd: () => console.log("END"),
+      onStart: () => {
+        reported = 0;
+        console.log("START");
+      },
+      onEnd: () => {
+        watchEvents = reported;
+        console.log("END");
+      },
     };
     const { firstError, ...result } = await (load.rate === 0
       ? runClosedLoop(loop, signal)
@@ -67,7 +78,7 @@ export class Workload {
     if (firstError !== undefined) console.error(`a request failed: ${String(firstError)}`);
     for (const watch of watches) watch.close();
     await consumed;
-    return result;
+    return load.watchers === 0 ? result : { ...result, watchEvents };
   }
 
   close(): void {
@@ -116,8 +127,4 @@ async function firstMissing(client: Client, prefix: string): Promise<number> {
   for await (const { key } of client.scan({ prefix, keysOnly: true }))
     if (keyAt(prefix, index).equals(key)) index += 1;
   return index;
-}
-
-async function consume(watch: Watch): Promise<void> {
-  for await (const _ of watch);
 }

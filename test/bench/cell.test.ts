@@ -55,6 +55,7 @@ t.test("a cell shows medians of its windows, costs per operation, and how far th
     errors: 3,
     rounds: 3,
     spread: 1.5,
+    watchEventsPerOp: 0,
   });
 });
 
