@@ -19,6 +19,7 @@ export interface Figures {
   readonly watchEventsPerOp: number;
   /** Cores that other work on the machine kept busy. */
   readonly otherCpus: number;
+  readonly otherProgramCpus: number;
   /** The sum of all windows. */
   readonly errors: number;
   readonly rounds: number;
@@ -55,6 +56,7 @@ export function figuresOf(windows: readonly Window[]): Figures {
     bytesWrittenPerOp: perOp("bytesWritten"),
     watchEventsPerOp: over(({ watchEvents = 0, ops }) => watchEvents / ops),
     otherCpus: over(({ otherCpuUs, secs }) => otherCpuUs / 1e6 / secs, windows),
+    otherProgramCpus: over(({ otherProgramsCpuUs, secs }) => otherProgramsCpuUs / 1e6 / secs, windows),
     errors: windows.reduce((sum, { errors }) => sum + errors, 0),
     rounds: windows.length,
     spread:

@@ -2,6 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 
 /** Linux counts the CPU time that it shows in /proc in units of 1/100 s, whatever the kernel's own clock. */
 const CPU_TICK_US = 10_000;
+/** PF_KTHREAD, in field 9 of /proc/PID/stat. */
+const KERNEL_THREAD_FLAG = 0x0020_0000;
 
 /** The usage of all threads of a process since it started. */
 export interface ProcessUsage {
@@ -63,10 +65,28 @@ export function machineCpuUs(): number {
   return parseMachineCpuUs(readFileSync("/proc/stat", "latin1"));
 }
 
+/** CPU time of all visible processes but the kernel's threads. */
+export function programsCpuUs(): number {
+  let cpuUs = 0;
+  for (const name of readdirSync("/proc").filter((entry) => /^\d+$/.test(entry))) {
+    try {
+      const stat = readFileSync(`/proc/${name}/stat`, "latin1");
+      if ((Number(statFields(stat)[6]) & KERNEL_THREAD_FLAG) === 0) cpuUs += parseCpuUs(stat);
+    } catch {
+      // The process has ended meanwhile.
+    }
+  }
+  return cpuUs;
+}
+
+/** The fields from the third on. The program's name before them may itself hold spaces and parentheses. */
+function statFields(stat: string): readonly string[] {
+  return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
 /** Parses /proc/PID/stat: user and system time. Source: proc(5), fields 14 and 15. */
 export function parseCpuUs(stat: string): number {
-  // The program's name, in parentheses, may itself hold spaces and parentheses.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const fields = statFields(stat);
   return (Number(fields[11]) + Number(fields[12])) * CPU_TICK_US;
 }
 

@@ -1,6 +1,6 @@
 import type { Load, LoadResult, Timing } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { machineCpuUs, threadCpuUs, usageOf } from "./process-usage.ts";
+import { machineCpuUs, programsCpuUs, threadCpuUs, usageOf } from "./process-usage.ts";
 
 const WARM_UP_MS_MAX = 1000;
 
@@ -10,6 +10,8 @@ export interface Cost {
   readonly clientCpuUs: number;
   /** The time of everything else on the machine. */
   readonly otherCpuUs: number;
+  /** The part of it that programs took. The rest went to the kernel's threads, interrupts and the hypervisor. */
+  readonly otherProgramsCpuUs: number;
   readonly leaderCpuUs: number;
   readonly leaderMainUs: number;
   readonly bytesWritten: number;
@@ -51,6 +53,7 @@ function costSoFar(cluster: Cluster, leader: number): Record<keyof Cost, number>
     serverCpuUs,
     clientCpuUs,
     otherCpuUs: machineCpuUs() - serverCpuUs - clientCpuUs,
+    otherProgramsCpuUs: programsCpuUs() - serverCpuUs - clientCpuUs,
     leaderCpuUs: usageOf([cluster.pid(leader)]).cpuUs,
     leaderMainUs: threadCpuUs(cluster.pid(leader)),
     bytesWritten,

@@ -32,6 +32,7 @@ export const FIGURE_COLUMNS = {
   clientCpuUsPerOp: "client CPU us/op",
   bytesWrittenPerOp: "bytes written/op",
   otherCpus: "other CPUs",
+  otherProgramCpus: "of them programs",
   spread: "spread",
   errors: "errors",
 } as const;

@@ -23,6 +23,7 @@ function windowOf(rate: number): Window {
     clientCpuUs: ops * 5,
     leaderCpuUs: ops * 12,
     leaderMainUs: ops * 8,
+    otherProgramsCpuUs: 0,
     otherCpuUs: 1e6,
     bytesWritten: ops * 900,
   };
@@ -55,6 +56,7 @@ t.test("a cell shows medians of its windows, costs per operation, and how far th
     errors: 3,
     rounds: 3,
     spread: 1.5,
+    otherProgramCpus: 0,
     watchEventsPerOp: 0,
   });
 });
