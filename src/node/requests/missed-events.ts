@@ -16,8 +16,8 @@ const PASS_EVENTS_MAX = 600;
 export interface LateWatch {
   readonly interval: TextInterval;
   readonly page: WatchPage;
-  /** The key, if it watches only one. */
-  readonly key: Uint8Array | undefined;
+  /** The key, if it watches only one, until its history has failed to give the missed changes. */
+  key: Uint8Array | undefined;
   /** The revision at which some of its shards have left this group; else infinity. */
   readonly until: number;
   /** Set while it stands at an event in its interval, so that no pass can move it. */

@@ -223,26 +223,28 @@ export class Watches {
       this.#answer(watch);
       return 1;
     }
-    const { end, cost } = this.#scan(watch);
+    const effort = new Effort(EVENTS_PER_WATCH_MAX / 2);
+    const changes = missedChanges(watch, events, this.#deps.state.machine.holdings, effort);
+    if (changes === undefined) watch.key = undefined;
+    watch.isTouched = false;
+    const { end, cost } = this.#scan(watch, changes ?? events.events(page.revision));
     if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
     if (end === "full" || !page.isEmpty || page.revision >= watch.until) this.#answer(watch);
     else if (watch.deadlineMs <= nowMs) this.#answer(watch);
     else if (end === "budget") unfinished.push(watch);
     else this.#goLive(watch);
-    return cost;
+    return cost + effort.spent;
   }
 
   /** Stops only between two revisions, or where the page is full, since only there it can go on later. */
-  #scan(watch: Watch): {
+  #scan(
+    { page, request, until }: Watch,
+    missed: Iterable<KeyEvent>,
+  ): {
     readonly end: "all-seen" | "full" | "budget";
     readonly cost: number;
   } {
-    const { page, request, until } = watch;
-    watch.isTouched = false;
-    const { events, machine } = this.#deps.state;
-    const effort = new Effort(EVENTS_PER_WATCH_MAX / 2);
-    const missed = missedChanges(watch, events, machine.holdings, effort) ?? events.events(page.revision);
-    let cost = 1 + effort.spent;
+    let cost = 1;
     const previousOf = request.previous
       ? (event: KeyEvent): KeyRecord | undefined => {
           cost += PREVIOUS_COST;

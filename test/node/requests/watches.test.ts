@@ -1,6 +1,7 @@
 import t from "tap";
 import { prefixEnd } from "../../../src/base/bytes.ts";
 import { GROUP_ZERO, NOBODY, nodeId } from "../../../src/base/ids.ts";
+import type { Effort } from "../../../src/kv/effort.ts";
 import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { EVENTS_PER_TURN_MAX, WATCHES_MAX, Watches } from "../../../src/node/requests/watches.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
@@ -379,4 +380,18 @@ t.test("a shared pass that ends within a revision skips nothing of it", async (t
     watches.map(({ id }) => bench.told(id)),
     ["k3.@2 >3", "k1499.@2 >3"],
   );
+});
+
+t.test("a history that is too costly to follow is tried once, and does not slow the scan", async (t) => {
+  const bench = new Bench((log) => {
+    for (let index = 1; index <= 2002; index++) log.change(index > 2000 ? "a" : "x");
+  });
+  const at = bench.log.at.bind(bench.log);
+  const lookups = t.capture(bench.log, "at", (key: Uint8Array, revision: number, effort?: Effort) => {
+    effort?.spend(5000);
+    return at(key, revision);
+  });
+  const { id } = bench.watch({ ...one("a"), from: 1 });
+  for (let turn = 0; turn < 5; turn++) bench.hub.run(0);
+  t.same([bench.told(id), lookups().length], ["a@2001 a@2002 >2003", 1]);
 });
