@@ -26,7 +26,8 @@ await runCommand(async () => {
     "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
   )
     .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 2, "warm-up": 50 })
+    // kvd writes its state at least every five seconds. A shorter window would miss that work, or get too much of it.
+    .default({ seconds: 5, "warm-up": 50 })
     .option("only", { type: "string", default: PARTS.join(","), describe: "the parts to measure" })
     .option("peers", {
       type: "string",

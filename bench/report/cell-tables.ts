@@ -32,7 +32,7 @@ export const FIGURE_COLUMNS = {
   clientCpuUsPerOp: "client CPU us/op",
   bytesWrittenPerOp: "bytes written/op",
   otherCpus: "other CPUs",
-  otherProgramCpus: "of them programs",
+  otherProgramCpus: "other programs",
   spread: "spread",
   errors: "errors",
 } as const;
