@@ -45,10 +45,10 @@ export class Applier {
     if (!proposals.isEmpty) this.run();
   }
 
-  /** Applies what is chosen, slot by slot. True when there is more to do at once. */
-  run(): boolean {
+  /** Applies what is chosen, slot by slot. `groups` share the turn. True when there is more to do at once. */
+  run(groups = 1): boolean {
     const { state, time, proposals, compaction, queries, snapshots } = this.#deps;
-    for (let count = 0; count < SLOTS_PER_TURN_MAX; count++) {
+    for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
       const settled = proposals.settle(state.applied, value);

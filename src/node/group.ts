@@ -188,11 +188,11 @@ export class Group {
     if (installed !== undefined) this.step({ kind: "state-durable", watermark: installed });
   }
 
-  /** Processes the work gathered during this turn. True when there is more to do at once. */
-  endTurn(): boolean {
+  /** Processes the work gathered during this turn, which `groups` share. True when there is more to do at once. */
+  endTurn(groups = 1): boolean {
     const readId = this.queries.askFor();
     if (readId !== undefined) this.step({ kind: "read", id: readId });
-    const isBehind = this.#applier.run();
+    const isBehind = this.#applier.run(groups);
     this.#followLease();
     this.#propose();
     return this.queries.run() || isBehind;

@@ -297,6 +297,10 @@ export class Torture {
 
   async #compareReplicas(observer: Client): Promise<Violation | undefined> {
     if (this.#moves === undefined) return (await this.#difference(observer)) ?? this.#replicaFault();
+    // The last round may have only just started a node, and `kvadm check` gives each one a second to answer.
+    const endMs = performance.now() + CONVERGE_MS_MAX;
+    while ((await this.#statuses(observer)).includes(undefined) && performance.now() < endMs)
+      await sleep(POLL_MS);
     const message = (await this.#moves.finalFault()) ?? (await faultOfCheck(this.#cluster));
     return this.#endedByItself() ?? (message === undefined ? undefined : { key: "", message });
   }

@@ -151,7 +151,9 @@ export class Groups {
   /** Ends the turn of each group that got an input. True when there is more to do at once. */
   endTurn(): boolean {
     const hasMore = this.home.endTurn();
-    for (const hosted of this.#touched) if (!hosted.group.endTurn()) this.#touched.delete(hosted);
+    // After a start all groups apply their logs. A whole turn for each would keep the node from answering.
+    const { size } = this.#touched;
+    for (const hosted of this.#touched) if (!hosted.group.endTurn(size)) this.#touched.delete(hosted);
     return hasMore || this.#touched.size > 0;
   }
 

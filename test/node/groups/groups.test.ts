@@ -2,6 +2,7 @@ import t from "tap";
 import { nodeId } from "../../../src/base/ids.ts";
 import { HOME_AGE_MS_MAX } from "../../../src/base/limits.ts";
 import { awaitMoves, awaitOrder } from "../../../src/lab/shards/recovery.ts";
+import { Groups } from "../../../src/node/groups/groups.ts";
 import { virtualCluster } from "../virtual-cluster.ts";
 
 /** A cluster without faults in virtual time, with `p/` spread over some groups. */
@@ -58,3 +59,26 @@ t.test("an empty group keeps its majority when nodes leave, because a later spre
   await ended(client.shards.spread("p/", 1));
   await t.resolves(awaitMoves(cluster));
 });
+
+t.test(
+  "after a start the groups share each turn, so that the node answers while it applies its log",
+  async (t) => {
+    const { cluster, client, ended, node } = await spreadCluster(3, 6);
+    for (let round = 0; round < 50; round++)
+      await ended(Promise.all(Array.from({ length: 20 }, (_, tag) => client.put(`p/{${tag}}`, "v"))));
+    node(1).kill();
+    const { endTurn } = Groups.prototype;
+    const turns: number[] = [];
+    t.capture(Groups.prototype, "endTurn", function (this: Groups) {
+      const applied = () => this.all.slice(1).reduce((sum, { state }) => sum + state.applied, 0);
+      const before = applied();
+      const hasMore = endTurn.call(this);
+      turns.push(applied() - before);
+      return hasMore;
+    });
+    node(1).start();
+    await cluster.runFor(500);
+    t.ok(turns.reduce((sum, slots) => sum + slots) > 64 + 6, "the log has more than one turn may apply");
+    t.ok(Math.max(...turns) <= 64 + 6, `a turn applied ${Math.max(...turns)} slots`);
+  },
+);
