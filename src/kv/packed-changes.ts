@@ -5,8 +5,14 @@ import { eventRowBytes, hasEventKey, writeEvent, writeRowHead } from "./event-la
 import { type ItemKeys, KeyIndex, keyHash } from "./key-index.ts";
 import type { KeyInterval } from "./key-record.ts";
 import { keyText, textBytes } from "./key-text.ts";
-import type { ChangeBlocks, Position, RowPlaces } from "./packed-rows.ts";
-import { BLOCK_BYTES_MAX, blockAt, PackedKeyRow } from "./packed-rows.ts";
+import {
+  BLOCK_BYTES_MAX,
+  blockAt,
+  type ChangeBlocks,
+  PackedKeyRow,
+  type Position,
+  type RowPlaces,
+} from "./packed-rows.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 import type { EventRow, KeyRow } from "./state.ts";
 

@@ -1,6 +1,5 @@
 import type { Slot } from "../base/ids.ts";
-import type { ChangeBlocks } from "./packed-rows.ts";
-import { packedEventRows, packedKeyRows } from "./packed-rows.ts";
+import { type ChangeBlocks, packedEventRows, packedKeyRows } from "./packed-rows.ts";
 import type { Row } from "./slot-effects.ts";
 import type { MachineMeta } from "./state.ts";
 

@@ -1,7 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { failure } from "../base/errors.ts";
-import type { Slot } from "../base/ids.ts";
-import { GROUP_ZERO } from "../base/ids.ts";
+import { GROUP_ZERO, type Slot } from "../base/ids.ts";
 import type { CommandOutcome } from "../kv/outcome.ts";
 import type { ChosenEntry } from "../paxos/effects.ts";
 import type { GroupClock } from "./cluster-clock.ts";

@@ -1,6 +1,5 @@
 import { assert } from "../base/assert.ts";
-import type { GroupId } from "../base/ids.ts";
-import { GROUP_ZERO, NOBODY, type NodeId, type Slot } from "../base/ids.ts";
+import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Effects, Input, Write } from "../paxos/effects.ts";
@@ -19,8 +18,7 @@ import { Mail } from "./members/mail.ts";
 import type { Members } from "./members/members.ts";
 import type { Roster } from "./members/roster.ts";
 import type { NodeDeps, NodeOptions } from "./node-deps.ts";
-import type { RepliesDeps, ReplyHead } from "./replies.ts";
-import { Replies } from "./replies.ts";
+import { Replies, type RepliesDeps, type ReplyHead } from "./replies.ts";
 import { Compaction } from "./requests/compaction.ts";
 import { Proposals } from "./requests/proposals.ts";
 import { Queries } from "./requests/queries.ts";

@@ -1,5 +1,4 @@
-import type { NodeId } from "../base/ids.ts";
-import { GROUP_ZERO } from "../base/ids.ts";
+import { GROUP_ZERO, type NodeId } from "../base/ids.ts";
 import type { Clock } from "../base/seams.ts";
 import type { LinkId } from "../transport/service.ts";
 import { payloadKind } from "../wire/payload.ts";

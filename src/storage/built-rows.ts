@@ -1,11 +1,9 @@
 import { broken } from "../base/assert.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
-import type { StateFiles } from "./pinned-state.ts";
-import { MARK_KEY } from "./pinned-state.ts";
+import { MARK_KEY, type StateFiles } from "./pinned-state.ts";
 import { ROW_TABLES, readRevision } from "./schema.ts";
 import type { StoredRow, StreamProgress } from "./snapshot-chunks.ts";
-import type { BuildStep } from "./state-build.ts";
-import { joinChunks } from "./state-build.ts";
+import { type BuildStep, joinChunks } from "./state-build.ts";
 import { TableEnd } from "./table-end.ts";
 import { ValueReferences } from "./value-references.ts";
 

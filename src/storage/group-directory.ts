@@ -1,8 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { assert, present } from "../base/assert.ts";
-import type { GroupId } from "../base/ids.ts";
-import { GROUP_ZERO } from "../base/ids.ts";
+import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { AbsentState } from "./absent-state.ts";
 import { syncInBackground } from "./background-files.ts";
@@ -14,13 +13,10 @@ import { failStop } from "./lmdb-environment.ts";
 import { LmdbSnapshots } from "./lmdb-snapshots.ts";
 import type { OpenedLog } from "./log-directory.ts";
 import { GROUPS_DIRECTORY } from "./schema.ts";
-import type { FoundSnapshots } from "./snapshot-directory.ts";
-import { openSnapshots } from "./snapshot-directory.ts";
-import type { StateDirectoryDeps } from "./state-directory.ts";
-import { removeUnusableState, StateDirectory } from "./state-directory.ts";
+import { type FoundSnapshots, openSnapshots } from "./snapshot-directory.ts";
+import { removeUnusableState, StateDirectory, type StateDirectoryDeps } from "./state-directory.ts";
 import type { StateStorage } from "./storage.ts";
-import type { OnStateLost, StateSource } from "./usable-state.ts";
-import { openUsableState } from "./usable-state.ts";
+import { type OnStateLost, openUsableState, type StateSource } from "./usable-state.ts";
 
 export interface StorageDeps {
   readonly crypto: Crypto;

@@ -4,18 +4,20 @@ import type { HangGuard } from "./hang-guard.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
 import { packSlice, withOwnBlocks } from "./packed-slice.ts";
-import type { OnDamage } from "./pinned-state.ts";
-import { PinnedState } from "./pinned-state.ts";
+import { type OnDamage, PinnedState } from "./pinned-state.ts";
 import { SliceCommit } from "./slice-commit.ts";
 import type { StateMark } from "./snapshot.ts";
-import type { CutChunks, StreamParts } from "./snapshot-chunks.ts";
-import { cutChunks } from "./snapshot-chunks.ts";
-import type { SnapshotWriter, WalkedState, WalkStart, WalkStep } from "./snapshot-writer.ts";
-import { walkStep } from "./snapshot-writer.ts";
+import { type CutChunks, cutChunks, type StreamParts } from "./snapshot-chunks.ts";
+import {
+  type SnapshotWriter,
+  type WalkedState,
+  type WalkStart,
+  type WalkStep,
+  walkStep,
+} from "./snapshot-writer.ts";
 import { StateDamage } from "./state-jobs.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
-import type { Turns } from "./turn-rows.ts";
-import { mapInTurns } from "./turn-rows.ts";
+import { mapInTurns, type Turns } from "./turn-rows.ts";
 
 export interface GroupStateDeps {
   readonly environment: LmdbEnvironment;

@@ -1,7 +1,6 @@
 import { unreachable } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
-import type { GroupId, NodeId, Slot } from "../base/ids.ts";
-import { slot } from "../base/ids.ts";
+import { type GroupId, type NodeId, type Slot, slot } from "../base/ids.ts";
 import { eventRowBytes } from "../kv/event-layout.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import { keyText } from "../kv/key-text.ts";

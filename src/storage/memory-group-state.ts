@@ -13,10 +13,14 @@ import type { MemoryState, StateRecord, Trimmed } from "./memory-disk.ts";
 import { memoryRows } from "./memory-rows.ts";
 import { eventKey, type RowTable, userKey } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
-import type { CutChunks, StoredRow, StreamParts } from "./snapshot-chunks.ts";
-import { cutChunks } from "./snapshot-chunks.ts";
-import type { SnapshotWriter, WalkedState, WalkStart, WalkStep } from "./snapshot-writer.ts";
-import { walkStep } from "./snapshot-writer.ts";
+import { type CutChunks, cutChunks, type StoredRow, type StreamParts } from "./snapshot-chunks.ts";
+import {
+  type SnapshotWriter,
+  type WalkedState,
+  type WalkStart,
+  type WalkStep,
+  walkStep,
+} from "./snapshot-writer.ts";
 import { stateOperation } from "./state-operation.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
 

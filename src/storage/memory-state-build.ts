@@ -4,8 +4,7 @@ import { type MemorySnapshot, MemoryState } from "./memory-disk.ts";
 import { readChunk, readRevision } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import type { StreamProgress } from "./snapshot-chunks.ts";
-import type { BuildStep } from "./state-build.ts";
-import { joinChunks, type NewState, StateBuild } from "./state-build.ts";
+import { type BuildStep, joinChunks, type NewState, StateBuild } from "./state-build.ts";
 import { decodeStoredRow } from "./stored-row.ts";
 
 /** Builds a state in memory from a snapshot's rows. */

@@ -4,15 +4,13 @@ import type { Crypto, Fatal } from "../base/seams.ts";
 import { removeInBackground, syncInBackground } from "./background-files.ts";
 import { writeChunks } from "./built-rows.ts";
 import type { HangGuard } from "./hang-guard.ts";
-import type { OpenStateThread } from "./lazy-thread.ts";
-import { LazyThread } from "./lazy-thread.ts";
+import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
 import { createEnvironment, failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
 import { MARK_KEY } from "./pinned-state.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
 import { IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
-import type { StreamProgress } from "./snapshot-chunks.ts";
-import { CHUNK_BYTES } from "./snapshot-chunks.ts";
+import { CHUNK_BYTES, type StreamProgress } from "./snapshot-chunks.ts";
 import type { BuildStep, NewState } from "./state-build.ts";
 import { encodeStateMark, rowCounts } from "./state-rows.ts";
 

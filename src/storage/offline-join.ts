@@ -3,8 +3,7 @@ import { LmdbEnvironment } from "./lmdb-environment.ts";
 import { stateRows } from "./offline-base.ts";
 import { STATE_TABLES } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
-import type { CutChunks } from "./snapshot-chunks.ts";
-import { cutChunks, STREAM_START, type StoredRow, streamOf } from "./snapshot-chunks.ts";
+import { type CutChunks, cutChunks, STREAM_START, type StoredRow, streamOf } from "./snapshot-chunks.ts";
 import { makeManifest } from "./snapshot-manifest.ts";
 
 /**

@@ -7,8 +7,7 @@ import type { StateMark } from "./snapshot.ts";
 import { streamOf } from "./snapshot-chunks.ts";
 import { unsealedOperation } from "./state-operation.ts";
 import type { Slice } from "./storage.ts";
-import type { Turns } from "./turn-rows.ts";
-import { mapInTurns } from "./turn-rows.ts";
+import { mapInTurns, type Turns } from "./turn-rows.ts";
 
 /** Copying this much takes less than a millisecond. */
 const COPIED_BYTES_MAX = 512 * 1024;

@@ -1,6 +1,5 @@
 import { concatBytes } from "../base/bytes.ts";
-import type { GroupId, Slot } from "../base/ids.ts";
-import { GROUP_ZERO } from "../base/ids.ts";
+import { GROUP_ZERO, type GroupId, type Slot } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeEvents } from "../kv/event-layout.ts";
 import { decodeExecuted } from "../kv/executed-layout.ts";
@@ -11,12 +10,11 @@ import type { AppliedState, EventRow, Expiry, Lease } from "../kv/state.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
 import type { LmdbEnvironment, RangeBounds, ReadTransaction } from "./lmdb-environment.ts";
 import { decodePrincipal } from "./principal-rows.ts";
-import type { RecordType } from "./record.ts";
-import { openRecord, RECORD_TYPE } from "./record.ts";
-import type { RowTable } from "./schema.ts";
+import { openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
   eventKey,
   groupKey,
+  type RowTable,
   readChunk,
   readLeaseId,
   readPrincipalId,

@@ -1,8 +1,7 @@
 import { assert } from "../base/assert.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "./snapshot.ts";
-import type { SealedChunk } from "./snapshot-chunks.ts";
-import { openChunk } from "./snapshot-chunks.ts";
+import { openChunk, type SealedChunk } from "./snapshot-chunks.ts";
 import { type NewState, StateBuild } from "./state-build.ts";
 
 /** Stores received chunks until the state is built. */

@@ -4,8 +4,15 @@ import type { Crypto, Timers } from "../base/seams.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { ROW_TABLES, type RowTable } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
-import type { CutChunks, SealedChunk, StreamParts } from "./snapshot-chunks.ts";
-import { CHUNK_BYTES, STREAM_START, type StoredRow, streamOf } from "./snapshot-chunks.ts";
+import {
+  CHUNK_BYTES,
+  type CutChunks,
+  type SealedChunk,
+  STREAM_START,
+  type StoredRow,
+  type StreamParts,
+  streamOf,
+} from "./snapshot-chunks.ts";
 import { makeManifest } from "./snapshot-manifest.ts";
 import { takeForTurn } from "./turn-rows.ts";
 

@@ -2,8 +2,14 @@ import { concatBytes, EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { LayoutError } from "../base/layout.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
-import type { StreamProgress } from "./snapshot-chunks.ts";
-import { ChunkChain, openChunk, STREAM_START, type StoredRow, splitRows } from "./snapshot-chunks.ts";
+import {
+  ChunkChain,
+  openChunk,
+  STREAM_START,
+  type StoredRow,
+  type StreamProgress,
+  splitRows,
+} from "./snapshot-chunks.ts";
 import { isSoundRow } from "./stored-row.ts";
 
 /** The next chunks of a snapshot. */

@@ -1,14 +1,11 @@
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { writeChunks } from "./built-rows.ts";
 import type { PackedSlice } from "./packed-slice.ts";
-import type { StateFiles } from "./pinned-state.ts";
-import { PinnedState } from "./pinned-state.ts";
+import { PinnedState, type StateFiles } from "./pinned-state.ts";
 import { SliceCommit } from "./slice-commit.ts";
 import type { StateMark } from "./snapshot.ts";
-import type { CutChunks, StreamParts, StreamProgress } from "./snapshot-chunks.ts";
-import { cutChunks } from "./snapshot-chunks.ts";
-import type { Walking, WalkStart, WalkStep } from "./snapshot-writer.ts";
-import { redoStream, walkStep } from "./snapshot-writer.ts";
+import { type CutChunks, cutChunks, type StreamParts, type StreamProgress } from "./snapshot-chunks.ts";
+import { redoStream, type Walking, type WalkStart, type WalkStep, walkStep } from "./snapshot-writer.ts";
 import type { BuildStep } from "./state-build.ts";
 
 /** A step in a thread holds up only the commits of states, so it may be longer than a turn. */

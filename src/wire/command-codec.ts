@@ -1,7 +1,12 @@
 import type protobuf from "protobufjs/minimal.js";
 import { BATCH_COMMANDS_MAX, RESULT_GRACE_MS } from "../base/limits.ts";
-import type { Batch, Command, Operation, RequestIdentity } from "../kv/command.ts";
-import { CLIENT_BYTES } from "../kv/command.ts";
+import {
+  type Batch,
+  CLIENT_BYTES,
+  type Command,
+  type Operation,
+  type RequestIdentity,
+} from "../kv/command.ts";
 import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "./fields.ts";
 import { encodeOperation, readOperation } from "./operation-codec.ts";
 import { decodeBytes, encodeBody } from "./payload.ts";

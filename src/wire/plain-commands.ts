@@ -1,8 +1,14 @@
 import { copyBytes, hasBytesAt } from "../base/bytes.ts";
 import { isBallot } from "../base/ids.ts";
 import { BATCH_COMMANDS_MAX, MESSAGE_BYTES_MAX, RESULT_GRACE_MS } from "../base/limits.ts";
-import type { Batch, Command, Operation, RequestIdentity } from "../kv/command.ts";
-import { CLIENT_BYTES, isPlainPut } from "../kv/command.ts";
+import {
+  type Batch,
+  CLIENT_BYTES,
+  type Command,
+  isPlainPut,
+  type Operation,
+  type RequestIdentity,
+} from "../kv/command.ts";
 import { put } from "../kv/operations/put.ts";
 import { PlainReader } from "./plain-reader.ts";
 import { fieldBytes, PLAIN_WRITER } from "./plain-writer.ts";

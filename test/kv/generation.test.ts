@@ -1,7 +1,6 @@
 import t from "tap";
 import { Overlay } from "../../src/kv/overlay.ts";
-import type { StateSlice } from "../../src/kv/slice.ts";
-import { sliceRows } from "../../src/kv/slice.ts";
+import { type StateSlice, sliceRows } from "../../src/kv/slice.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import { at, changeRows, effects, keyRow, record } from "./test-rows.ts";
 import { TestState, text } from "./test-state.ts";

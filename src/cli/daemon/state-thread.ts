@@ -3,10 +3,8 @@ import { Worker } from "node:worker_threads";
 import { STORAGE_HANG_MS } from "../../base/limits.ts";
 import type { StateThread } from "../../storage/lazy-thread.ts";
 import type { EnvironmentOptions } from "../../storage/lmdb-environment.ts";
-import type { JobKind, StateJobs } from "../../storage/state-jobs.ts";
-import { StateDamage } from "../../storage/state-jobs.ts";
-import type { StateAnswer, StateOrder } from "./state-messages.ts";
-import { ownBuffers } from "./state-messages.ts";
+import { type JobKind, StateDamage, type StateJobs } from "../../storage/state-jobs.ts";
+import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 const WORKER = new URL("./state-worker.js", import.meta.url);
 const WORKER_LIMITS = { maxYoungGenerationSizeMb: 6, codeRangeSizeMb: 16 };

@@ -2,10 +2,8 @@ import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../../base/assert.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { LmdbEnvironment } from "../../storage/lmdb-environment.ts";
-import type { JobKind } from "../../storage/state-jobs.ts";
-import { STATE_JOBS, StateDamage } from "../../storage/state-jobs.ts";
-import type { StateAnswer, StateOrder } from "./state-messages.ts";
-import { ownBuffers } from "./state-messages.ts";
+import { type JobKind, STATE_JOBS, StateDamage } from "../../storage/state-jobs.ts";
+import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 // The thread that `openStateThread` starts. It gets one job at a time, and answers when that is done and durable.
 

@@ -1,8 +1,7 @@
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { showDuration } from "../syntax/duration.ts";
 import { formatTable } from "../terminal/table.ts";
-import type { Surveyed } from "./survey.ts";
-import { leaderOf } from "./survey.ts";
+import { leaderOf, type Surveyed } from "./survey.ts";
 
 const HEADER = [
   "NODE",

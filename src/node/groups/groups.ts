@@ -1,11 +1,9 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { failure } from "../../base/errors.ts";
-import type { GroupId, NodeId, Slot } from "../../base/ids.ts";
-import { GROUP_ZERO, NOBODY } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../../base/ids.ts";
 import { HEARTBEAT_MS } from "../../base/limits.ts";
 import { movedAway } from "../../kv/shards/holdings.ts";
-import type { ShardGroup, ShardMap } from "../../kv/shards/map.ts";
-import { groupOf } from "../../kv/shards/map.ts";
+import { groupOf, type ShardGroup, type ShardMap } from "../../kv/shards/map.ts";
 import { preferredLeaders } from "../../kv/shards/placement.ts";
 import type { Member, Membership } from "../../paxos/membership.ts";
 import type { GroupStatus } from "../../wire/status-messages.ts";

@@ -1,5 +1,4 @@
-import type { GroupId } from "../../base/ids.ts";
-import { formatBallot, GROUP_ZERO } from "../../base/ids.ts";
+import { formatBallot, GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Notice } from "../../paxos/effects.ts";
 import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";

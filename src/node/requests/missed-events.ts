@@ -2,8 +2,7 @@ import type { Effort } from "../../kv/effort.ts";
 import type { EventReader, KeyEvent } from "../../kv/event.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Holdings } from "../../kv/shards/holdings.ts";
-import type { TextInterval } from "./interval-index.ts";
-import { IntervalIndex } from "./interval-index.ts";
+import { IntervalIndex, type TextInterval } from "./interval-index.ts";
 import type { WatchPage } from "./watch-page.ts";
 
 // A watch that asks again has missed the events of a round trip. If each of thousands read all of those, none would catch up.

@@ -1,6 +1,5 @@
 import { type Failure, failure } from "../../base/errors.ts";
-import type { Slot } from "../../base/ids.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
+import { GROUP_ZERO, type Slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Freshness } from "../../wire/reply-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";

@@ -1,7 +1,5 @@
-import type { Failure } from "../../base/errors.ts";
-import { failure } from "../../base/errors.ts";
-import type { GroupId } from "../../base/ids.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
+import { type Failure, failure } from "../../base/errors.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import { narrowed, type Rights } from "../../kv/rights.ts";
 import { movedAway } from "../../kv/shards/holdings.ts";
 import { groupOf } from "../../kv/shards/map.ts";
@@ -13,8 +11,7 @@ import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts"
 import type { Group } from "../group.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
 import type { Counters } from "../health/counters.ts";
-import type { Origin } from "../replies.ts";
-import { OWN_LINK } from "../replies.ts";
+import { type Origin, OWN_LINK } from "../replies.ts";
 import type { AnswerObserver } from "../trace/node-recorder.ts";
 import { type EncodedCommand, encodedCommand } from "./encoded-command.ts";
 import { Forwards, type MutateRequest } from "./forwards.ts";

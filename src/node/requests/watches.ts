@@ -14,8 +14,7 @@ import type { Consensus } from "../consensus.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
 import { IntervalIndex } from "./interval-index.ts";
-import type { LateWatch } from "./missed-events.ts";
-import { missedChanges, skipUntouched } from "./missed-events.ts";
+import { type LateWatch, missedChanges, skipUntouched } from "./missed-events.ts";
 import { watchEnd } from "./shard-reads.ts";
 import { WatchPage } from "./watch-page.ts";
 

@@ -1,7 +1,6 @@
 import fc from "fast-check";
 import t from "tap";
-import type { GroupId } from "../../../src/base/ids.ts";
-import { GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
+import { GROUP_ZERO, type GroupId, nodeId, slot } from "../../../src/base/ids.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import type { Principal } from "../../../src/kv/principal.ts";
 import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";

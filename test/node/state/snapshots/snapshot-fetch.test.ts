@@ -1,8 +1,7 @@
 import t from "tap";
 import { NOBODY, type NodeId, nodeId, type Slot } from "../../../../src/base/ids.ts";
 import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../../src/base/limits.ts";
-import type { FetchNotice } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
-import { SnapshotFetch } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
+import { type FetchNotice, SnapshotFetch } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
 import type { SnapshotManifest } from "../../../../src/storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../../src/wire/snapshot-codec.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
