@@ -5,17 +5,17 @@ export function append<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item)
   else list.push(item);
 }
 
-/** The index of the first item whose number is at least `least`, or else the length. The numbers must not descend. */
-export function firstAtLeast<Item>(
+/** The index of the first item whose rank is at least `least`, or else the length. The ranks must not descend. */
+export function firstAtLeast<Item, Rank extends number | string>(
   items: readonly Item[],
-  least: number,
-  numberOf: (item: Item) => number,
+  least: Rank,
+  rankOf: (item: Item) => Rank,
 ): number {
   let low = 0;
   let high = items.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (numberOf(items[middle] as Item) < least) low = middle + 1;
+    if (rankOf(items[middle] as Item) < least) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -1,3 +1,5 @@
+import { firstAtLeast } from "../base/lists.ts";
+
 /**
  * A set of texts that is sorted only when it is read. Additions gather until then. Removed texts are swept out, by
  * `isPresent`, once they are half of the sorted ones, so the set never holds more than twice its size.
@@ -27,7 +29,8 @@ export class SortedKeys {
   *from(start: string): Iterable<string> {
     this.#settle();
     const sorted = this.#sorted;
-    for (let index = lowerBound(sorted, start); index < sorted.length; index++) yield sorted[index] as string;
+    for (let index = firstAtLeast(sorted, start, String); index < sorted.length; index++)
+      yield sorted[index] as string;
   }
 
   #settle(): void {
@@ -45,17 +48,6 @@ export class SortedKeys {
 
 function ascending(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
-}
-
-function lowerBound(sorted: readonly string[], text: string): number {
-  let low = 0;
-  let high = sorted.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle] as string) < text) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** Drops duplicates: a text that was removed and added again may be in both lists, or twice in one. */

@@ -53,7 +53,7 @@ function endOfRun(ascending: readonly number[], start: number): number {
   return end;
 }
 
-/** A run may hold a bad sector in a page that nothing uses, so its failure alone is no error. */
+/** Returns false when the read fails. The bad sector may lie in a free page, so the caller then reads its pages singly. */
 function tryRead(file: number, bytes: Uint8Array, position: number): boolean {
   try {
     return readSync(file, bytes, 0, bytes.length, position) === bytes.length;
