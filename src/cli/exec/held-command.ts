@@ -76,13 +76,14 @@ async function runGuarded(
   const report = answerOf<GuardReport>(guard, "ended");
   // It is awaited once the command has ended.
   report.catch(() => undefined);
-  const child = started(command, mark, terminal);
-  if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
+  // Before the command starts, because this process may be killed or stopped right after that.
   const stopTelling = tellTime(command, tell);
   const onLost = (): void => tell({ kind: "lost" });
   command.lost.addEventListener("abort", onLost, { once: true });
   command.interruption.each((name) => tell({ kind: "signal", name }));
   try {
+    const child = started(command, mark, terminal);
+    if (child.pid !== undefined) tell({ kind: "started", pid: child.pid });
     const status = await ended(child, command.words[0] ?? "");
     if (command.leavesRunning && !command.lost.aborted && command.interruption.status === undefined) {
       guard.kill("SIGKILL");

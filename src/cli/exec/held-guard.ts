@@ -7,7 +7,7 @@ import { HeldProcesses, signalPid } from "./held-processes.ts";
 /** A message from `kvcli` to its guard. */
 export type GuardOrder =
   | { readonly kind: "started"; readonly pid: number }
-  /** The lease lasts at least until `untilMs` on the `bootMs` clock. The command must stop `marginMs` earlier. */
+  /** The lease lasts at least until `untilMs` on the `bootMs` clock. The command gets SIGTERM `marginMs` earlier. */
   | { readonly kind: "held"; readonly untilMs: number; readonly marginMs: number }
   | { readonly kind: "signal"; readonly name: NodeJS.Signals }
   /** The lock is lost: the command has to end now. */
@@ -30,6 +30,8 @@ export interface GuardReport {
 
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
+/** SIGKILL comes at the latest when this share of the margin is left: on a busy machine it takes time to work. */
+const KILL_SHARE = 0.5;
 /** Leftover processes, such as a `tee` on the command's output, get this long to exit by themselves. */
 const SETTLE_MS = 2_000;
 const LOOK_MS = 50;
@@ -46,6 +48,7 @@ class HeldGuard {
   #overdue: Timer | undefined;
   #isOverdue = false;
   #isEnding = false;
+  #hasStarted = false;
   #leftovers: readonly string[] = [];
 
   constructor(mark: string) {
@@ -56,6 +59,7 @@ class HeldGuard {
     switch (order.kind) {
       case "started":
         this.#processes.add(order.pid);
+        this.#hasStarted = true;
         break;
       case "held":
         this.#untilMs = order.untilMs;
@@ -83,19 +87,22 @@ class HeldGuard {
     this.#isEnding = true;
     const killAtMs = bootMs() + GRACE_MS;
     const told = new Set<number>();
-    for (let left = this.#processes.running(); left.length > 0; left = this.#processes.running()) {
+    for (;;) {
+      const left = this.#processes.running();
+      // A holder that was stopped just before it started the command will start it when it continues.
+      if (left.length === 0 && (this.#hasStarted || !process.connected)) break;
       // Give up on processes that cannot be killed, such as another user's: the lock is gone anyway.
       if (!process.connected && bootMs() > killAtMs + GRACE_MS) break;
-      const isTime = bootMs() >= Math.min(killAtMs, this.#untilMs);
+      const graceLeftMs = Math.min(killAtMs, this.#untilMs - this.#marginMs * KILL_SHARE) - bootMs();
       for (const { pid } of left) {
-        if (isTime) signalPid(pid, "SIGKILL");
+        if (graceLeftMs <= 0) signalPid(pid, "SIGKILL");
         if (told.has(pid)) continue;
         told.add(pid);
         signalPid(pid, "SIGTERM");
         // A stopped process handles SIGTERM only once it continues.
         signalPid(pid, "SIGCONT");
       }
-      await pause(LOOK_MS);
+      await pause(graceLeftMs > 0 ? Math.min(graceLeftMs, LOOK_MS) : LOOK_MS);
     }
     const report: GuardReport = { kind: "ended", isOverdue: this.#isOverdue, leftovers: this.#leftovers };
     if (process.connected) process.send?.(report, () => process.exit());
