@@ -70,3 +70,13 @@ function notADirectory(path: string, cause: unknown): DataDirectoryError {
   const message = `${path} is not a directory: name another data directory`;
   return new DataDirectoryError("not_kvd", message, { cause });
 }
+
+export function unwritable(path: string, cause: unknown): DataDirectoryError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  const isRefused = cause instanceof Error && "code" in cause && cause.code === "EACCES";
+  const advice = isRefused
+    ? "check its owner and its permissions"
+    : "make room on that disk, or use another one";
+  const message = `${path} cannot be written (${reason}): ${advice}`;
+  return new DataDirectoryError("unreadable", message, { cause });
+}

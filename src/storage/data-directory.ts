@@ -4,7 +4,7 @@ import { assert } from "../base/assert.ts";
 import type { GroupId } from "../base/ids.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
-import { DataDirectoryError, fileSystemError } from "./data-directory-error.ts";
+import { DataDirectoryError, fileSystemError, unwritable } from "./data-directory-error.ts";
 import { checkDataDirectory, FIRST_STATE, isUnfinished, listDirectory } from "./directory-contents.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { emptyState, type FoundingState } from "./founding-state.ts";
@@ -12,6 +12,9 @@ import type { StorageDeps } from "./group-directory.ts";
 import { GroupDirectory, removeOtherGroups } from "./group-directory.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { encodeIdentity, type FoundingIdentity } from "./identity-record.ts";
+import { JOURNAL_FILE, JournalFile } from "./journal-file.ts";
+import { FIRST_POSITION } from "./journal-layout.ts";
+import { journalChecksums, journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
 import { DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, LmdbEnvironment } from "./lmdb-environment.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
@@ -134,6 +137,7 @@ async function createLog(
     metaOperation(crypto, RECORD_TYPE.format, FORMAT_KEY, encodeFormat()),
     metaOperation(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity),
     countOperation(crypto, RECORD_TYPE.startCount, START_COUNT_KEY, 0),
+    journalOperation(crypto, NO_JOURNAL),
     ...newLogOperations(crypto, GROUP_ZERO, mark),
   ]);
   await environment.close();
@@ -152,7 +156,7 @@ function syncParents(path: string, firstMade: string | undefined): void {
 
 /**
  * Takes the directory's lock, verifies every row of the log, rebuilds the state if it has to and can, and
- * raises the start count on disk. Rejects with DataDirectoryError. Never makes a missing file.
+ * raises the start count on disk. Rejects with DataDirectoryError. Never replaces a lost file with an empty one.
  */
 export function openDataDirectory(directory: string, deps: StorageDeps): Promise<Storage> {
   return openStorage(directory, deps, {});
@@ -177,6 +181,7 @@ export async function openStorage(
     const snapshotGuard = new HangGuard(deps.timers, deps.fatal, "snapshot");
     const directories = new Map<GroupId, GroupDirectory>();
     try {
+      await saveJournal(log, deps);
       const shared = { ...deps, ...options, log, guard: snapshotGuard, root: path };
       removeOtherGroups(path, [...log.groups.keys()]);
       for (const [group, found] of log.groups)
@@ -187,7 +192,10 @@ export async function openStorage(
             stateNumber: stateNumberOf(log, group),
           }),
         );
-      return new LmdbStorage({ ...shared, lock, directories, identity: await raiseStartCount(log, deps) });
+      const identity = { ...log.identity, startCount: log.identity.startCount + 1 };
+      const journal = blankJournal(log, deps.crypto, identity);
+      await recordStart(log, deps, identity);
+      return new LmdbStorage({ ...shared, lock, directories, identity, journal });
     } catch (error) {
       snapshotGuard.stop();
       for (const one of [log.environment, ...directories.values()]) await one.close();
@@ -199,12 +207,32 @@ export async function openStorage(
   }
 }
 
-async function raiseStartCount(log: OpenedLog, deps: StorageDeps): Promise<Identity> {
-  const startCount = log.identity.startCount + 1;
-  await commitOrFail(log, deps, [
+/**
+ * Moves the journal's commits into LMDB, and frees the journal. After a crash the page cache may show a commit that never
+ * reached the disk, so nothing relies on one before this.
+ */
+async function saveJournal(log: OpenedLog, deps: StorageDeps): Promise<void> {
+  if (!log.needsJournal) return;
+  const { operations } = log.rows;
+  await commitOrFail(log, deps, [...operations, journalOperation(deps.crypto, NO_JOURNAL)]);
+  log.rows.forget(operations);
+}
+
+/** Call only after `saveJournal`, because a crash may leave the file half blank. */
+function blankJournal(log: OpenedLog, crypto: Crypto, identity: Identity): JournalFile {
+  const { options } = log.environment;
+  try {
+    return new JournalFile(options, journalChecksums(crypto, identity));
+  } catch (error) {
+    throw unwritable(join(options.path, JOURNAL_FILE), error);
+  }
+}
+
+function recordStart(log: OpenedLog, deps: StorageDeps, { startCount }: Identity): Promise<void> {
+  return commitOrFail(log, deps, [
     countOperation(deps.crypto, RECORD_TYPE.startCount, START_COUNT_KEY, startCount),
+    journalOperation(deps.crypto, FIRST_POSITION),
     // From now on there may be records that an older version cannot read, so it has to refuse the directory.
     metaOperation(deps.crypto, RECORD_TYPE.format, FORMAT_KEY, encodeFormat()),
   ]);
-  return { ...log.identity, startCount };
 }

@@ -3,7 +3,7 @@ import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
 import { present } from "../base/assert.ts";
 import { newCopy } from "../base/new-bytes.ts";
 import type { Fatal } from "../base/seams.ts";
-import { DataDirectoryError } from "./data-directory-error.ts";
+import { unwritable } from "./data-directory-error.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 import { GROUPS_DIRECTORY } from "./schema.ts";
 
@@ -305,12 +305,6 @@ export async function commitNew(
     const cause: unknown = (await commitErrorOf(error)?.catch((reason: unknown) => reason)) ?? error;
     throw unwritable(path, cause);
   }
-}
-
-function unwritable(path: string, cause: unknown): DataDirectoryError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  const message = `${path} cannot be written (${reason}): make room on that disk, or use another one`;
-  return new DataDirectoryError("unreadable", message, { cause });
 }
 
 function commitErrorOf(error: unknown): Promise<unknown> | undefined {

@@ -11,7 +11,9 @@ import type { GroupDirectoryDeps } from "./group-directory.ts";
 import { GroupDirectory, groupPath, makeGroupPath } from "./group-directory.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { encodePeer } from "./identity-record.ts";
-import { failStop, type LmdbEnvironment, type RowOperation } from "./lmdb-environment.ts";
+import type { JournalFile } from "./journal-file.ts";
+import { JournaledLog } from "./journaled-log.ts";
+import { failStop, type RowOperation } from "./lmdb-environment.ts";
 import { logRemovalOperations, metaOperation, newLogOperations, pointerOperation } from "./log-directory.ts";
 import { LogGroup, type LogGroupDeps } from "./log-group.ts";
 import { recoverGroup } from "./log-recovery.ts";
@@ -20,7 +22,6 @@ import { peerKey } from "./schema.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 import { createStateDirectory } from "./state-directory.ts";
 import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./storage.ts";
-import { TableEnd } from "./table-end.ts";
 
 /**
  * After this long without a commit truncated rows are removed. Otherwise they would stay on disk until the
@@ -33,13 +34,14 @@ export interface LmdbStorageParts extends GroupDirectoryDeps {
   readonly lock: DirectoryLock;
   readonly directories: Map<GroupId, GroupDirectory>;
   readonly identity: Identity;
+  readonly journal: JournalFile;
 }
 
 /** The `Storage` of a running node, over LMDB environments that are open and verified. */
 export class LmdbStorage implements Storage {
   readonly identity: Identity;
   readonly #lock: DirectoryLock;
-  readonly #environment: LmdbEnvironment;
+  readonly #log: JournaledLog;
   readonly #parts: LmdbStorageParts;
   /** Resolves when the last group was added or removed. */
   #regrouped: Promise<void> = Promise.resolve();
@@ -59,12 +61,11 @@ export class LmdbStorage implements Storage {
     const { crypto, fatal, log } = parts;
     this.identity = parts.identity;
     this.#lock = parts.lock;
-    this.#environment = log.environment;
+    this.#log = new JournaledLog({ ...parts, environment: log.environment });
     this.#parts = parts;
 
     this.#peers = log.peers;
-    const entries = new TableEnd(log.environment, "entries");
-    this.#groupDeps = { environment: log.environment, entries, crypto, fatal };
+    this.#groupDeps = { log: this.#log.rows, crypto, fatal };
     this.#guard = new HangGuard(parts.timers, fatal, "log");
 
     for (const [group, found] of log.groups) {
@@ -121,17 +122,20 @@ export class LmdbStorage implements Storage {
     this.#writing = true;
     this.#isQuiet = false;
     this.#guard.begin();
-    Promise.all([this.#environment.commit(operations), ...installs]).then(
-      ([, ...replacements]) => {
-        this.#guard.end();
-        this.#writing = false;
-        for (const group of touched) group.onDurable();
-        this.#watchGarbage();
-        for (const replace of replacements) replace();
-        done();
-      },
-      (error: unknown) => failStop("log", this.#groupDeps.fatal, error),
-    );
+    const finish = (replacements: readonly (() => void)[] = []): void => {
+      this.#guard.end();
+      this.#writing = false;
+      for (const group of touched) group.onDurable();
+      this.#watchGarbage();
+      for (const replace of replacements) replace();
+      done();
+    };
+    if (installs.length === 0) this.#log.append(operations, finish);
+    else
+      Promise.all([this.#log.checkpoint(operations), ...installs]).then(
+        ([, ...replacements]) => finish(replacements),
+        (error: unknown) => failStop("log", this.#groupDeps.fatal, error),
+      );
   }
 
   state(group: GroupId): StateStorage {
@@ -144,7 +148,7 @@ export class LmdbStorage implements Storage {
 
   logBytes(): number {
     try {
-      return this.#environment.bytes();
+      return this.#log.bytes();
     } catch (error) {
       return this.#groupDeps.fatal("log: its size cannot be read", error);
     }
@@ -159,7 +163,7 @@ export class LmdbStorage implements Storage {
     for (const directory of this.#parts.directories.values()) await directory.close();
     this.#guard.stop();
     this.#parts.guard.stop();
-    await this.#environment.close();
+    await this.#log.close();
     await this.#lock.release();
   }
 
@@ -168,9 +172,7 @@ export class LmdbStorage implements Storage {
       if (group.hasGarbage) this.#sweeping ??= this.#parts.timers.every(QUIET_MS, () => this.#sweep());
   }
 
-  /**
-   * Removes garbage while no log write is under way. A write that comes meanwhile waits for one small commit.
-   */
+  /** Removes garbage while no log write is under way. */
   #sweep(): void {
     const wasQuiet = this.#isQuiet;
     this.#isQuiet = !this.#writing;
@@ -183,15 +185,10 @@ export class LmdbStorage implements Storage {
       return;
     }
     this.#isSweeping = true;
-    this.#guard.begin();
-    this.#swept = this.#environment.commit(operations).then(
-      () => {
-        this.#guard.end();
-        this.#isSweeping = false;
-        this.#sweep();
-      },
-      (error: unknown) => failStop("log", this.#groupDeps.fatal, error),
-    );
+    this.#swept = this.#log.checkpoint(operations).then(() => {
+      this.#isSweeping = false;
+      this.#sweep();
+    });
   }
 
   #planPeer(peer: PeerRecord): RowOperation {
@@ -216,8 +213,8 @@ export class LmdbStorage implements Storage {
       { crypto, identity: log.identityBody },
       founding,
     );
-    await this.#environment.commit(newLogOperations(crypto, group, founding.mark));
-    const added = new LogGroup(this.#groupDeps, group, recoverGroup(this.#environment, crypto, group));
+    await this.#log.checkpoint(newLogOperations(crypto, group, founding.mark));
+    const added = new LogGroup(this.#groupDeps, group, recoverGroup(this.#log.rows, crypto, group));
     directories.set(
       group,
       await GroupDirectory.open(group, this.#parts, { log: added.recovered, stateNumber: FIRST_STATE }),
@@ -230,7 +227,7 @@ export class LmdbStorage implements Storage {
     this.#groups.delete(group);
     this.#parts.directories.delete(group);
     await directory.close();
-    await this.#environment.commit(logRemovalOperations(this.#environment, group));
+    await this.#log.checkpoint(logRemovalOperations(this.#log.rows, group));
     await removeInBackground(groupPath(this.#parts.root, group));
   }
 

@@ -6,19 +6,23 @@ import { DataDirectoryError, REPLACE_NODE_ADVICE } from "./data-directory-error.
 import { FIRST_STATE } from "./directory-contents.ts";
 import { Fingerprint } from "./fingerprint.ts";
 import { decodeCount, decodeIdentity, decodePeer, encodeCount } from "./identity-record.ts";
+import { journalChecksums, NO_JOURNAL, recoverJournal } from "./journal-recovery.ts";
 import { checkLmdbFile } from "./lmdb-check.ts";
 import { failStop, LmdbEnvironment, type RowOperation, STORAGE_OPTIONS } from "./lmdb-environment.ts";
 import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";
 import { LogSummary } from "./log-summary.ts";
 import { membershipOperation } from "./membership-record.ts";
+import { RecentRows, type RowReader } from "./recent-rows.ts";
 import { makeRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
   FORMAT_KEY,
   FORMAT_VERSION,
+  FORMAT_VERSION_JOURNAL,
   FORMAT_VERSION_OLDEST,
   groupKey,
   IDENTITY_KEY,
   isKnownFormat,
+  JOURNAL_KEY,
   LOG_TABLES,
   membershipKey,
   PEER_KEYS,
@@ -33,6 +37,10 @@ import { encodeSummary } from "./summary-record.ts";
 /** The verified content of `log/`. */
 export interface OpenedLog {
   readonly environment: LmdbEnvironment;
+  /** The environment with the commits that only the journal has. */
+  readonly rows: RecentRows;
+  /** The node has not stopped cleanly. */
+  readonly needsJournal: boolean;
   readonly identity: Identity;
   /** The body of the identity's record. A state directory with the same body belongs to this log. */
   readonly identityBody: Uint8Array;
@@ -79,23 +87,30 @@ function checkLogFile(path: string): void {
 }
 
 function readLog(environment: LmdbEnvironment, crypto: Crypto, path: string): Omit<OpenedLog, "environment"> {
+  const rows = new RecentRows(environment);
   const body = (type: RecordType, key: Uint8Array): Uint8Array => {
-    const record = environment.get("meta", key);
+    const record = rows.get("meta", key);
     const found = record && openRecord(crypto, type, key, record);
     if (found === undefined) throw lost(path, `has lost its record '${new TextDecoder().decode(key)}'`);
     return found;
   };
   try {
-    checkFormat(path, body(RECORD_TYPE.format, FORMAT_KEY));
+    const version = checkFormat(path, body(RECORD_TYPE.format, FORMAT_KEY));
     const identityBody = body(RECORD_TYPE.identity, IDENTITY_KEY);
     const startCount = decodeCount(body(RECORD_TYPE.startCount, START_COUNT_KEY));
-    const groups = readGroups(environment, crypto);
+    const identity = { ...decodeIdentity(identityBody), startCount };
+    const position =
+      version < FORMAT_VERSION_JOURNAL ? NO_JOURNAL : decodeCount(body(RECORD_TYPE.journal, JOURNAL_KEY));
+    rows.add(recoverJournal(environment.options, journalChecksums(crypto, identity), position));
+    const groups = readGroups(rows, crypto);
     const stateOf = (group: GroupId): number =>
       decodeCount(body(RECORD_TYPE.statePointer, statePointerKey(group)));
     return {
-      identity: { ...decodeIdentity(identityBody), startCount },
+      rows,
+      needsJournal: position !== NO_JOURNAL,
+      identity,
       identityBody,
-      peers: readPeers(environment, crypto, path),
+      peers: readPeers(rows, crypto, path),
       stateNumbers: new Map([...groups.keys()].map((group) => [group, stateOf(group)])),
       groups,
     };
@@ -105,9 +120,9 @@ function readLog(environment: LmdbEnvironment, crypto: Crypto, path: string): Om
   }
 }
 
-function readPeers(environment: LmdbEnvironment, crypto: Crypto, path: string): Map<NodeId, PeerRecord> {
+function readPeers(rows: RowReader, crypto: Crypto, path: string): Map<NodeId, PeerRecord> {
   const peers = new Map<NodeId, PeerRecord>();
-  for (const row of environment.range("meta", PEER_KEYS)) {
+  for (const row of rows.range("meta", PEER_KEYS)) {
     const body = openRecord(crypto, RECORD_TYPE.peer, row.key, row.value);
     if (body === undefined) throw lost(path, "has lost its record of a peer");
     const peer = decodePeer(body);
@@ -116,13 +131,13 @@ function readPeers(environment: LmdbEnvironment, crypto: Crypto, path: string): 
   return peers;
 }
 
-function readGroups(environment: LmdbEnvironment, crypto: Crypto): Map<GroupId, RecoveredGroup> {
+function readGroups(rows: RowReader, crypto: Crypto): Map<GroupId, RecoveredGroup> {
   const groups = new Map<GroupId, RecoveredGroup>();
   const every = { start: groupKey(GROUP_ZERO), end: groupKey(0xffff_ffff as GroupId) };
-  const known = [...environment.keys("groups", every)].map(readGroupKey);
+  const known = [...rows.keys("groups", every)].map(readGroupKey);
   // Group 0 exists from `init` on. When its row is missing, this throws, as it must.
   for (const group of new Set([GROUP_ZERO, ...known])) {
-    groups.set(group, recoverGroup(environment, crypto, group));
+    groups.set(group, recoverGroup(rows, crypto, group));
   }
   return groups;
 }
@@ -132,7 +147,8 @@ export function encodeFormat(): Uint8Array {
   return new FieldWriter().u32(FORMAT_VERSION).text(STORAGE_OPTIONS).finish();
 }
 
-function checkFormat(path: string, body: Uint8Array): void {
+/** Returns the version. */
+function checkFormat(path: string, body: Uint8Array): number {
   const reader = new FieldReader(body);
   const version = reader.u32();
   if (!isKnownFormat(version)) {
@@ -148,6 +164,7 @@ function checkFormat(path: string, body: Uint8Array): void {
       `${path} was written with other storage options (${options}): run the version that wrote it`,
     );
   }
+  return version;
 }
 
 /** N of the `state-N` that a group used when the log was opened. */
@@ -180,8 +197,8 @@ export function newLogOperations(
 }
 
 /** The removal of all rows of a group's log. */
-export function logRemovalOperations(environment: LmdbEnvironment, group: GroupId): readonly RowOperation[] {
-  const entries = environment.keys("entries", {
+export function logRemovalOperations(rows: RowReader, group: GroupId): readonly RowOperation[] {
+  const entries = rows.keys("entries", {
     start: groupKey(group),
     end: groupKey((group + 1) as GroupId),
   });

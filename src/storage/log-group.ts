@@ -5,14 +5,14 @@ import type { Write } from "../paxos/effects.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../paxos/log-reader.ts";
 import { cutEntry, type EntryRow, joinEntry } from "./entry-rows.ts";
 import { Fingerprint } from "./fingerprint.ts";
-import type { LmdbEnvironment, RowOperation } from "./lmdb-environment.ts";
+import type { RowOperation } from "./lmdb-environment.ts";
 import type { HeldEntry, RecoveredGroup } from "./log-recovery.ts";
 import type { LogSummary } from "./log-summary.ts";
 import { membershipOperation } from "./membership-record.ts";
+import type { RowReader } from "./recent-rows.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
 import { entryKey, groupKey, readSlot } from "./schema.ts";
 import { encodeSummary } from "./summary-record.ts";
-import type { TableEnd } from "./table-end.ts";
 
 /**
  * Under load truncated rows are removed in bulk, at least this many slots at once. LMDB does that several
@@ -24,9 +24,7 @@ const GARBAGE_SLOTS_MAX = 500;
 const GARBAGE_ROWS_MAX = 1000;
 
 export interface LogGroupDeps {
-  readonly environment: LmdbEnvironment;
-  /** Shared by all groups of the environment. */
-  readonly entries: TableEnd;
+  readonly log: RowReader;
   readonly crypto: Crypto;
   readonly fatal: Fatal;
 }
@@ -96,10 +94,10 @@ export class LogGroup implements LogReader {
   read(slot: Slot): LogEntry | "damaged" | undefined {
     if (slot < this.#summary.firstKept) return undefined;
     if (this.#unreadable.has(slot)) return "damaged";
-    const { environment, crypto, fatal } = this.#deps;
+    const { log, crypto, fatal } = this.#deps;
     let rows: EntryRow[];
     try {
-      rows = [...environment.range("entries", this.#rowsOf(slot))];
+      rows = [...log.range("entries", this.#rowsOf(slot))];
     } catch (error) {
       return fatal(`log: slot ${slot} cannot be read`, error);
     }
@@ -143,7 +141,7 @@ export class LogGroup implements LogReader {
     }
     const rows: EntryRow[] = [];
     const checksum = cutEntry(this.#deps.crypto, this.#group, entry, rows);
-    for (const { key, value } of rows) operations.push(this.#deps.entries.put(key, value));
+    for (const { key, value } of rows) operations.push({ table: "entries", key, value });
     this.#planLeftovers(slot, rows.length, operations);
     this.#damaged.delete(slot);
     if (slot < this.#summary.learned) return;
@@ -163,7 +161,7 @@ export class LogGroup implements LogReader {
       }
     } else if (slot < this.#summary.learned || this.#damaged.has(slot)) {
       const bounds = { ...this.#rowsOf(slot), start: entryKey(this.#group, slot, rowCount) };
-      for (const key of this.#deps.environment.keys("entries", bounds)) {
+      for (const key of this.#deps.log.keys("entries", bounds)) {
         operations.push({ table: "entries", key, value: undefined });
       }
     }
@@ -214,7 +212,7 @@ export class LogGroup implements LogReader {
     let slots = 0;
     let rows = 0;
     let current: Slot | undefined;
-    for (const key of this.#deps.environment.keys("entries", bounds)) {
+    for (const key of this.#deps.log.keys("entries", bounds)) {
       const slot = readSlot(key);
       if (slot !== current) slots++;
       if (rows === GARBAGE_ROWS_MAX || slots > GARBAGE_SLOTS_MAX) {

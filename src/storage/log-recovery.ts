@@ -4,9 +4,9 @@ import type { LogEntry } from "../paxos/log-reader.ts";
 import type { GoverningMembership } from "../paxos/membership.ts";
 import { type EntryRow, joinEntry } from "./entry-rows.ts";
 import { type EntryMark, Fingerprint } from "./fingerprint.ts";
-import type { LmdbEnvironment } from "./lmdb-environment.ts";
 import type { LogSummary } from "./log-summary.ts";
 import { decodeGoverning } from "./membership-record.ts";
+import type { RowReader } from "./recent-rows.ts";
 import { openRecord, RECORD_TYPE } from "./record.ts";
 import { ENTRY_KEY_BYTES, entryKey, groupKey, membershipKey, readSlot } from "./schema.ts";
 import { decodeSummary } from "./summary-record.ts";
@@ -45,13 +45,13 @@ interface ScannedSlot {
 }
 
 /** Reads and verifies the group's log. Throws LogLostError or LayoutError when the summary is not sound. */
-export function recoverGroup(environment: LmdbEnvironment, crypto: Crypto, group: GroupId): RecoveredGroup {
+export function recoverGroup(log: RowReader, crypto: Crypto, group: GroupId): RecoveredGroup {
   const key = groupKey(group);
-  const record = environment.get("groups", key);
+  const record = log.get("groups", key);
   const body = record && openRecord(crypto, RECORD_TYPE.logSummary, key, record);
   if (body === undefined) throw new LogLostError(`the promise of group ${group} is lost`);
   const { summary, fingerprint } = decodeSummary(body);
-  const membership = recoverMembership(environment, crypto, group);
+  const membership = recoverMembership(log, crypto, group);
   if (membership.since > 1) summary.onMembership(membership);
   const { firstKept, learned, end } = summary;
 
@@ -60,7 +60,7 @@ export function recoverGroup(environment: LmdbEnvironment, crypto: Crypto, group
   const damaged = new Set<Slot>();
   const actual = new Fingerprint();
   let next = firstKept;
-  for (const { slot, read } of scanSlots(environment, crypto, group, firstKept)) {
+  for (const { slot, read } of scanSlots(log, crypto, group, firstKept)) {
     if (slot >= end) {
       if (read === undefined) continue;
       throw new LogLostError(`the summary of group ${group} is older than its entry ${slot}`);
@@ -84,7 +84,7 @@ export function recoverGroup(environment: LmdbEnvironment, crypto: Crypto, group
   for (; next < learned; next = offsetSlot(next, 1)) damaged.add(next);
   if (!actual.equals(fingerprint)) addUnknown(damaged, { summary, held, fingerprint, actual });
   const sound = accepted.filter((entry) => !damaged.has(entry.slot));
-  const garbageFrom = findGarbage(environment, group, firstKept);
+  const garbageFrom = findGarbage(log, group, firstKept);
   return { summary, membership, fingerprint, held, accepted: sound, damaged, garbageFrom };
 }
 
@@ -92,13 +92,9 @@ export function recoverGroup(environment: LmdbEnvironment, crypto: Crypto, group
  * Reads the membership's record. `init` writes one, so a missing record is a loss, and does not mean that the
  * membership never changed.
  */
-function recoverMembership(
-  environment: LmdbEnvironment,
-  crypto: Crypto,
-  group: GroupId,
-): GoverningMembership {
+function recoverMembership(log: RowReader, crypto: Crypto, group: GroupId): GoverningMembership {
   const key = membershipKey(group);
-  const record = environment.get("meta", key);
+  const record = log.get("meta", key);
   const body = record && openRecord(crypto, RECORD_TYPE.membership, key, record);
   if (body === undefined) throw new LogLostError(`the membership of group ${group} is lost`);
   return decodeGoverning(body);
@@ -122,7 +118,7 @@ function addUnknown(
 
 /** The slots from `from` on that have rows, ascending. */
 export function* scanSlots(
-  environment: LmdbEnvironment,
+  log: RowReader,
   crypto: Crypto,
   group: GroupId,
   from: Slot,
@@ -130,7 +126,7 @@ export function* scanSlots(
   let current: Slot | undefined;
   let rows: EntryRow[] = [];
   const bounds = { start: entryKey(group, from, 0), end: groupKey((group + 1) as GroupId) };
-  for (const row of environment.range("entries", bounds)) {
+  for (const row of log.range("entries", bounds)) {
     // kvd never writes a key of another length. The row that should be there is noticed as missing elsewhere.
     if (row.key.length !== ENTRY_KEY_BYTES) continue;
     const slot = readSlot(row.key);
@@ -144,8 +140,8 @@ export function* scanSlots(
   if (current !== undefined) yield { slot: current, read: joinEntry(crypto, current, rows) };
 }
 
-function findGarbage(environment: LmdbEnvironment, group: GroupId, firstKept: Slot): Slot {
+function findGarbage(log: RowReader, group: GroupId, firstKept: Slot): Slot {
   const bounds = { start: entryKey(group, slot(0), 0), end: entryKey(group, firstKept, 0) };
-  for (const key of environment.keys("entries", bounds)) return readSlot(key);
+  for (const key of log.keys("entries", bounds)) return readSlot(key);
   return firstKept;
 }

@@ -59,7 +59,7 @@ function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
     recovered: recoveredLog(found),
     stateNumber: stateNumberOf(log, group),
     *entries() {
-      for (const { slot, read } of scanSlots(log.environment, crypto, group, firstKept)) {
+      for (const { slot, read } of scanSlots(log.rows, crypto, group, firstKept)) {
         if (read !== undefined && slot < end) yield read.entry;
       }
     },
@@ -71,7 +71,7 @@ function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
           start: entryKey(group, at, 0),
           end: entryKey(group, offsetSlot(at, 1), 0),
         };
-        const rows = [...log.environment.range("entries", bounds)];
+        const rows = [...log.rows.range("entries", bounds)];
         return rows.length === 0 ? undefined : (joinEntry(crypto, at, rows)?.entry ?? "damaged");
       },
     },

@@ -40,6 +40,7 @@ export const RECORD_TYPE = {
   snapshotManifest: 18,
   membership: 19,
   keyReference: 20,
+  journal: 21,
 } as const;
 
 export type RecordType = (typeof RECORD_TYPE)[keyof typeof RECORD_TYPE];

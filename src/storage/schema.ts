@@ -4,10 +4,12 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../base/layout.ts";
 
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
- * Version 13 added public keys of members, 14 groups and shards, and 15 references to large values.
+ * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, and 16 the journal.
  * Older records are read as they are.
  */
-export const FORMAT_VERSION = 15;
+export const FORMAT_VERSION = 16;
+/** From this version on the log has a row for its journal. */
+export const FORMAT_VERSION_JOURNAL = 16;
 /** The oldest version that this kvd opens. Opening a directory gives it the present version. */
 export const FORMAT_VERSION_OLDEST = 12;
 
@@ -15,7 +17,7 @@ export function isKnownFormat(version: number): boolean {
   return version >= FORMAT_VERSION_OLDEST && version <= FORMAT_VERSION;
 }
 
-/** The names of the tables. Each is a named database; LMDB's root database stays unused. */
+/** The names of the tables. Each is a named database; LMDB's root database stays unused. The journal numbers them in this order. */
 export const LOG_TABLES = ["meta", "groups", "entries"] as const;
 /**
  * The tables with a state's rows, in the order in which a snapshot has them. The order is part of its format:
@@ -38,6 +40,7 @@ export const SNAPSHOT_TABLES = ["meta", "chunks"] as const;
 export const FORMAT_KEY = textKey("format");
 export const IDENTITY_KEY = textKey("identity");
 export const START_COUNT_KEY = textKey("start-count");
+export const JOURNAL_KEY = textKey("journal");
 
 const PEER_PREFIX = "peer-";
 const MEMBERSHIP_PREFIX = "membership-";

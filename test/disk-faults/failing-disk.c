@@ -1,7 +1,7 @@
 /*
  * This library is loaded before a daemon. It makes writes and syncs of the daemon's data directory fail, take
  * long, or never end. While the file that DISK_FAULT names exists, its text says which: `sync EIO`,
- * `write ENOSPC`, `sync 300` (ms).
+ * `write ENOSPC`, `sync 300` (ms). A write to a file that was opened with O_DSYNC is also a sync.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -42,6 +42,11 @@ static int fault(const char *what, int descriptor) {
   return 0;
 }
 
+static int write_fault(int descriptor) {
+  if (fault("write", descriptor)) return 1;
+  return (fcntl(descriptor, F_GETFL) & O_DSYNC) != 0 && fault("sync", descriptor);
+}
+
 #define NEXT(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 
 int fsync(int file) { return fault("sync", file) ? -1 : NEXT(fsync)(file); }
@@ -49,25 +54,25 @@ int fsync(int file) { return fault("sync", file) ? -1 : NEXT(fsync)(file); }
 int fdatasync(int file) { return fault("sync", file) ? -1 : NEXT(fdatasync)(file); }
 
 ssize_t write(int file, const void *bytes, size_t count) {
-  return fault("write", file) ? -1 : NEXT(write)(file, bytes, count);
+  return write_fault(file) ? -1 : NEXT(write)(file, bytes, count);
 }
 
 ssize_t writev(int file, const struct iovec *parts, int count) {
-  return fault("write", file) ? -1 : NEXT(writev)(file, parts, count);
+  return write_fault(file) ? -1 : NEXT(writev)(file, parts, count);
 }
 
 ssize_t pwrite(int file, const void *bytes, size_t count, off_t at) {
-  return fault("write", file) ? -1 : NEXT(pwrite)(file, bytes, count, at);
+  return write_fault(file) ? -1 : NEXT(pwrite)(file, bytes, count, at);
 }
 
 ssize_t pwrite64(int file, const void *bytes, size_t count, off64_t at) {
-  return fault("write", file) ? -1 : NEXT(pwrite64)(file, bytes, count, at);
+  return write_fault(file) ? -1 : NEXT(pwrite64)(file, bytes, count, at);
 }
 
 ssize_t pwritev(int file, const struct iovec *parts, int count, off_t at) {
-  return fault("write", file) ? -1 : NEXT(pwritev)(file, parts, count, at);
+  return write_fault(file) ? -1 : NEXT(pwritev)(file, parts, count, at);
 }
 
 ssize_t pwritev64(int file, const struct iovec *parts, int count, off64_t at) {
-  return fault("write", file) ? -1 : NEXT(pwritev64)(file, parts, count, at);
+  return write_fault(file) ? -1 : NEXT(pwritev64)(file, parts, count, at);
 }

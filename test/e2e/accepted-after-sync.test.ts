@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { constants, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import t from "tap";
@@ -16,10 +16,10 @@ const hasStrace = spawnSync("strace", ["-V"]).status === 0;
 
 /**
  * How often an Accepted left for a write whose marker is `marker`, and how often it did so only after the
- * write had been received, written to the log, synced, and made valid by a meta page on disk.
+ * write had been received, and then written to the journal.
  */
 function acceptedAfterSync(calls: readonly TracedCall[], marker: string): { sent: number; synced: number } {
-  let stage: "unknown" | "received" | "written" | "synced" | "durable" = "unknown";
+  let stage: "unknown" | "received" | "durable" = "unknown";
   let slot: number | undefined;
   let sent = 0;
   let synced = 0;
@@ -33,13 +33,7 @@ function acceptedAfterSync(calls: readonly TracedCall[], marker: string): { sent
         }
         break;
       case "written":
-        if (stage === "received" && Buffer.from(call.bytes).includes(marker)) stage = "written";
-        break;
-      case "synced":
-        if (stage === "written") stage = "synced";
-        break;
-      case "meta-written":
-        if (stage === "synced") stage = "durable";
+        if (stage === "received" && Buffer.from(call.bytes).includes(marker)) stage = "durable";
         break;
       case "sent":
         for (const message of peerMessages(call.datagram)) {
@@ -52,8 +46,15 @@ function acceptedAfterSync(calls: readonly TracedCall[], marker: string): { sent
   return { sent, synced };
 }
 
-/** The system calls of one follower while `WRITES` writes are made, one by one. */
+/** Whether a write to this descriptor returns only when it is on disk. Source: proc(5). */
+function isSynchronous(pid: number | undefined, descriptor: number): boolean {
+  const flags = /^flags:\s+(\d+)$/m.exec(readFileSync(`/proc/${pid}/fdinfo/${descriptor}`, "utf8"))?.[1];
+  return (Number.parseInt(flags ?? "0", 8) & constants.O_DSYNC) !== 0;
+}
+
+/** The system calls of one follower while `WRITES` writes are made, one by one. Only synchronous writes count. */
 async function traceFollower(output: string): Promise<readonly TracedCall[]> {
+  let calls: readonly TracedCall[] = [];
   await withCluster(async (cluster, client) => {
     const leader = await servingLeader(cluster);
     const follower = present(
@@ -73,33 +74,32 @@ async function traceFollower(output: string): Promise<readonly TracedCall[]> {
     const ended = once(strace, "close");
     strace.kill("SIGINT");
     await ended;
+    calls = parseTrace(readFileSync(output, "utf8")).filter(
+      (call) => call.kind !== "written" || isSynchronous(follower.pid, call.descriptor),
+    );
   });
-  return parseTrace(readFileSync(output, "utf8"));
+  return calls;
 }
 
 t.test(
-  "Accepted leaves a real node only once the write is synced and its meta page is on disk",
+  "Accepted leaves a real node only once the write is on disk in its journal",
   { timeout: 300_000, skip: hasStrace ? false : "strace is not installed: apt-get install strace" },
   async (t) => {
     await withDirectory(async (directory) => {
       const calls = await traceFollower(join(directory, "trace"));
       let sent = 0;
-      const weaker: Record<string, number> = { synced: 0, "meta-written": 0 };
+      const unwritten = calls.filter((call) => call.kind !== "written");
       for (let count = 0; count < WRITES; count++) {
         const found = acceptedAfterSync(calls, markerOf(count));
         t.equal(found.synced, found.sent, `write ${count}: no Accepted before its sync`);
         sent += found.sent;
-        for (const kind of ["synced", "meta-written"] as const) {
-          const without = calls.filter((call) => call.kind !== kind);
-          weaker[kind] = (weaker[kind] ?? 0) + acceptedAfterSync(without, markerOf(count)).synced;
-        }
+        t.equal(
+          acceptedAfterSync(unwritten, markerOf(count)).synced,
+          0,
+          "a trace without writes does not pass",
+        );
       }
       t.ok(sent >= WRITES / 2, `${sent} Accepted were seen for ${WRITES} writes`);
-      t.strictSame(
-        weaker,
-        { synced: 0, "meta-written": 0 },
-        "a trace without syncs or meta pages does not pass",
-      );
     });
   },
 );

@@ -59,10 +59,11 @@ async function countAt(client: Client, writer: number): Promise<number> {
   return Number(new TextDecoder().decode(record?.value));
 }
 
-/** Covers the two files that hold all data. */
+/** Covers the files that hold all data. */
 function fingerprintOf(path: string): string {
   const hash = createHash("sha256");
-  for (const file of ["log", "state-1"]) hash.update(readFileSync(join(path, file, "data.mdb")));
+  for (const file of ["log/data.mdb", "log/journal", "state-1/data.mdb"])
+    hash.update(readFileSync(join(path, file)));
   return hash.digest("hex");
 }
 

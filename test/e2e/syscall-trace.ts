@@ -1,13 +1,11 @@
+import { SECTOR_BYTES } from "../../src/storage/journal-layout.ts";
+
 /** A system call of a node that concerns its socket or its log. */
 export type TracedCall =
   | { readonly kind: "received"; readonly datagram: Uint8Array }
   | { readonly kind: "sent"; readonly datagram: Uint8Array }
-  /** Pages written to the log's file, not yet on disk. */
-  | { readonly kind: "written"; readonly bytes: Uint8Array }
-  /** fdatasync of the log's file has returned. */
-  | { readonly kind: "synced" }
-  /** The meta page, written through a descriptor that is synchronous by itself, is on disk. */
-  | { readonly kind: "meta-written" };
+  /** A write to the journal has returned. `bytes` leaves out the heads of the sectors. */
+  | { readonly kind: "written"; readonly descriptor: number; readonly bytes: Uint8Array };
 
 /** The options of strace that `parseTrace` needs. The process and the output file follow them. */
 export const STRACE_ARGUMENTS: readonly string[] = [
@@ -17,11 +15,10 @@ export const STRACE_ARGUMENTS: readonly string[] = [
   "-s",
   "70000",
   "-e",
-  "trace=recvmsg,sendmsg,fdatasync,pwrite64,pwritev,writev",
+  "trace=recvmsg,sendmsg,pwrite64",
 ];
 
-/** An LMDB meta write is the end of a page's head; data pages are written whole. */
-const META_BYTES_MAX = 200;
+const SECTOR_HEAD_BYTES = 8;
 
 /** The calls in order. Receives and disk writes count when the call returns, sends when it starts. */
 export function parseTrace(text: string): readonly TracedCall[] {
@@ -53,11 +50,12 @@ function returnedCall(whole: string): TracedCall | undefined {
     const datagram = quotedBytes(whole, "iov_base=");
     return datagram.length === 0 ? undefined : { kind: "received", datagram };
   }
-  const path = /^\w+\(\d+<([^>]*)>/.exec(whole)?.[1] ?? "";
-  if (!Buffer.from(unescaped(path)).toString().endsWith("/log/data.mdb")) return undefined;
-  if (whole.startsWith("fdatasync(")) return /= 0\s*$/.test(whole) ? { kind: "synced" } : undefined;
-  const bytes = quotedBytes(whole, whole.startsWith("pwrite64(") ? ">, " : "iov_base=");
-  return bytes.length <= META_BYTES_MAX ? { kind: "meta-written" } : { kind: "written", bytes };
+  const [, descriptor = "", path = ""] = /^pwrite64\((\d+)<([^>]*)>/.exec(whole) ?? [];
+  if (!Buffer.from(unescaped(path)).toString().endsWith("/log/journal")) return undefined;
+  const sectors = quotedBytes(whole, ">, ");
+  if (!whole.trimEnd().endsWith(`= ${sectors.length}`)) return undefined;
+  const bytes = sectors.filter((_, at) => at % SECTOR_BYTES >= SECTOR_HEAD_BYTES);
+  return { kind: "written", descriptor: Number(descriptor), bytes };
 }
 
 /** All quoted strings that follow `label`, joined. */

@@ -7,6 +7,7 @@ import { Log } from "../../src/paxos/log.ts";
 import { Outbox } from "../../src/paxos/outbox.ts";
 import { PhaseOne } from "../../src/paxos/phase-one.ts";
 import { Truncation } from "../../src/paxos/truncation.ts";
+import { JournalFile } from "../../src/storage/journal-file.ts";
 import { LogSummary } from "../../src/storage/log-summary.ts";
 import { MemoryStorage } from "../../src/storage/memory-storage.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
@@ -153,6 +154,18 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     detectors: [testFile("storage/bit-flips")],
     apply() {
       override(SystemCrypto.prototype, "crc32", () => () => 0);
+    },
+  },
+  {
+    name: "journal-done-before-write",
+    breaks: "a commit is done as soon as its write to the journal is queued",
+    invariants: [],
+    detectors: [testFile("storage/journal-recovery")],
+    apply() {
+      override(JournalFile.prototype, "write", (write) => (position, operations, done) => {
+        setTimeout(() => write(position, operations, () => undefined), 1000);
+        setImmediate(done);
+      });
     },
   },
   {

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import t from "tap";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
@@ -36,6 +36,8 @@ t.test("a flipped bit anywhere in the log is found or without effect: never wron
   const storage = await openDataDirectory(whole, deps);
   await write(storage, ...writesOfLog());
   await storage.close();
+  // It is not needed after a clean stop, and would be most of each copy.
+  rmSync(join(whole, "log", "journal"));
   const file = readFileSync(join(whole, "log", "data.mdb"));
 
   const copies = new Map<string, string>();

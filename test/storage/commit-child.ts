@@ -21,16 +21,17 @@ import {
 
 /**
  * A process of its own that commits one slot after another and prints each number once it is durable:
- * `commit-child.js DIRECTORY COUNT [nosync|slices]`. With `slices` it writes large slices of the state instead. It is
- * there to be killed and traced.
+ * `commit-child.js DIRECTORY COUNT [nosync] [large|slices]`. With `large` its commits are too large for the journal. With
+ * `slices` it writes large slices of the state instead. It is there to be killed and traced.
  */
-const [directory = "", count = "1", mode] = process.argv.slice(2);
+const [directory = "", count = "1", ...modes] = process.argv.slice(2);
 const fatal: Fatal = (reason) => {
   writeSync(2, `${reason}\n`);
   process.exit(1);
 };
-const options = mode === "nosync" ? { unsafeNoSync: true } : {};
+const options = modes.includes("nosync") ? { unsafeNoSync: true } : {};
 const storage = await openStorage(directory, { ...deps, fatal, openStateThread }, options);
+const entryBytes = modes.includes("large") ? 140_000 : 3000;
 const { end } = storage.recoverLog(GROUP_ZERO);
 
 function next(at: number, last: number): void {
@@ -38,7 +39,7 @@ function next(at: number, last: number): void {
     // Its files are left as a crash would leave them.
     process.exit(0);
   }
-  const writes = [promise(1), entryWrite(at, pattern(3000, at)), learned(at + 1)];
+  const writes = [promise(1), entryWrite(at, pattern(entryBytes, at)), learned(at + 1)];
   storage.writeLog([group(...writes)], () => {
     process.stdout.write(`${at}\n`);
     next(at + 1, last);
@@ -60,7 +61,7 @@ async function flushSlices(last: number): Promise<void> {
   await storage.close();
 }
 
-if (mode === "slices") await flushSlices(Number(count));
+if (modes.includes("slices")) await flushSlices(Number(count));
 else {
   process.stdout.write("ready\n");
   next(end, end + Number(count) - 1);

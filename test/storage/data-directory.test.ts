@@ -155,6 +155,10 @@ t.test("missing, empty and foreign directories are distinguished, and left untou
 t.test("a log whose file is missing, empty, cut off, random or without metas is never opened", async (t) => {
   const whole = await filled(t);
   const size = statSync(join(whole, "log", "data.mdb")).size;
+  // The pages after it may be free.
+  const lastEntryAt = readFileSync(join(whole, "log", "data.mdb")).lastIndexOf(
+    pattern(5000, 39).subarray(-20),
+  );
   const cases: Record<string, (file: string) => void> = {
     missing: (file) => rmSync(file),
     empty: (file) => truncateSync(file, 0),
@@ -162,7 +166,7 @@ t.test("a log whose file is missing, empty, cut off, random or without metas is 
     "one page": (file) => truncateSync(file, 4096),
     "two pages": (file) => truncateSync(file, 8192),
     "half of it": (file) => truncateSync(file, Math.floor(size / 8192) * 4096),
-    "all but a page": (file) => truncateSync(file, size - 4096),
+    "cut before its last entry": (file) => truncateSync(file, Math.floor(lastEntryAt / 4096) * 4096),
     random: (file) => writeFileSync(file, pattern(size)),
     "page 0 zeroed": (file) => overwrite(file, 0),
     "page 1 zeroed": (file) => overwrite(file, 1),

@@ -1,11 +1,12 @@
 import { spawn, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import t from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
 import { SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
-import { deps, entryAt, pattern, plain } from "../contract/storage-fixture.ts";
+import { deps, entryAt, pattern } from "../contract/storage-fixture.ts";
 import { initialised } from "./scratch.ts";
 
 const CHILD = join(import.meta.dirname, "commit-child.js");
@@ -34,16 +35,15 @@ function commitAndKill(directory: string, commits: number, words = ["1000000"]):
 t.test("after kill -9 every acknowledged commit is there, and nothing half-written", async (t) => {
   const directory = await initialised(t);
   for (let round = 1; round <= KILL_ROUNDS; round++) {
-    const acknowledged = await commitAndKill(directory, round * 7);
+    // A checkpoint begins after 128 commits.
+    const acknowledged = await commitAndKill(directory, round % 5 === 0 ? 130 : round * 7);
     const storage = await openDataDirectory(directory, deps);
     const log = storage.recoverLog(GROUP_ZERO);
     t.ok(log.learned > acknowledged, `round ${round}: ${acknowledged} acknowledged, learned ${log.learned}`);
     t.same(log.damaged, []);
     const reader = storage.logReader(GROUP_ZERO);
     for (let at = 1; at < log.end; at++) {
-      const same =
-        JSON.stringify(plain(reader.read(slot(at)))) ===
-        JSON.stringify(plain(entryAt(at, pattern(3000, at))));
+      const same = isDeepStrictEqual(reader.read(slot(at)), entryAt(at, pattern(3000, at)));
       if (!same) t.fail(`slot ${at} is not as it was written`);
     }
     await storage.close();
@@ -64,16 +64,14 @@ t.test("after kill -9 a large slice of the state is there whole or not at all", 
 
 const CALLS = "trace=fdatasync,fsync,pwrite64,pwritev,write,writev,openat,msync";
 
-/** The child's system calls on one environment's file and on standard output, in order. */
-function traceCommits(directory: string, mode: readonly string[], environment = "log"): string[] {
+/** The child's system calls on one file and on standard output, in order. */
+function traceCommits(directory: string, mode: readonly string[], file = "log/data.mdb"): string[] {
   const trace = `${directory}.trace`;
   const args = ["-f", "-y", "-o", trace, "-e", CALLS, process.execPath, CHILD, directory, "5", ...mode];
   const run = spawnSync("strace", args, { encoding: "utf8" });
   if (run.status !== 0) throw new Error(`strace: ${run.stderr}`);
   const lines = readFileSync(trace, "utf8").split("\n");
-  return lines.filter(
-    (line) => line.includes(`${environment}/data.mdb`) || /write\(1</.test(line) || line.includes("resumed"),
-  );
+  return lines.filter((line) => line.includes(file) || /write\(1</.test(line) || line.includes("resumed"));
 }
 
 /** Whether each acknowledgement follows a sync of the pages and then a synchronous write of the meta page. */
@@ -103,31 +101,60 @@ function isSynced(lines: readonly string[]): boolean {
   return acknowledged === 5;
 }
 
+/** Whether each acknowledgement follows the end of a write to a file that was opened as synchronous. */
+function isJournaled(lines: readonly string[]): boolean {
+  const ready = lines.findIndex((line) => /write\(1<.*"ready/.test(line));
+  const opened = lines.slice(0, ready).findLast((line) => /openat\(.*journal/.test(line)) ?? "";
+  const steps = lines.slice(ready + 1).map((line) => {
+    if (/ write\(1</.test(line)) return "acknowledged;";
+    return /pwrite64.* = 4096$/.test(line) ? "written," : "";
+  });
+  return opened.includes("O_DSYNC") && steps.join("") === "written,acknowledged;".repeat(5);
+}
+
 const hasStrace = spawnSync("strace", ["-V"]).status === 0;
 
 t.test(
-  "a commit is done only after fdatasync of its pages and the synchronous write of the meta page",
+  "a commit is done only after its synchronous write to the journal",
   { skip: hasStrace ? false : "strace is not installed" },
   async (t) => {
-    t.ok(isSynced(traceCommits(await initialised(t), [])));
-    t.notOk(isSynced(traceCommits(await initialised(t), ["nosync"])), "without syncs this test fails");
+    t.ok(isJournaled(traceCommits(await initialised(t), [], "log/journal")));
+    const unsynced = traceCommits(await initialised(t), ["nosync"], "log/journal");
+    t.notOk(isJournaled(unsynced), "without syncs this test fails");
   },
 );
 
 t.test(
-  "a failing sync ends the process: nothing is acknowledged after it",
+  "a large commit is done only after fdatasync of its pages and the synchronous write of the meta page",
   { skip: hasStrace ? false : "strace is not installed" },
   async (t) => {
-    for (const first of [3, 9]) {
+    t.ok(isSynced(traceCommits(await initialised(t), ["large"])));
+    t.notOk(
+      isSynced(traceCommits(await initialised(t), ["large", "nosync"])),
+      "without syncs this test fails",
+    );
+  },
+);
+
+t.test(
+  "a failing sync or a short write ends the process: nothing is acknowledged after it",
+  { skip: hasStrace ? false : "strace is not installed" },
+  async (t) => {
+    const faults = [
+      ["data.mdb", "fdatasync:error=EIO:when=3+", "large"],
+      ["data.mdb", "fdatasync:error=EIO:when=9+", "large"],
+      ["journal", "pwrite64:error=EIO:when=3+"],
+      ["journal", "pwrite64:retval=0:when=3+"],
+    ] as const;
+    for (const [file, fault, ...modes] of faults) {
       const directory = await initialised(t);
-      const inject = `inject=fdatasync:error=EIO:when=${first}+`;
-      const args = ["-f", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", inject];
-      const child = [process.execPath, CHILD, directory, "50"];
+      const args = ["-f", "-o", "/dev/null", "-P", join(directory, "log", file), "-e", `inject=${fault}`];
+      const child = [process.execPath, CHILD, directory, "50", ...modes];
       const run = spawnSync("strace", [...args, ...child], { encoding: "utf8", timeout: 60_000 });
       const said = run.stdout.trim().split("\n").map(Number).filter(Number.isInteger);
       t.not(run.status, 0);
       t.match(run.stderr, /log: a commit failed/);
-      // strace counts the calls of each thread of lmdb's pool by themselves.
+      // strace counts the calls of each thread of the pool by themselves.
       t.ok(said.length < 50, `it stopped after ${said.length} commits`);
       const storage = await openDataDirectory(directory, deps);
       t.ok(storage.recoverLog(GROUP_ZERO).end > (said.at(-1) ?? 0), "what was acknowledged before is there");
@@ -140,7 +167,7 @@ t.test(
   "the thread for large slices syncs as the log does, and its failure ends the process",
   { skip: hasStrace ? false : "strace is not installed" },
   async (t) => {
-    t.ok(isSynced(traceCommits(await initialised(t), ["slices"], "state-1")));
+    t.ok(isSynced(traceCommits(await initialised(t), ["slices"], "state-1/data.mdb")));
     const directory = await initialised(t);
     const only = ["-P", join(directory, "state-1", "data.mdb"), "-e", "trace=fdatasync"];
     const args = ["-f", "-o", "/dev/null", ...only, "-e", "inject=fdatasync:error=EIO:when=3+"];

@@ -31,6 +31,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/storage/data-directory.ts",
       "src/storage/directory-contents.ts",
       "src/storage/directory-lock.ts",
+      "src/storage/journal-file.ts",
       "src/storage/kernel-lock.ts",
       "src/storage/lmdb-check.ts",
       "src/storage/lmdb-environment.ts",

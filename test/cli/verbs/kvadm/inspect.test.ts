@@ -47,7 +47,7 @@ t.test("a directory's owner is shown while its node runs and afterwards", async 
       membership: { members: [{ name: "n1" }] },
     },
     snapshots: [],
-    files: [{}, { file: "log/data.mdb" }, {}, { file: "state-1/data.mdb" }, {}],
+    files: [{}, { file: "log/data.mdb" }, { file: "log/journal" }, {}, { file: "state-1/data.mdb" }, {}],
   });
 });
 
@@ -78,11 +78,13 @@ t.test("a path that cannot be inspected is refused with its reason", async (t) =
 });
 
 t.test("a damaged record is counted, and is exit status 7", async (t) => {
-  const file = join(path, "log", "data.mdb");
-  const bytes = readFileSync(file);
-  // Every copy: pages that are free now still hold older ones.
-  for (let at = bytes.indexOf("colour"); at !== -1; at = bytes.indexOf("colour", at + 1)) bytes[at] = 0x43;
-  writeFileSync(file, bytes);
+  // Every copy: the journal may have one, and pages that are free now still hold older ones.
+  for (const name of ["data.mdb", "journal"]) {
+    const file = join(path, "log", name);
+    const bytes = readFileSync(file);
+    for (let at = bytes.indexOf("colour"); at !== -1; at = bytes.indexOf("colour", at + 1)) bytes[at] = 0x43;
+    writeFileSync(file, bytes);
+  }
   const { status, stdout } = await kvadm("inspect", path);
   t.equal(status, 7);
   t.match(stdout, /\ndamaged +1 slots: \d+\n/);

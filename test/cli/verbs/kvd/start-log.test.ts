@@ -34,7 +34,16 @@ async function startBelow(
   return { ended: await once(child, "close"), log };
 }
 
+t.test("a disk without room for the journal is refused in one line", async (t) => {
+  const { ended, log } = await startBelow("ulimit -f 1024");
+  t.same(ended, [9, null]);
+  t.match(log, /^kvd: \S+journal cannot be written .*: make room.*\n$/);
+});
+
 t.test("a disk that takes no more ends the process by SIGKILL, and the log says why", async (t) => {
+  // After a crash, a start begins with a commit.
+  const crash = "process.on('SIGTERM',()=>process.reallyExit(1))";
+  await startBelow(`export NODE_OPTIONS="--import=data:text/javascript,${crash}"`);
   // No file may grow beyond 8 KiB: enough for the lock, too little for a commit.
   const { ended, log } = await startBelow("ulimit -f 8");
   t.same(ended, [null, "SIGKILL"]);
