@@ -1,13 +1,16 @@
 import { fork } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import { closeSync, fdatasyncSync, openSync, rmSync, writeSync } from "node:fs";
+import { closeSync, fdatasyncSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { open } from "lmdb";
 import type { Clock } from "../../src/base/seams.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { JournalFile } from "../../src/storage/journal-file.ts";
+import { commitSectors, FIRST_POSITION } from "../../src/storage/journal-layout.ts";
 import { scratchDirectory } from "../systems/processes.ts";
 
 export const ECHO_PROGRAM = fileURLToPath(new URL("./udp-echo.js", import.meta.url));
@@ -32,12 +35,14 @@ export interface Floor {
   readonly udpRoundTrip: StepTimes;
   /** Four KiB into a file that already has that length, made durable. */
   readonly fdatasync: StepTimes;
+  /** One record in kvd's journal: a synchronous write in another thread. */
+  readonly journalCommit: StepTimes;
+  /** One record into each of three journals at once, as three nodes on one disk write it. */
+  readonly journalCommitThree: StepTimes;
   /** One record in a durable LMDB transaction. */
   readonly lmdbCommit: StepTimes;
   /** 64 records in one. */
   readonly lmdbCommit64: StepTimes;
-  /** One record into each of three environments at once, as three nodes on one disk write it. */
-  readonly lmdbCommitThree: StepTimes;
 }
 
 /** Measures on the disk that the nodes use. */
@@ -46,9 +51,10 @@ export async function measureFloor(): Promise<Floor> {
   return {
     udpRoundTrip: await udpRoundTrip(clock),
     fdatasync: await fdatasync(directory, clock),
+    journalCommit: await journalCommit(directory, clock, 1),
+    journalCommitThree: await journalCommit(directory, clock, 3),
     lmdbCommit: await lmdbCommit(directory, clock, 1),
     lmdbCommit64: await lmdbCommit(directory, clock, 64),
-    lmdbCommitThree: await lmdbCommit(directory, clock, 1, 3),
   };
 }
 
@@ -114,28 +120,48 @@ async function fdatasync(directory: string, clock: Clock): Promise<StepTimes> {
   }
 }
 
-async function lmdbCommit(directory: string, clock: Clock, records: number, copies = 1): Promise<StepTimes> {
+async function journalCommit(directory: string, clock: Clock, copies: number): Promise<StepTimes> {
+  const root = join(directory, "floor-journal");
+  const journals = Array.from({ length: copies }, (_, copy) => {
+    const path = join(root, `${copy}`);
+    mkdirSync(path, { recursive: true });
+    return new JournalFile({ path }, { crypto: new SystemCrypto(), salt: 0 });
+  });
+  const rows = [{ table: "entries", key: Buffer.alloc(8), value: Buffer.alloc(RECORD_BYTES, 1) }];
+  let position = FIRST_POSITION;
+  const commit = (journal: JournalFile): Promise<void> =>
+    new Promise((resolve, reject) =>
+      journal.write(position, rows, (error) => (error ? reject(error) : resolve())),
+    );
+  try {
+    return await repeat(clock, async () => {
+      await Promise.all(journals.map(commit));
+      position += commitSectors(rows);
+    });
+  } finally {
+    for (const journal of journals) journal.close();
+    rmSync(root, { recursive: true });
+  }
+}
+
+async function lmdbCommit(directory: string, clock: Clock, records: number): Promise<StepTimes> {
   const path = join(directory, "floor-lmdb");
   // Without overlapping syncs a put's promise means that its transaction is on the disk.
-  const roots = Array.from({ length: copies }, (_, copy) =>
-    open({ path: join(path, `${copy}`), overlappingSync: false, maxDbs: 1 }),
-  );
-  const tables = roots.map((root) =>
-    root.openDB<Uint8Array, Buffer>("records", { encoding: "binary", keyEncoding: "binary" }),
-  );
+  const root = open({ path, overlappingSync: false, maxDbs: 1 });
+  const table = root.openDB<Uint8Array, Buffer>("records", { encoding: "binary", keyEncoding: "binary" });
   let next = 0;
-  const putNext = (): Promise<boolean>[] => {
+  const putNext = (): Promise<boolean> => {
     const key = Buffer.alloc(8);
     key.writeUInt32BE(next++ % RECORD_KEYS, 4);
-    return tables.map((table) => table.put(key, Buffer.alloc(RECORD_BYTES, next)));
+    return table.put(key, Buffer.alloc(RECORD_BYTES, next));
   };
   try {
     return await repeat(clock, async () => {
       for (let record = 1; record < records; record++) void putNext();
-      await Promise.all(putNext());
+      await putNext();
     });
   } finally {
-    for (const root of roots) await root.close();
+    await root.close();
     rmSync(path, { recursive: true });
   }
 }

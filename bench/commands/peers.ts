@@ -47,7 +47,7 @@ await runCommand(async () => {
     .option("skeleton", {
       type: "boolean",
       default: false,
-      describe: "also measure the bound that UDP, the cipher and LMDB set",
+      describe: "also measure the bound that UDP, the cipher and the journal set",
     })
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
     .example("$0 --html peers.html", "everything, with plots")

@@ -99,9 +99,10 @@ export function floorTable(floor: Floor): Table<StepTimes & { readonly step: str
     rows: [
       { step: "UDP round trip between two processes", ...floor.udpRoundTrip },
       { step: "fdatasync of 4 KiB", ...floor.fdatasync },
+      { step: "journal commit of 1 record", ...floor.journalCommit },
+      { step: "three journal commits of 1 record at once", ...floor.journalCommitThree },
       { step: "durable LMDB commit of 1 record", ...floor.lmdbCommit },
       { step: "durable LMDB commit of 64 records", ...floor.lmdbCommit64 },
-      { step: "three LMDB commits of 1 record at once", ...floor.lmdbCommitThree },
     ],
   };
 }

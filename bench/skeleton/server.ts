@@ -1,32 +1,44 @@
-import { LOG_ROW_BYTES_MAX } from "../../src/base/limits.ts";
-
 // One server of the skeleton. Arguments: its port, and for the leader that of its follower.
 
-import { writeFileSync } from "node:fs";
-import { createEnvironment, type RowOperation } from "../../src/storage/lmdb-environment.ts";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { COMMIT_SECTORS_MAX, JournalFile } from "../../src/storage/journal-file.ts";
+import { commitSectors, FIRST_POSITION } from "../../src/storage/journal-layout.ts";
+import type { RowOperation } from "../../src/storage/lmdb-environment.ts";
+import { makeRecord, RECORD_TYPE } from "../../src/storage/record.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import { batchOf, KIND, openLink } from "./link.ts";
 
-/** The log is a ring, so it needs no truncation. */
-const ROWS = 1024;
+const KEY = Uint8Array.of(1);
 
 const [port, follower] = process.argv.slice(2).map(Number) as [number, number?];
-const log = await createEnvironment(`log-${port}`, ["entries"]);
+const crypto = new SystemCrypto();
+mkdirSync(`log-${port}`);
+/** The whole log: nothing moves on to LMDB, and the ring needs no truncation. */
+const journal = new JournalFile({ path: `log-${port}` }, { crypto, salt: 0 });
 /** Loopback keeps the order, so the follower answers the oldest batch first. */
 const unanswered: (() => void)[] = [];
-let nextRow = 0;
+const waiting: { readonly row: RowOperation; readonly done: () => void }[] = [];
+let position = FIRST_POSITION;
+let isWriting = false;
 
-function commit(batch: Uint8Array): Promise<unknown> {
-  const rows: RowOperation[] = [];
-  for (let at = 0; at < batch.length; at += LOG_ROW_BYTES_MAX) {
-    nextRow = (nextRow + 1) % ROWS;
-    rows.push({
-      table: "entries",
-      key: Uint8Array.of(1, nextRow >> 8, nextRow),
-      value: batch.subarray(at, at + LOG_ROW_BYTES_MAX),
-    });
-  }
-  return log.commit(rows);
+function commit(batch: Uint8Array, done: () => void): void {
+  const value = makeRecord(crypto, RECORD_TYPE.entryHead, KEY, batch);
+  waiting.push({ row: { table: "entries", key: KEY, value }, done });
+  if (!isWriting) writeWaiting();
+}
+
+function writeWaiting(): void {
+  const rows = waiting.map(({ row }) => row);
+  while (commitSectors(rows) > COMMIT_SECTORS_MAX) rows.pop();
+  isWriting = rows.length > 0;
+  if (!isWriting) return;
+  journal.write(position, rows, (error) => {
+    if (error !== undefined) throw error;
+    position += commitSectors(rows);
+    for (const { done } of waiting.splice(0, rows.length)) done();
+    writeWaiting();
+  });
 }
 
 const send = await openLink(port, (batch, from) => {
@@ -41,7 +53,7 @@ const send = await openLink(port, (batch, from) => {
     unanswered.push(vote);
     send(follower, isPut ? batch : batchOf(kind, 0, 0));
   }
-  if (isPut) void commit(batch).then(vote);
+  if (isPut) commit(batch, vote);
   else vote();
 });
 writeFileSync(`ready-${port}`, "");

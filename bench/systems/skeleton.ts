@@ -9,7 +9,7 @@ export const SKELETON = "skeleton";
 
 /**
  * No store, but the steps that kvd cannot leave out: a batch goes encrypted to a leader and one follower, and both
- * commit it to LMDB if it writes. There is no third node, state, codec or retransmission, so its rate bounds kvd's.
+ * commit it to a journal if it writes. There is no third node, state, codec or retransmission, so its rate bounds kvd's.
  */
 export async function startSkeleton(): Promise<Cluster> {
   const ports = await freePorts(2, "udp");
