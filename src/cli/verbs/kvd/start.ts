@@ -30,7 +30,7 @@ import { writeSecrets } from "../../../storage/secrets-file.ts";
 import type { Storage } from "../../../storage/storage.ts";
 import { Endpoint } from "../../../transport/endpoint.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
-import { allowHeapGrowth } from "../../daemon/heap-growth.ts";
+import { tuneEngine } from "../../daemon/engine-flags.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
 import { isJournalStream } from "../../daemon/journal.ts";
 import { keyLogger } from "../../daemon/key-log.ts";
@@ -147,7 +147,7 @@ async function start(run: Run): Promise<ExitCode> {
   );
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
-  allowHeapGrowth();
+  tuneEngine();
   node.start();
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
