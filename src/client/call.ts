@@ -33,14 +33,14 @@ export interface CallOptions {
   /** A retryable refusal that ends the call anyway, because it would outlast any time-out. */
   readonly lastingCode?: ErrorCode | undefined;
   /** The request of one attempt; every attempt of a change carries the same command. */
-  readonly request: (id: number, timeoutMs: number) => Request;
-  readonly settle: (reply: Reply) => void;
-  readonly fail: (failure: Failure) => void;
+  request(id: number, timeoutMs: number): Request;
+  settle(reply: Reply): void;
+  fail(failure: Failure): void;
 }
 
 /** One caller's request through all its attempts. */
-export interface Call extends CallOptions {
-  readonly waitMs: number;
+export interface Call {
+  readonly options: CallOptions;
   phase: CallPhase;
   /** The group of the last attempt. */
   group: GroupId;
@@ -55,30 +55,25 @@ export interface Call extends CallOptions {
   /** The next attempt goes to this node only if no other is available. */
   avoid: KnownNode | undefined;
   /** Earlier attempts, whose late answers still count. */
-  readonly abandoned: number[];
+  abandoned: readonly number[];
 }
+
+export const PARKED: CallPhase = { kind: "parked" };
+export const SETTLED: CallPhase = { kind: "settled" };
+const NO_ATTEMPTS: readonly number[] = [];
 
 /** A call before its first attempt. */
 export function newCall(options: CallOptions): Call {
-  // Field by field: spreading was a tenth of the client's time at its busiest.
   return {
-    target: options.target,
-    changes: options.changes,
-    timeoutMs: options.timeoutMs,
-    giveUpMs: options.giveUpMs,
-    waitMs: options.waitMs ?? 0,
-    lastingCode: options.lastingCode,
-    request: options.request,
-    settle: options.settle,
-    fail: options.fail,
-    phase: { kind: "parked" },
+    options,
+    phase: PARKED,
     group: GROUP_ZERO,
     retries: 0,
     redirects: 0,
     isDoubtful: false,
     lastFailure: undefined,
     avoid: undefined,
-    abandoned: [],
+    abandoned: NO_ATTEMPTS,
   };
 }
 
@@ -102,7 +97,7 @@ const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
  */
 export function verdict(call: Call, refusal: Failure): Failure {
   // A read changes nothing, whatever became of it.
-  if (!call.changes) return { ...refusal, outcome: "not_applied" };
+  if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
   if (ANSWERS_OF_THE_LOG.has(refusal.code) || !call.isDoubtful) return refusal;
   return { ...refusal, outcome: "unknown" };
 }
@@ -110,8 +105,9 @@ export function verdict(call: Call, refusal: Failure): Failure {
 /** The final failure of a call that has timed out. `reason` says why no answer came. */
 export function timeUp(call: Call, reason: string): Failure {
   const isDoubtful = call.isDoubtful || call.phase.kind === "sent";
-  const within = `within ${Math.round(call.timeoutMs)} ms`;
-  if (call.changes && isDoubtful) return failure("timeout", "unknown", `no answer ${within}${reason}`);
+  const within = `within ${Math.round(call.options.timeoutMs)} ms`;
+  if (call.options.changes && isDoubtful)
+    return failure("timeout", "unknown", `no answer ${within}${reason}`);
   const last = call.lastFailure;
   if (last !== undefined) return { ...last, outcome: "not_applied", message: `${last.message} (${within})` };
   return failure("unavailable", "not_applied", `no answer ${within}${reason}`);

@@ -1,30 +1,28 @@
-import { type ErrorCode, type Failure, failure, KvdError } from "../base/errors.ts";
+import { KvdError } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { DEADLINE_AHEAD_MS_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Operation, Result } from "../kv/command.ts";
 import { invalidReason } from "../kv/invalid-reason.ts";
 import { narrowed, type Rights } from "../kv/rights.ts";
-import type { Reply, ReplyBody } from "../wire/reply-messages.ts";
-import type { Request } from "../wire/request-messages.ts";
+import type { Reply } from "../wire/reply-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../wire/request-rights.ts";
-import type { Call, CallOptions } from "./call.ts";
+import type { CallOptions } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
+import { type AskOptions, Change, type ExchangeDeps, expectBody, Question } from "./exchange.ts";
 import { objectOf } from "./misuse.ts";
 import { refuseUnfitChangeOptions } from "./option-names.ts";
-import type { ChangeOptions, ClientOptions, RequestOptions } from "./options.ts";
+import type { ChangeOptions, ClientOptions } from "./options.ts";
 import type { Answered } from "./replies.ts";
 import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
-import type { Mutation, Writer } from "./writer.ts";
+import type { Writer } from "./writer.ts";
 
 const TIMEOUT_MS = 5_000;
 /** Leaves a margin, because this client's estimate of cluster time may be ahead. */
 const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
-
-type Answer<Kind extends ReplyBody["kind"]> = Extract<ReplyBody, { kind: Kind }>;
 
 export interface CallerDeps {
   readonly dispatcher: Dispatcher;
@@ -37,23 +35,24 @@ export interface CallerDeps {
   readonly group?: GroupId;
 }
 
-interface AskOptions extends RequestOptions {
-  /** For how long the node may wait before it answers; 0 by default. */
-  readonly waitMs?: number;
-  /** A retryable refusal that ends the request all the same. */
-  readonly lastingCode?: ErrorCode;
-}
-
 /** Turns requests into promises of their answers. Refuses invalid ones without asking the cluster. */
 export class Caller {
   /** The default time-out of a request. */
   readonly timeoutMs: number;
   readonly #deps: CallerDeps;
+  readonly #exchangeDeps: ExchangeDeps;
   #refreshing: Promise<void> | undefined;
 
   constructor(deps: CallerDeps) {
     this.#deps = deps;
     this.timeoutMs = deps.options.timeoutMs ?? TIMEOUT_MS;
+    const { dispatcher, writer } = deps;
+    this.#exchangeDeps = {
+      dispatcher,
+      writer,
+      timeoutMs: this.timeoutMs,
+      refreshTime: () => this.#refreshTime(),
+    };
   }
 
   /** A caller whose requests all go to this group, and end with `moved` if it does not have their keys. */
@@ -66,105 +65,51 @@ export class Caller {
     const { rights } = this.#deps;
     const forbidden = rights && forbiddenRequest(rights, request(1, 1));
     if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
-    return this.#call({ target, changes: false, request, options });
+    const question = new Question(this.#exchangeDeps, this.#inGroup(target), options, request);
+    return question.run(this.#deps.clock.nowMs());
   }
 
   /** Asks the cluster to execute an operation. Rejects when `make` throws. */
-  async change<Kind extends Operation["kind"]>(
+  change<Kind extends Operation["kind"]>(
     make: () => Extract<Operation, { kind: Kind }>,
     options: ChangeOptions,
   ): Promise<Extract<Result, { kind: Kind }> & Answered> {
-    objectOf(options, "options");
-    const operation = make();
-    refuseUnfitChangeOptions(options, operation.kind);
-    const reply = await this.#mutate(operation, options);
-    const { result, repeated } = expectBody(reply, "result");
-    if (result.kind !== operation.kind) throw surprising(reply);
-    // The result was decoded for this caller, so it can be extended in place. A copy took a tenth of a put's time.
-    const answer = result as Extract<Result, { kind: Kind }> & { servedBy: string; repeated?: true };
-    answer.servedBy = reply.servedBy;
-    if (repeated !== undefined) answer.repeated = repeated;
-    return answer;
+    // An async function would cost a second promise and its own frame.
+    try {
+      objectOf(options, "options");
+      return this.#change(make(), options) as Promise<Extract<Result, { kind: Kind }> & Answered>;
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
-  #mutate(wanted: Operation, options: ChangeOptions): Promise<Reply> {
+  /** Throws for an invalid or forbidden operation. */
+  #change(wanted: Operation, options: ChangeOptions): Promise<Result & Answered> {
     const { rights, dispatcher, clock } = this.#deps;
+    refuseUnfitChangeOptions(options, wanted.kind);
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     const refused = invalidReason(operation) ?? (rights && forbiddenChange(rights, operation));
-    if (refused !== undefined) return Promise.reject(new KvdError(refused));
-    const age = dispatcher.time.ageMs(clock.nowMs());
-    if (age > TIME_AGE_MS_MAX && age !== Number.POSITIVE_INFINITY) {
-      return this.#refreshTime().then(() => this.#startMutation(operation, options));
-    }
-    return this.#startMutation(operation, options);
+    if (refused !== undefined) throw new KvdError(refused);
+    const nowMs = clock.nowMs();
+    const isTimeOld = dispatcher.time.isKnown && dispatcher.time.ageMs(nowMs) > TIME_AGE_MS_MAX;
+    return isTimeOld ? this.#runWithNewTime(operation, options) : this.#run(operation, options, nowMs);
   }
 
-  #startMutation(operation: Operation, options: ChangeOptions): Promise<Reply> {
+  async #runWithNewTime(operation: Operation, options: ChangeOptions): Promise<Result & Answered> {
+    await this.#refreshTime();
+    return this.#run(operation, options, this.#deps.clock.nowMs());
+  }
+
+  #run(operation: Operation, options: ChangeOptions, nowMs: number): Promise<Result & Answered> {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
     const repeatableMs = this.#deps.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
     const mutation = this.#deps.writer.begin(operation, repeatableMs, options);
-    const request = (id: number, remainingMs: number): Request =>
-      this.#deps.writer.request(mutation, id, remainingMs);
-    return this.#call({ target: executorOf(operation), changes: true, request, options, mutation });
+    return new Change(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(nowMs);
   }
 
-  #call(call: {
-    readonly target: Target;
-    readonly changes: boolean;
-    readonly request: CallOptions["request"];
-    readonly options: AskOptions;
-    readonly mutation?: Mutation;
-  }): Promise<Reply> {
-    const { mutation } = call;
-    const timeoutMs = call.options.timeoutMs ?? this.timeoutMs;
-    const { signal, waitMs = 0, lastingCode } = call.options;
-    return new Promise((resolve, reject) => {
-      let started: Call | undefined;
-      const onAbort = (): void => {
-        if (started !== undefined) this.#deps.dispatcher.abandon(started, "aborted by the caller");
-      };
-      const settle = (reply: Reply): void => {
-        signal?.removeEventListener("abort", onAbort);
-        if (mutation !== undefined) this.#deps.writer.finish(mutation, "answered");
-        resolve(reply);
-      };
-      const fail = (final: Failure): void => {
-        if (mutation !== undefined && this.#deps.writer.canDateAnew(mutation, final)) {
-          void this.#refreshTime().then(begin);
-          return;
-        }
-        signal?.removeEventListener("abort", onAbort);
-        if (mutation !== undefined) this.#deps.writer.finish(mutation, final.outcome);
-        // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
-        if (final.code === "expired") void this.#refreshTime();
-        reject(
-          new KvdError(final, mutation === undefined ? undefined : this.#deps.writer.requestIdText(mutation)),
-        );
-      };
-      const { changes, request } = call;
-      const { group } = this.#deps;
-      const target = group === undefined ? call.target : { ...call.target, group };
-      const giveUpMs = this.#deps.clock.nowMs() + timeoutMs;
-      const begin = (): void => {
-        if (signal?.aborted === true) {
-          fail(failure("timeout", "not_applied", "aborted by the caller"));
-          return;
-        }
-        started = this.#deps.dispatcher.start({
-          target,
-          changes,
-          timeoutMs,
-          giveUpMs,
-          waitMs,
-          lastingCode,
-          request,
-          settle,
-          fail,
-        });
-      };
-      signal?.addEventListener("abort", onAbort, { once: true });
-      begin();
-    });
+  #inGroup(target: Target): Target {
+    const { group } = this.#deps;
+    return group === undefined ? target : { ...target, group };
   }
 
   /** Asks the leader for cluster time. On failure the old estimate stays. */
@@ -185,15 +130,4 @@ export class Caller {
       });
     return this.#refreshing;
   }
-}
-
-/** Returns the body of a reply. Throws unless it has the expected kind. */
-export function expectBody<Kind extends ReplyBody["kind"]>(reply: Reply, kind: Kind): Answer<Kind> {
-  if (reply.body.kind !== kind) throw surprising(reply);
-  return reply.body as Answer<Kind>;
-}
-
-function surprising(reply: Reply): KvdError {
-  const message = `${reply.servedBy} sent an unexpected reply of kind ${reply.body.kind}`;
-  return new KvdError(failure("bad_request", "unknown", message));
 }

@@ -7,10 +7,11 @@ import type { RangeItem, Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../wire/status-messages.ts";
 import type { CallOptions } from "./call.ts";
-import { Caller, expectBody } from "./caller.ts";
+import { Caller } from "./caller.ts";
 import { lockName } from "./contenders.ts";
 import { deleteInSteps } from "./delete-in-steps.ts";
 import { Dispatcher } from "./dispatcher.ts";
+import { expectBody } from "./exchange.ts";
 import { fenced } from "./fence.ts";
 import { answeredAs, consistencyOf, readTarget } from "./freshness.ts";
 import type { HeldLease } from "./held-lease.ts";
@@ -25,7 +26,7 @@ import { Locks, type LocksDeps } from "./locks.ts";
 import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./misuse.ts";
 import { type ObserveDeps, observeHolder } from "./observe.ts";
 import type { Modification } from "./operations.ts";
-import { deleteOperation, modifyOperation, putAllOperation, putOperation } from "./operations.ts";
+import { deleteOperation, modifyOperation, NO_OPTIONS, putAllOperation, putOperation } from "./operations.ts";
 import { Operator } from "./operator.ts";
 import { LOCK_NAMES, READ_NAMES, REQUEST_NAMES } from "./option-names.ts";
 import type {
@@ -187,7 +188,7 @@ export class Client {
   }
 
   /** Stores a value, optionally with a condition and a lifetime. */
-  put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutReply> {
+  put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutReply> {
     return this.#change(() => fenced(putOperation(key, value, options), options), options);
   }
 
@@ -311,14 +312,16 @@ export class Client {
     const consistency = consistencyOf(options);
     const keyBytes = bytesOf(key);
     const past = revisionOf(options);
-    const request = (id: number, timeoutMs: number): Request => ({
-      kind: "get",
-      id,
-      timeoutMs,
-      key: keyBytes,
-      consistency: consistency(this.#dispatcher.token),
-      ...past,
-    });
+    const request = (id: number, timeoutMs: number): Request => {
+      const current = {
+        kind: "get",
+        id,
+        timeoutMs,
+        key: keyBytes,
+        consistency: consistency(this.#dispatcher.token),
+      } as const;
+      return past.revision === undefined ? current : { ...current, ...past };
+    };
     const reply = await this.#ask(atKey(readTarget(options), keyBytes), request, options);
     const { record, timeLeftMs } = expectBody(reply, "record");
     const { revision, servedBy, level, stalenessMs } = answeredAs(reply, options);

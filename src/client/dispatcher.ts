@@ -12,7 +12,7 @@ import type { Reply } from "../wire/reply-messages.ts";
 import { LINEARIZABLE, routedPayload } from "../wire/shard-codec.ts";
 import { backOffMs } from "./back-off.ts";
 import type { Call, CallOptions } from "./call.ts";
-import { newCall, timeUp, verdict } from "./call.ts";
+import { newCall, PARKED, SETTLED, timeUp, verdict } from "./call.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
@@ -77,8 +77,8 @@ export class Dispatcher implements LinksHandler {
   start(options: CallOptions): Call {
     const call = newCall(options);
     if (this.#isClosed || this.#unsettled >= OUTSTANDING_MAX) {
-      call.phase = { kind: "settled" };
-      call.fail(
+      call.phase = SETTLED;
+      options.fail(
         this.#isClosed
           ? failure("unavailable", "not_applied", "the client is closed")
           : failure("overloaded", "not_applied", `${OUTSTANDING_MAX} requests are outstanding already`),
@@ -87,7 +87,7 @@ export class Dispatcher implements LinksHandler {
     }
     this.#ticker.wake();
     this.#unsettled += 1;
-    if (call.target.kind === "replica") this.#replicaReads += 1;
+    if (options.target.kind === "replica") this.#replicaReads += 1;
     this.#dispatch(call, this.#deps.clock.nowMs());
     this.links.onRequest(options.changes);
     return call;
@@ -96,7 +96,7 @@ export class Dispatcher implements LinksHandler {
   /** Ends a call whose caller has lost interest; `reason` goes into the message. */
   abandon(call: Call, reason: string): void {
     if (call.phase.kind === "settled") return;
-    const isDoubtful = call.changes && (call.isDoubtful || call.phase.kind === "sent");
+    const isDoubtful = call.options.changes && (call.isDoubtful || call.phase.kind === "sent");
     this.#cancel(call);
     this.#fail(call, failure("timeout", isDoubtful ? "unknown" : "not_applied", reason));
   }
@@ -120,7 +120,7 @@ export class Dispatcher implements LinksHandler {
     const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
     if (reply.body.kind !== "failure") {
       this.#finish(call);
-      call.settle(reply);
+      call.options.settle(reply);
     } else if (isCurrent) {
       this.#attempts.delete(reply.id);
       leave(node, call);
@@ -158,9 +158,9 @@ export class Dispatcher implements LinksHandler {
   }
 
   #dispatch(call: Call, nowMs: number): void {
-    const { group = GROUP_ZERO } = call.target;
+    const { group = GROUP_ZERO } = call.options.target;
     call.group = typeof group === "number" ? group : group(this.directory.shards.map);
-    const choice = this.directory.choose(call.target, call.avoid, nowMs, call.group);
+    const choice = this.directory.choose(call.options.target, call.avoid, nowMs, call.group);
     switch (choice.kind) {
       case "send":
         this.#send(call, choice.node, choice.link, nowMs);
@@ -178,8 +178,8 @@ export class Dispatcher implements LinksHandler {
   }
 
   /** Tells a node that holds a request open to drop it. */
-  #cancel({ phase, waitMs, group }: Call): void {
-    if (phase.kind !== "sent" || waitMs === 0 || this.#isClosed) return;
+  #cancel({ phase, options, group }: Call): void {
+    if (phase.kind !== "sent" || !options.waitMs || this.#isClosed) return;
     const { id, node } = phase;
     if (node.phase.kind !== "up") return;
     this.links.send(
@@ -191,7 +191,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   #park(call: Call): void {
-    call.phase = { kind: "parked" };
+    call.phase = PARKED;
     this.#parked.push(call);
   }
 
@@ -209,13 +209,12 @@ export class Dispatcher implements LinksHandler {
     }
     this.#lastId += 1;
     const id = this.#lastId;
-    const remainingMs = Math.max(1, Math.ceil(call.giveUpMs - nowMs));
-    const {
-      group,
-      target: { scope },
-    } = call;
+    const remainingMs = Math.max(1, Math.ceil(call.options.giveUpMs - nowMs));
+    const { group, options } = call;
+    const { target, waitMs = 0 } = options;
+    const { scope } = target;
     const payload = routedPayload(
-      encodeRequest(call.request(id, remainingMs)),
+      encodeRequest(options.request(id, remainingMs)),
       scope === undefined ? { group } : { group, scope },
     );
     if (!this.links.send(node, link, payload, nowMs)) {
@@ -225,10 +224,10 @@ export class Dispatcher implements LinksHandler {
     // The node's silence counts from here, because no prompt answer was due before.
     if (node.outstanding === node.longPolls) node.quietSinceMs = nowMs;
     node.outstanding += 1;
-    if (call.waitMs > 0) node.longPolls += 1;
-    const isForwarded = call.target.kind === "leader" && node !== this.directory.leaderOf(group);
+    if (waitMs > 0) node.longPolls += 1;
+    const isForwarded = target.kind === "leader" && node !== this.directory.leaderOf(group);
     const baseMs = isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
-    const timeoutMs = call.waitMs + baseMs * 2 ** Math.min(call.abandoned.length, 4);
+    const timeoutMs = waitMs + (baseMs << Math.min(call.abandoned.length, 4));
     call.phase = { kind: "sent", id, node, atMs: nowMs, timeoutMs };
     this.#attempts.set(id, call);
   }
@@ -241,7 +240,7 @@ export class Dispatcher implements LinksHandler {
   /** The attempt at `node` got no answer, so its outcome is unknown. */
   #tryElsewhere(call: Call, node: KnownNode, nowMs: number): void {
     if (call.phase.kind !== "sent") return;
-    call.abandoned.push(call.phase.id);
+    call.abandoned = [...call.abandoned, call.phase.id];
     leave(node, call);
     call.isDoubtful = true;
     call.retries += 1;
@@ -256,8 +255,8 @@ export class Dispatcher implements LinksHandler {
     if (isMoved) this.#fetchMap(nowMs);
     if (
       !refusal.retryable ||
-      (isMoved && typeof call.target.group !== "function") ||
-      refusal.code === call.lastingCode
+      (isMoved && typeof call.options.target.group !== "function") ||
+      refusal.code === call.options.lastingCode
     ) {
       this.#fail(call, verdict(call, refusal));
       return;
@@ -328,13 +327,13 @@ export class Dispatcher implements LinksHandler {
       leave(call.phase.node, call);
     }
     for (const id of call.abandoned) this.#attempts.delete(id);
-    call.phase = { kind: "settled" };
+    call.phase = SETTLED;
     this.#unsettled -= 1;
   }
 
   #fail(call: Call, final: Failure): void {
     this.#finish(call);
-    call.fail(final);
+    call.options.fail(final);
   }
 
   #tick(lateMs: number): void {
@@ -362,7 +361,7 @@ export class Dispatcher implements LinksHandler {
     for (const call of waiting) {
       if (call.phase.kind !== "backing-off") continue;
       // An attempt after the time-out would only make the outcome unknown.
-      if (nowMs >= call.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
+      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
       else if (call.phase.untilMs > nowMs) this.#backingOff.push(call);
       else this.#dispatch(call, nowMs);
     }
@@ -370,7 +369,7 @@ export class Dispatcher implements LinksHandler {
 
   #sweep(nowMs: number): void {
     for (const call of this.#unsettledCalls()) {
-      if (nowMs >= call.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
+      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
       else if (call.phase.kind === "sent") {
         if (nowMs - call.phase.atMs >= call.phase.timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
       }
@@ -410,7 +409,7 @@ export class Dispatcher implements LinksHandler {
 }
 
 /** An attempt at the node has come to its end. */
-function leave(node: KnownNode, { waitMs }: Call): void {
+function leave(node: KnownNode, { options }: Call): void {
   node.outstanding -= 1;
-  if (waitMs > 0) node.longPolls -= 1;
+  if (options.waitMs) node.longPolls -= 1;
 }

@@ -1,6 +1,7 @@
 import type { Slot } from "../base/ids.ts";
 import type { Reply } from "../wire/reply-messages.ts";
 import type { Consistency } from "../wire/request-messages.ts";
+import { LINEARIZABLE } from "../wire/shard-codec.ts";
 import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { READ_NAMES } from "./option-names.ts";
 import type { ReadOptions } from "./options.ts";
@@ -21,7 +22,7 @@ export function consistencyOf(
   const floor = minRevision === 0 ? {} : { minRevision: wholeNumber(minRevision, "minRevision") };
   switch (level) {
     case "linearizable":
-      return () => ({ level, ...floor });
+      return minRevision === 0 ? linearizable : () => ({ level, ...floor });
     case "sequential":
       return (token) => ({ level, token, ...floor });
     case "stale": {
@@ -35,6 +36,10 @@ export function consistencyOf(
         `consistency is '${String(level satisfies never)}'; expected linearizable, sequential or stale`,
       );
   }
+}
+
+function linearizable(): Consistency {
+  return LINEARIZABLE;
 }
 
 /** Linearizable reads go to the leader, weaker ones to any replica. */

@@ -4,7 +4,8 @@ import { LEASES_PAGE_MAX } from "../base/limits.ts";
 import type { Clock, Timers } from "../base/seams.ts";
 import { leaseOwner, mayRead, type Rights } from "../kv/rights.ts";
 import type { Request } from "../wire/request-messages.ts";
-import { type Caller, expectBody } from "./caller.ts";
+import type { Caller } from "./caller.ts";
+import { expectBody } from "./exchange.ts";
 import { answeredAs, consistencyOf, readTarget } from "./freshness.ts";
 import { HeldLease } from "./held-lease.ts";
 import { refuseUnfit, wholeNumber } from "./misuse.ts";
@@ -79,8 +80,8 @@ export class Leases {
   /** One page of all leases. Forbidden for a principal with a key prefix. */
   async page(options: LeasesOptions): Promise<LeasesPage> {
     refuseUnfit("option", options, READ_NAMES.leases);
-    if (this.#owner !== undefined) {
-      const message = `principal ${this.#owner} is restricted to a key prefix, and cannot list all leases`;
+    if (this.#owner() !== undefined) {
+      const message = `principal ${this.#owner()} is restricted to a key prefix, and cannot list all leases`;
       throw new KvdError(failure("forbidden", "not_applied", message));
     }
     return this.#page(options, {
@@ -99,7 +100,8 @@ export class Leases {
     const found = leases.find(({ id }) => id === leaseId);
     const { rights } = this.#deps;
     if (found === undefined || rights === undefined) return { ...answered, lease: found };
-    if (this.#owner !== undefined && found.owner !== this.#owner) return { ...answered, lease: undefined };
+    if (this.#owner() !== undefined && found.owner !== this.#owner())
+      return { ...answered, lease: undefined };
     return { ...answered, lease: { ...found, keys: found.keys.filter((key) => mayRead(rights, key)) } };
   }
 
@@ -115,7 +117,7 @@ export class Leases {
   }
 
   /** The principal whose leases this client sees; undefined if it sees all. */
-  get #owner(): string | undefined {
+  #owner(): string | undefined {
     const { rights } = this.#deps;
     return rights && leaseOwner(rights);
   }

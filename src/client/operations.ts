@@ -14,16 +14,14 @@ export type Modification =
   | { readonly op: "append" | "prepend" | "set-if-absent" | "json-merge"; readonly argument: Bytes }
   | { readonly op: "cas"; readonly expected: Bytes; readonly argument: Bytes };
 
+/** Stands for options that the caller has left out. */
+export const NO_OPTIONS = Object.freeze({});
+
 export function putOperation(key: Bytes, value: Bytes, options: PutOptions): OperationOf<"put"> {
   const previous = options.previous ?? false;
-  return {
-    kind: "put",
-    key: bytesOf(key),
-    value: bytesOf(value),
-    previous,
-    ...conditionOf(options),
-    ...lifetimeOf(options),
-  };
+  const plain = { kind: "put", key: bytesOf(key), value: bytesOf(value), previous } as const;
+  // Spreading takes a call into V8's runtime, even when there is nothing to spread.
+  return options === NO_OPTIONS ? plain : { ...plain, ...conditionOf(options), ...lifetimeOf(options) };
 }
 
 export function deleteOperation(key: Bytes, options: WriteOptions): OperationOf<"delete"> {
@@ -86,7 +84,7 @@ export function newTtlOf(ttlMs: number | undefined): number {
 
 function conditionOf(options: WriteOptions): { readonly condition?: Condition } {
   const { ifAbsent, ifRevision, ifValue } = options;
-  const named = [ifAbsent === true, ifRevision !== undefined, ifValue !== undefined].filter(Boolean).length;
+  const named = Number(ifAbsent === true) + Number(ifRevision !== undefined) + Number(ifValue !== undefined);
   if (named > 1) throw misuse("ifAbsent, ifRevision and ifValue exclude each other; name one");
   if (ifAbsent === true) return { condition: { kind: "revision", revision: 0 } };
   if (ifRevision !== undefined)

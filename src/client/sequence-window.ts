@@ -22,6 +22,10 @@ export class SequenceWindow {
     return this.#acknowledged;
   }
 
+  get hasDoubts(): boolean {
+    return this.#doubtful.length > 0;
+  }
+
   next(): number {
     this.#last += 1;
     return this.#last;
@@ -33,7 +37,7 @@ export class SequenceWindow {
     assert(sequence > this.#acknowledged, "I20: a sequence finishes once");
     if (sequence === this.#acknowledged + 1) this.#acknowledged = sequence;
     else this.#finished.add(sequence);
-    while (this.#finished.delete(this.#acknowledged + 1)) this.#acknowledged += 1;
+    while (this.#finished.size > 0 && this.#finished.delete(this.#acknowledged + 1)) this.#acknowledged += 1;
   }
 
   /** The caller was told that the outcome is unknown; it may repeat the request until `deadlineMs`. */
@@ -43,7 +47,6 @@ export class SequenceWindow {
 
   /** Finishes the doubtful requests that no node can execute or remember at cluster time `timeMs`. */
   expire(timeMs: number): void {
-    if (this.#doubtful.length === 0) return;
     const kept: Doubtful[] = [];
     for (const entry of this.#doubtful) {
       if (timeMs > entry.deadlineMs + RESULT_GRACE_MS) this.finish(entry.sequence);

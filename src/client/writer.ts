@@ -72,8 +72,7 @@ export class Writer {
   }
 
   finish(mutation: Mutation, outcome: Outcome | "answered"): void {
-    const nowMs = this.#clock.nowMs();
-    this.#window.expire(this.#time.at(nowMs));
+    if (this.#window.hasDoubts) this.#window.expire(this.#time.at(this.#clock.nowMs()));
     if (mutation.sequence === undefined) return;
     if (outcome === "unknown" && mutation.id !== undefined) {
       this.#window.doubt(mutation.sequence, mutation.id.deadlineMs);

@@ -1,0 +1,154 @@
+import { type ErrorCode, type Failure, failure, KvdError } from "../base/errors.ts";
+import type { Result } from "../kv/command.ts";
+import type { Reply, ReplyBody } from "../wire/reply-messages.ts";
+import type { Request } from "../wire/request-messages.ts";
+import type { Call, CallOptions } from "./call.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+import type { RequestOptions } from "./options.ts";
+import type { Answered } from "./replies.ts";
+import type { Target } from "./target.ts";
+import type { Mutation, Writer } from "./writer.ts";
+
+export interface AskOptions extends RequestOptions {
+  /** For how long the node may wait before it answers; 0 by default. */
+  readonly waitMs?: number;
+  /** A retryable refusal that ends the request all the same. */
+  readonly lastingCode?: ErrorCode;
+}
+
+/** The parts of a client that its exchanges use. */
+export interface ExchangeDeps {
+  readonly dispatcher: Dispatcher;
+  readonly writer: Writer;
+  /** The default time-out of a request. */
+  readonly timeoutMs: number;
+  /** Asks for cluster time, and resolves whether or not an answer comes. */
+  readonly refreshTime: () => Promise<void>;
+}
+
+const ABORTED = "aborted by the caller";
+
+/** Ties a call to its caller's promise and abort signal. As closures, this took a third of a put's memory. */
+abstract class Exchange<Answer> implements CallOptions {
+  abstract readonly changes: boolean;
+  readonly target: Target;
+  readonly timeoutMs: number;
+  readonly waitMs: number;
+  readonly lastingCode: ErrorCode | undefined;
+  giveUpMs = 0;
+  protected readonly deps: ExchangeDeps;
+  readonly #signal: AbortSignal | undefined;
+  #onAbort: (() => void) | undefined;
+  #promise: { resolve(answer: Answer): void; reject(error: KvdError): void } | undefined;
+  #call: Call | undefined;
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions) {
+    this.deps = deps;
+    this.target = target;
+    this.timeoutMs = options.timeoutMs ?? deps.timeoutMs;
+    this.waitMs = options.waitMs ?? 0;
+    this.lastingCode = options.lastingCode;
+    this.#signal = options.signal;
+  }
+
+  abstract request(id: number, timeoutMs: number): Request;
+  abstract settle(reply: Reply): void;
+  abstract fail(final: Failure): void;
+
+  /** Call once. */
+  run(nowMs: number): Promise<Answer> {
+    this.giveUpMs = nowMs + this.timeoutMs;
+    return new Promise((resolve, reject) => {
+      this.#promise = { resolve, reject };
+      if (this.#signal !== undefined) this.#listen(this.#signal);
+      this.start();
+    });
+  }
+
+  protected start(): void {
+    if (this.#signal?.aborted === true) this.fail(failure("timeout", "not_applied", ABORTED));
+    else this.#call = this.deps.dispatcher.start(this);
+  }
+
+  protected end(outcome: Answer | KvdError): void {
+    if (this.#onAbort !== undefined) this.#signal?.removeEventListener("abort", this.#onAbort);
+    if (outcome instanceof KvdError) this.#promise?.reject(outcome);
+    else this.#promise?.resolve(outcome);
+  }
+
+  #listen(signal: AbortSignal): void {
+    this.#onAbort = () => {
+      if (this.#call !== undefined) this.deps.dispatcher.abandon(this.#call, ABORTED);
+    };
+    signal.addEventListener("abort", this.#onAbort, { once: true });
+  }
+}
+
+/** Asks for something that changes nothing. */
+export class Question extends Exchange<Reply> {
+  readonly changes = false;
+  readonly request: CallOptions["request"];
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, request: CallOptions["request"]) {
+    super(deps, target, options);
+    this.request = request;
+  }
+
+  settle(reply: Reply): void {
+    this.end(reply);
+  }
+
+  fail(final: Failure): void {
+    this.end(new KvdError(final));
+  }
+}
+
+/** Asks the cluster to execute an operation. */
+export class Change extends Exchange<Result & Answered> {
+  readonly changes = true;
+  readonly #mutation: Mutation;
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, mutation: Mutation) {
+    super(deps, target, options);
+    this.#mutation = mutation;
+  }
+
+  request(id: number, timeoutMs: number): Request {
+    return this.deps.writer.request(this.#mutation, id, timeoutMs);
+  }
+
+  settle(reply: Reply): void {
+    const { body } = reply;
+    this.deps.writer.finish(this.#mutation, "answered");
+    if (body.kind !== "result" || body.result.kind !== this.#mutation.operation.kind)
+      return this.end(surprising(reply));
+    // The result was decoded for this caller, so it can be extended in place. A copy took a tenth of a put's time.
+    const answer = body.result as Result & { servedBy: string; repeated?: true };
+    answer.servedBy = reply.servedBy;
+    if (body.repeated !== undefined) answer.repeated = body.repeated;
+    this.end(answer);
+  }
+
+  fail(final: Failure): void {
+    const { writer, refreshTime } = this.deps;
+    if (writer.canDateAnew(this.#mutation, final)) return void refreshTime().then(() => this.start());
+    writer.finish(this.#mutation, final.outcome);
+    // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
+    if (final.code === "expired") void refreshTime();
+    this.end(new KvdError(final, writer.requestIdText(this.#mutation)));
+  }
+}
+
+/** Returns the body of a reply. Throws unless it has the expected kind. */
+export function expectBody<Kind extends ReplyBody["kind"]>(
+  reply: Reply,
+  kind: Kind,
+): Extract<ReplyBody, { kind: Kind }> {
+  if (reply.body.kind !== kind) throw surprising(reply);
+  return reply.body as Extract<ReplyBody, { kind: Kind }>;
+}
+
+function surprising(reply: Reply): KvdError {
+  const message = `${reply.servedBy} sent an unexpected reply of kind ${reply.body.kind}`;
+  return new KvdError(failure("bad_request", "unknown", message));
+}
