@@ -33,10 +33,15 @@ export function keyRefusal(rights: Rights, { access, start, end }: KeyAccess): s
   return `principal ${id} may access only keys that start with ${shownKey(prefix)}, and this request reaches others; ${ADVICE}`;
 }
 
+/** Whether a principal may do everything. */
+export function isUnrestricted({ role, prefix }: Rights): boolean {
+  return role === "admin" && prefix.length === 0;
+}
+
 /** Why a principal may not manage the cluster. An admin with a prefix may not. */
 export function adminRefusal(rights: Rights): string | undefined {
-  const { id, role, prefix } = rights;
-  if (role === "admin" && prefix.length === 0) return undefined;
+  const { id, role } = rights;
+  if (isUnrestricted(rights)) return undefined;
   if (role === undefined) return strangerRefusal(rights);
   return `principal ${id} is not an admin of the whole cluster: this request needs the role admin without a prefix; ${ADVICE}`;
 }

@@ -62,7 +62,7 @@ export class Heartbeats {
    * never count (I29).
    */
   isConfirmed(round: number): boolean {
-    return this.#quorum.isQuorum(this.#votersWhere((index) => (this.#ackedRounds[index] ?? 0) >= round));
+    return this.#isQuorumAbove(this.#ackedRounds, round - 1);
   }
 
   heardMs(voter: NodeId): number {
@@ -71,8 +71,7 @@ export class Heartbeats {
 
   /** Whether a quorum was heard of within one time-out. Only then may this leader serve. */
   isFresh(nowMs: number): boolean {
-    const sinceMs = nowMs - ELECTION_TIMEOUT_MS_MIN;
-    return this.#quorum.isQuorum(this.#votersWhere((index) => (this.#heardMs[index] ?? 0) > sinceMs));
+    return this.#isQuorumAbove(this.#heardMs, nowMs - ELECTION_TIMEOUT_MS_MIN);
   }
 
   /** Whether this leader has heard of no quorum for a whole time-out since it started or last resumed. */
@@ -108,11 +107,11 @@ export class Heartbeats {
     return this.#challenge !== undefined && this.isConfirmed(this.#challenge.sinceRound);
   }
 
-  #votersWhere(holds: (index: number) => boolean): VoterSet {
+  /** Whether this leader, and the voters whose mark is above `floor`, are a quorum. */
+  #isQuorumAbove(marks: readonly number[], floor: number): boolean {
     let set: VoterSet = this.#quorum.bitOf(this.#self);
-    this.#quorum.voters.forEach((voter, index) => {
-      if (voter !== this.#self && holds(index)) set |= this.#quorum.bitOf(voter);
-    });
-    return set;
+    for (let index = 0; index < marks.length; index++)
+      if ((marks[index] as number) > floor) set |= 1 << index;
+    return this.#quorum.isQuorum(set);
   }
 }

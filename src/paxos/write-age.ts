@@ -11,7 +11,7 @@ const REMEMBERED_MS = 2000;
  * hanging disk shows before the write ends.
  */
 export class WriteAge {
-  #outstanding: Outstanding[] = [];
+  readonly #outstanding: Outstanding[] = [];
   /** The longest write that ended lately; 0 before the first that took any time. */
   #longestMs = 0;
   #longestEndedMs = 0;
@@ -22,9 +22,8 @@ export class WriteAge {
 
   onDurable(sequence: number, nowMs: number): void {
     this.#remember(this.ageMs(nowMs), nowMs);
-    const rest = this.#outstanding.findIndex((write) => write.sequence > sequence);
-    if (rest < 0) this.#outstanding.length = 0;
-    else this.#outstanding.splice(0, rest);
+    while ((this.#outstanding[0]?.sequence ?? Number.POSITIVE_INFINITY) <= sequence)
+      this.#outstanding.shift();
   }
 
   /**

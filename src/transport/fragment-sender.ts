@@ -66,7 +66,7 @@ export class FragmentSender {
 
   /** Whether a piece of this urgency waits to be sent. Abandon frames count as prompt. */
   hasWork(urgency: Urgency): boolean {
-    if (this.#isEmpty) return false;
+    if (this.#isEmpty()) return false;
     if (this.#abandons.length > 0 && urgency === "prompt") return true;
     this.#activate();
     return this.#active.some((message) => message.urgency === urgency && nextPiece(message) >= 0);
@@ -92,7 +92,7 @@ export class FragmentSender {
 
   /** Writes the next piece of this urgency, if one is due and fits. */
   packOne(room: Room, packet: SentPacket, urgency: Urgency): boolean {
-    if (this.#isEmpty) return false;
+    if (this.#isEmpty()) return false;
     this.#activate();
     const active = this.#active;
     for (let step = 0; step < active.length; step++) {
@@ -143,7 +143,7 @@ export class FragmentSender {
     }
   }
 
-  get #isEmpty(): boolean {
+  #isEmpty(): boolean {
     const waiting = this.#medium.waiting.length + this.#bulk.waiting.length + this.#background.waiting.length;
     return waiting + this.#active.length === 0;
   }

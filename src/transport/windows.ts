@@ -98,14 +98,14 @@ export class Windows {
   onAcked(packet: SentPacket, nowMs: number): void {
     const isLimited = packet.number < this.#limitedBelow;
     this.#deliveries.onAcked(packet, nowMs);
-    if (isLimited) this.#congestion.onAcked(packet.bytes, packet.sentMs, this.#isQueueing);
+    if (isLimited) this.#congestion.onAcked(packet.bytes, packet.sentMs, this.#isQueueing());
   }
 
   onLost({ isProbe, sentMs }: SentPacket, nowMs: number): void {
     if (isProbe) return;
     const { isGrowing } = this.#deliveries;
     const bestBytes = this.#deliveries.bestBytes / this.#limitedShare;
-    this.#congestion.onLost(sentMs, nowMs, { isQueueing: this.#isQueueing, isGrowing, bestBytes });
+    this.#congestion.onLost(sentMs, nowMs, { isQueueing: this.#isQueueing(), isGrowing, bestBytes });
   }
 
   /** Call with the time span in which every packet was lost. */
@@ -113,7 +113,7 @@ export class Windows {
     if (durationMs > this.#rtt.persistentMs) this.#congestion.onPersistent();
   }
 
-  get #isQueueing(): boolean {
+  #isQueueing(): boolean {
     return this.#rtt.isQueueing || this.#tally.loss > LOSS_BY_CHANCE_MAX;
   }
 

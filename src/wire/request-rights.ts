@@ -1,17 +1,17 @@
 import { type Failure, failure } from "../base/errors.ts";
 import type { Operation } from "../kv/command.ts";
-import { operationRefusal, type Rights } from "../kv/rights.ts";
+import { isUnrestricted, operationRefusal, type Rights } from "../kv/rights.ts";
 import type { Request } from "./request-messages.ts";
 import { declarationOf } from "./requests.ts";
 
 /** Why these rights do not allow a request. `forbiddenChange` checks the operation of a write. */
 export function forbiddenRequest(rights: Rights, request: Request): Failure | undefined {
-  return forbidden(declarationOf(request).refusal(rights, request));
+  return isUnrestricted(rights) ? undefined : forbidden(declarationOf(request).refusal(rights, request));
 }
 
 /** Why these rights do not allow an operation. */
 export function forbiddenChange(rights: Rights, operation: Operation): Failure | undefined {
-  return forbidden(operationRefusal(rights, operation));
+  return isUnrestricted(rights) ? undefined : forbidden(operationRefusal(rights, operation));
 }
 
 function forbidden(refusal: string | undefined): Failure | undefined {

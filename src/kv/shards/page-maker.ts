@@ -56,7 +56,7 @@ export class PageMaker {
       );
       results = this.#followResults(results);
     }
-    const isCaughtUp = nextKey === undefined && !this.#isFull;
+    const isCaughtUp = nextKey === undefined && !this.#isFull();
     const rows = [...this.#rows.values()];
     return {
       rows,
@@ -73,13 +73,13 @@ export class PageMaker {
     };
   }
 
-  get #isFull(): boolean {
+  #isFull(): boolean {
     return this.#rows.size >= PAGE_ROWS_MAX || this.#bytes >= PAGE_BYTES || this.#seen >= ITEMS_SEEN_MAX;
   }
 
   #walk(move: Move, start: Uint8Array): Uint8Array | undefined {
     return walkScope(this.#giver.reader.range(start, prefixEnd(move.prefix)), move, (key, record) => {
-      if (this.#isFull) return false;
+      if (this.#isFull()) return false;
       this.#add(key, record);
       return true;
     });
@@ -94,7 +94,7 @@ export class PageMaker {
         done = event.revision === row ? done + 1 : 0;
         row = event.revision;
         if (row < from.row || (row === from.row && done < from.done)) continue;
-        if (this.#isFull) return { row, done };
+        if (this.#isFull()) return { row, done };
         // Large values cost more to pass over.
         this.#seen += 1 + ((event.record?.value.length ?? 0) >>> 12);
         const key = touchedKey(event) ?? event.key;
@@ -111,7 +111,7 @@ export class PageMaker {
     for (const { slot, records } of executed.rowsFrom(from.row)) {
       for (const [done, record] of records.entries()) {
         if (slot === from.row && done < from.done) continue;
-        if (this.#isFull) return { row: slot, done };
+        if (this.#isFull()) return { row: slot, done };
         this.#seen++;
         if (!executed.holds(record)) continue;
         this.#results.push(record);

@@ -58,7 +58,7 @@ export class HomeRest {
   /** Call for each message that leaves. True when it offers a rest, or agrees to one. */
   onSent(message: Message): boolean {
     if (!this.#agrees || message.kind !== "heartbeat") return this.#agrees;
-    this.#beat = { round: message.round, isOffer: this.#isUnanimous, agreed: new Set() };
+    this.#beat = { round: message.round, isOffer: this.#isUnanimous(), agreed: new Set() };
     return this.#beat.isOffer;
   }
 
@@ -68,13 +68,13 @@ export class HomeRest {
     if (message.kind !== "heartbeat-ack" || !rests || message.round !== this.#beat?.round) return;
     if (this.#beat.agreed.has(from)) return;
     this.#beat.agreed.add(from);
-    if (!this.#beat.isOffer || !this.#isUnanimous) return;
+    if (!this.#beat.isOffer || !this.#isUnanimous()) return;
     // The debugger would otherwise take the leader's silence for a pause of its process.
     this.#log("debug", "rests", {});
     this.#pause();
   }
 
-  get #isUnanimous(): boolean {
+  #isUnanimous(): boolean {
     return this.#beat?.agreed.size === this.#roster.members.length - 1;
   }
 

@@ -83,7 +83,7 @@ export class Agreement {
     this.#differing.set(from, at);
     const text = `the ${subject} differs from this leader's, which has applied the same slots: kvadm check`;
     this.#deps.alarms.raise(subject, text);
-    if (!this.#isOutvoted || nowMs - this.#handedOverMs < HAND_OVER_MS) return false;
+    if (!this.#isOutvoted() || nowMs - this.#handedOverMs < HAND_OVER_MS) return false;
     this.#handedOverMs = nowMs;
     return true;
   }
@@ -98,13 +98,13 @@ export class Agreement {
     );
   }
 
-  get #voters(): readonly NodeId[] {
+  #voters(): readonly NodeId[] {
     return this.#deps.roster.members.filter(({ role }) => role === "voter").map(({ id }) => id);
   }
 
   /** Whether most voters have another state than this leader. */
-  get #isOutvoted(): boolean {
-    const voters = this.#voters;
+  #isOutvoted(): boolean {
+    const voters = this.#voters();
     const differing = voters.filter((voter) => this.#differing.has(voter));
     return 2 * differing.length > voters.length;
   }

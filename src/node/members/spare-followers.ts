@@ -63,10 +63,14 @@ export class SpareFollowers {
   /** Notes whether the quorum needed this message. `chosen` is the watermark before the protocol gets it. */
   onReceived(from: NodeId, message: Message, chosen: Slot): void {
     if (message.kind !== "accepted" && message.kind !== "heartbeat-ack") return;
-    const follower = this.#followers.get(from) ?? new Follower();
-    this.#followers.set(from, follower);
-    const voters = this.#roster.members.filter(({ role }) => role === "voter");
-    const isVoter = voters.some(({ id }) => id === from);
+    const follower = this.#followers.get(from) ?? this.#add(from);
+    let voters = 0;
+    let isVoter = false;
+    for (const { id, role } of this.#roster.members) {
+      if (role !== "voter") continue;
+      voters++;
+      isVoter ||= id === from;
+    }
     if (message.kind === "accepted") {
       follower.isSpareForWrites = !isVoter || message.slots.every((slot) => slot < chosen);
       return;
@@ -74,12 +78,18 @@ export class SpareFollowers {
     const counts = isVoter && message.round === this.#round;
     if (counts) this.#answers++;
     // The leader itself is the remaining member of the quorum.
-    follower.isSpareForReads = !counts || this.#answers > voters.length / 2;
+    follower.isSpareForReads = !counts || this.#answers > voters / 2;
   }
 
   /** Posts all that is held. Call at every tick. */
   release(): void {
     for (const [to, follower] of this.#followers) this.#release(to, follower);
+  }
+
+  #add(node: NodeId): Follower {
+    const follower = new Follower();
+    this.#followers.set(node, follower);
+    return follower;
   }
 
   #release(to: NodeId, follower: Follower): void {

@@ -40,7 +40,7 @@ export class Forwards {
   /** Forwards a command to the leader on behalf of `principal`, which is undefined for a sender with all rights. */
   send(origin: Origin, { timeoutMs, command }: MutateRequest, principal: string | undefined): void {
     const { clock, transport, replies } = this.#deps;
-    const leaderLink = this.#leaderLink;
+    const leaderLink = this.#leaderLink();
     if (leaderLink === undefined) {
       const message = "no leader is known at this node; try again";
       return replies.refuse(origin, failure("no_leader", "not_applied", message));
@@ -73,7 +73,7 @@ export class Forwards {
   tick(): void {
     if (this.#byId.size === 0) return;
     const nowMs = this.#deps.clock.nowMs();
-    const leaderNow = this.#leaderLink;
+    const leaderNow = this.#leaderLink();
     const reason = failure(
       "timeout",
       "unknown",
@@ -86,7 +86,7 @@ export class Forwards {
     }
   }
 
-  get #leaderLink(): LinkId | undefined {
+  #leaderLink(): LinkId | undefined {
     const { peers, consensus } = this.#deps;
     return peers.linkTo(consensus.view.leader);
   }

@@ -48,6 +48,7 @@ export class PastReads {
 
   /** At the end of a turn: whether there is more to do. */
   run(): boolean {
+    if (this.#reads.length === 0) return false;
     const turn = new Effort(EFFORT_PER_TURN);
     while (!turn.isSpent) {
       const read = this.#reads.shift();

@@ -80,7 +80,8 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
 
 function recordAnswer(key: Uint8Array, source: ReadSource): ReplyBody {
   const record = source.state.get(key);
-  return { kind: "record", record, ...(record === undefined ? {} : lifetimeOf(key, source)) };
+  const isTimeless = record === undefined || source.machine.expiries.size === 0;
+  return isTimeless ? { kind: "record", record } : { kind: "record", record, ...lifetimeOf(key, source) };
 }
 
 function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: ReadSource): ReplyBody {
@@ -103,8 +104,7 @@ function mapContent({ known, members }: Extract<ReadRequest, { kind: "map" }>, m
 }
 
 function lifetimeOf(key: Uint8Array, source: ReadSource): { readonly timeLeftMs?: number } {
-  const { expiries } = source.machine;
-  const expiry = expiries.size === 0 ? undefined : expiries.of(keyText(key));
+  const expiry = source.machine.expiries.of(keyText(key));
   return expiry === undefined ? {} : { timeLeftMs: timeLeft(endOf(expiry, source), source) };
 }
 

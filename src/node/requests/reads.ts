@@ -12,6 +12,8 @@ import { changesSinceArrival, readRefusal } from "./shard-reads.ts";
 import { Staleness } from "./staleness.ts";
 import { type Floor, type ReadRequest, type WaitingRead, WaitingReads } from "./waiting-reads.ts";
 
+const LINEARIZABLE: Freshness = { level: "linearizable" };
+
 export interface ReadsDeps {
   readonly clock: Pick<Clock, "nowMs">;
   readonly state: Pick<State, "applied" | "refusal" | "machine" | "reader" | "events">;
@@ -43,7 +45,11 @@ export class Reads {
     }
     const invalid = invalidReadReason(request) ?? state.refusal;
     if (invalid !== undefined) return replies.refuse(origin, invalid);
-    const read = { origin, request, deadlineMs: clock.nowMs() + request.timeoutMs };
+    const read = {
+      origin,
+      request,
+      deadlineMs: (origin.timed?.sinceMs ?? clock.nowMs()) + request.timeoutMs,
+    };
     const { consistency } = request;
     // A session's token is a slot of home, and says nothing in other groups.
     const needsIndex = consistency.level === "sequential" && state.machine.holdings.group !== GROUP_ZERO;
@@ -128,7 +134,7 @@ export class Reads {
   /** Checks the age here, right before the state is read: the read may have waited, or the whole node paused. */
   #answer(read: WaitingRead, isConfirmed: boolean): void {
     const { consistency } = read.request;
-    if (consistency.level === "linearizable") return this.#tell(read, { level: "linearizable" });
+    if (consistency.level === "linearizable") return this.#tell(read, LINEARIZABLE);
     const ageMs = this.#staleness.ageMs(this.#deps.clock.nowMs());
     if (consistency.level === "stale" && !isConfirmed && consistency.maxStalenessMs !== undefined) {
       if (ageMs === undefined || ageMs > consistency.maxStalenessMs) return this.#waiting.arrive(read);

@@ -32,7 +32,7 @@ export class Staleness {
   /** Everything below `applied` is in the state. */
   onApplied(applied: Slot): void {
     for (;;) {
-      const [first] = this.#confirmed;
+      const first = this.#confirmed[0];
       if (first === undefined || first.index > applied) return;
       this.#confirmed.shift();
       this.#freshMs = Math.max(this.#freshMs ?? 0, first.askedMs);

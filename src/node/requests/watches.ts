@@ -104,7 +104,7 @@ export class Watches {
   /** At the end of a turn: tells live watches what is new, and has others catch up. True when some are still behind. */
   run(nowMs: number): boolean {
     this.#tellLive();
-    this.#catchUp(nowMs);
+    if (this.#behind.size > 0) this.#catchUp(nowMs);
     return this.#behind.size > 0;
   }
 

@@ -58,14 +58,14 @@ export class Snapshots {
   /** The first slot that the log must keep to continue a snapshot; undefined if no snapshot needs the log. */
   logNeededFrom(nowMs: number): Slot | undefined {
     const asked = this.#server.neededFrom(nowMs);
-    if (!this.#isAlone) return asked;
+    if (!this.#isAlone()) return asked;
     const own = this.#deps.snapshots.latest?.watermark ?? (1 as Slot);
     return asked !== undefined && asked < own ? asked : own;
   }
 
   /** The log is to be shortened. A node without others first makes a snapshot that reaches as far as the log does now. */
   onShortening(): void {
-    if (this.#isAlone) this.#maker.want(this.#deps.consensus.view.chosen);
+    if (this.#isAlone()) this.#maker.want(this.#deps.consensus.view.chosen);
   }
 
   /** Call with the size of each applied value. */
@@ -90,7 +90,7 @@ export class Snapshots {
     // The state that is being installed must stay until it is in place.
     if (this.#isInstalling) return;
     const { consensus, state } = this.#deps;
-    this.#fetch.tick(this.#isFenced ? undefined : consensus.view.needed, nowMs);
+    this.#fetch.tick(this.#isFenced() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
     const isServed = this.#server.isFetched(nowMs) || this.savers.isSaving(nowMs);
@@ -119,19 +119,19 @@ export class Snapshots {
   }
 
   /** Whether no other member votes, so that none could replace a lost state. */
-  get #isAlone(): boolean {
+  #isAlone(): boolean {
     return isOnlyVoter(this.#deps.consensus.membership, this.#deps.self);
   }
 
   /** A fenced node stays so until an operator has seen it. */
-  get #isFenced(): boolean {
+  #isFenced(): boolean {
     return this.#deps.state.fence !== undefined && !this.#isRefetching;
   }
 
   /** Tells an operator of a lost state, and whether waiting helps. */
   #reportLost(nowMs: number): void {
     const { state, alarms } = this.#deps;
-    if (state.fence !== undefined && this.#isFenced) {
+    if (state.fence !== undefined && this.#isFenced()) {
       const how =
         "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
       return alarms.raise("state", `fenced: ${state.fence}; ${how}`);
