@@ -12,8 +12,11 @@ import type { Health } from "./health/health.ts";
 import type { Members } from "./members/members.ts";
 import type { Arrival, Router } from "./requests/router.ts";
 
-/** A heartbeat of home or its acknowledgement: the only payloads that leave a node at rest. */
-export type Beat = "heartbeat" | "heartbeat-ack";
+/**
+ * A message of home that ends a round trip, or nearly so: no later datagram would share the work that it causes. The first
+ * two are the only payloads that leave a node at rest.
+ */
+export type Prompt = "heartbeat" | "heartbeat-ack" | "accepted";
 
 /** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
 export class Inbox {
@@ -35,7 +38,7 @@ export class Inbox {
     this.#clock = node.clock;
   }
 
-  take(link: LinkId, payload: Uint8Array): Beat | undefined {
+  take(link: LinkId, payload: Uint8Array): Prompt | undefined {
     const kind = payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
@@ -61,7 +64,7 @@ export class Inbox {
     this.#arrival = undefined;
   }
 
-  #onPeerMessage(from: NodeId, payload: Uint8Array): Beat | undefined {
+  #onPeerMessage(from: NodeId, payload: Uint8Array): Prompt | undefined {
     const decoded = decodePeer(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     const { peers, founding, disks } = this.#members;
@@ -84,8 +87,9 @@ export class Inbox {
       this.#rest.onReceived(from, decoded);
     }
     group.step({ kind: "received", from, message });
-    return isHome && (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
-      ? message.kind
+    const { kind } = message;
+    return isHome && (kind === "heartbeat" || kind === "heartbeat-ack" || kind === "accepted")
+      ? kind
       : undefined;
   }
 

@@ -11,21 +11,22 @@ const SLOW_COMMIT_MS = ELECTION_TIMEOUT_MS_MIN / 4;
 export class LogWriter {
   readonly #groups: Groups;
   readonly #shared: SharedParts;
-  readonly #scheduleTurn: () => void;
+  readonly #endTurn: () => void;
 
-  constructor(groups: Groups, shared: SharedParts, scheduleTurn: () => void) {
+  constructor(groups: Groups, shared: SharedParts, endTurn: () => void) {
     this.#groups = groups;
     this.#shared = shared;
-    this.#scheduleTurn = scheduleTurn;
+    this.#endTurn = endTurn;
   }
 
-  /** Begins the next commit, if one is due and none is under way. */
-  begin(): void {
+  /** Begins the next commit, if one is due and none is under way. Returns whether it did. */
+  begin(): boolean {
     const commit = this.#shared.commits.begin();
-    if (commit === undefined) return;
+    if (commit === undefined) return false;
     const { clock, storage } = this.#shared.node;
     const startMs = clock.nowMs();
     storage.writeLog(logWrites(commit), () => this.#onCommitted(commit, clock.nowMs() - startMs));
+    return true;
   }
 
   /** Reports a durable commit to each group that wrote to it, and sends the messages that waited for it. */
@@ -40,10 +41,9 @@ export class LogWriter {
       this.#groups.get(group)?.onDurable(writeSequence, writes);
     for (const peer of commit.peers) members.disks.onRemembered(peer);
     for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.mail.send(envelopes);
-    // A commit that only records a member needs no turn: that member has to repeat its hello.
-    if (commit.groups.size + commit.messages.length > 0) this.#scheduleTurn();
     // The answers leave before the next commit is encoded.
     transport.flush(node.clock.nowMs());
     this.begin();
+    this.#endTurn();
   }
 }

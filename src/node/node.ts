@@ -21,7 +21,7 @@ import { HomeRest } from "./groups/home-rest.ts";
 import { Mover } from "./groups/mover.ts";
 import { Health } from "./health/health.ts";
 import { Status } from "./health/status.ts";
-import { type Beat, Inbox } from "./inbox.ts";
+import { Inbox, type Prompt } from "./inbox.ts";
 import { LogWriter } from "./log-writer.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
@@ -62,8 +62,8 @@ export class KvdNode {
   readonly #status: Status;
   readonly #ticker: Ticker;
   readonly #rest: HomeRest;
-  /** The heartbeat or acknowledgement in the datagram that is being received. */
-  #beat: Beat | undefined;
+  /** The last such message in the datagram that is being received, unless it has had other work too. */
+  #prompt: Prompt | "work" | undefined;
   #isTurnScheduled = false;
   #isStopped = false;
 
@@ -115,7 +115,7 @@ export class KvdNode {
     this.#router = router;
     this.#inbox = new Inbox(groups, router, this.#rest, shared);
     this.#mover = new Mover(groups, router, shared);
-    this.#logWriter = new LogWriter(groups, shared, () => this.#scheduleTurn());
+    this.#logWriter = new LogWriter(groups, shared, () => this.#endTurnEarly());
     this.#health = health;
     this.#principalsCopy = copy;
     this.#transport = transport;
@@ -187,10 +187,6 @@ export class KvdNode {
     return { get: (id) => principals.get(id), timeMs: time.timeMs, ageMs: queries.ageMs };
   }
 
-  get #isLeading(): boolean {
-    return this.#groups.home.isLeading;
-  }
-
   #openTransport(keyring: Keyring | undefined): TransportService {
     const { network, openTransport, random, crypto, isSameHost, unfragmentedBytes } = this.#deps;
     const options = {
@@ -226,21 +222,23 @@ export class KvdNode {
     const nowMs = this.#deps.clock.nowMs();
     this.#transport.receive(datagram, from, nowMs);
     this.#inbox.endDatagram();
-    const beat = this.#beat;
-    this.#beat = undefined;
-    // Reads wait for a heartbeat's answer, and for the replies that this allows. Gathering would only delay them.
-    if (beat !== undefined && !this.#isTurnScheduled) this.#transport.flush(nowMs);
-    if (beat === undefined) this.#ticker.wake();
+    const prompt = this.#prompt;
+    this.#prompt = undefined;
+    if (prompt === undefined) this.#ticker.wake();
+    if (prompt === undefined || prompt === "work") return this.#scheduleTurn();
+    // Clients wait for these messages, and for the replies that they allow. Gathering would only delay them.
+    if (!this.#isTurnScheduled) this.#transport.flush(nowMs);
     const { leftMs } = this.#rest;
-    if (beat === "heartbeat" && !this.#isLeading) this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
-    if (beat === "heartbeat-ack" && leftMs > 0) this.#ticker.rest(leftMs + LEADER_REST_MS);
-    this.#scheduleTurn();
+    if (prompt === "heartbeat" && !this.#groups.home.isLeading)
+      this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
+    if (prompt === "heartbeat-ack" && leftMs > 0) this.#ticker.rest(leftMs + LEADER_REST_MS);
+    this.#endTurnEarly();
   }
 
   #onPayload(link: LinkId, payload: Uint8Array): void {
-    const beat = this.#inbox.take(link, payload);
-    if (beat === undefined) this.#wake();
-    else this.#beat = beat;
+    const prompt = this.#inbox.take(link, payload);
+    if (prompt === undefined || prompt === "accepted") this.#wake();
+    if (this.#prompt !== "work") this.#prompt = prompt ?? "work";
   }
 
   /** Ends a rest, also at the other members, so that they can replace a leader that has died meanwhile. */
@@ -299,15 +297,27 @@ export class KvdNode {
   #scheduleTurn(): void {
     if (this.#isTurnScheduled) return;
     this.#isTurnScheduled = true;
-    this.#deps.timers.soon(() => {
-      this.#isTurnScheduled = false;
-      if (!this.#isStopped) this.#endTurn();
-    });
+    this.#deps.timers.soon(this.#onTurnDue);
+  }
+
+  readonly #onTurnDue = (): void => {
+    this.#isTurnScheduled = false;
+    if (this.#isStopped) return;
+    const { home, isAwake } = this.#groups;
+    const hasBegun = !home.isLeading && !isAwake && this.#logWriter.begin();
+    // Applying would hold up the answer to the leader. The end of the commit brings the next turn.
+    if (hasBegun && !home.queries.isWaiting) this.#transport.flush(this.#deps.clock.nowMs());
+    else this.#endTurn();
+  };
+
+  /** Spares the event loop a pass, unless requests are gathering, which more datagrams could join. */
+  #endTurnEarly(): void {
+    if (this.#isTurnScheduled || this.#isStopped) return;
+    if (this.#groups.home.writes.isGathering || this.#groups.isAwake) this.#scheduleTurn();
+    else this.#endTurn();
   }
 
   #endTurn(): void {
-    // A follower's disk works on the new slots while this thread applies the chosen ones.
-    if (!this.#isLeading && !this.#groups.isAwake) this.#logWriter.begin();
     const hasMore = this.#groups.endTurn();
     const hasAsked = this.#mover.run();
     this.#members.peers.followRoster();

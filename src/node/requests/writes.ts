@@ -61,6 +61,11 @@ export class Writes {
     return this.#compaction.lastBefore(this.#deps.time.timeMs - ageMs);
   }
 
+  /** Whether commands wait for a batch. */
+  get isGathering(): boolean {
+    return this.#proposals.queued > 0;
+  }
+
   /** Admits a command, or answers why not. */
   admit(origin: Origin, { bytes, command }: EncodedCommand): void {
     const { state, time, space, replies } = this.#deps;
