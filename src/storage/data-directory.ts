@@ -213,9 +213,8 @@ export async function openStorage(
  */
 async function saveJournal(log: OpenedLog, deps: StorageDeps): Promise<void> {
   if (!log.needsJournal) return;
-  const { operations } = log.rows;
-  await commitOrFail(log, deps, [...operations, journalOperation(deps.crypto, NO_JOURNAL)]);
-  log.rows.forget(operations);
+  await commitOrFail(log, deps, [...log.rows.seal(), journalOperation(deps.crypto, NO_JOURNAL)]);
+  log.rows.forgetSealed();
 }
 
 /** Call only after `saveJournal`, because a crash may leave the file half blank. */

@@ -38,6 +38,7 @@ export class JournaledLog {
   #saved = FIRST_POSITION;
   /** What the journal has gained since the last checkpoint began. */
   #gained = { sectors: 0, rows: 0 };
+  #garbage: RowOperation[] = [];
   #checkpoints = 0;
   #lastCheckpoint: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
@@ -70,6 +71,15 @@ export class JournaledLog {
       this.#planCheckpoint();
       done();
     });
+  }
+
+  /**
+   * Leaves these removals to the next checkpoint, so a crash may undo them. Only for rows that a durable commit has made
+   * garbage, and that nothing writes again.
+   */
+  discard(removals: readonly RowOperation[]): void {
+    this.#garbage.push(...removals);
+    this.#gained.rows += removals.length;
   }
 
   /**
@@ -113,18 +123,19 @@ export class JournaledLog {
   async #save(operations: readonly RowOperation[]): Promise<void> {
     const { environment, crypto, fatal } = this.#deps;
     const end = this.#end;
-    const recent = this.#recent.operations;
+    const rows = this.#recent.seal().concat(this.#garbage);
+    if (end !== this.#saved) rows.push(journalOperation(crypto, end));
+    this.#garbage = [];
     this.#gained = { sectors: 0, rows: 0 };
 
-    const position = end === this.#saved ? [] : [journalOperation(crypto, end)];
     this.#guard.begin();
     try {
-      await environment.commit([...recent, ...position, ...operations].map((one) => this.#placed(one)));
+      await environment.commit(rows.concat(operations).map((one) => this.#placed(one)));
     } catch (error) {
       failStop("log", fatal, error);
     }
     this.#guard.end();
-    this.#recent.forget(recent);
+    this.#recent.forgetSealed();
     this.#saved = end;
     this.#checkpoints--;
     this.#planCheckpoint();

@@ -112,6 +112,7 @@ export class LmdbStorage implements Storage {
       } else {
         const group = this.#group(write.group);
         group.plan(write.writes, operations);
+        if (group.hasMuchGarbage) this.#log.discard(group.planRemoval());
         touched.push(group);
         const install = write.writes.find((one) => one.kind === "install");
         if (install === undefined) continue;
@@ -177,8 +178,9 @@ export class LmdbStorage implements Storage {
     const wasQuiet = this.#isQuiet;
     this.#isQuiet = !this.#writing;
     if (!wasQuiet || this.#writing || this.#isSweeping || this.#isClosing) return;
-    const operations: RowOperation[] = [];
-    for (const group of this.#groups.values()) if (group.hasGarbage) group.planRemoval(operations);
+    const operations = [...this.#groups.values()].flatMap((group) =>
+      group.hasGarbage ? group.planRemoval() : [],
+    );
     if (operations.length === 0) {
       this.#sweeping?.cancel();
       this.#sweeping = undefined;

@@ -19,7 +19,7 @@ import { encodeSummary } from "./summary-record.ts";
  * times faster than one by one.
  */
 const GARBAGE_SLOTS_MIN = 50;
-/** Upper bounds for one commit, so that an Accept never waits long for it. */
+/** Upper bounds for one removal, so that an Accept never waits long for it. */
 const GARBAGE_SLOTS_MAX = 500;
 const GARBAGE_ROWS_MAX = 1000;
 
@@ -74,7 +74,6 @@ export class LogGroup implements LogReader {
     }
     this.#summary.assertMembership();
     this.#settleFingerprint();
-    if (this.#durableFirstKept - this.#garbageFrom >= GARBAGE_SLOTS_MIN) this.planRemoval(operations);
     const body = encodeSummary({ summary: this.#summary, fingerprint: this.#fingerprint });
     const value = makeRecord(this.#deps.crypto, RECORD_TYPE.logSummary, this.#key, body);
     operations.push({ table: "groups", key: this.#key, value });
@@ -83,6 +82,11 @@ export class LogGroup implements LogReader {
   /** Whether rows of truncated slots are still on the disk. */
   get hasGarbage(): boolean {
     return this.#garbageFrom < this.#durableFirstKept;
+  }
+
+  /** Whether there is enough of it for a removal under load. */
+  get hasMuchGarbage(): boolean {
+    return this.#durableFirstKept - this.#garbageFrom >= GARBAGE_SLOTS_MIN;
   }
 
   onDurable(): void {
@@ -200,8 +204,9 @@ export class LogGroup implements LogReader {
     for (const mark of this.#held.values()) this.#fingerprint.add(mark);
   }
 
-  /** Appends the removal of garbage, up to what one commit may take. */
-  planRemoval(operations: RowOperation[]): void {
+  /** The removal of the oldest garbage. It counts as removed from here on. */
+  planRemoval(): RowOperation[] {
+    const operations: RowOperation[] = [];
     // Only slots that are durably truncated, because the rows of a commit under way are not visible yet.
     const below = this.#durableFirstKept;
     const bounds = {
@@ -210,20 +215,19 @@ export class LogGroup implements LogReader {
     };
     let next = below;
     let slots = 0;
-    let rows = 0;
     let current: Slot | undefined;
     for (const key of this.#deps.log.keys("entries", bounds)) {
       const slot = readSlot(key);
       if (slot !== current) slots++;
-      if (rows === GARBAGE_ROWS_MAX || slots > GARBAGE_SLOTS_MAX) {
+      if (operations.length === GARBAGE_ROWS_MAX || slots > GARBAGE_SLOTS_MAX) {
         next = slot;
         break;
       }
       current = slot;
-      rows++;
       operations.push({ table: "entries", key, value: undefined });
     }
     this.#garbageFrom = next;
+    return operations;
   }
 
   #rowsOf(slot: Slot): { start: Uint8Array; end: Uint8Array } {

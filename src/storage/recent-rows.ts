@@ -1,6 +1,6 @@
+import { assert } from "../base/assert.ts";
 import { compareBytes, EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { firstAtLeast } from "../base/lists.ts";
-import { keyText } from "../kv/key-text.ts";
 import type { RangeBounds, Row, RowOperation } from "./lmdb-environment.ts";
 
 /** The reads of an environment. Callers must not change the bytes, and must consume ranges within the turn. */
@@ -10,86 +10,106 @@ export interface RowReader {
   keys(table: string, bounds: RangeBounds): Iterable<Uint8Array>;
 }
 
-interface RecentRow {
-  readonly text: string;
-  readonly operation: RowOperation;
-}
-
 /** Reads an environment as if it already had some further operations. */
 export class RecentRows implements RowReader {
-  readonly #base: RowReader;
+  readonly #environment: RowReader;
   /** The last operation on each row, ascending by key. */
-  readonly #tables = new Map<string, RecentRow[]>();
+  #tables = new Map<string, RowOperation[]>();
+  /** The older operations that are on their way into the environment. */
+  #sealed: RecentRows | undefined;
 
-  constructor(base: RowReader) {
-    this.#base = base;
-  }
-
-  /** The last operation on each row, ascending within each table. */
-  get operations(): readonly RowOperation[] {
-    return [...this.#tables.values()].flatMap((rows) => rows.map(({ operation }) => operation));
+  constructor(environment: RowReader) {
+    this.#environment = environment;
   }
 
   add(operations: readonly RowOperation[]): void {
     for (const operation of operations) {
       const rows = this.#rowsOf(operation.table);
-      const text = keyText(operation.key);
-      const at = firstAtLeast(rows, text, textOf);
-      if (at === rows.length || rows[at]?.text === text) rows[at] = { text, operation };
-      else rows.splice(at, 0, { text, operation });
+      const last = rows.at(-1);
+      // Nearly every operation appends an entry, or replaces the summary of the only group.
+      const order = last === undefined ? 1 : compareBytes(operation.key, last.key);
+      if (order > 0) rows.push(operation);
+      else if (order === 0) rows[rows.length - 1] = operation;
+      else {
+        const at = indexFor(rows, operation.key);
+        rows.splice(at, isOn(rows[at], operation.key) ? 1 : 0, operation);
+      }
     }
   }
 
-  /** Call once the environment has these operations. Later ones on the same rows stay. */
-  forget(operations: readonly RowOperation[]): void {
-    const saved = new Set(operations);
-    for (const [table, rows] of this.#tables)
-      this.#tables.set(
-        table,
-        rows.filter(({ operation }) => !saved.has(operation)),
-      );
+  /** Returns the last operation on each row, ascending within each table. Reads show them until `forgetSealed`. */
+  seal(): RowOperation[] {
+    assert(this.#sealed === undefined, "one checkpoint at a time");
+    const tables = this.#tables;
+    this.#sealed = new RecentRows(this.#environment);
+    this.#sealed.#tables = tables;
+    this.#tables = new Map();
+    return ([] as RowOperation[]).concat(...tables.values());
+  }
+
+  /** Call once the environment has the operations that `seal` returned. */
+  forgetSealed(): void {
+    this.#sealed = undefined;
   }
 
   /** Whether one of the further operations is on this row. */
   has(table: string, key: Uint8Array): boolean {
-    return this.#find(table, key) !== undefined;
+    return this.#find(table, key) !== undefined || this.#sealed?.has(table, key) === true;
   }
 
   get(table: string, key: Uint8Array): Uint8Array | undefined {
     const operation = this.#find(table, key);
-    return operation === undefined ? this.#base.get(table, key) : operation.value;
+    return operation === undefined ? this.#older.get(table, key) : operation.value;
   }
 
   range(table: string, bounds: RangeBounds): Iterable<Row> {
-    return merged(this.#base.range(table, bounds), this.#within(table, bounds));
+    const older = this.#older.range(table, bounds);
+    const recent = this.#within(table, bounds);
+    return recent.length === 0 ? older : merged(older, recent);
   }
 
-  *keys(table: string, bounds: RangeBounds): Iterable<Uint8Array> {
-    for (const { key } of merged(withoutValues(this.#base.keys(table, bounds)), this.#within(table, bounds)))
-      yield key;
+  keys(table: string, bounds: RangeBounds): Iterable<Uint8Array> {
+    const older = this.#older.keys(table, bounds);
+    const recent = this.#within(table, bounds);
+    return recent.length === 0 ? older : keysOf(merged(withoutValues(older), recent));
+  }
+
+  get #older(): RowReader {
+    return this.#sealed ?? this.#environment;
   }
 
   #find(table: string, key: Uint8Array): RowOperation | undefined {
     const rows = this.#rowsOf(table);
-    const text = keyText(key);
-    const row = rows[firstAtLeast(rows, text, textOf)];
-    return row?.text === text ? row.operation : undefined;
+    const operation = rows[indexFor(rows, key)];
+    return isOn(operation, key) ? operation : undefined;
   }
 
   #within(table: string, { start, end }: RangeBounds): RowOperation[] {
     const rows = this.#rowsOf(table);
-    const from = firstAtLeast(rows, keyText(start), textOf);
-    return rows.slice(from, firstAtLeast(rows, keyText(end), textOf)).map(({ operation }) => operation);
+    return rows.slice(indexFor(rows, start), indexFor(rows, end));
   }
 
-  #rowsOf(table: string): RecentRow[] {
-    if (!this.#tables.has(table)) this.#tables.set(table, []);
-    return this.#tables.get(table) as RecentRow[];
+  #rowsOf(table: string): RowOperation[] {
+    let rows = this.#tables.get(table);
+    if (rows === undefined) {
+      rows = [];
+      this.#tables.set(table, rows);
+    }
+    return rows;
   }
 }
 
-function textOf({ text }: RecentRow): string {
-  return text;
+/** Where the operation on `key` is, or belongs. */
+function indexFor(rows: readonly RowOperation[], key: Uint8Array): number {
+  return firstAtLeast(rows, 0, (row): number => compareBytes(row.key, key));
+}
+
+function isOn(operation: RowOperation | undefined, key: Uint8Array): boolean {
+  return operation !== undefined && equalBytes(operation.key, key);
+}
+
+function* keysOf(rows: Iterable<Row>): Generator<Uint8Array> {
+  for (const { key } of rows) yield key;
 }
 
 function* withoutValues(keys: Iterable<Uint8Array>): Generator<Row> {

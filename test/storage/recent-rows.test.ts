@@ -24,10 +24,10 @@ t.test("recent rows read like an environment that has them, in every phase of a 
     let saving: readonly RowOperation[] = [];
     const phases = [
       () => {
-        saving = recent.operations;
+        saving = recent.seal();
       },
       () => base.apply(saving),
-      () => recent.forget(saving),
+      () => recent.forgetSealed(),
     ];
     let phase = 0;
     for (const { operations, advancesCheckpoint, bounds } of steps) {
@@ -43,8 +43,9 @@ t.test("recent rows read like an environment that has them, in every phase of a 
         ]);
       deepStrictEqual(read(recent), read(model));
     }
-    for (const end = phase + 2 * phases.length; phase < end; phase++) phases[phase % phases.length]?.();
-    deepStrictEqual(recent.operations, []);
+    while (phase % phases.length !== 0) phases[phase++ % phases.length]?.();
+    for (const step of phases) step();
+    deepStrictEqual(recent.seal(), []);
   });
   fc.assert(property, { numRuns: 200 });
 });
