@@ -1,5 +1,5 @@
 import type { Slot } from "../../../base/ids.ts";
-import { SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
+import { LOG_TAIL_BYTES, SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
 import type { SnapshotStorage } from "../../../storage/snapshot.ts";
 import type { Space } from "../../health/space.ts";
 import type { State } from "../state.ts";
@@ -15,6 +15,9 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
   slots: SNAPSHOT_PERIOD_SLOTS,
   bytes: SNAPSHOT_PERIOD_BYTES,
 };
+
+/** Large periodic snapshots take at most one part in this many of a member's time. */
+const TIME_PARTS = 20;
 
 export interface SnapshotMakerDeps {
   readonly snapshots: SnapshotStorage;
@@ -32,6 +35,9 @@ export class SnapshotMaker {
   /** Bytes of values that were applied since the last snapshot was begun. */
   #bytes = 0;
   #wanted: Slot | undefined;
+  /** When the last snapshot was begun, and how long it was seen being written. */
+  #beganMs = 0;
+  #tookMs = 0;
   /** A snapshot is due, and the disk has no room for it. */
   lacksRoom = false;
 
@@ -56,17 +62,29 @@ export class SnapshotMaker {
     return space.hasRoomFor(state.snapshotBytesMax);
   }
 
-  /** Begins a snapshot if one is due. */
-  tick(): void {
+  /** Begins a snapshot if one is due. `isAlone`: no other member votes, so the log is kept from the last snapshot on. */
+  tick(nowMs: number, isAlone: boolean): void {
     const { snapshots } = this.#deps;
-    const isDue = !snapshots.isWriting && this.#isDue();
+    if (snapshots.isWriting) this.#tookMs = nowMs - this.#beganMs;
+    const isDue = !snapshots.isWriting && this.#isDue(!isAlone && this.#isPausing(nowMs));
     this.lacksRoom = isDue && !this.hasRoom;
     if (!isDue || this.lacksRoom) return;
     this.#bytes = 0;
+    this.#beganMs = nowMs;
+    this.#tookMs = 0;
     snapshots.write(() => undefined);
   }
 
-  #isDue(): boolean {
+  /**
+   * Under steady load a large state would be written again without a break, which halves the rate of writes. That gains
+   * nothing among other members: their log does not continue such a snapshot for more than seconds.
+   */
+  #isPausing(nowMs: number): boolean {
+    const isLarge = (this.#deps.snapshots.latest?.bytes ?? 0) > LOG_TAIL_BYTES;
+    return isLarge && nowMs - this.#beganMs < TIME_PARTS * this.#tookMs;
+  }
+
+  #isDue(isPausing: boolean): boolean {
     const { snapshots, state } = this.#deps;
     const { latest } = snapshots;
     const { durable } = state;
@@ -76,6 +94,6 @@ export class SnapshotMaker {
     const { slots, bytes } = this.#period;
     const isOld = durable - from >= slots || (this.#bytes >= bytes && durable > from);
     // A large state is not written anew for a few small values.
-    return isOld && this.#bytes * 2 >= (latest?.bytes ?? 0);
+    return isOld && !isPausing && this.#bytes * 2 >= (latest?.bytes ?? 0);
   }
 }

@@ -9,9 +9,9 @@ const at = (value: number): Slot => value as Slot;
 function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoom: true }) {
   const state = { durable: at(1), snapshotBytesMax: 1 };
   const maker = new SnapshotMaker({ snapshots, state, space: { hasRoomFor: () => disk.hasRoom } }, period);
-  const tick = (durable: Slot): void => {
+  const tick = (durable: Slot, nowMs = 0, isAlone = false): void => {
     state.durable = durable;
-    maker.tick();
+    maker.tick(nowMs, isAlone);
   };
   return { maker, tick };
 }
@@ -44,6 +44,35 @@ t.test("a large state is not rewritten for a few small values", async (t) => {
   maker.note(1);
   tick(at(100_000));
   t.equal(snapshots.writes, 1);
+});
+
+/** A state of 100 MB was written from second 1 to second 3, and enough was applied since. */
+function afterLargeSnapshot() {
+  const snapshots = new FakeSnapshots();
+  const { maker, tick } = setUp(snapshots, { slots: 100, bytes: 5000 });
+  tick(at(200), 1000);
+  tick(at(200), 3000);
+  snapshots.written(manifestAt(200, 100_000));
+  maker.note(1e9);
+  return { snapshots, maker, tick };
+}
+
+t.test("large periodic snapshots take a twentieth of a member's time", async (t) => {
+  const { snapshots, tick } = afterLargeSnapshot();
+  tick(at(900), 40_999);
+  t.equal(snapshots.writes, 1);
+  tick(at(900), 41_000);
+  t.equal(snapshots.writes, 2);
+});
+
+t.test("no pause delays a snapshot that a member needs, or that shortens a lone node's log", async (t) => {
+  const needed = afterLargeSnapshot();
+  needed.maker.want(at(900));
+  needed.tick(at(900), 3001);
+  t.equal(needed.snapshots.writes, 2);
+  const alone = afterLargeSnapshot();
+  alone.tick(at(900), 3001, true);
+  t.equal(alone.snapshots.writes, 2);
 });
 
 t.test("one that a member needs is made as soon as the state on disk reaches so far, once", async (t) => {
