@@ -1,27 +1,18 @@
 import { assert } from "../base/assert.ts";
-import { compareBytes, equalBytes } from "../base/bytes.ts";
+import { compareBytes } from "../base/bytes.ts";
+import { type ChangedKey, ChangedKeys } from "./changed-keys.ts";
 import type { KeyEvent } from "./event.ts";
 import { touchNote } from "./event.ts";
 import { cutEvents } from "./event-rows.ts";
 import type { Expiries } from "./expiries.ts";
-import { type ItemKeys, KeyIndex, keyHash } from "./key-index.ts";
+import { keyHash } from "./key-index.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import type { Principals } from "./principals.ts";
 import type { Holdings } from "./shards/holdings.ts";
 import type { MovedRow } from "./shards/page.ts";
 import { isInScope } from "./shards/shard.ts";
-import type { ChangeReader, Expiry, KeyRow, StateReader, StateRow, TombstoneRow } from "./state.ts";
-
-/** A key's row of the slot. */
-interface ChangedKey extends KeyRow {
-  record: KeyRecord | undefined;
-}
-
-const ROW_KEYS: ItemKeys<ChangedKey> = {
-  keyOf: (row) => row.key,
-  hasKey: (row, key) => equalBytes(row.key, key),
-};
+import type { ChangeReader, Expiry, StateReader, StateRow, TombstoneRow } from "./state.ts";
 
 /** How a key stood before a change of the request. */
 interface Undo {
@@ -68,8 +59,7 @@ export type DraftReader = StateReader & Pick<ChangeReader, "head" | "tombstone">
  */
 export class Draft {
   readonly #reader: DraftReader;
-  /** In order of their first change. */
-  readonly #changed = new KeyIndex(ROW_KEYS);
+  readonly #changed: ChangedKeys;
   /** Most slots neither delete a key nor make one again. */
   #tombstones: Map<string, TombstoneRow> | undefined;
   /** All changes of the slot, in order. */
@@ -87,7 +77,9 @@ export class Draft {
   #hasRevision = false;
   #undoing: Undoing | undefined;
 
-  constructor(reader: DraftReader, start: DraftStart) {
+  /** `expectedKeys`: how many keys the slot will probably change. */
+  constructor(reader: DraftReader, start: DraftStart, expectedKeys?: number) {
+    this.#changed = new ChangedKeys(expectedKeys);
     this.#reader = reader;
     this.leaderLeaseMs = start.leaderLeaseMs;
     this.#revision = start.revision;
@@ -135,7 +127,7 @@ export class Draft {
 
   /** The rows of the keys that the slot has changed, and of how it changed them. */
   rows(): StateRow[] {
-    const rows: StateRow[] = this.#changed.items.slice();
+    const rows: StateRow[] = this.#changed.rows.slice();
     if (this.#tombstones !== undefined) for (const row of this.#tombstones.values()) rows.push(row);
     for (const row of cutEvents(this.#events)) rows.push(row);
     return rows;
@@ -263,7 +255,7 @@ export class Draft {
       text,
       moved === undefined || expiresMs === undefined ? undefined : { kind: "ttl", expiresMs },
     );
-    this.#changed.set(key, keyHash(key), {
+    this.#changed.set(keyHash(key), {
       table: "keys",
       key,
       record: moved && { ...moved, leaseId: 0 },
@@ -318,7 +310,7 @@ export class Draft {
 
   #changedWithin({ start, end }: KeyInterval): readonly ChangedKey[] {
     const within: ChangedKey[] = [];
-    for (const changed of this.#changed.items) {
+    for (const changed of this.#changed.rows) {
       const isBelow = end === undefined || compareBytes(changed.key, end) < 0;
       if (isBelow && compareBytes(changed.key, start) >= 0) within.push(changed);
     }

@@ -1,6 +1,6 @@
 import { FieldReader, FieldWriter, getU32 } from "../base/layout.ts";
 import type { KeyEvent } from "./event.ts";
-import type { KeyHead, KeyRecord } from "./key-record.ts";
+import type { KeyRecord } from "./key-record.ts";
 
 /**
  * The bytes of a row of changes, which are the same in memory and on disk. Readers throw LayoutError, and the
@@ -34,7 +34,8 @@ export function eventRowBytes(events: readonly KeyEvent[]): number {
 export function writeRowHead(writer: FieldWriter, events: readonly KeyEvent[]): void {
   let deletes = 0;
   for (const { record } of events) if (record === undefined) deletes++;
-  writer.skip(ROW_HEADER_BYTES).u32(events.length).u32(deletes);
+  // The block may have been used before, so the zeros of the header are written too.
+  writer.u8(0).double(0).u32(events.length).u32(deletes);
 }
 
 export function writeEvent(writer: FieldWriter, { key, revision, previousRevision, record }: KeyEvent): void {
@@ -86,17 +87,6 @@ export function hasEventKey(reader: FieldReader, key: Uint8Array): boolean {
   return reader.skip(1).hasBytes(key);
 }
 
-/** Like `readEventRecord`, without the value. */
-export function readEventHead(reader: FieldReader): KeyHead | undefined {
-  if (reader.u8() !== 1) return undefined;
-  const modRevision = reader.skip(reader.u32()).safeInteger();
-  return {
-    modRevision,
-    createRevision: reader.skip(REVISION_BYTES).safeInteger(),
-    version: reader.safeInteger(),
-  };
-}
-
 /** Reads only the record of a change; undefined for a delete. */
 export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
   if (reader.u8() !== 1) return undefined;
@@ -104,7 +94,7 @@ export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
   return readRecord(reader.skip(REVISION_BYTES), revision);
 }
 
-function readEvent(reader: FieldReader): KeyEvent {
+export function readEvent(reader: FieldReader): KeyEvent {
   const isPresent = reader.u8() === 1;
   const key = reader.bytes();
   const revision = reader.safeInteger();

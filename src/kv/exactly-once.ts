@@ -22,7 +22,8 @@ const SKIPPED_SEQUENCES_MAX = 64;
 /** The records of one slot, as long as any of them may count. */
 interface ExecutedRow {
   readonly slot: Slot;
-  readonly records: ExecutedRecord[];
+  /** Empty once the row is dropped. */
+  records: ExecutedRecord[];
   /** Records that no later one of the same client has acknowledged. */
   pending: number;
   /** After this time none of the records counts. */
@@ -262,6 +263,8 @@ export class ExactlyOnce {
 
   #drop(row: ExecutedRow): Slot {
     row.dropped = true;
+    // The row stays in the list for a while, and the garbage collector would copy its records meanwhile.
+    row.records = [];
     this.#droppedCount++;
     return row.slot;
   }

@@ -27,7 +27,7 @@ type ExecutedRow = Extract<Row, { table: "executed" }>;
 export class Generation {
   readonly from: Slot;
   readonly changes = new PackedChanges();
-  readonly #executed = new SerialMap<ExecutedRow>();
+  readonly #executed = new SerialMap<{ readonly row: ExecutedRow; readonly bytes: number }>();
   readonly #leases = new Map<number, Row>();
   readonly #expiries = new Map<string, Row>();
   readonly #principals = new Map<string, Row>();
@@ -77,8 +77,8 @@ export class Generation {
   slice(): StateSlice {
     const meta = this.#meta;
     assert(meta !== undefined, "I14: a slice holds at least one slot");
-    const rows: Row[] = [];
-    for (const table of [this.#executed, this.#leases, this.#expiries, this.#principals])
+    const rows: Row[] = this.#executed.values().map(({ row }) => row);
+    for (const table of [this.#leases, this.#expiries, this.#principals])
       for (const row of table.values()) rows.push(row);
     this.#addTombstones(rows, meta.compacted);
 
@@ -125,14 +125,15 @@ export class Generation {
   #addExecuted(row: ExecutedRow): void {
     const written = this.#executed.get(row.slot);
     if (written === undefined) {
-      this.#executed.set(row.slot, row);
-      this.#bytes += executedBytes(row);
+      const bytes = executedBytes(row);
+      this.#executed.set(row.slot, { row, bytes });
+      this.#bytes += bytes;
       return;
     }
     assert(row.records === undefined, "I14: a slot is executed once");
     // The row was written and dropped within this generation, so it never needs to reach the disk.
     this.#executed.delete(row.slot);
-    this.#bytes -= executedBytes(written);
+    this.#bytes -= written.bytes;
   }
 }
 

@@ -1,11 +1,12 @@
 import { assert } from "../base/assert.ts";
 import { keyText } from "./key-text.ts";
 
-/** A cell holds an item's number plus one in these bits, and the upper bits of its hash above them. */
-const ITEM_MASK = 2 ** 22 - 1;
+/** A cell holds a key's number plus one in these bits, and the upper bits of its hash above them. */
+const NUMBER_MASK = 2 ** 22 - 1;
+const CELLS_MIN = 8;
 /** Clients can choose keys that collide. Such keys go to a Map, whose hash they cannot predict. */
 const PROBES_MAX = 16;
-const NOWHERE = -1;
+export const NOWHERE = -1;
 
 /** FNV-1a, with the upper bits folded into the lower ones. */
 export function keyHash(key: Uint8Array): number {
@@ -14,67 +15,73 @@ export function keyHash(key: Uint8Array): number {
   return hash ^ (hash >>> 15);
 }
 
-/** Tells an index where its items keep their keys. */
-export interface ItemKeys<Item> {
-  keyOf(item: Item): Uint8Array;
-  hasKey(item: Item, key: Uint8Array): boolean;
+/** Tells an index where its owner keeps the keys. */
+export interface NumberedKeys {
+  keyOf(number: number): Uint8Array;
+  hasKey(number: number, key: Uint8Array): boolean;
 }
 
 /**
- * A hash table from keys to items that hold those keys. A Map would need a string for every lookup, and would leave
- * one for each key to the garbage collector. `hash` is always `keyHash(key)`.
+ * A hash table that numbers keys from 0, in the order in which they are added. A Map would need a string for every
+ * lookup, and would leave one for each key to the garbage collector. `hash` is always `keyHash(key)`.
  */
-export class KeyIndex<Item> {
-  readonly #keys: ItemKeys<Item>;
-  readonly #items: Item[] = [];
+export class KeyIndex {
+  readonly #keys: NumberedKeys;
   readonly #hashes: number[] = [];
   /** Probed linearly, and at most half full. Its length is a power of two. */
-  #cells = [0, 0, 0, 0, 0, 0, 0, 0];
+  #cells: number[];
   #crowded: Map<string, number> | undefined;
 
-  constructor(keys: ItemKeys<Item>) {
+  /** The index need not grow for the first `expected` keys. */
+  constructor(keys: NumberedKeys, expected = 0) {
     this.#keys = keys;
+    this.#cells = emptyCells(expected);
   }
 
-  /** In the order in which their keys were added. */
-  get items(): readonly Item[] {
-    return this.#items;
+  /** NOWHERE for a key that was not added. */
+  numberOf(key: Uint8Array, hash: number): number {
+    const cell = this.#cellOf(key, hash);
+    if (cell === NOWHERE) return this.#crowded?.get(keyText(key)) ?? NOWHERE;
+    return ((this.#cells[cell] as number) & NUMBER_MASK) - 1;
   }
 
-  get(key: Uint8Array, hash: number): Item | undefined {
-    const number = this.#numberOf(key, hash);
-    return number === NOWHERE ? undefined : this.#items[number];
+  /**
+   * Loads the cells of these hashes into the processor's cache. Returns the numbers that their keys probably have, and
+   * leaves only the other hashes in the list.
+   */
+  prefetch(hashes: number[]): number[] {
+    const cells = this.#cells;
+    const contents = hashes.map((hash) => cells[hash & (cells.length - 1)] as number);
+    const numbers: number[] = [];
+    let others = 0;
+    for (let at = 0; at < hashes.length; at++) {
+      const hash = hashes[at] as number;
+      let content = contents[at] as number;
+      for (let probe = 1; probe < PROBES_MAX && content !== 0 && !mayMatch(content, hash); probe++)
+        content = cells[(hash + probe) & (cells.length - 1)] as number;
+      if (content === 0) hashes[others++] = hash;
+      else numbers.push((content & NUMBER_MASK) - 1);
+    }
+    hashes.length = others;
+    return numbers;
   }
 
-  /** Returns whether the key is new. */
-  set(key: Uint8Array, hash: number, item: Item): boolean {
-    const number = this.#numberOf(key, hash);
-    if (number === NOWHERE) this.add(hash, item);
-    else this.#items[number] = item;
-    return number === NOWHERE;
-  }
-
-  /** Adds an item whose key is known to be absent. */
-  add(hash: number, item: Item): void {
-    this.#hashes.push(hash);
-    const count = this.#items.push(item);
+  /** Gives the next number to a key that is known to be absent. The owner must keep it under that number already. */
+  add(hash: number): void {
+    const count = this.#hashes.push(hash);
     if (2 * count > this.#cells.length) this.#grow();
     else this.#place(count - 1);
   }
 
-  /** Takes back the last `add`. No other key was placed after it, so no probe depends on its cell. */
+  /**
+   * Takes back the last `add`, while the owner still keeps its key. No other key was placed after it, so no probe
+   * depends on its cell.
+   */
   removeLast(): void {
-    const key = this.#keys.keyOf(this.#items.at(-1) as Item);
+    const key = this.#keys.keyOf(this.#hashes.length - 1);
     const cell = this.#cellOf(key, this.#hashes.pop() as number);
     if (cell === NOWHERE) this.#crowded?.delete(keyText(key));
     else this.#cells[cell] = 0;
-    this.#items.pop();
-  }
-
-  #numberOf(key: Uint8Array, hash: number): number {
-    const cell = this.#cellOf(key, hash);
-    if (cell === NOWHERE) return this.#crowded?.get(keyText(key)) ?? NOWHERE;
-    return ((this.#cells[cell] as number) & ITEM_MASK) - 1;
   }
 
   /** The cell of the key, or else the first free one. */
@@ -84,8 +91,8 @@ export class KeyIndex<Item> {
       const cell = (hash + probe) & (cells.length - 1);
       const content = cells[cell] as number;
       if (content === 0) return cell;
-      if (key === undefined || ((content ^ hash) & ~ITEM_MASK) !== 0) continue;
-      if (this.#keys.hasKey(this.#items[(content & ITEM_MASK) - 1] as Item, key)) return cell;
+      if (key === undefined || !mayMatch(content, hash)) continue;
+      if (this.#keys.hasKey((content & NUMBER_MASK) - 1, key)) return cell;
     }
     return NOWHERE;
   }
@@ -94,18 +101,30 @@ export class KeyIndex<Item> {
     const hash = this.#hashes[number] as number;
     const cell = this.#cellOf(undefined, hash);
     if (cell !== NOWHERE) {
-      this.#cells[cell] = (hash & ~ITEM_MASK) | (number + 1);
+      this.#cells[cell] = (hash & ~NUMBER_MASK) | (number + 1);
       return;
     }
     this.#crowded ??= new Map();
-    this.#crowded.set(keyText(this.#keys.keyOf(this.#items[number] as Item)), number);
+    this.#crowded.set(keyText(this.#keys.keyOf(number)), number);
   }
 
   #grow(): void {
-    const length = 4 * this.#cells.length;
-    assert(length / 2 < ITEM_MASK, "the number of every item fits a cell");
-    this.#cells = new Array<number>(length).fill(0);
+    this.#cells = emptyCells(2 * this.#cells.length);
     this.#crowded = undefined;
-    for (let number = 0; number < this.#items.length; number++) this.#place(number);
+    for (let number = 0; number < this.#hashes.length; number++) this.#place(number);
   }
+}
+
+function mayMatch(content: number, hash: number): boolean {
+  return ((content ^ hash) & ~NUMBER_MASK) === 0;
+}
+
+function emptyCells(keyCount: number): number[] {
+  assert(keyCount < NUMBER_MASK / 2, "the number of every key fits a cell");
+  let length = CELLS_MIN;
+  while (length < 2 * keyCount) length *= 2;
+  const cells = new Array<number>(length);
+  // `fill` is a call into the engine, which costs more than the loop for the index of a slot.
+  for (let cell = 0; cell < length; cell++) cells[cell] = 0;
+  return cells;
 }

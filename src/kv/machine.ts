@@ -6,7 +6,7 @@ import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
 import type { Batch, Command } from "./command.ts";
 import { CLIENT_BYTES } from "./command.ts";
-import { Draft, type DraftReader } from "./draft.ts";
+import { Draft, type DraftReader, type DraftStart } from "./draft.ts";
 import type { Verdict } from "./exactly-once.ts";
 import { ExactlyOnce } from "./exactly-once.ts";
 import { EXECUTED_RECORDS } from "./executed-layout.ts";
@@ -143,7 +143,7 @@ export class Machine {
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
     if (batch.stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, batch.stampMs);
     this.#stampBallot = batch.stampBallot > this.#stampBallot ? batch.stampBallot : this.#stampBallot;
-    const draft = new Draft(this.#reader, {
+    const start: DraftStart = {
       revision: this.#revision,
       keyCount: this.#keyCount,
       lastLeaseId: this.#lastLeaseId,
@@ -154,7 +154,8 @@ export class Machine {
       principals: this.#principals,
       holdings: this.holdings,
       inheritResults: (records) => this.#inherit(slot, records),
-    });
+    };
+    const draft = new Draft(this.#reader, start, batch.commands.length);
     // This comes first, so that no command of the slot sees an expired key.
     if (this.#expiries.first !== undefined) expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     const outcomes: CommandOutcome[] = [];

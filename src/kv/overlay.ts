@@ -1,14 +1,18 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
+import type { Command } from "./command.ts";
 import { Generation } from "./generation.ts";
-import { keyHash } from "./key-index.ts";
+import { keyHash, NOWHERE } from "./key-index.ts";
 import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
 import type { PackedChanges } from "./packed-changes.ts";
-import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
+import { packedEventRows } from "./packed-rows.ts";
 import type { StateSlice } from "./slice.ts";
 import type { SlotEffects } from "./slot-effects.ts";
+import { releaseBlocks } from "./spare-blocks.ts";
 import type { AppliedState, EventRow, KeyRow } from "./state.ts";
+
+const PREFETCHED_COMMANDS_MIN = 4;
 
 /** Keys with their content, ascending. */
 type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
@@ -23,8 +27,11 @@ export class Overlay implements AppliedState {
   readonly #generations: Generation[] = [];
   /** The last generation, while slots are still added to it. All others are sealed. */
   #open: Generation | undefined;
-  /** The generation that became durable last. It equals the base, and is faster to read. */
-  #recent: PackedChanges | undefined;
+  /**
+   * The changes of all generations, newest first, and of the one that became durable last. That one equals the base,
+   * and is faster to read.
+   */
+  readonly #searched: PackedChanges[] = [];
   #watermark: Slot;
   #next: Slot;
   #bytes = 0;
@@ -58,6 +65,7 @@ export class Overlay implements AppliedState {
     if (this.#open === undefined) {
       this.#open = new Generation(effects.slot);
       this.#generations.push(this.#open);
+      this.#searched.unshift(this.#open.changes);
     }
     const generation = this.#open;
     const bytesBefore = generation.bytes;
@@ -71,14 +79,31 @@ export class Overlay implements AppliedState {
     this.#open = undefined;
   }
 
+  /**
+   * Prepares for the puts among these commands, and changes nothing. Looking up a key misses the processor's caches
+   * twice, which takes as long as the rest of a put. In tight loops over all keys, the misses overlap.
+   */
+  prefetch(commands: readonly Command[]): void {
+    if (commands.length < PREFETCHED_COMMANDS_MIN) return;
+    const hashes: number[] = [];
+    for (const { operation } of commands) if (operation.kind === "put") hashes.push(keyHash(operation.key));
+    for (const changes of this.#searched) changes.prefetch(hashes);
+  }
+
   get(key: Uint8Array, hash = keyHash(key)): KeyRecord | undefined {
-    const row = this.#row(key, hash);
-    return row === undefined ? this.#base.get(key) : row.record;
+    for (const changes of this.#searched) {
+      const row = changes.get(key, hash);
+      if (row !== undefined) return row.record;
+    }
+    return this.#base.get(key);
   }
 
   head(key: Uint8Array, hash = keyHash(key)): KeyHead | undefined {
-    const row = this.#row(key, hash);
-    return row === undefined ? this.#base.head(key) : row.head;
+    for (const changes of this.#searched) {
+      const number = changes.numberOf(key, hash);
+      if (number !== NOWHERE) return changes.headOf(number);
+    }
+    return this.#base.head(key);
   }
 
   range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
@@ -125,17 +150,10 @@ export class Overlay implements AppliedState {
       generation !== this.#open && generation?.watermark === watermark,
       `I18: flushed up to ${watermark}, which was not sealed`,
     );
-    this.#recent = generation.changes;
+    // The storage may still read the blocks of this slice for a snapshot, but no longer those of the one before.
+    for (const { blocks } of this.#searched.splice(this.#generations.length + 1)) releaseBlocks(blocks);
     this.#bytes -= generation.bytes;
     this.#watermark = watermark;
-  }
-
-  #row(key: Uint8Array, hash: number): PackedKeyRow | undefined {
-    for (let index = this.#generations.length - 1; index >= 0; index--) {
-      const row = this.#generations[index]?.changes.get(key, hash);
-      if (row !== undefined) return row;
-    }
-    return this.#recent?.get(key, hash);
   }
 
   #merged<Content>(

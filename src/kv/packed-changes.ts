@@ -1,9 +1,10 @@
 import { assert } from "../base/assert.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
-import { touchedKey } from "./event.ts";
+import { type KeyEvent, touchedKey } from "./event.ts";
 import { eventRowBytes, hasEventKey, writeEvent, writeRowHead } from "./event-layout.ts";
-import { type ItemKeys, KeyIndex, keyHash } from "./key-index.ts";
-import type { KeyInterval } from "./key-record.ts";
+import { KeyHeads, SHORT_KEY_BYTES_MAX } from "./key-heads.ts";
+import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./key-index.ts";
+import type { KeyHead, KeyInterval } from "./key-record.ts";
 import { keyText, textBytes } from "./key-text.ts";
 import {
   BLOCK_BYTES_MAX,
@@ -14,24 +15,32 @@ import {
   type RowPlaces,
 } from "./packed-rows.ts";
 import { SortedKeys } from "./sorted-keys.ts";
+import { takeBlock } from "./spare-blocks.ts";
 import type { EventRow, KeyRow } from "./state.ts";
 
 /** Blocks grow from this size on, so that a quiet node needs little memory and a busy one few allocations. */
 const BLOCK_BYTES_MIN = 8 * 1024;
 
-/** The heap memory of a row's place, or of an entry in the index without its key, roughly. */
+/** A spare block is used in place of one of this size or more. */
+const NEARLY_FULL_BYTES = (BLOCK_BYTES_MAX * 7) / 8;
+
+/** The memory of a row's place, or of an entry in the index without its key, roughly. */
 const ENTRY_BYTES = 80;
 
 /**
  * Consecutive changes of keys, packed into blocks in the layout that they have on disk, and an index of each key's
  * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
  * and then mark it again and again, which took a fifth of a busy node's processor time.
+ *
+ * Reads return copies, because the blocks are used again.
  */
-export class PackedChanges implements ChangeBlocks, ItemKeys<Position> {
+export class PackedChanges implements ChangeBlocks, NumberedKeys {
   readonly blocks: Uint8Array[] = [];
   readonly rows: RowPlaces = { revisions: [], parts: [], positions: [], lengths: [] };
+  readonly keys: Position[] = [];
   readonly #readers: FieldReader[] = [];
-  readonly #index: KeyIndex<Position> = new KeyIndex(this);
+  readonly #index: KeyIndex = new KeyIndex(this);
+  readonly #heads = new KeyHeads();
   /** Made for the first range: most generations never see one. */
   #order: SortedKeys | undefined;
   #writer: FieldWriter | undefined;
@@ -41,10 +50,6 @@ export class PackedChanges implements ChangeBlocks, ItemKeys<Position> {
   /** Undefined before the first change. */
   get firstRevision(): number | undefined {
     return this.#firstRevision;
-  }
-
-  get keys(): readonly Position[] {
-    return this.#index.items;
   }
 
   /** The memory in use, roughly. */
@@ -63,7 +68,7 @@ export class PackedChanges implements ChangeBlocks, ItemKeys<Position> {
       assert(writer.length < BLOCK_BYTES_MAX, "a large change has a row of its own");
       const position = block + writer.length;
       writeEvent(writer, event);
-      if (touchedKey(event) === undefined) this.#point(event.key, position);
+      if (touchedKey(event) === undefined) this.#point(event, position);
     }
     this.rows.revisions.push(row.revision);
     this.rows.parts.push(row.part);
@@ -79,20 +84,35 @@ export class PackedChanges implements ChangeBlocks, ItemKeys<Position> {
     const writer = this.#writerFor(eventRowBytes([event]));
     const position = (this.blocks.length - 1) * BLOCK_BYTES_MAX + writer.length;
     writeEvent(writer, event);
-    this.#point(key, position);
+    this.#point(event, position);
   }
 
   /** The row of a key; undefined when none of the changes is of this key. */
   get(key: Uint8Array, hash = keyHash(key)): PackedKeyRow | undefined {
-    const position = this.#index.get(key, hash);
-    return position === undefined ? undefined : this.#keyRow(position);
+    const number = this.numberOf(key, hash);
+    return number === NOWHERE ? undefined : this.#keyRow(number);
+  }
+
+  /** NOWHERE when none of the changes is of this key. */
+  numberOf(key: Uint8Array, hash: number): number {
+    return this.#index.numberOf(key, hash);
+  }
+
+  /** See `Overlay.prefetch`. Leaves the hashes of the keys that are not here in the list. */
+  prefetch(hashes: number[]): void {
+    this.#heads.prefetch(this.#index.prefetch(hashes));
+  }
+
+  /** Undefined for a deleted key. */
+  headOf(number: number): KeyHead | undefined {
+    return this.#heads.get(number);
   }
 
   /** The rows of the keys in an interval, ascending. */
   *within({ start, end }: KeyInterval): Iterable<KeyRow> {
     if (this.#order === undefined) {
       this.#order = new SortedKeys(() => true);
-      for (const position of this.#index.items) this.#order.add(keyText(this.keyOf(position)));
+      for (let number = 0; number < this.keys.length; number++) this.#order.add(keyText(this.keyOf(number)));
     }
     const endText = end && keyText(end);
     for (const text of this.#order.from(keyText(start))) {
@@ -101,22 +121,36 @@ export class PackedChanges implements ChangeBlocks, ItemKeys<Position> {
     }
   }
 
-  keyOf(position: Position): Uint8Array {
-    return this.#keyRow(position).key;
+  keyOf(number: number): Uint8Array {
+    return this.#keyRow(number).key;
   }
 
-  hasKey(position: Position, key: Uint8Array): boolean {
+  hasKey(number: number, key: Uint8Array): boolean {
+    if (key.length <= SHORT_KEY_BYTES_MAX) return this.#heads.hasKey(number, key);
+    const position = this.keys[number] as Position;
     return hasEventKey(blockAt(this.#readers, position).seek(position % BLOCK_BYTES_MAX), key);
   }
 
-  #point(key: Uint8Array, position: Position): void {
-    if (!this.#index.set(key, keyHash(key), position)) return;
-    this.#order?.add(keyText(key));
-    this.#bytes += ENTRY_BYTES + key.length;
+  /** Makes the change at this position the last one of its key. */
+  #point({ key, record }: KeyEvent, position: Position): void {
+    const hash = keyHash(key);
+    let number = this.#index.numberOf(key, hash);
+    if (number === NOWHERE) number = this.#addKey(key, hash, position);
+    else this.keys[number] = position;
+    this.#heads.set(number, record);
   }
 
-  #keyRow(position: Position): PackedKeyRow {
-    return new PackedKeyRow(this.#readers, position);
+  #addKey(key: Uint8Array, hash: number, position: Position): number {
+    const number = this.keys.push(position) - 1;
+    this.#heads.add(number, key);
+    this.#index.add(hash);
+    this.#order?.add(keyText(key));
+    this.#bytes += ENTRY_BYTES + key.length;
+    return number;
+  }
+
+  #keyRow(number: number): PackedKeyRow {
+    return new PackedKeyRow(this.#readers, this.keys[number] as Position);
   }
 
   #writerFor(rowBytes: number): FieldWriter {
@@ -124,7 +158,9 @@ export class PackedChanges implements ChangeBlocks, ItemKeys<Position> {
     if (last !== undefined && last.length + rowBytes <= last.memory.length) return last;
     const usualBytes = Math.min(BLOCK_BYTES_MIN + this.#bytes, BLOCK_BYTES_MAX);
     // A multiple of the row's length wastes nothing when all rows are alike.
-    const writer = new FieldWriter(Math.max(1, Math.floor(usualBytes / rowBytes)) * rowBytes);
+    const bytes = Math.max(1, Math.floor(usualBytes / rowBytes)) * rowBytes;
+    const isSpareSized = usualBytes === BLOCK_BYTES_MAX && bytes >= NEARLY_FULL_BYTES && bytes <= usualBytes;
+    const writer = new FieldWriter(isSpareSized ? takeBlock() : bytes);
     this.#writer = writer;
     this.blocks.push(writer.memory);
     this.#readers.push(new FieldReader(writer.memory));

@@ -1,14 +1,9 @@
 import { FieldReader } from "../base/layout.ts";
 import { firstAtLeast } from "../base/lists.ts";
+import { newCopy } from "../base/new-bytes.ts";
 import type { KeyEvent } from "./event.ts";
-import {
-  decodeEvents,
-  ROW_HEADER_BYTES,
-  readEventHead,
-  readEventKey,
-  readEventRecord,
-} from "./event-layout.ts";
-import type { KeyHead, KeyRecord } from "./key-record.ts";
+import { decodeEvents, ROW_HEADER_BYTES, readEvent, readEventKey, readEventRecord } from "./event-layout.ts";
+import type { KeyRecord } from "./key-record.ts";
 import type { EventRow, KeyRow } from "./state.ts";
 
 /** A block of changes is larger only if it holds a single change. */
@@ -40,8 +35,17 @@ export const NO_CHANGES: ChangeBlocks = {
   keys: [],
 };
 
-/** The rows of revision `from` and later, ascending. */
+/** The rows of revision `from` and later, ascending, in new memory. */
 export function* packedEventRows(
+  changes: Omit<ChangeBlocks, "keys">,
+  from: number,
+): Generator<PackedEventRow> {
+  for (const { revision, part, encoded } of eventRowsInPlace(changes, from))
+    yield new PackedEventRow(revision, part, newCopy(encoded));
+}
+
+/** The same rows as views of the blocks. */
+export function* eventRowsInPlace(
   { blocks, rows }: Omit<ChangeBlocks, "keys">,
   from: number,
 ): Generator<PackedEventRow> {
@@ -93,7 +97,7 @@ class PackedEventRow implements EventRow {
   }
 }
 
-/** A key's row, read in place from its last change. */
+/** A key's row, read from its last change. Its key and record are in new memory. */
 export class PackedKeyRow implements KeyRow {
   readonly table = "keys";
   readonly position: Position;
@@ -105,15 +109,19 @@ export class PackedKeyRow implements KeyRow {
   }
 
   get key(): Uint8Array {
-    return readEventKey(this.#change());
-  }
-
-  get head(): KeyHead | undefined {
-    return readEventHead(this.#change());
+    return newCopy(readEventKey(this.#change()));
   }
 
   get record(): KeyRecord | undefined {
-    return readEventRecord(this.#change());
+    const record = readEventRecord(this.#change());
+    if (record === undefined) return undefined;
+    const { value, createRevision, modRevision, version, leaseId } = record;
+    return { value: newCopy(value), createRevision, modRevision, version, leaseId };
+  }
+
+  /** The change, with views of the block. */
+  inPlace(): KeyEvent {
+    return readEvent(this.#change());
   }
 
   #change(): FieldReader {

@@ -152,10 +152,12 @@ export class StateHash {
     // Little-endian words; the last one is filled with zeros.
     const waiting = this.#waiting;
     const start = this.#length;
-    const length = (bytes.length + 3) & ~3;
-    waiting.setInt32(start + (bytes.length & ~3), 0);
-    for (let at = 0; at < bytes.length; at++) waiting.setUint8(start + (at ^ 3), bytes[at] as number);
-    this.#advance(length);
+    const whole = bytes.length & ~3;
+    for (let at = 0; at < whole; at += 4) waiting.setInt32(start + at, wordAt(bytes, at));
+    let last = 0;
+    for (let at = bytes.length - 1; at >= whole; at--) last = (last << 8) | (bytes[at] as number);
+    waiting.setInt32(start + whole, last);
+    this.#advance((bytes.length + 3) & ~3);
   }
 
   #text(text: string): void {
@@ -194,6 +196,16 @@ export class StateHash {
     this.#high = high;
     this.#length = 0;
   }
+}
+
+/** Four bytes, little-endian. */
+function wordAt(bytes: Uint8Array, at: number): number {
+  return (
+    (bytes[at] as number) |
+    ((bytes[at + 1] as number) << 8) |
+    ((bytes[at + 2] as number) << 16) |
+    ((bytes[at + 3] as number) << 24)
+  );
 }
 
 function rotate(word: number, bits: number): number {

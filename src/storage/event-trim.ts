@@ -16,7 +16,8 @@ const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
 /** What a trim has to know of its slice. */
 export interface TrimmingSlice {
   readonly compacted: number;
-  readonly rows: readonly RowOperation[];
+  /** The length of each row of changes that the slice adds. */
+  readonly changeBytes: readonly number[];
   /** Whether the slice writes or removes this key. */
   writes(key: Uint8Array): boolean;
 }
@@ -44,8 +45,7 @@ export class EventTrim {
     const { machine, counts } = stored.mark;
     this.#stored = stored;
     this.#slice = slice;
-    for (const { table, value } of slice.rows)
-      if (table === "events") this.#allowance.add(value?.length ?? 0);
+    for (const bytes of slice.changeBytes) this.#allowance.add(bytes);
     this.#revision = machine.revision;
     this.#eventRows = counts.eventRows;
     this.#tombstones = counts.tombstones;
@@ -75,7 +75,7 @@ export class EventTrim {
 
   /** Counts a row of the slice. Call after all steps, with the rows of changes in their order. */
   count(row: RowOperation): void {
-    if (row.table === "events") this.#countChanges(readRevision(row.key), readChunk(row.key));
+    if (row.table === "events") this.countChanges(readRevision(row.key), readChunk(row.key));
     if (row.table !== "tombstones") return;
     const key = readUserKey(row.key);
     const wasThere = !this.#removed.has(keyText(key)) && this.#stored.tombstone(key) !== undefined;
@@ -83,7 +83,8 @@ export class EventTrim {
     if (row.value !== undefined) this.#tombstones++;
   }
 
-  #countChanges(revision: number, part: number): void {
+  /** Like `count`, for a row of changes. */
+  countChanges(revision: number, part: number): void {
     const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
     // These rows are appended, and LMDB would silently leave out one that is not in order.
     if (!isAbove)

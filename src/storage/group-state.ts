@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import { releaseBlocks } from "../kv/spare-blocks.ts";
 import type { HangGuard } from "./hang-guard.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
@@ -127,7 +128,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       const job = { before, slice: packed, passed: writer?.passed };
       return this.#guarded(
         thread.run("flush", job, [...packed.rows, ...packed.changes.blocks]),
-        ({ mark, redo }) => {
+        ({ mark, redo, blocks }) => {
+          releaseBlocks(blocks);
           writer?.onFlushedStream(redo);
           this.#onCommitted(mark, done);
         },

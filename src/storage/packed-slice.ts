@@ -1,7 +1,8 @@
 import { copyBytes } from "../base/bytes.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
-import type { ChangeBlocks } from "../kv/packed-rows.ts";
+import { BLOCK_BYTES_MAX, type ChangeBlocks } from "../kv/packed-rows.ts";
 import type { Row } from "../kv/slot-effects.ts";
+import { takeBlock } from "../kv/spare-blocks.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import type { StateMark } from "./snapshot.ts";
 import { streamOf } from "./snapshot-chunks.ts";
@@ -35,13 +36,20 @@ export function* withOwnBlocks(slice: PackedSlice): Turns<PackedSlice> {
   const blocks: Uint8Array[] = [];
   let bytes = 0;
   for (const block of slice.changes.blocks) {
-    blocks.push(copyBytes(block));
+    blocks.push(copyBlock(block));
     bytes += block.length;
     if (bytes < COPIED_BYTES_MAX) continue;
     bytes = 0;
     yield;
   }
   return { ...slice, changes: { blocks, rows, keys } };
+}
+
+function copyBlock(block: Uint8Array): Uint8Array {
+  if (block.length !== BLOCK_BYTES_MAX) return copyBytes(block);
+  const copy = takeBlock();
+  copy.set(block);
+  return copy;
 }
 
 function* unsealedOperations(rows: readonly Row[]): Generator<RowOperation> {

@@ -1,7 +1,8 @@
 import { GROUP_ZERO } from "../base/ids.ts";
+import { firstAtLeast } from "../base/lists.ts";
 import type { Crypto } from "../base/seams.ts";
 import { keyText } from "../kv/key-text.ts";
-import { packedEventRows, packedKeyRows } from "../kv/packed-rows.ts";
+import { eventRowsInPlace, packedKeyRows } from "../kv/packed-rows.ts";
 import { EventTrim } from "./event-trim.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import type { PackedSlice } from "./packed-slice.ts";
@@ -18,7 +19,7 @@ export class SliceCommit {
   readonly #slice: PackedSlice;
   readonly #crypto: Crypto;
   readonly #trim: EventTrim;
-  /** All rows of the slice but those of its changed keys. `operations` adds their checksums in place. */
+  /** All rows of the slice but those in its blocks. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
   #writtenKeys: ReadonlySet<string> | undefined;
 
@@ -27,9 +28,10 @@ export class SliceCommit {
     this.#slice = slice;
     this.#crypto = crypto;
     this.#rows = slice.rows.flatMap((stream) => splitRows(stream).rows);
-    for (const row of packedEventRows(slice.changes, compacted + 1))
-      this.#rows.push(unsealedOperation(GROUP_ZERO, row));
-    this.#trim = new EventTrim(before, { compacted, rows: this.#rows, writes: (key) => this.#writes(key) });
+    const { revisions, lengths } = slice.changes.rows;
+    const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
+    for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
+    this.#trim = new EventTrim(before, { compacted, changeBytes, writes: (key) => this.#writes(key) });
   }
 
   /** The state's mark after the commit. It is known once `operations` has ended. */
@@ -52,6 +54,10 @@ export class SliceCommit {
       this.#trim.count(operation);
       yield withChecksum(crypto, operation);
     }
+    for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1)) {
+      this.#trim.countChanges(row.revision, row.part);
+      yield stateOperation(crypto, GROUP_ZERO, row);
+    }
     for (const row of packedKeyRows(changes))
       yield withChecksum(crypto, keyOperation(row, changes.rows, mark.machine.compacted));
     const value = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(this.mark));
@@ -62,7 +68,11 @@ export class SliceCommit {
   *wholeOperations(): Generator<RowOperation> {
     yield* this.#trim.operations;
     yield* this.#rows;
-    for (const row of packedKeyRows(this.#slice.changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
+    const { changes, mark } = this.#slice;
+    // These have their checksums in the blocks already.
+    for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1))
+      yield unsealedOperation(GROUP_ZERO, row);
+    for (const row of packedKeyRows(changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
   }
 
   #writes(key: Uint8Array): boolean {

@@ -18,14 +18,18 @@ export class StateDamage extends Error {
 
 /** The long work on a state, with what each job takes and gives. Both are plain data. */
 export interface StateJobs {
-  /** Writes a slice in one durable commit. `redo` has its rows that a snapshot's walk has passed. */
+  /** Writes a slice in one durable commit. `redo` has its rows that a snapshot's walk has passed. The slice's blocks come back. */
   readonly flush: {
     readonly input: {
       readonly before: StateMark;
       readonly slice: PackedSlice;
       readonly passed: Walking | undefined;
     };
-    readonly output: { readonly mark: StateMark; readonly redo: Uint8Array };
+    readonly output: {
+      readonly mark: StateMark;
+      readonly redo: Uint8Array;
+      readonly blocks: readonly Uint8Array[];
+    };
   };
   /** Reads a step of a snapshot from the latest commit. */
   readonly walk: {
@@ -52,7 +56,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
       while (commit.trim());
       files.environment.commitNow(commit.operations());
       const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.wholeOperations()], passed);
-      return { output: { mark: commit.mark, redo }, moved: [redo] };
+      return { output: { mark: commit.mark, redo, blocks: slice.changes.blocks }, moved: [redo] };
     }),
   async walk(files, { mark, start }) {
     const output = withLatest(files, mark, (state) => walkStep(state.snapshotRows(start), THREAD_TURNS));

@@ -103,13 +103,10 @@ export class ValueReferences {
 }
 
 /** The unsealed row of a key that a slice has changed. It is a reference if the slice also writes its large value as a change. */
-export function keyOperation(
-  { key, record, position }: PackedKeyRow,
-  rows: RowPlaces,
-  compacted: number,
-): RowOperation {
+export function keyOperation(row: PackedKeyRow, rows: RowPlaces, compacted: number): RowOperation {
+  const { key, record } = row.inPlace();
   if (record !== undefined && record.value.length >= LARGE_VALUE_BYTES_MIN) {
-    const change = rowHolding(rows, position);
+    const change = rowHolding(rows, row.position);
     if (change !== undefined && change.revision > compacted)
       return reference({ key, record }, eventKey(GROUP_ZERO, change.revision, change.part));
   }

@@ -136,17 +136,17 @@ export class State {
 
   /** Whether more could be applied at once. */
   get isBehind(): boolean {
-    return !this.#isIdle && !this.#loaded.backlog.isEmpty && this.hasRoom;
+    return !this.#isIdle() && !this.#loaded.backlog.isEmpty && this.hasRoom;
   }
 
   /** Adds chosen slots, ascending and without a gap. */
   add(chosen: readonly ChosenEntry[]): void {
-    if (!this.#isIdle) this.#loaded.backlog.add(chosen);
+    if (!this.#isIdle()) this.#loaded.backlog.add(chosen);
   }
 
   /** The value that is to be applied next, if it is known and there is room for its effects. */
   next(): Value | undefined {
-    return this.#isIdle || !this.hasRoom ? undefined : this.#loaded.backlog.first(this.#learnedDurable);
+    return this.#isIdle() || !this.hasRoom ? undefined : this.#loaded.backlog.first(this.#learnedDurable);
   }
 
   /**
@@ -156,11 +156,14 @@ export class State {
   apply(value: Value, batch?: Batch): readonly CommandOutcome[] {
     const { machine, overlay, backlog, marks } = this.#loaded;
     const slot = backlog.next;
+    // This comes first, because its checksum brings the whole value into the processor's cache in one sweep.
+    marks.add(slot, value);
+    const content = value.kind === "batch" ? (batch ?? decodeChosen(value)) : undefined;
+    if (content !== undefined) overlay.prefetch(content.commands);
     const { effects, outcomes } =
-      value.kind === "batch" ? machine.apply(slot, batch ?? decodeChosen(value)) : machine.applyNoop(slot);
+      content === undefined ? machine.applyNoop(slot) : machine.apply(slot, content);
     overlay.add(effects);
     backlog.shift();
-    marks.add(slot, value);
     this.hashes.add(effects);
     return outcomes;
   }
@@ -214,7 +217,7 @@ export class State {
     this.#isHeld = false;
   }
 
-  get #isIdle(): boolean {
+  #isIdle(): boolean {
     return this.#isReplaced || this.isLost;
   }
 
