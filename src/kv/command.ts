@@ -2,6 +2,7 @@ import { assert } from "../base/assert.ts";
 import type { Ballot } from "../base/ids.ts";
 import { OPERATIONS } from "./operations/all.ts";
 import type { Declaration } from "./operations/operation.ts";
+import type { PlainPut } from "./plain-puts.ts";
 
 type AskedIn<Declared> = Declared extends Declaration<infer Asked, infer _> ? Asked : never;
 type AnswerIn<Declared> = Declared extends Declaration<infer _, infer Answer> ? Answer : never;
@@ -62,4 +63,16 @@ export interface Batch {
   /** The ballot under which the batch was stamped. A batch recovered after a later leader's does not move time. */
   readonly stampBallot: Ballot;
   readonly commands: readonly Command[];
+}
+
+export interface PlainCommand extends PlainPut {
+  readonly identity: RequestIdentity;
+}
+
+/** A batch that holds only puts without options, and at least one. */
+export interface PlainBatch extends Pick<Batch, "stampMs" | "stampBallot"> {
+  readonly bytes: Uint8Array;
+  /** Of `bytes`. */
+  readonly view: DataView;
+  readonly puts: readonly PlainCommand[];
 }

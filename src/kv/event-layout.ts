@@ -1,6 +1,7 @@
-import { FieldReader, FieldWriter, getU32 } from "../base/layout.ts";
+import { FieldReader, FieldWriter, getU32, putSafeInteger } from "../base/layout.ts";
 import type { KeyEvent } from "./event.ts";
 import type { KeyRecord } from "./key-record.ts";
+import type { PlainChange, PlainPut } from "./plain-puts.ts";
 
 /**
  * The bytes of a row of changes, which are the same in memory and on disk. Readers throw LayoutError, and the
@@ -14,6 +15,8 @@ import type { KeyRecord } from "./key-record.ts";
 /** Each row begins with this many zeros, so that the storage can add its checksum without a copy. */
 export const ROW_HEADER_BYTES = 9;
 const COUNTS_BYTES = 8;
+/** The length of a row without its changes. */
+export const EMPTY_ROW_BYTES = ROW_HEADER_BYTES + COUNTS_BYTES;
 const CHANGE_BYTES = 21;
 const RECORD_BYTES = 28;
 const REVISION_BYTES = 8;
@@ -23,9 +26,13 @@ export function changeBytes({ key, record }: KeyEvent): number {
   return CHANGE_BYTES + key.length + (record === undefined ? 0 : RECORD_BYTES + record.value.length);
 }
 
+export function plainChangeBytes({ keyStart, keyEnd, valueStart, end }: PlainPut): number {
+  return CHANGE_BYTES + (keyEnd - keyStart) + RECORD_BYTES + (end - valueStart);
+}
+
 /** The length of the row that holds these changes. */
 export function eventRowBytes(events: readonly KeyEvent[]): number {
-  let bytes = ROW_HEADER_BYTES + COUNTS_BYTES;
+  let bytes = EMPTY_ROW_BYTES;
   for (const event of events) bytes += changeBytes(event);
   return bytes;
 }
@@ -44,6 +51,34 @@ export function writeEvent(writer: FieldWriter, { key, revision, previousRevisio
   if (record === undefined) return;
   writer.safeInteger(record.createRevision).safeInteger(record.version);
   writer.safeInteger(record.leaseId).bytes(record.value);
+}
+
+/** Like `writeEvent`, at an offset and up to the length of the value. `source` is the batch. */
+export function writePlainChange(
+  target: DataView,
+  offset: number,
+  source: DataView,
+  change: PlainChange,
+): void {
+  const { keyStart, keyEnd, valueStart, end } = change.put;
+  target.setUint8(offset, 1);
+  target.setUint32(offset + 1, keyEnd - keyStart);
+  let to = offset + 5;
+  let at = keyStart;
+  for (; at + 4 <= keyEnd; at += 4, to += 4) target.setInt32(to, source.getInt32(at, true), true);
+  for (; at < keyEnd; at++, to++) target.setUint8(to, source.getUint8(at));
+  putSafeInteger(target, to, change.modRevision);
+  putSafeInteger(target, to + 8, change.previousRevision);
+  putSafeInteger(target, to + 16, change.createRevision);
+  putSafeInteger(target, to + 24, change.version);
+  putSafeInteger(target, to + 32, 0);
+  target.setUint32(to + 40, end - valueStart);
+}
+
+/** Counts one more put in the head of the row at this offset. */
+export function countPut(target: DataView, offset: number): void {
+  const at = offset + ROW_HEADER_BYTES;
+  target.setUint32(at, target.getUint32(at) + 1);
 }
 
 /** A whole row, in new memory. */
@@ -74,8 +109,7 @@ export function countDeletes(body: Uint8Array): number {
 
 /** The value in a whole row that consists of one put. */
 export function soleValue(row: Uint8Array): Uint8Array {
-  const change = ROW_HEADER_BYTES + COUNTS_BYTES;
-  return row.subarray(change + CHANGE_BYTES + getU32(row, change + 1) + RECORD_BYTES);
+  return row.subarray(EMPTY_ROW_BYTES + CHANGE_BYTES + getU32(row, EMPTY_ROW_BYTES + 1) + RECORD_BYTES);
 }
 
 /** Reads only the key of a change. */

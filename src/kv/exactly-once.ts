@@ -31,16 +31,12 @@ interface ExecutedRow {
   dropped: boolean;
 }
 
-interface HeldRecord {
-  readonly record: ExecutedRecord;
-  readonly row: ExecutedRow;
-}
-
 /** One client's latest record, and the results that it has not acknowledged. */
 interface ClientHistory {
   readonly text: string;
   readonly client: Uint8Array;
-  readonly results: SerialMap<HeldRecord>;
+  /** The row of each result, by its sequence. Releasing a result then reads nothing that has left the processor's cache. */
+  readonly results: SerialMap<ExecutedRow>;
   latest: ExecutedRecord | undefined;
 }
 
@@ -66,6 +62,8 @@ export class ExactlyOnce {
   #open: ExecutedRow | undefined;
   /** The known client that was looked up last: most commands come in runs of one client's. */
   #recent: ClientHistory | undefined;
+  /** The array with which it was looked up. Decoded commands of one client share it. */
+  #recentId: Uint8Array | undefined;
   #size = 0;
 
   /** `recovered`: all rows still stored, ascending by slot. */
@@ -95,7 +93,7 @@ export class ExactlyOnce {
     const history = this.#historyOf(identity.client);
     const { latest } = history;
     const isPresent = latest !== undefined && timeMs <= latest.clientKeepUntilMs;
-    const held = isPresent ? history.results.get(identity.sequence)?.record : undefined;
+    const held = isPresent ? heldRecord(history, identity.sequence) : undefined;
     if (held !== undefined && timeMs <= held.keepUntilMs) return answered(repeat(held, payloadHash));
     if (isPresent && identity.sequence <= latest.acknowledged) {
       const message = `the client has already acknowledged request ${identity.sequence}, so its result is no longer kept`;
@@ -131,7 +129,7 @@ export class ExactlyOnce {
     const history = this.#historyOf(record.client);
     const { latest } = history;
     const present = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
-    const own = present && history.results.get(record.sequence)?.record;
+    const own = present && heldRecord(history, record.sequence);
     // A record that is acknowledged here adds only the time for which its client is kept.
     const kept =
       present !== undefined && record.sequence <= present.acknowledged
@@ -157,7 +155,7 @@ export class ExactlyOnce {
 
   /** Whether no later record has acknowledged or replaced this one. */
   holds(record: ExecutedRecord): boolean {
-    return this.#historyOf(record.client).results.get(record.sequence)?.record === record;
+    return heldRecord(this.#historyOf(record.client), record.sequence) === record;
   }
 
   /** The records of the slot that ends here, or undefined when it executed nothing. */
@@ -192,12 +190,17 @@ export class ExactlyOnce {
   }
 
   #historyOf(client: Uint8Array): ClientHistory {
-    if (this.#recent !== undefined && equalBytes(this.#recent.client, client)) return this.#recent;
+    const recent = this.#recent;
+    if (recent !== undefined && (client === this.#recentId || equalBytes(recent.client, client))) {
+      this.#recentId = client;
+      return recent;
+    }
     const text = keyText(client);
     const known = this.#clients.get(text);
     if (known === undefined)
       return { text, client: copyBytes(client), results: new SerialMap(), latest: undefined };
     this.#recent = known;
+    this.#recentId = client;
     return known;
   }
 
@@ -219,7 +222,7 @@ export class ExactlyOnce {
     // A sequence used again after its client was forgotten: the later record supersedes the earlier one, as it does
     // for a table that is rebuilt when the later one's row is gone already.
     this.#releaseOne(history.results, record.sequence);
-    history.results.set(record.sequence, { record, row });
+    history.results.set(record.sequence, row);
     this.#size++;
     row.records.push(record);
     row.expiresMs = Math.max(row.expiresMs, record.clientKeepUntilMs);
@@ -238,20 +241,20 @@ export class ExactlyOnce {
     for (let sequence = after + 1; sequence <= through; sequence++) this.#releaseOne(results, sequence);
   }
 
-  #releaseOne(results: SerialMap<HeldRecord>, sequence: number): void {
-    const held = results.get(sequence);
-    if (held === undefined) return;
+  #releaseOne(results: SerialMap<ExecutedRow>, sequence: number): void {
+    const row = results.get(sequence);
+    if (row === undefined) return;
     results.delete(sequence);
     this.#size--;
-    held.row.pending--;
-    if (held.row.pending === 0) this.#superseded.push(held.row);
+    row.pending--;
+    if (row.pending === 0) this.#superseded.push(row);
   }
 
   #forget(row: ExecutedRow): void {
     for (const record of row.records) {
       const history = this.#clients.get(keyText(record.client));
       if (history === undefined) continue;
-      if (history.results.get(record.sequence)?.record === record) {
+      if (history.results.get(record.sequence) === row) {
         history.results.delete(record.sequence);
         this.#size--;
       }
@@ -282,6 +285,12 @@ export interface Executed {
   readonly payloadHash: number;
   readonly timeMs: number;
   readonly outcome: CommandOutcome;
+}
+
+/** Searches the result's row, which only repeats and moves need. Of two records in a row the later one counts. */
+function heldRecord({ client, results }: ClientHistory, sequence: number): ExecutedRecord | undefined {
+  const records = results.get(sequence)?.records;
+  return records?.findLast((record) => record.sequence === sequence && equalBytes(record.client, client));
 }
 
 function answered(outcome: CommandOutcome): Verdict {

@@ -1,5 +1,5 @@
 import { hasBytesAt } from "../base/bytes.ts";
-import type { KeyHead, KeyRecord } from "./key-record.ts";
+import type { KeyHead } from "./key-record.ts";
 
 /**
  * An entry has the size of a cache line:
@@ -15,9 +15,6 @@ const KEY_OFFSET = 25;
 const LONG = 255;
 const ENTRIES_MIN = 16;
 
-/** A store to this keeps the compiler from leaving out loads whose results nothing needs. */
-const UNUSED = new Uint8Array(1);
-
 /** Only keys up to this length are kept with their heads. */
 export const SHORT_KEY_BYTES_MAX = ENTRY_BYTES - KEY_OFFSET;
 
@@ -28,6 +25,7 @@ export const SHORT_KEY_BYTES_MAX = ENTRY_BYTES - KEY_OFFSET;
 export class KeyHeads {
   #bytes = new Uint8Array(ENTRIES_MIN * ENTRY_BYTES);
   #numbers = new Float64Array(this.#bytes.buffer);
+  #view = new DataView(this.#bytes.buffer);
 
   /** Makes the entry of the next number. */
   add(number: number, key: Uint8Array): void {
@@ -46,23 +44,37 @@ export class KeyHeads {
     return bytes[at + LENGTH_OFFSET] === key.length && hasBytesAt(bytes, at + KEY_OFFSET, key);
   }
 
-  /** Loads these entries into the processor's cache. */
-  prefetch(numbers: readonly number[]): void {
-    const bytes = this.#bytes;
-    // An entry may span two lines.
-    let sum = 0;
-    for (const number of numbers)
-      sum ^= (bytes[number * ENTRY_BYTES] as number) ^ (bytes[(number + 1) * ENTRY_BYTES - 1] as number);
-    UNUSED[0] = sum;
+  /** Like `hasKey`, for the key in [start, end). False for a long one. */
+  hasKeyWithin(number: number, source: DataView, start: number, end: number): boolean {
+    const view = this.#view;
+    const length = end - start;
+    if (length > SHORT_KEY_BYTES_MAX || view.getUint8(number * ENTRY_BYTES + LENGTH_OFFSET) !== length)
+      return false;
+    let own = number * ENTRY_BYTES + KEY_OFFSET;
+    let at = start;
+    for (; at + 4 <= end; at += 4, own += 4)
+      if (view.getInt32(own, true) !== source.getInt32(at, true)) return false;
+    for (; at < end; at++, own++) if (view.getUint8(own) !== source.getUint8(at)) return false;
+    return true;
   }
 
-  /** Without a record, the key is deleted. */
-  set(number: number, record: KeyRecord | undefined): void {
+  /** Loads these entries into the processor's cache. The result has no meaning. */
+  prefetch(numbers: readonly number[]): number {
+    const view = this.#view;
+    let sum = 0;
+    // An entry may span two lines.
+    for (const number of numbers)
+      sum ^= view.getUint8(number * ENTRY_BYTES) ^ view.getUint8((number + 1) * ENTRY_BYTES - 1);
+    return sum;
+  }
+
+  /** Without a head, the key is deleted. */
+  set(number: number, head: KeyHead | undefined): void {
     const numbers = this.#numbers;
     const at = number * ENTRY_NUMBERS;
-    numbers[at] = record?.createRevision ?? 0;
-    numbers[at + 1] = record?.modRevision ?? 0;
-    numbers[at + 2] = record?.version ?? Number.NaN;
+    numbers[at] = head?.createRevision ?? 0;
+    numbers[at + 1] = head?.modRevision ?? 0;
+    numbers[at + 2] = head?.version ?? Number.NaN;
   }
 
   /** Undefined for a deleted key. */
@@ -84,5 +96,6 @@ export class KeyHeads {
     bytes.set(this.#bytes);
     this.#bytes = bytes;
     this.#numbers = new Float64Array(bytes.buffer);
+    this.#view = new DataView(bytes.buffer);
   }
 }

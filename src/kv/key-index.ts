@@ -8,10 +8,10 @@ const CELLS_MIN = 8;
 const PROBES_MAX = 16;
 export const NOWHERE = -1;
 
-/** FNV-1a, with the upper bits folded into the lower ones. */
-export function keyHash(key: Uint8Array): number {
+/** FNV-1a, with the upper bits folded into the lower ones. The key is in [start, end). */
+export function keyHash(bytes: Uint8Array, start = 0, end = bytes.length): number {
   let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ (key[at] as number), 0x01000193);
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
   return hash ^ (hash >>> 15);
 }
 
@@ -45,25 +45,23 @@ export class KeyIndex {
     return ((this.#cells[cell] as number) & NUMBER_MASK) - 1;
   }
 
-  /**
-   * Loads the cells of these hashes into the processor's cache. Returns the numbers that their keys probably have, and
-   * leaves only the other hashes in the list.
-   */
-  prefetch(hashes: number[]): number[] {
+  /** The number that a key with this hash probably has; NOWHERE if it probably has none. */
+  guess(hash: number): number {
     const cells = this.#cells;
-    const contents = hashes.map((hash) => cells[hash & (cells.length - 1)] as number);
-    const numbers: number[] = [];
-    let others = 0;
-    for (let at = 0; at < hashes.length; at++) {
-      const hash = hashes[at] as number;
-      let content = contents[at] as number;
-      for (let probe = 1; probe < PROBES_MAX && content !== 0 && !mayMatch(content, hash); probe++)
-        content = cells[(hash + probe) & (cells.length - 1)] as number;
-      if (content === 0) hashes[others++] = hash;
-      else numbers.push((content & NUMBER_MASK) - 1);
+    for (let probe = 0; probe < PROBES_MAX; probe++) {
+      const content = cells[(hash + probe) & (cells.length - 1)] as number;
+      if (content === 0) break;
+      if (mayMatch(content, hash)) return (content & NUMBER_MASK) - 1;
     }
-    hashes.length = others;
-    return numbers;
+    return NOWHERE;
+  }
+
+  /** Loads the cells of these hashes into the processor's cache. The result has no meaning. */
+  prefetch(hashes: readonly number[]): number {
+    const cells = this.#cells;
+    let sum = 0;
+    for (const hash of hashes) sum ^= cells[hash & (cells.length - 1)] as number;
+    return sum;
   }
 
   /** Gives the next number to a key that is known to be absent. The owner must keep it under that number already. */

@@ -4,7 +4,7 @@ import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type Slot } from "../base/ids.ts"
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
-import type { Batch, Command } from "./command.ts";
+import type { Batch, Command, PlainBatch } from "./command.ts";
 import { CLIENT_BYTES } from "./command.ts";
 import { Draft, type DraftReader, type DraftStart } from "./draft.ts";
 import type { Verdict } from "./exactly-once.ts";
@@ -16,6 +16,9 @@ import { changedKeysMax } from "./operation-size.ts";
 import { execute } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
+import type { Overlay } from "./overlay.ts";
+import type { PlainChanges } from "./plain-puts.ts";
+import { areValid, PlainSlot } from "./plain-slot.ts";
 import type { Principal } from "./principal.ts";
 import { Principals } from "./principals.ts";
 import { Holdings } from "./shards/holdings.ts";
@@ -139,10 +142,7 @@ export class Machine {
   /** Executes a batch; slots come ascending, without a gap (I14). */
   apply(slot: Slot, batch: Batch): AppliedSlot {
     this.#advance(slot);
-    // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
-    // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
-    if (batch.stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, batch.stampMs);
-    this.#stampBallot = batch.stampBallot > this.#stampBallot ? batch.stampBallot : this.#stampBallot;
+    this.#stamp(batch);
     const start: DraftStart = {
       revision: this.#revision,
       keyCount: this.#keyCount,
@@ -168,6 +168,35 @@ export class Machine {
     return { effects: this.#effects(slot, draft.rows()), outcomes };
   }
 
+  /**
+   * Like `apply`, but writes the changes of keys straight into the overlay, which must be the machine's reader. Returns
+   * undefined and does nothing if the slot needs more than puts that cannot fail.
+   */
+  applyPlain(slot: Slot, batch: PlainBatch, overlay: Overlay): AppliedSlot | undefined {
+    const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
+    if (expiryMs <= Math.max(this.#timeMs, batch.stampMs)) return undefined;
+    if (!this.holdings.isWhole || !areValid(batch.puts)) return undefined;
+    this.#advance(slot);
+    this.#stamp(batch);
+    const plain = new PlainSlot(batch, overlay, {
+      slot,
+      timeMs: this.#timeMs,
+      revision: this.#revision,
+      compacted: this.#compacted,
+      crypto: this.#crypto,
+      executed: this.#executed,
+      expiries: this.#expiries,
+      holdings: this.holdings,
+    });
+    const outcomes = plain.run();
+    this.#revision = plain.revision;
+    this.#keyCount += plain.addedKeys;
+    return {
+      effects: this.#effects(slot, plain.rows, { view: batch.view, changes: plain.changes }),
+      outcomes,
+    };
+  }
+
   /** Passes a slot that holds nothing for the data. */
   applyNoop(slot: Slot): AppliedSlot {
     this.#advance(slot);
@@ -178,6 +207,13 @@ export class Machine {
     const isNext = this.#lastSlot === undefined || slot === this.#lastSlot + 1;
     assert(isNext, "I14: slots are applied in order, without a gap");
     this.#lastSlot = slot;
+  }
+
+  #stamp({ stampMs, stampBallot }: Pick<Batch, "stampMs" | "stampBallot">): void {
+    // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
+    // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
+    if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);
+    if (stampBallot > this.#stampBallot) this.#stampBallot = stampBallot;
   }
 
   #answer(slot: Slot, command: Command, draft: Draft): CommandOutcome {
@@ -212,7 +248,7 @@ export class Machine {
   }
 
   /** Adds the slot's other rows to `rows`, which holds those of the keys and their changes. */
-  #effects(slot: Slot, rows: Row[]): SlotEffects {
+  #effects(slot: Slot, rows: Row[], plain?: PlainChanges): SlotEffects {
     const records = this.#executed.closeSlot();
     if (records !== undefined) rows.push({ table: "executed", slot, records });
     for (const dropped of this.#executed.dropRows(this.#timeMs)) {
@@ -233,7 +269,7 @@ export class Machine {
       leaderLeaseMs: this.#leaderLeaseMs,
     };
     const sharding = this.holdings.encoded;
-    return { slot, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };
+    return { slot, plain, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };
   }
 }
 

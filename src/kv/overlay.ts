@@ -1,7 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
-import type { Command } from "./command.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
 import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
@@ -12,7 +11,7 @@ import type { SlotEffects } from "./slot-effects.ts";
 import { releaseBlocks } from "./spare-blocks.ts";
 import type { AppliedState, EventRow, KeyRow } from "./state.ts";
 
-const PREFETCHED_COMMANDS_MIN = 4;
+const PREFETCHED_KEYS_MIN = 4;
 
 /** Keys with their content, ascending. */
 type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
@@ -35,6 +34,8 @@ export class Overlay implements AppliedState {
   #watermark: Slot;
   #next: Slot;
   #bytes = 0;
+  /** The part of `#bytes` that belongs to the open generation. */
+  #openBytes = 0;
 
   /** `watermark`: every slot below is in `base`. */
   constructor(base: AppliedState, watermark: Slot) {
@@ -61,33 +62,36 @@ export class Overlay implements AppliedState {
 
   add(effects: SlotEffects): void {
     assert(effects.slot === this.#next, "I14: effects come in the order of their slots");
+    const generation = this.#opened();
     this.#next = (effects.slot + 1) as Slot;
-    if (this.#open === undefined) {
-      this.#open = new Generation(effects.slot);
-      this.#generations.push(this.#open);
-      this.#searched.unshift(this.#open.changes);
-    }
-    const generation = this.#open;
-    const bytesBefore = generation.bytes;
     generation.add(effects);
-    this.#bytes += generation.bytes - bytesBefore;
+    const { bytes } = generation;
+    this.#bytes += bytes - this.#openBytes;
+    this.#openBytes = bytes;
     if (generation.isFull) this.seal();
+  }
+
+  /** Where the changes of the next slot may be written directly. Its other effects must be added in the same turn. */
+  nextChanges(): PackedChanges {
+    return this.#opened().changes;
   }
 
   /** Closes the open generation, if there is one, so that it can be flushed. */
   seal(): void {
+    this.#openBytes = 0;
     this.#open = undefined;
   }
 
   /**
-   * Prepares for the puts among these commands, and changes nothing. Looking up a key misses the processor's caches
-   * twice, which takes as long as the rest of a put. In tight loops over all keys, the misses overlap.
+   * Prepares for lookups of the keys with these hashes. Each misses the processor's caches twice, which takes as long as
+   * the rest of a put. In tight loops over all keys, the misses overlap.
    */
-  prefetch(commands: readonly Command[]): void {
-    if (commands.length < PREFETCHED_COMMANDS_MIN) return;
-    const hashes: number[] = [];
-    for (const { operation } of commands) if (operation.kind === "put") hashes.push(keyHash(operation.key));
-    for (const changes of this.#searched) changes.prefetch(hashes);
+  prefetch(hashes: readonly number[]): void {
+    let wanted = hashes;
+    for (const changes of this.#searched) {
+      if (wanted.length < PREFETCHED_KEYS_MIN) return;
+      wanted = changes.prefetch(wanted);
+    }
   }
 
   get(key: Uint8Array, hash = keyHash(key)): KeyRecord | undefined {
@@ -154,6 +158,15 @@ export class Overlay implements AppliedState {
     for (const { blocks } of this.#searched.splice(this.#generations.length + 1)) releaseBlocks(blocks);
     this.#bytes -= generation.bytes;
     this.#watermark = watermark;
+  }
+
+  #opened(): Generation {
+    if (this.#open !== undefined) return this.#open;
+    const generation = new Generation(this.#next);
+    this.#open = generation;
+    this.#generations.push(generation);
+    this.#searched.unshift(generation.changes);
+    return generation;
   }
 
   #merged<Content>(

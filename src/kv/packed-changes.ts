@@ -1,7 +1,16 @@
-import { assert } from "../base/assert.ts";
+import { assert, present } from "../base/assert.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
 import { type KeyEvent, touchedKey } from "./event.ts";
-import { eventRowBytes, hasEventKey, writeEvent, writeRowHead } from "./event-layout.ts";
+import {
+  countPut,
+  EMPTY_ROW_BYTES,
+  eventRowBytes,
+  hasEventKey,
+  plainChangeBytes,
+  writeEvent,
+  writePlainChange,
+  writeRowHead,
+} from "./event-layout.ts";
 import { KeyHeads, SHORT_KEY_BYTES_MAX } from "./key-heads.ts";
 import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./key-index.ts";
 import type { KeyHead, KeyInterval } from "./key-record.ts";
@@ -14,6 +23,7 @@ import {
   type Position,
   type RowPlaces,
 } from "./packed-rows.ts";
+import type { PlainChange, PlainPut } from "./plain-puts.ts";
 import { SortedKeys } from "./sorted-keys.ts";
 import { takeBlock } from "./spare-blocks.ts";
 import type { EventRow, KeyRow } from "./state.ts";
@@ -26,6 +36,11 @@ const NEARLY_FULL_BYTES = (BLOCK_BYTES_MAX * 7) / 8;
 
 /** The memory of a row's place, or of an entry in the index without its key, roughly. */
 const ENTRY_BYTES = 80;
+
+const NO_BLOCK = new DataView(new ArrayBuffer(0));
+
+/** A store to this keeps the compiler from leaving out loads whose results nothing needs. */
+const UNUSED = new Int32Array(1);
 
 /**
  * Consecutive changes of keys, packed into blocks in the layout that they have on disk, and an index of each key's
@@ -44,6 +59,8 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   /** Made for the first range: most generations never see one. */
   #order: SortedKeys | undefined;
   #writer: FieldWriter | undefined;
+  /** Of the last block. */
+  #view: DataView = NO_BLOCK;
   #firstRevision: number | undefined;
   #bytes = 0;
 
@@ -61,30 +78,51 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   add(row: EventRow): void {
     const { events } = row;
     const writer = this.#writerFor(eventRowBytes(events));
-    const start = writer.length;
-    const block = (this.blocks.length - 1) * BLOCK_BYTES_MAX;
+    const start = this.#position(writer);
     writeRowHead(writer, events);
     for (const event of events) {
       assert(writer.length < BLOCK_BYTES_MAX, "a large change has a row of its own");
-      const position = block + writer.length;
+      const position = this.#position(writer);
       writeEvent(writer, event);
-      if (touchedKey(event) === undefined) this.#point(event, position);
+      if (touchedKey(event) === undefined) this.#note(event, position);
     }
-    this.rows.revisions.push(row.revision);
-    this.rows.parts.push(row.part);
-    this.rows.positions.push(block + start);
-    this.rows.lengths.push(writer.length - start);
+    this.#addRow(row.revision, row.part, start, this.#position(writer) - start);
     this.#firstRevision ??= events[0]?.revision;
-    this.#bytes += ENTRY_BYTES;
+  }
+
+  /** Begins a row for `append`, whose changes will take at most `roomBytes`. */
+  beginRow(part: number, roomBytes: number): void {
+    const writer = this.#writerFor(EMPTY_ROW_BYTES + roomBytes);
+    this.#addRow(0, part, this.#position(writer), EMPTY_ROW_BYTES);
+    writeRowHead(writer, []);
+  }
+
+  /** Copies a change of the batch `source` to the end of the last row. Give its position to `point` next. */
+  append(source: DataView, change: PlainChange, value: Uint8Array): Position {
+    const writer = present(this.#writer, "a row is begun before its changes");
+    const { revisions, positions, lengths } = this.rows;
+    const row = revisions.length - 1;
+    const bytes = plainChangeBytes(change.put);
+    const position = this.#position(writer);
+    const offset = writer.length;
+    // Past the room of its row this throws, before the writer could grow.
+    writer.memory.set(value, offset + bytes - value.length);
+    writePlainChange(this.#view, offset, source, change);
+    writer.skip(bytes);
+    countPut(this.#view, (positions[row] as Position) % BLOCK_BYTES_MAX);
+    revisions[row] = change.modRevision;
+    lengths[row] = (lengths[row] as number) + bytes;
+    this.#firstRevision ??= change.modRevision;
+    return position;
   }
 
   /** Copies a key that comes or leaves with its shard. It is in the index, but in no row of changes. */
   addMoved({ key, record }: KeyRow): void {
     const event = { key, revision: record?.modRevision ?? 0, record, previousRevision: 0 };
     const writer = this.#writerFor(eventRowBytes([event]));
-    const position = (this.blocks.length - 1) * BLOCK_BYTES_MAX + writer.length;
+    const position = this.#position(writer);
     writeEvent(writer, event);
-    this.#point(event, position);
+    this.#note(event, position);
   }
 
   /** The row of a key; undefined when none of the changes is of this key. */
@@ -98,9 +136,26 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return this.#index.numberOf(key, hash);
   }
 
-  /** See `Overlay.prefetch`. Leaves the hashes of the keys that are not here in the list. */
-  prefetch(hashes: number[]): void {
-    this.#heads.prefetch(this.#index.prefetch(hashes));
+  /** Like `numberOf`, without a view of the key. It finds only most keys that are here. */
+  findInPlace(source: DataView, { keyStart, keyEnd }: PlainPut, hash: number): number {
+    const number = this.#index.guess(hash);
+    return number !== NOWHERE && this.#heads.hasKeyWithin(number, source, keyStart, keyEnd)
+      ? number
+      : NOWHERE;
+  }
+
+  /** See `Overlay.prefetch`. Returns the hashes of the keys that are probably not here. */
+  prefetch(hashes: readonly number[]): number[] {
+    UNUSED[0] = this.#index.prefetch(hashes);
+    const numbers: number[] = [];
+    const others: number[] = [];
+    for (const hash of hashes) {
+      const number = this.#index.guess(hash);
+      if (number === NOWHERE) others.push(hash);
+      else numbers.push(number);
+    }
+    UNUSED[0] = this.#heads.prefetch(numbers);
+    return others;
   }
 
   /** Undefined for a deleted key. */
@@ -131,22 +186,39 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return hasEventKey(blockAt(this.#readers, position).seek(position % BLOCK_BYTES_MAX), key);
   }
 
-  /** Makes the change at this position the last one of its key. */
-  #point({ key, record }: KeyEvent, position: Position): void {
-    const hash = keyHash(key);
-    let number = this.#index.numberOf(key, hash);
-    if (number === NOWHERE) number = this.#addKey(key, hash, position);
-    else this.keys[number] = position;
-    this.#heads.set(number, record);
-  }
-
-  #addKey(key: Uint8Array, hash: number, position: Position): number {
+  /** The number of a key, which is added if it is new. A change of it is at this position. */
+  enter(key: Uint8Array, hash: number, position: Position): number {
+    const known = this.#index.numberOf(key, hash);
+    if (known !== NOWHERE) return known;
     const number = this.keys.push(position) - 1;
     this.#heads.add(number, key);
     this.#index.add(hash);
     this.#order?.add(keyText(key));
     this.#bytes += ENTRY_BYTES + key.length;
     return number;
+  }
+
+  /** Makes the change at this position the last one of its key. Without a head it is a delete. */
+  point(number: number, position: Position, head: KeyHead | undefined): void {
+    this.keys[number] = position;
+    this.#heads.set(number, head);
+  }
+
+  #note({ key, record }: KeyEvent, position: Position): void {
+    this.point(this.enter(key, keyHash(key), position), position, record);
+  }
+
+  #addRow(revision: number, part: number, position: Position, length: number): void {
+    this.rows.revisions.push(revision);
+    this.rows.parts.push(part);
+    this.rows.positions.push(position);
+    this.rows.lengths.push(length);
+    this.#bytes += ENTRY_BYTES;
+  }
+
+  /** Where the writer of the last block stands. */
+  #position(writer: FieldWriter): Position {
+    return (this.blocks.length - 1) * BLOCK_BYTES_MAX + writer.length;
   }
 
   #keyRow(number: number): PackedKeyRow {
@@ -161,7 +233,9 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     const bytes = Math.max(1, Math.floor(usualBytes / rowBytes)) * rowBytes;
     const isSpareSized = usualBytes === BLOCK_BYTES_MAX && bytes >= NEARLY_FULL_BYTES && bytes <= usualBytes;
     const writer = new FieldWriter(isSpareSized ? takeBlock() : bytes);
+    const { buffer, byteOffset, length } = writer.memory;
     this.#writer = writer;
+    this.#view = new DataView(buffer, byteOffset, length);
     this.blocks.push(writer.memory);
     this.#readers.push(new FieldReader(writer.memory));
     this.#bytes += writer.memory.length;

@@ -1,6 +1,8 @@
 import { unreachable } from "../base/assert.ts";
 import type { Crypto } from "../base/seams.ts";
+import { crc32Within } from "./crc-parts.ts";
 import type { KeyEvent } from "./event.ts";
+import type { PlainChange } from "./plain-puts.ts";
 import type { Principal } from "./principal.ts";
 import { ROLES } from "./principal.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
@@ -23,6 +25,10 @@ export class StateHash {
   /** Words wait here, big-endian, so that one tight loop mixes many of them. */
   readonly #waiting = new DataView(new ArrayBuffer(WAITING_BYTES + SHORT_BYTES_MAX + 4));
   #length = 0;
+  /** A copy of the short array that was hashed last. Most often that is the id of a client, again and again. */
+  readonly #copy = new Uint8Array(new ArrayBuffer(SHORT_BYTES_MAX));
+  readonly #copyView = new DataView(this.#copy.buffer);
+  #copied: Uint8Array | undefined;
   #low = 0;
   #high = 0;
   /** The holdings are long and seldom change. */
@@ -33,11 +39,13 @@ export class StateHash {
   }
 
   /** The hash at the watermark `effects.slot + 1`, given the one at `effects.slot`: a safe integer. */
-  extend(previous: number, { slot, rows, meta }: SlotEffects): number {
+  extend(previous: number, { slot, plain, rows, meta }: SlotEffects): number {
     this.#low = previous | 0;
     this.#high = Math.floor(previous / 2 ** 32);
     this.#double(slot);
+    if (plain !== undefined) for (const change of plain.changes) this.#plainChange(plain.view, change);
     for (const row of rows) this.#row(row);
+    this.#copied = undefined;
     this.#meta(meta);
     this.#mix();
     const low = finish(this.#low);
@@ -89,6 +97,22 @@ export class StateHash {
     this.#double(record.createRevision);
     this.#double(record.version);
     this.#double(record.leaseId);
+  }
+
+  /** Like `#event`. */
+  #plainChange(source: DataView, change: PlainChange): void {
+    const { keyStart, keyEnd, valueStart, end } = change.put;
+    this.#word(keyEnd - keyStart);
+    if (keyEnd - keyStart > SHORT_BYTES_MAX) this.#word(crc32Within(source, keyStart, keyEnd));
+    else this.#short(source, keyStart, keyEnd);
+    this.#double(change.modRevision);
+    this.#double(change.previousRevision);
+    this.#word(end - valueStart);
+    if (end - valueStart > SHORT_BYTES_MAX) this.#word(change.valueSum);
+    else this.#short(source, valueStart, end);
+    this.#double(change.createRevision);
+    this.#double(change.version);
+    this.#double(0);
   }
 
   #executed(record: ExecutedRecord): void {
@@ -149,15 +173,21 @@ export class StateHash {
   #bytes(bytes: Uint8Array): void {
     this.#word(bytes.length);
     if (bytes.length > SHORT_BYTES_MAX) return this.#word(this.#crypto.crc32(bytes));
-    // Little-endian words; the last one is filled with zeros.
+    if (bytes !== this.#copied) this.#copy.set(bytes);
+    this.#copied = bytes;
+    this.#short(this.#copyView, 0, bytes.length);
+  }
+
+  /** Little-endian words; the last one is filled with zeros. */
+  #short(source: DataView, start: number, end: number): void {
     const waiting = this.#waiting;
-    const start = this.#length;
-    const whole = bytes.length & ~3;
-    for (let at = 0; at < whole; at += 4) waiting.setInt32(start + at, wordAt(bytes, at));
+    let to = this.#length;
+    let at = start;
+    for (; at + 4 <= end; at += 4, to += 4) waiting.setInt32(to, source.getInt32(at, true));
     let last = 0;
-    for (let at = bytes.length - 1; at >= whole; at--) last = (last << 8) | (bytes[at] as number);
-    waiting.setInt32(start + whole, last);
-    this.#advance((bytes.length + 3) & ~3);
+    for (let back = end - 1; back >= at; back--) last = (last << 8) | source.getUint8(back);
+    waiting.setInt32(to, last);
+    this.#advance((end - start + 3) & ~3);
   }
 
   #text(text: string): void {
@@ -196,16 +226,6 @@ export class StateHash {
     this.#high = high;
     this.#length = 0;
   }
-}
-
-/** Four bytes, little-endian. */
-function wordAt(bytes: Uint8Array, at: number): number {
-  return (
-    (bytes[at] as number) |
-    ((bytes[at + 1] as number) << 8) |
-    ((bytes[at + 2] as number) << 16) |
-    ((bytes[at + 3] as number) << 24)
-  );
 }
 
 function rotate(word: number, bits: number): number {

@@ -1,4 +1,4 @@
-import { copyBytes, hasBytesAt } from "../base/bytes.ts";
+import { copyBytes, EMPTY_BYTES, hasBytesAt } from "../base/bytes.ts";
 import { isBallot } from "../base/ids.ts";
 import { BATCH_COMMANDS_MAX, MESSAGE_BYTES_MAX, RESULT_GRACE_MS } from "../base/limits.ts";
 import {
@@ -7,6 +7,8 @@ import {
   type Command,
   isPlainPut,
   type Operation,
+  type PlainBatch,
+  type PlainCommand,
   type RequestIdentity,
 } from "../kv/command.ts";
 import { put } from "../kv/operations/put.ts";
@@ -58,21 +60,64 @@ export function readPlainBatch(
   return reader.isWhole && isBallot(stampBallot) ? { stampMs, wallMs, stampBallot, commands } : undefined;
 }
 
+/** A batch of plain puts as offsets, without a view or a command for each. */
+export function scanPlainPuts(bytes: Uint8Array): PlainBatch | undefined {
+  const reader = new PlainReader(bytes);
+  const stampMs = reader.count(BATCH.stampMs);
+  reader.amount(BATCH.wallMs);
+  const puts: PlainCommand[] = [];
+  for (let end = reader.enter(BATCH.command); end > 0; end = reader.enter(BATCH.command)) {
+    const scanned = scanPlainPut(reader, end);
+    if (scanned === undefined || puts.push(scanned) > BATCH_COMMANDS_MAX) return undefined;
+  }
+  const stampBallot = reader.count(BATCH.stampBallot);
+  if (puts.length === 0 || !reader.isWhole || !isBallot(stampBallot)) return undefined;
+  return {
+    stampMs,
+    stampBallot,
+    bytes,
+    view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
+    puts,
+  };
+}
+
 /** The command from the reader's place to `end`. */
 export function readPlainPut(reader: PlainReader, end: number): Command | undefined {
+  const scanned = scanPlainPut(reader, end);
+  if (scanned === undefined) return undefined;
+  const { bytes } = reader;
+  const { identity, payloadStart, keyStart, keyEnd, valueStart } = scanned;
+  const key = viewOf(bytes, keyStart, keyEnd);
+  return {
+    identity,
+    operation: { kind: "put", key, value: viewOf(bytes, valueStart, end), previous: false },
+    payload: bytes.subarray(payloadStart, end),
+  };
+}
+
+function scanPlainPut(reader: PlainReader, end: number): PlainCommand | undefined {
   const identity = readIdentity(reader);
   if (identity === undefined || reader.enter(COMMAND.payload) !== end || end > MESSAGE_BYTES_MAX)
     return undefined;
-  const { bytes, at: start } = reader;
-  if (bytes[reader.at++] !== put.type) return undefined;
-  const key = reader.view(PUT.key);
-  const value = reader.view(PUT.value);
-  if (reader.at !== end) return undefined;
-  return {
-    identity,
-    operation: { kind: "put", key, value, previous: false },
-    payload: bytes.subarray(start, end),
-  };
+  const payloadStart = reader.at;
+  if (reader.bytes[reader.at++] !== put.type) return undefined;
+  const keyStart = skipField(reader, PUT.key);
+  const keyEnd = reader.at;
+  const valueStart = skipField(reader, PUT.value);
+  return reader.at === end ? { identity, payloadStart, keyStart, keyEnd, valueStart, end } : undefined;
+}
+
+/** Moves past a field with a length, and returns where its content starts. An absent field is empty. */
+function skipField(reader: PlainReader, tag: number): number {
+  const end = reader.enter(tag);
+  const start = reader.at;
+  if (end > start) reader.at = end;
+  return start;
+}
+
+/** An empty view would keep all of the memory alive. */
+function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  return start === end ? EMPTY_BYTES : bytes.subarray(start, end);
 }
 
 /** Consecutive commands of one client share this copy. */

@@ -6,7 +6,7 @@ import type { Crypto } from "../../base/seams.ts";
 import type { Batch } from "../../kv/command.ts";
 import type { EventReader } from "../../kv/event.ts";
 import { EventHistory } from "../../kv/event-history.ts";
-import { Machine } from "../../kv/machine.ts";
+import { type AppliedSlot, Machine } from "../../kv/machine.ts";
 import type { CommandOutcome } from "../../kv/outcome.ts";
 import { Overlay } from "../../kv/overlay.ts";
 import type { AppliedState } from "../../kv/state.ts";
@@ -15,6 +15,7 @@ import type { LogReader } from "../../paxos/log-reader.ts";
 import type { Value } from "../../paxos/value.ts";
 import type { StateStorage, Storage } from "../../storage/storage.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";
+import { scanPlainPuts } from "../../wire/plain-commands.ts";
 import { Backlog } from "./backlog.ts";
 import { Flusher } from "./flusher.ts";
 import { SliceMarks } from "./slice-marks.ts";
@@ -154,14 +155,11 @@ export class State {
    * not be decoded.
    */
   apply(value: Value, batch?: Batch): readonly CommandOutcome[] {
-    const { machine, overlay, backlog, marks } = this.#loaded;
+    const { overlay, backlog, marks } = this.#loaded;
     const slot = backlog.next;
     // This comes first, because its checksum brings the whole value into the processor's cache in one sweep.
     marks.add(slot, value);
-    const content = value.kind === "batch" ? (batch ?? decodeChosen(value)) : undefined;
-    if (content !== undefined) overlay.prefetch(content.commands);
-    const { effects, outcomes } =
-      content === undefined ? machine.applyNoop(slot) : machine.apply(slot, content);
+    const { effects, outcomes } = this.#execute(slot, value, batch);
     overlay.add(effects);
     backlog.shift();
     this.hashes.add(effects);
@@ -215,6 +213,16 @@ export class State {
     this.#durable = this.#loaded.disk.recovered.watermark;
     this.#isReplaced = false;
     this.#isHeld = false;
+  }
+
+  #execute(slot: Slot, value: Value, batch: Batch | undefined): AppliedSlot {
+    const { machine, overlay } = this.#loaded;
+    if (value.kind !== "batch") return machine.applyNoop(slot);
+    // Even for a batch that is decoded already: its objects have left the processor's cache since it was proposed.
+    const puts = scanPlainPuts(value.bytes);
+    return (
+      (puts && machine.applyPlain(slot, puts, overlay)) ?? machine.apply(slot, batch ?? decodeChosen(value))
+    );
   }
 
   #isIdle(): boolean {

@@ -1,0 +1,56 @@
+// The CRC-32 of zlib from parts, so that the bytes of a value are read once for its own sum and for that of its command.
+// A CRC is linear: appending bytes multiplies the remainder by a power of x, and adds the remainder of those bytes.
+// Source: M. Adler, crc32_combine in zlib.
+
+const POLYNOMIAL = 0xedb88320;
+
+/** Table k multiplies a remainder by x^(8 * 2^k), which appends 2^k zero bytes. It has 256 products for each byte. */
+const TABLES = [tableOf(afterZeroByte)];
+const ONE_BYTE = tableAt(0);
+const FOUR_BYTES = tableAt(2);
+
+/** The CRC-32 of the bytes in [start, end). For up to some dozen bytes this is faster than a call of zlib. */
+export function crc32Within(view: DataView, start: number, end: number): number {
+  let remainder = -1;
+  let at = start;
+  for (; at + 4 <= end; at += 4) remainder = times(FOUR_BYTES, remainder ^ view.getInt32(at, true));
+  for (; at < end; at++)
+    remainder = (remainder >>> 8) ^ (ONE_BYTE[(remainder ^ view.getUint8(at)) & 0xff] as number);
+  return ~remainder >>> 0;
+}
+
+/** The CRC-32 of two parts in a row, given that of each and the length of the second. */
+export function joinedCrc32(first: number, second: number, secondBytes: number): number {
+  let shifted = first | 0;
+  for (let rest = secondBytes; rest !== 0; rest &= rest - 1)
+    shifted = times(tableAt(31 - Math.clz32(rest & -rest)), shifted);
+  return (shifted ^ second) >>> 0;
+}
+
+function times(table: Int32Array, remainder: number): number {
+  return (
+    (table[remainder & 0xff] as number) ^
+    (table[256 + ((remainder >>> 8) & 0xff)] as number) ^
+    (table[512 + ((remainder >>> 16) & 0xff)] as number) ^
+    (table[768 + (remainder >>> 24)] as number)
+  );
+}
+
+function tableAt(power: number): Int32Array {
+  while (TABLES.length <= power) TABLES.push(squared(TABLES.at(-1) as Int32Array));
+  return TABLES[power] as Int32Array;
+}
+
+function squared(table: Int32Array): Int32Array {
+  return table.map((product) => times(table, product));
+}
+
+function tableOf(multiply: (remainder: number) => number): Int32Array {
+  return new Int32Array(1024).map((_, index) => multiply((index & 0xff) << (8 * (index >>> 8))));
+}
+
+function afterZeroByte(remainder: number): number {
+  let product = remainder;
+  for (let bit = 0; bit < 8; bit++) product = (product >>> 1) ^ (product & 1 ? POLYNOMIAL : 0);
+  return product;
+}

@@ -1,0 +1,137 @@
+import { deepStrictEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { ballot, nodeId, offsetSlot, slot } from "../../src/base/ids.ts";
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import type { Batch, Operation } from "../../src/kv/command.ts";
+import { keyHash } from "../../src/kv/key-index.ts";
+import { Machine } from "../../src/kv/machine.ts";
+import { Overlay } from "../../src/kv/overlay.ts";
+import { sliceRows } from "../../src/kv/slice.ts";
+import { StateHash } from "../../src/kv/state-hash.ts";
+import { decodeBatch, encodeBatch, encodeCommand } from "../../src/wire/command-codec.ts";
+import { scanPlainPuts } from "../../src/wire/plain-commands.ts";
+import { TestState, testCrypto, text } from "./test-state.ts";
+
+/** A machine with its overlay and its hash, which takes the shortcut or not. */
+class Replica {
+  readonly #disk = new TestState();
+  readonly #overlay = new Overlay(this.#disk, slot(1));
+  readonly #machine = new Machine(this.#overlay, this.#disk.recovered(), testCrypto);
+  readonly #hasher = new StateHash(testCrypto);
+  #slot = slot(1);
+  #hash = 0;
+  shortcuts = 0;
+
+  /** Returns all that can be seen of the slot. */
+  apply(bytes: Uint8Array, takesShortcut: boolean) {
+    const puts = takesShortcut ? scanPlainPuts(bytes) : undefined;
+    const plain = puts && this.#machine.applyPlain(this.#slot, puts, this.#overlay);
+    if (plain !== undefined) this.shortcuts++;
+    const { effects, outcomes } = plain ?? this.#machine.apply(this.#slot, decodeBatch(bytes) as Batch);
+    this.#overlay.add(effects);
+    this.#hash = this.#hasher.extend(this.#hash, effects);
+    this.#slot = offsetSlot(this.#slot, 1);
+    const records = KEYS.map((key) => this.#overlay.get(key));
+    const range = [...this.#overlay.range(new Uint8Array(0), undefined)];
+    return { outcomes, hash: this.#hash, meta: effects.meta, records, range };
+  }
+
+  seal(): void {
+    this.#overlay.seal();
+  }
+
+  /** Returns the rows of the oldest sealed generation, the changes with their bytes. */
+  flush() {
+    const slice = this.#overlay.nextSlice(this.#slot);
+    if (slice === undefined) return undefined;
+    const rows = sliceRows(slice);
+    this.#disk.write(rows, slice.meta);
+    this.#overlay.flushed(slice.watermark);
+    return rows.map((row) => (row.table === "keys" ? { key: row.key, record: row.record } : row));
+  }
+}
+
+/** Two keys of one length with the same hash. */
+function collidingKeys(): Uint8Array[] {
+  const seen = new Map<number, Uint8Array>();
+  for (let number = 0; ; number++) {
+    const key = new Uint8Array(Int32Array.of(Math.imul(number, 0x9e3779b1), number).buffer);
+    const other = seen.get(keyHash(key));
+    if (other !== undefined) return [other, key];
+    seen.set(keyHash(key), key);
+  }
+}
+
+const KEYS = [
+  ...[1, 2, 4, 7, 39, 40, 64, 65, KEY_BYTES_MAX].map((length) => text("k".repeat(length))),
+  ...collidingKeys(),
+];
+
+const someKey = fc.constantFrom(...KEYS);
+const someValue = fc
+  .tuple(fc.constantFrom(0, 1, 5, 64, 65, 96, 97, 255, 600, 1850, 1851, 9000, 131_100), fc.nat(255))
+  .map(([length, seed]) => new Uint8Array(length).map((_, at) => seed + at * 7));
+const putOf = (key: Uint8Array, value: Uint8Array) => ({ kind: "put", key, value, previous: false }) as const;
+
+const somePut = fc.tuple(someKey, someValue).map(([key, value]): Operation => putOf(key, value));
+const someOther = fc.oneof(
+  someKey.map((key): Operation => ({ kind: "delete", key, previous: false })),
+  someKey.map((key): Operation => ({ ...putOf(key, key), lifetime: { kind: "ttl", ttlMs: 2000 } })),
+  fc.nat(30).map((revision): Operation => ({ kind: "compact", revision })),
+  fc.constantFrom<Operation>(
+    putOf(new Uint8Array(0), text("v")),
+    putOf(new Uint8Array(KEY_BYTES_MAX + 1), text("v")),
+    putOf(text("k"), new Uint8Array(VALUE_BYTES_MAX + 1)),
+  ),
+);
+
+/** `back` and `unacknowledged` count from the client's next sequence, so some commands are repeats or come too late. */
+const someCommand = (operation: fc.Arbitrary<Operation>) =>
+  fc.record({
+    operation,
+    client: fc.nat(1),
+    back: fc.constantFrom(0, 0, 0, 0, 1, 3),
+    unacknowledged: fc.constantFrom(1, 2, 50),
+    waitMs: fc.constantFrom(0, 5000, 5000, 5000),
+  });
+
+const someSlot = fc.record({
+  commands: fc.oneof(
+    { weight: 2, arbitrary: fc.array(someCommand(somePut), { maxLength: 12 }) },
+    fc.array(someCommand(fc.oneof(somePut, someOther)), { maxLength: 4 }),
+  ),
+  laterMs: fc.constantFrom(0, 1, 1000, 100_000),
+  round: fc.constantFrom(1, 2, 2, 2),
+  next: fc.constantFrom("go on", "go on", "go on", "seal", "flush", "send again"),
+});
+
+t.test("plain puts have the same outcomes, hashes and rows with and without a draft", async (t) => {
+  let shortcuts = 0;
+  const property = fc.property(fc.array(someSlot, { maxLength: 25, size: "max" }), (slots) => {
+    const [short, general] = [new Replica(), new Replica()];
+    const apply = (bytes: Uint8Array) =>
+      deepStrictEqual(short.apply(bytes, true), general.apply(bytes, false));
+    let [stampMs, last] = [1, 3];
+    for (const { commands, laterMs, round, next } of slots) {
+      const encoded = commands.map(({ operation, client, back, unacknowledged, waitMs }) => {
+        const sequence = ++last - back;
+        const acknowledged = Math.max(0, sequence - unacknowledged);
+        const identity = { client: new Uint8Array(16).fill(client), sequence, acknowledged };
+        return encodeCommand({ ...identity, deadlineMs: stampMs + waitMs }, operation);
+      });
+      stampMs += laterMs;
+      const stampBallot = ballot(round, nodeId(1));
+      const bytes = new Uint8Array(encodeBatch({ stampMs, wallMs: 1, stampBallot }, encoded));
+      apply(bytes);
+      if (next === "send again") apply(bytes);
+      if (next === "seal") for (const replica of [short, general]) replica.seal();
+      if (next === "flush") deepStrictEqual(short.flush(), general.flush());
+    }
+    for (const replica of [short, general]) replica.seal();
+    for (let rest = 0; rest <= slots.length; rest++) deepStrictEqual(short.flush(), general.flush());
+    shortcuts += short.shortcuts;
+  });
+  fc.assert(property, { numRuns: 60 });
+  t.ok(shortcuts > 100, "the shortcut was taken");
+});
