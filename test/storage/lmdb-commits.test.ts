@@ -1,6 +1,9 @@
 import t from "tap";
+import { STORAGE_HANG_MS } from "../../src/base/limits.ts";
 import { createEnvironment } from "../../src/storage/lmdb-environment.ts";
+import { commitOrFail } from "../../src/storage/log-directory.ts";
 import { TableEnd } from "../../src/storage/table-end.ts";
+import { fatal, stillTimers } from "../contract/storage-fixture.ts";
 import { scratch } from "./scratch.ts";
 
 const ROW = new Uint8Array(2000);
@@ -42,4 +45,17 @@ t.test("a commit reaches the disk while the thread that began it is still busy",
   t.ok(isThere);
   await durable;
   await environment.close();
+});
+
+t.test("a commit of a start that hangs ends the process", async (t) => {
+  let tick = (): void => undefined;
+  const every = (_periodMs: number, action: () => void) => {
+    tick = action;
+    return { cancel: () => undefined };
+  };
+  const environment = { commit: () => new Promise(() => undefined) };
+  void commitOrFail({ environment }, { fatal, timers: { ...stillTimers, every } }, []);
+  t.throws(() => {
+    for (let ms = 0; ms < STORAGE_HANG_MS; ms += 1000) tick();
+  }, /log: .* the disk hangs/);
 });
