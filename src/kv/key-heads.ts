@@ -13,7 +13,8 @@ const ENTRY_NUMBERS = ENTRY_BYTES / Float64Array.BYTES_PER_ELEMENT;
 const LENGTH_OFFSET = 24;
 const KEY_OFFSET = 25;
 const LONG = 255;
-const ENTRIES_MIN = 16;
+/** Growing fourfold, this reaches a little more than the keys of a full generation. */
+const ENTRIES_MIN = 20;
 
 /** Only keys up to this length are kept with their heads. */
 export const SHORT_KEY_BYTES_MAX = ENTRY_BYTES - KEY_OFFSET;

@@ -105,7 +105,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     const bytes = plainChangeBytes(change.put);
     const position = this.#position(writer);
     const offset = writer.length;
-    // Past the room of its row this throws, before the writer could grow.
+    // Past the end of the block this throws, so the writer never replaces its memory.
     writer.memory.set(value, offset + bytes - value.length);
     writePlainChange(this.#view, offset, source, change);
     writer.skip(bytes);

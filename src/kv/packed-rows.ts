@@ -102,6 +102,8 @@ export class PackedKeyRow implements KeyRow {
   readonly table = "keys";
   readonly position: Position;
   readonly #block: FieldReader;
+  /** A range compares it with many keys. */
+  #key: Uint8Array | undefined;
 
   constructor(blocks: readonly FieldReader[], position: Position) {
     this.#block = blockAt(blocks, position);
@@ -109,7 +111,8 @@ export class PackedKeyRow implements KeyRow {
   }
 
   get key(): Uint8Array {
-    return newCopy(readEventKey(this.#change()));
+    this.#key ??= newCopy(readEventKey(this.#change()));
+    return this.#key;
   }
 
   get record(): KeyRecord | undefined {
