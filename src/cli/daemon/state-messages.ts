@@ -1,6 +1,10 @@
 import type { EnvironmentOptions } from "../../storage/lmdb-environment.ts";
 import type { JobKind, StateJobs } from "../../storage/state-jobs.ts";
 
+// When a thread gives a buffer away for the first time, V8 discards all optimised code that uses typed arrays. Both
+// threads therefore do so at once, and not with the first large slice, when they are busy.
+structuredClone(undefined, { transfer: [new ArrayBuffer(1)] });
+
 /** One piece of work for the state's thread. */
 export type StateOrder<Kind extends JobKind = JobKind> = {
   readonly options: EnvironmentOptions;
