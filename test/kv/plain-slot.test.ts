@@ -1,8 +1,8 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { ballot, nodeId, offsetSlot, slot } from "../../src/base/ids.ts";
-import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import { BALLOT_ZERO, ballot, nodeId, offsetSlot, slot } from "../../src/base/ids.ts";
+import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
 import type { Batch, Operation } from "../../src/kv/command.ts";
 import { keyHash } from "../../src/kv/key-index.ts";
 import { Machine } from "../../src/kv/machine.ts";
@@ -134,4 +134,25 @@ t.test("plain puts have the same outcomes, hashes and rows with and without a dr
   });
   fc.assert(property, { numRuns: 60 });
   t.ok(shortcuts > 100, "the shortcut was taken");
+});
+
+t.test("the shortcut also agrees on a compacted delete, and on a row that is exactly full", async (t) => {
+  const [short, general] = [new Replica(), new Replica()];
+  const key = text("k");
+  const ofChange = (bytes: number) => putOf(key, new Uint8Array(bytes - 50));
+  const slots: Operation[][] = [
+    [putOf(key, key), { kind: "delete", key, previous: false }, { kind: "compact", revision: 2 }],
+    [100, EVENT_ROW_BYTES_MAX - 100, 101, EVENT_ROW_BYTES_MAX - 100].map(ofChange),
+  ];
+  const identity = { client: new Uint8Array(16), sequence: 0, acknowledged: 0, deadlineMs: 9 };
+  for (const operations of slots) {
+    const encoded = operations.map((one) =>
+      encodeCommand({ ...identity, sequence: ++identity.sequence }, one),
+    );
+    const bytes = new Uint8Array(encodeBatch({ stampMs: 1, wallMs: 1, stampBallot: BALLOT_ZERO }, encoded));
+    deepStrictEqual(short.apply(bytes, true), general.apply(bytes, false));
+  }
+  for (const replica of [short, general]) replica.seal();
+  deepStrictEqual(short.flush(), general.flush());
+  t.equal(short.shortcuts, 1);
 });
