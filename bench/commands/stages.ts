@@ -77,14 +77,15 @@ async function profileOf(cluster: Cluster, load: Load, seconds: number): Promise
     [cluster.pid(leader), "leader"],
     [cluster.generator.pid, "client"],
   ]);
+  const pids = [...cluster.pids(), cluster.generator.pid];
   let recording = "";
   // The end of the recording ends the window.
   const window = await measureWindow(cluster, load, timingOf(2 * SECONDS_MAX), async () => {
-    recording = await record([...cluster.pids(), cluster.generator.pid], seconds);
+    recording = await record(pids, seconds);
   });
   if ((await cluster.leader()) !== leader)
     throw new Error("the leader changed during the profile: try again on a quieter machine");
-  const samples = (await samplesOf(recording)).map((sample) => ({
+  const samples = (await samplesOf(recording, pids)).map((sample) => ({
     ...sample,
     role: roles.get(sample.pid) ?? "follower",
   }));

@@ -1,6 +1,8 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf, scratchDirectory } from "../systems/processes.ts";
 import { parseSamples, type Sample } from "./stage.ts";
+import { SymbolTable } from "./symbol-table.ts";
 
 /** With these flags V8 names its compiled and interpreted functions in a symbol file. */
 export const PERF_NODE_FLAGS = ["--perf-basic-prof", "--interpreted-frames-native-stack"];
@@ -35,8 +37,9 @@ export async function record(pids: readonly number[], seconds: number): Promise<
   return path;
 }
 
-export async function samplesOf(recording: string): Promise<readonly Sample[]> {
+export async function samplesOf(recording: string, pids: readonly number[]): Promise<readonly Sample[]> {
   return parseSamples(
     await outputOf(["perf", "script", "-i", recording, "-F", "pid,tid,ip,sym", "--no-inline"]),
+    new Map(pids.map((pid) => [pid, new SymbolTable(readFileSync(symbolFileOf(pid), "utf8"))])),
   );
 }

@@ -1,3 +1,5 @@
+import type { SymbolTable } from "./symbol-table.ts";
+
 export const GRAINS = ["folder", "file", "function"] as const;
 export type Grain = (typeof GRAINS)[number];
 
@@ -15,13 +17,18 @@ const COLLECTOR = /Scaveng|CollectGarbage|ConcurrentMarking|IncrementalMarking|M
 const COMPILER = /v8::internal::(?:compiler::|maglev::|baseline::|Compiler::|Deoptimizer)/;
 const DISK = /mdb_|sys_(?:fdatasync|fsync|msync|pwrite)|ext4_|xfs_/;
 
-/** Parses the output of `perf script -F pid,tid,ip,sym`: a paragraph for each sample. */
-export function parseSamples(script: string): readonly Sample[] {
+/** Parses the output of `perf script -F pid,tid,ip,sym`: a paragraph for each sample. `symbols` are by pid. */
+export function parseSamples(
+  script: string,
+  symbols: ReadonlyMap<number, SymbolTable> = new Map(),
+): readonly Sample[] {
   return script.split("\n\n").flatMap((paragraph) => {
     const [head = "", ...lines] = paragraph.trim().split(/\s*\n\s*/);
     const [pid, thread] = head.split("/").map((id) => Number.parseInt(id, 10));
     if (pid === undefined || thread === undefined) return [];
-    const frames = lines.map((line) => line.slice(line.indexOf(" ") + 1));
+    const frames = lines.map(
+      (line) => symbols.get(pid)?.nameAt(Number.parseInt(line, 16)) ?? line.slice(line.indexOf(" ") + 1),
+    );
     return [{ pid, isMainThread: pid === thread, isInKernel: /^ffff\w{12} /.test(lines[0] ?? ""), frames }];
   });
 }

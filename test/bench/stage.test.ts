@@ -1,5 +1,6 @@
 import t from "tap";
 import { type Grain, parseSamples, stageOf } from "../../bench/profile/stage.ts";
+import { SymbolTable } from "../../bench/profile/symbol-table.ts";
 
 const SAMPLES = parseSamples(`
    7/7
@@ -39,4 +40,10 @@ t.test("the address of a sample shows whether the kernel was running", async (t)
     SAMPLES.map(({ isInKernel }) => isInKernel),
     [false, true, false, true],
   );
+});
+
+t.test("an address that V8 has reused belongs to the later code", async (t) => {
+  const symbols = new Map([[7, new SymbolTable("ff0 40 JS:~dead\n0x1000 10 JS:*alive\n")]]);
+  const script = "7/7\n 1008 JS:~dead\n 1010 JS:~dead\n 2000 epoll_pwait\n";
+  t.same(parseSamples(script, symbols)[0]?.frames, ["JS:*alive", "JS:~dead", "epoll_pwait"]);
 });
