@@ -237,7 +237,7 @@ export class Replica {
         this.#grants.settingMs = input.leaseMs;
         return;
       case "stand":
-        if (this.#proposer.kind === "idle" && this.#mayStand) this.#takeOver.onOperatorRequest(this.#nowMs);
+        if (this.#proposer.kind === "idle" && this.#mayStand()) this.#takeOver.onOperatorRequest(this.#nowMs);
         return;
       case "change":
         return this.#proposer.leadership?.beginChange(input.membership);
@@ -292,11 +292,11 @@ export class Replica {
     this.#dropUnrepairable();
     this.#remoteRead.onTick(leader, this.#nowMs);
     this.#truncation.onTick();
-    if (this.#proposer.kind !== "idle" || !this.#mayStand) return;
+    if (this.#proposer.kind !== "idle" || !this.#mayStand()) return;
     if (this.#election.isDue(this.#nowMs)) this.#startPreVote();
   }
 
-  get #mayStand(): boolean {
+  #mayStand(): boolean {
     return this.#hasState && this.#configuration.role === "voter";
   }
 
@@ -480,7 +480,7 @@ export class Replica {
   #onHandOver(from: NodeId, message: HandOverMessage): void {
     const isOurLeader = nodeOf(message.ballot) === from && message.ballot === this.#election.leaderBallot;
     if (!isOurLeader || message.ballot < this.#acceptor.promised) return;
-    if (this.#proposer.kind !== "idle" || !this.#mayStand) return;
+    if (this.#proposer.kind !== "idle" || !this.#mayStand()) return;
     this.#learner.hearWatermark(message.ballot, message.chosen);
     this.#takeOver.onHandOver(message.ballot, message.chosen, this.#nowMs);
   }

@@ -59,22 +59,22 @@ export class RecentRows implements RowReader {
 
   get(table: string, key: Uint8Array): Uint8Array | undefined {
     const operation = this.#find(table, key);
-    return operation === undefined ? this.#older.get(table, key) : operation.value;
+    return operation === undefined ? this.#older().get(table, key) : operation.value;
   }
 
   range(table: string, bounds: RangeBounds): Iterable<Row> {
-    const older = this.#older.range(table, bounds);
+    const older = this.#older().range(table, bounds);
     const recent = this.#within(table, bounds);
     return recent.length === 0 ? older : merged(older, recent);
   }
 
   keys(table: string, bounds: RangeBounds): Iterable<Uint8Array> {
-    const older = this.#older.keys(table, bounds);
+    const older = this.#older().keys(table, bounds);
     const recent = this.#within(table, bounds);
     return recent.length === 0 ? older : keysOf(merged(withoutValues(older), recent));
   }
 
-  get #older(): RowReader {
+  #older(): RowReader {
     return this.#sealed ?? this.#environment;
   }
 

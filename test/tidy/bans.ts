@@ -50,6 +50,12 @@ export const BANS: readonly Ban[] = [
   },
   { name: "Buffer", pattern: /\bBuffer\b/g, instead: "use Uint8Array and base/bytes.ts", bannedIn: PURE },
   {
+    name: "a private getter",
+    pattern: /\bget\s+#/g,
+    instead: "make it a method: V8 calls such a getter through its runtime, even in optimised code",
+    bannedIn: [...PURE, "wire", "storage", "node", "client"],
+  },
+  {
     name: "any",
     pattern: /[\w)\]]\??:\s*any\b|\bas\s+any\b|<any\b|\bany\[/g,
     instead: "use unknown and narrow it",
