@@ -5,11 +5,11 @@ import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
 import type { KeyHead, KeyInterval, KeyRecord } from "./key-record.ts";
 import type { PackedChanges } from "./packed-changes.ts";
-import { packedEventRows } from "./packed-rows.ts";
+import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
 import type { StateSlice } from "./slice.ts";
 import type { SlotEffects } from "./slot-effects.ts";
 import { releaseBlocks } from "./spare-blocks.ts";
-import type { AppliedState, EventRow, KeyRow } from "./state.ts";
+import type { AppliedState, EventRow } from "./state.ts";
 
 const PREFETCHED_KEYS_MIN = 4;
 
@@ -123,8 +123,8 @@ export class Overlay implements AppliedState {
   }
 
   tombstones(start: Uint8Array, end: Uint8Array | undefined): Items<number> {
-    return this.#merged(this.#base.tombstones(start, end), { start, end }, ({ key, record }) =>
-      record === undefined ? this.tombstone(key) : undefined,
+    return this.#merged(this.#base.tombstones(start, end), { start, end }, (row) =>
+      row.isDeleted ? this.tombstone(row.key) : undefined,
     );
   }
 
@@ -172,7 +172,7 @@ export class Overlay implements AppliedState {
   #merged<Content>(
     base: Items<Content>,
     interval: KeyInterval,
-    contentOf: (row: KeyRow) => Content | undefined,
+    contentOf: (row: PackedKeyRow) => Content | undefined,
   ): Items<Content> {
     return this.#generations.reduce(
       (older, { changes }) => overlaid(older, changes.within(interval), contentOf),
@@ -184,8 +184,8 @@ export class Overlay implements AppliedState {
 /** Merges newer rows into older items. A row hides the item of its key, and is left out if it has no content. */
 function* overlaid<Content>(
   older: Items<Content>,
-  newer: Iterable<KeyRow>,
-  contentOf: (row: KeyRow) => Content | undefined,
+  newer: Iterable<PackedKeyRow>,
+  contentOf: (row: PackedKeyRow) => Content | undefined,
 ): Items<Content> {
   const rows = newer[Symbol.iterator]();
   let own = rows.next();

@@ -164,7 +164,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   }
 
   /** The rows of the keys in an interval, ascending. */
-  *within({ start, end }: KeyInterval): Iterable<KeyRow> {
+  *within({ start, end }: KeyInterval): Iterable<PackedKeyRow> {
     if (this.#order === undefined) {
       this.#order = new SortedKeys(() => true);
       for (let number = 0; number < this.keys.length; number++) this.#order.add(keyText(this.keyOf(number)));
@@ -172,7 +172,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     const endText = end && keyText(end);
     for (const text of this.#order.from(keyText(start))) {
       if (endText !== undefined && text >= endText) return;
-      yield this.get(textBytes(text)) as KeyRow;
+      yield this.get(textBytes(text)) as PackedKeyRow;
     }
   }
 

@@ -122,6 +122,11 @@ export class PackedKeyRow implements KeyRow {
     return { value: newCopy(value), createRevision, modRevision, version, leaseId };
   }
 
+  /** Unlike `record`, this copies no value. */
+  get isDeleted(): boolean {
+    return readEventRecord(this.#change()) === undefined;
+  }
+
   /** The change, with views of the block. */
   inPlace(): KeyEvent {
     return readEvent(this.#change());
