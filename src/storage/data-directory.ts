@@ -209,10 +209,9 @@ export async function openStorage(
 
 /**
  * Moves the journal's commits into LMDB, and frees the journal. After a crash the page cache may show a commit that never
- * reached the disk, so nothing relies on one before this.
+ * reached the disk, even one that has freed the journal. So every start makes this commit, and relies on nothing before.
  */
 async function saveJournal(log: OpenedLog, deps: StorageDeps): Promise<void> {
-  if (!log.needsJournal) return;
   await commitOrFail(log, deps, [...log.rows.seal(), journalOperation(deps.crypto, NO_JOURNAL)]);
   log.rows.forgetSealed();
 }

@@ -40,8 +40,6 @@ export interface OpenedLog {
   readonly environment: LmdbEnvironment;
   /** The environment with the commits that only the journal has. */
   readonly rows: RecentRows;
-  /** The node has not stopped cleanly. */
-  readonly needsJournal: boolean;
   readonly identity: Identity;
   /** The body of the identity's record. A state directory with the same body belongs to this log. */
   readonly identityBody: Uint8Array;
@@ -108,7 +106,6 @@ function readLog(environment: LmdbEnvironment, crypto: Crypto, path: string): Om
       decodeCount(body(RECORD_TYPE.statePointer, statePointerKey(group)));
     return {
       rows,
-      needsJournal: position !== NO_JOURNAL,
       identity,
       identityBody,
       peers: readPeers(rows, crypto, path),
