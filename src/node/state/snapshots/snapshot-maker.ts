@@ -1,5 +1,5 @@
 import type { Slot } from "../../../base/ids.ts";
-import { LOG_TAIL_BYTES, SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
+import { SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
 import type { SnapshotStorage } from "../../../storage/snapshot.ts";
 import type { Space } from "../../health/space.ts";
 import type { State } from "../state.ts";
@@ -18,6 +18,7 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
 
 /** Large periodic snapshots take at most one part in this many of a member's time. */
 const TIME_PARTS = 20;
+const SMALL_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface SnapshotMakerDeps {
   readonly snapshots: SnapshotStorage;
@@ -62,11 +63,11 @@ export class SnapshotMaker {
     return space.hasRoomFor(state.snapshotBytesMax);
   }
 
-  /** Begins a snapshot if one is due. `isAlone`: no other member votes, so the log is kept from the last snapshot on. */
-  tick(nowMs: number, isAlone: boolean): void {
+  /** Begins a snapshot if one is due. The log begins at `firstKept`. */
+  tick(nowMs: number, firstKept: Slot): void {
     const { snapshots } = this.#deps;
     if (snapshots.isWriting) this.#tookMs = nowMs - this.#beganMs;
-    const isDue = !snapshots.isWriting && this.#isDue(!isAlone && this.#isPausing(nowMs));
+    const isDue = !snapshots.isWriting && this.#isDue(this.#isPausing(nowMs, firstKept));
     this.lacksRoom = isDue && !this.hasRoom;
     if (!isDue || this.lacksRoom) return;
     this.#bytes = 0;
@@ -77,11 +78,13 @@ export class SnapshotMaker {
 
   /**
    * Under steady load a large state would be written again without a break, which halves the rate of writes. That gains
-   * nothing among other members: their log does not continue such a snapshot for more than seconds.
+   * nothing when the log is truncated faster, because a snapshot cannot rebuild the state without the slots after it.
    */
-  #isPausing(nowMs: number): boolean {
-    const isLarge = (this.#deps.snapshots.latest?.bytes ?? 0) > LOG_TAIL_BYTES;
-    return isLarge && nowMs - this.#beganMs < TIME_PARTS * this.#tookMs;
+  #isPausing(nowMs: number, firstKept: Slot): boolean {
+    const { latest } = this.#deps.snapshots;
+    if (latest === undefined || latest.bytes <= SMALL_BYTES_MAX || latest.watermark >= firstKept)
+      return false;
+    return nowMs - this.#beganMs < TIME_PARTS * this.#tookMs;
   }
 
   #isDue(isPausing: boolean): boolean {

@@ -94,7 +94,8 @@ export class Snapshots {
     if (state.isLost) this.#reportLost(nowMs);
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
     const isServed = this.#server.isFetched(nowMs) || this.savers.isSaving(nowMs);
-    if (this.ready === undefined && !isServed && !state.isLost) this.#maker.tick(nowMs, this.#isAlone());
+    if (this.ready === undefined && !isServed && !state.isLost)
+      this.#maker.tick(nowMs, consensus.view.firstKept);
     this.#reportRoom();
   }
 

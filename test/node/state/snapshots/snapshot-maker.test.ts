@@ -9,9 +9,9 @@ const at = (value: number): Slot => value as Slot;
 function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoom: true }) {
   const state = { durable: at(1), snapshotBytesMax: 1 };
   const maker = new SnapshotMaker({ snapshots, state, space: { hasRoomFor: () => disk.hasRoom } }, period);
-  const tick = (durable: Slot, nowMs = 0, isAlone = false): void => {
+  const tick = (durable: Slot, nowMs = 0, firstKept = durable): void => {
     state.durable = durable;
-    maker.tick(nowMs, isAlone);
+    maker.tick(nowMs, firstKept);
   };
   return { maker, tick };
 }
@@ -65,15 +65,18 @@ t.test("large periodic snapshots take a twentieth of a member's time", async (t)
   t.equal(snapshots.writes, 2);
 });
 
-t.test("no pause delays a snapshot that a member needs, or that shortens a lone node's log", async (t) => {
-  const needed = afterLargeSnapshot();
-  needed.maker.want(at(900));
-  needed.tick(at(900), 3001);
-  t.equal(needed.snapshots.writes, 2);
-  const alone = afterLargeSnapshot();
-  alone.tick(at(900), 3001, true);
-  t.equal(alone.snapshots.writes, 2);
-});
+t.test(
+  "no pause delays a snapshot that a member needs, or one whose predecessor the log continues",
+  async (t) => {
+    const needed = afterLargeSnapshot();
+    needed.maker.want(at(900));
+    needed.tick(at(900), 3001);
+    t.equal(needed.snapshots.writes, 2);
+    const continued = afterLargeSnapshot();
+    continued.tick(at(900), 3001, at(200));
+    t.equal(continued.snapshots.writes, 2);
+  },
+);
 
 t.test("one that a member needs is made as soon as the state on disk reaches so far, once", async (t) => {
   const snapshots = new FakeSnapshots();
