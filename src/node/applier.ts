@@ -37,7 +37,7 @@ export class Applier {
     this.#deps = deps;
   }
 
-  /** Takes newly chosen slots. Unless a client waits, they are applied only after the next write of the log has begun. */
+  /** Takes newly chosen slots. Unless a client waits, they are applied at the end of a turn. */
   add(chosen: readonly ChosenEntry[]): void {
     const { state, proposals } = this.#deps;
     state.add(chosen);

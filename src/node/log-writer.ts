@@ -11,12 +11,13 @@ const SLOW_COMMIT_MS = ELECTION_TIMEOUT_MS_MIN / 4;
 export class LogWriter {
   readonly #groups: Groups;
   readonly #shared: SharedParts;
-  readonly #endTurn: () => void;
+  /** Runs after each commit, when its effects are performed. */
+  readonly #afterCommit: () => void;
 
-  constructor(groups: Groups, shared: SharedParts, endTurn: () => void) {
+  constructor(groups: Groups, shared: SharedParts, afterCommit: () => void) {
     this.#groups = groups;
     this.#shared = shared;
-    this.#endTurn = endTurn;
+    this.#afterCommit = afterCommit;
   }
 
   /** Begins the next commit, if one is due and none is under way. Returns whether it did. */
@@ -44,6 +45,6 @@ export class LogWriter {
     // The answers leave before the next commit is encoded.
     transport.flush(node.clock.nowMs());
     this.begin();
-    this.#endTurn();
+    this.#afterCommit();
   }
 }

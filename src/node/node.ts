@@ -62,7 +62,7 @@ export class KvdNode {
   readonly #status: Status;
   readonly #ticker: Ticker;
   readonly #rest: HomeRest;
-  /** The last such message in the datagram that is being received, unless it has had other work too. */
+  /** What the datagram that is being received has held: its last prompt message, or "work" after any other payload. */
   #prompt: Prompt | "work" | undefined;
   #isTurnScheduled = false;
   #isStopped = false;

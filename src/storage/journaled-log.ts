@@ -87,7 +87,8 @@ export class JournaledLog {
    * rows of `operations`. Checkpoints wait for each other, so that none follows a failed one.
    */
   checkpoint(operations: readonly RowOperation[] = []): Promise<void> {
-    // LMDB shows a commit before its promise resolves. Recent rows would then hide a part of a longer entry in their slot.
+    // Readers see a commit in LMDB before the recent rows in front of it are dropped. A checkpoint of its own empties those
+    // first, so that no reader joins old and new rows of one slot.
     if (operations.some((operation) => this.#replacesRecentEntry(operation))) void this.checkpoint();
     this.#timer?.cancel();
     this.#timer = undefined;

@@ -69,7 +69,7 @@ export class SliceCommit {
     yield* this.#trim.operations;
     yield* this.#rows;
     const { changes, mark } = this.#slice;
-    // These have their checksums in the blocks already.
+    // `operations` has written the checksums of these rows into the blocks.
     for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1))
       yield unsealedOperation(GROUP_ZERO, row);
     for (const row of packedKeyRows(changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
