@@ -3,6 +3,7 @@ import { GROUP_ZERO } from "../base/ids.ts";
 import { countDeletes, decodeEvents } from "../kv/event-layout.ts";
 import { keyText } from "../kv/key-text.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
+import type { FirstRows } from "./lmdb-trees.ts";
 import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import { eventKey, readChunk, readRevision, readUserKey, userKey } from "./schema.ts";
 import type { ChangeCounts } from "./snapshot.ts";
@@ -12,6 +13,9 @@ import { TrimAllowance } from "./trim-allowance.ts";
 /** Reading much more in one turn would hold up everything else. */
 const ROWS_PER_STEP_MAX = 256;
 const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
+
+/** The changes in a page, on average. */
+const PAGE_CONTENT_BYTES = 3200;
 
 /** What a trim has to know of its slice. */
 export interface TrimmingSlice {
@@ -54,6 +58,12 @@ export class EventTrim {
   /** The row counts once the slice is written. */
   get counts(): ChangeCounts {
     return { eventRows: this.#eventRows, tombstones: this.#tombstones };
+  }
+
+  /** The rows that the steps will read, roughly. */
+  get wanted(): FirstRows {
+    const end = eventKey(GROUP_ZERO, this.#slice.compacted + 1, 0);
+    return { table: "events", end, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
   /** Removes a bounded number of rows. True when there may be more to remove. */

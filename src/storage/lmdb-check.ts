@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError, fileSystemError } from "./data-directory-error.ts";
-import { findTreeDamage, readTreeRecord, type TreeRecord } from "./lmdb-trees.ts";
+import { findTreeDamage, readTreeRecord, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
 
 /**
  * LMDB opens a missing or empty file as an empty database, and a damaged file can end the process by a
@@ -26,7 +26,7 @@ const PAGE_BYTES = 4096;
 interface LmdbMeta {
   readonly transaction: number;
   readonly lastPage: number;
-  readonly trees: readonly TreeRecord[];
+  readonly trees: readonly [free: TreeRecord, main: TreeRecord];
 }
 
 export const DATA_FILE = "data.mdb";
@@ -58,13 +58,19 @@ function unreadable(path: string, cause: unknown): unknown {
 }
 
 function checkFile(path: string, file: number): void {
+  const { treeFile, trees } = readTrees(path, file);
+  const why = findTreeDamage(treeFile, trees);
+  if (why !== undefined) throw damaged(path, why);
+}
+
+/** The trees of the newer meta. Throws DataDirectoryError `damaged`, and the errors of the file system. */
+export function readTrees(path: string, file: number): { treeFile: TreeFile; trees: LmdbMeta["trees"] } {
   const fileBytes = fstatSync(file).size;
   if (fileBytes < 2 * PAGE_BYTES) throw damaged(path, `has ${fileBytes} bytes`);
   const first = readMeta(path, file, 0);
   const second = readMeta(path, file, 1);
   const { transaction, lastPage, trees } = first.transaction >= second.transaction ? first : second;
-  const why = findTreeDamage({ file, fileBytes, transaction, lastPage, pageBytes: PAGE_BYTES }, trees);
-  if (why !== undefined) throw damaged(path, why);
+  return { treeFile: { file, fileBytes, transaction, lastPage, pageBytes: PAGE_BYTES }, trees };
 }
 
 function readMeta(path: string, file: number, page: number): LmdbMeta {

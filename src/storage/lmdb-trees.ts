@@ -31,6 +31,10 @@ const OVERFLOWS_WAITING_MAX = 65_536;
 /** The bound of every leaf is in memory during the check, so a longer one is cut. */
 const BOUND_BYTES_MAX = 64;
 
+/** A branch with short keys usually has more children than this. */
+const FANOUT_MIN = 32;
+const LEAVES_PER_STEP = 128;
+
 /** A tree as its record describes it. */
 export interface TreeRecord {
   /** Undefined when the tree is empty. */
@@ -83,6 +87,20 @@ export function findTreeDamage(file: TreeFile, trees: readonly TreeRecord[]): st
   }
 }
 
+/** The rows of a table below a key, as far as they lie in `pagesMax` pages. */
+export interface FirstRows {
+  readonly table: string;
+  readonly end: Uint8Array;
+  readonly pagesMax: number;
+}
+
+/** Reads the leaves and large values of these rows, and returns the number of their pages. Throws on damage. */
+export function readFirstPages(file: TreeFile, main: TreeRecord, rows: FirstRows): number {
+  const walk = new TreeWalk(file);
+  const tree = walk.findTable(main, rows.table);
+  return tree === undefined ? 0 : walk.readFirstPages(tree, keyText(rows.end), rows.pagesMax);
+}
+
 /** What the walk of one tree has found so far. */
 interface Found {
   branches: number;
@@ -112,8 +130,8 @@ class TreeWalk {
 
   /** Goes level by level, so that the pages of a level can be read in the order of the file. */
   visitTree(tree: TreeRecord, isOrdered: boolean): void {
-    const found: Found = { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, largeValues: [] };
-    let level: Level = { pages: tree.root === undefined ? [] : [tree.root], bounds: [""] };
+    const found = nothingFound(isOrdered);
+    let level = rootOf(tree);
     for (let depth = tree.depth; depth > 1 && level.pages.length > 0; depth--)
       level = this.#visitBranches(level, found);
     if (tree.depth > 0) this.#visitLeaves(level, found);
@@ -125,6 +143,35 @@ class TreeWalk {
       found.overflows === tree.overflows &&
       found.entries === tree.entries;
     if (!complete) throw new TreeDamage(`has a tree at page ${tree.root ?? "none"} that is not complete`);
+  }
+
+  /** The main tree of a state has a single page, so this looks no further. */
+  findTable(main: TreeRecord, name: string): TreeRecord | undefined {
+    for (const page of this.#read(rootOf(main).pages, LEAF)) {
+      // lmdb ends the name with a zero.
+      const node = nodesOf(page, false, 0).find((one) => boundOf(page, one) === `${name}\0`);
+      if (node !== undefined) return readTreeRecord(page.view, dataOf(page, node));
+    }
+    return undefined;
+  }
+
+  readFirstPages(tree: TreeRecord, end: string, pagesMax: number): number {
+    let level = rootOf(tree);
+    for (let depth = tree.depth; depth > 1; depth--) {
+      const { pages, bounds } = this.#visitBranches(level, nothingFound(false));
+      const wanted = Math.ceil(pagesMax / FANOUT_MIN ** (depth - 2));
+      level = { pages: pages.filter((_, at) => at < wanted && (bounds[at] as string) < end), bounds };
+    }
+    let count = 0;
+    // In small steps, because a leaf may stand for one page or for thousands.
+    for (let at = 0; at < level.pages.length && count < pagesMax; at += LEAVES_PER_STEP) {
+      const leaves = level.pages.slice(at, at + Math.min(LEAVES_PER_STEP, pagesMax - count));
+      const overflows = new Array<number[]>(leaves.length);
+      for (const page of this.#read(leaves, LEAF)) overflows[page.index] = overflowsBelow(page, end);
+      count += leaves.length;
+      for (const _ of readPages(this.#file, overflows.flat().slice(0, pagesMax - count))) count++;
+    }
+    return count;
   }
 
   /** Returns the next level. */
@@ -159,7 +206,7 @@ class TreeWalk {
     found.entries++;
     const { view } = page;
     const bytes = view.getUint32(node, true);
-    const data = node + NODE_HEADER_BYTES + view.getUint16(node + NODE_KEY_BYTES, true);
+    const data = dataOf(page, node);
     const room = page.bytes.length - data;
     switch (view.getUint16(node + NODE_FLAGS, true)) {
       case 0:
@@ -217,6 +264,32 @@ class TreeWalk {
     if ((bits & bit) !== 0) throw new TreeDamage(`refers to page ${number} twice`);
     this.#used[at] = bits | bit;
   }
+}
+
+function nothingFound(isOrdered: boolean): Found {
+  return { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, largeValues: [] };
+}
+
+function rootOf({ root }: TreeRecord): Level {
+  return { pages: root === undefined ? [] : [root], bounds: [""] };
+}
+
+/** The offset of the value in a leaf's node. */
+function dataOf({ view }: Page, node: number): number {
+  return node + NODE_HEADER_BYTES + view.getUint16(node + NODE_KEY_BYTES, true);
+}
+
+/** The pages of a leaf's large values whose keys are below `end`. */
+function overflowsBelow(page: Page, end: string): number[] {
+  const { view, bytes } = page;
+  const numbers: number[] = [];
+  for (const node of nodesOf(page, false, 0)) {
+    if (view.getUint16(node + NODE_FLAGS, true) !== NODE_IS_LARGE || boundOf(page, node) >= end) continue;
+    const first = readNumber(view, dataOf(page, node));
+    const count = Math.ceil((PAGE_HEADER_BYTES + view.getUint32(node, true)) / bytes.length);
+    for (let next = 0; next < count; next++) numbers.push(first + next);
+  }
+  return numbers;
 }
 
 /** The offsets of a page's nodes. If `isOrdered`, their keys must ascend from index `from` on. */

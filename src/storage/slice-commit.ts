@@ -5,6 +5,7 @@ import { keyText } from "../kv/key-text.ts";
 import { eventRowsInPlace, packedKeyRows } from "../kv/packed-rows.ts";
 import { EventTrim } from "./event-trim.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
+import type { FirstRows } from "./lmdb-trees.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
@@ -37,6 +38,11 @@ export class SliceCommit {
   /** The state's mark after the commit. It is known once `operations` has ended. */
   get mark(): StateMark {
     return { ...this.#slice.mark, counts: this.#trim.counts };
+  }
+
+  /** The rows that `trim` will read, roughly. */
+  get trimmed(): FirstRows {
+    return this.#trim.wanted;
   }
 
   /** Looks for compacted changes to remove, for one turn. Call until it returns false, and before `operations`. */

@@ -1,5 +1,6 @@
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { writeChunks } from "./built-rows.ts";
+import { readAhead } from "./lmdb-read-ahead.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { PinnedState, type StateFiles } from "./pinned-state.ts";
 import { SliceCommit } from "./slice-commit.ts";
@@ -42,9 +43,14 @@ export interface StateJobs {
 
 export type JobKind = keyof StateJobs;
 
+interface JobFiles extends StateFiles {
+  /** Whether the process has had to read from the disk since the last call. */
+  hasReadDisk(): boolean;
+}
+
 /** Returns the output, and those of its arrays that may move to the main thread. */
 type Job<Kind extends JobKind> = (
-  files: StateFiles,
+  files: JobFiles,
   input: StateJobs[Kind]["input"],
 ) => Promise<{ readonly output: StateJobs[Kind]["output"]; readonly moved: readonly Uint8Array[] }>;
 
@@ -53,6 +59,9 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
   flush: async (files, { before, slice, passed }) =>
     withLatest(files, before, (state) => {
       const commit = new SliceCommit(state, slice, files.crypto);
+      // While all pages are in the cache, reading ahead would only copy them.
+      if (slice.mark.machine.compacted > 0 && files.hasReadDisk())
+        readAhead(files.environment.options.path, commit.trimmed);
       while (commit.trim());
       files.environment.commitNow(commit.operations());
       const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.wholeOperations()], passed);

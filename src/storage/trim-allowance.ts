@@ -16,6 +16,11 @@ export class TrimAllowance {
     this.#bytes += 2 * bytes;
   }
 
+  /** What is left. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get isSpent(): boolean {
     return this.#rows <= 0 || this.#bytes <= 0;
   }

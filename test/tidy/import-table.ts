@@ -35,6 +35,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/storage/kernel-lock.ts",
       "src/storage/lmdb-check.ts",
       "src/storage/lmdb-environment.ts",
+      "src/storage/lmdb-read-ahead.ts",
       "src/storage/file-pages.ts",
       "src/storage/group-directory.ts",
       "src/storage/moved-file.ts",

@@ -12,6 +12,7 @@ const crypto = new SystemCrypto();
 const busy = workerData as Int32Array;
 /** By path. lmdb shares one environment between all threads that open the same file. */
 const environments = new Map<string, LmdbEnvironment>();
+let readBlocks = 0;
 
 port.on("message", async (order: StateOrder) => {
   const answer = await perform(order).catch((error: unknown): StateAnswer => {
@@ -37,6 +38,12 @@ async function perform<Kind extends JobKind>({
     await environment.close();
   }
   if (typeof job === "string") return { output: undefined, buffers };
-  const { output, moved } = await STATE_JOBS[job.kind]({ crypto, environment }, job.input);
+  const { output, moved } = await STATE_JOBS[job.kind]({ crypto, environment, hasReadDisk }, job.input);
   return { output, buffers: [...buffers, ...ownBuffers(moved)] };
+}
+
+function hasReadDisk(): boolean {
+  const before = readBlocks;
+  readBlocks = process.resourceUsage().fsRead;
+  return readBlocks > before;
 }

@@ -1,0 +1,24 @@
+import { closeSync, openSync } from "node:fs";
+import { join } from "node:path";
+import { DATA_FILE, readTrees } from "./lmdb-check.ts";
+import { type FirstRows, readFirstPages } from "./lmdb-trees.ts";
+
+/**
+ * Brings the pages of a table's first rows into the system's cache, and returns their number. A state is mapped without
+ * read-ahead, so LMDB would wait for the disk once for each page that has left the cache, as those of old changes often
+ * have. Nothing may commit to the environment meanwhile.
+ */
+export function readAhead(directory: string, rows: FirstRows): number {
+  const path = join(directory, DATA_FILE);
+  let file: number | undefined;
+  try {
+    file = openSync(path, "r");
+    const { treeFile, trees } = readTrees(path, file);
+    return readFirstPages(treeFile, trees[1], rows);
+  } catch {
+    // This only saves time. The reads that follow report whatever is wrong with the rows.
+    return 0;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
