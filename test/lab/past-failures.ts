@@ -27,4 +27,8 @@ export const PAST_FAILURES: readonly PastFailure[] = [
   { seed: 972, found: "a link that the other end had given up was kept, beside the one that it had opened" },
   { seed: 34, found: "the rule for watermarks did not know that a later Accept proves the founding entry" },
   { seed: 1474, found: "the lab wiped a founder before the founding, and then demanded service" },
+  {
+    seed: 81,
+    found: "a slow commit took a member's start count back, and its late hello passed for a clone",
+  },
 ];

@@ -118,8 +118,10 @@ export class PeerDisks {
   /** The identity of a member is on disk: from now on its messages count. */
   onRemembered(record: PeerRecord): void {
     const disk = this.#diskOf(record.node);
+    // Only the first meeting waits for its record. Any other one may be older than a start that was noted meanwhile.
+    if (disk.pending !== record) return;
     disk.record = record;
-    if (disk.pending === record) disk.pending = undefined;
+    disk.pending = undefined;
   }
 
   /** Notes what a message says of the sender's disk, to be compared with that disk after its next start. */

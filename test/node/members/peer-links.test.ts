@@ -147,6 +147,14 @@ t.test(
   },
 );
 
+t.test("a slow commit of one start does not undo a later one", async (t) => {
+  const { links, disks, remembered } = harness([KNOWN]);
+  links.judge(hello({ startCount: 2 }));
+  links.judge(hello({ startCount: 3, nonce: OTHER_PROCESS }));
+  disks.onRemembered(remembered[0] as PeerRecord);
+  t.match(links.judge(hello({ startCount: 2 })), { kind: "refused", code: "stale_start" });
+});
+
 // One lost reply after a restart made the member pass for a clone, and it retired for good.
 t.test("a member that starts again is welcome however often it has to say hello", async (t) => {
   const { links, closed } = harness([KNOWN]);
