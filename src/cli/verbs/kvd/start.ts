@@ -114,6 +114,7 @@ async function start(run: Run): Promise<ExitCode> {
   const keys = keysOf(config);
   const httpConfig = httpOf(config.http, keys !== undefined);
   const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
+  warnOfDamage(log, storage);
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
   // Only requests and timers call these, and none comes before the node is created in this turn.
@@ -161,6 +162,16 @@ async function start(run: Run): Promise<ExitCode> {
   lastWords.output.handOver();
   // All work is done, and a native storage thread must not delay the exit.
   process.exit(EXIT_CODES.done);
+}
+
+/** Other members repair such records. A node without any would otherwise stand still without a word. */
+function warnOfDamage(log: Log, storage: Storage): void {
+  for (const group of [GROUP_ZERO, ...storage.groups]) {
+    const { damaged } = storage.recoverLog(group);
+    const advice = "check the disk; if no other member has these slots, see kvadm recover";
+    if (damaged[0] !== undefined)
+      log("warning", "log_damaged", { group, slots: damaged.length, first: damaged[0], advice });
+  }
 }
 
 function tellStart(log: Log, { name: node }: Member, local: Address): void {

@@ -4,10 +4,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { GROUP_ZERO, slot } from "../../../../src/base/ids.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
 import { runProgram } from "../../../../src/cli/program/program.ts";
 import { freePorts } from "../../../../src/dev/ports.ts";
+import { LmdbEnvironment } from "../../../../src/storage/lmdb-environment.ts";
+import { entryKey, LOG_TABLES } from "../../../../src/storage/schema.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
+import { makeLeft, puts } from "../../left-directory.ts";
 
 const PROGRAM = join(import.meta.dirname, "..", "..", "..", "..", "..", "bin", "kvd");
 const dir = mkdtempSync(join(tmpdir(), "kvd-start-log-test-"));
@@ -41,9 +45,6 @@ t.test("a disk without room for the journal is refused in one line", async (t) =
 });
 
 t.test("a disk that takes no more ends the process by SIGKILL, and the log says why", async (t) => {
-  // After a crash, a start begins with a commit.
-  const crash = "process.on('SIGTERM',()=>process.reallyExit(1))";
-  await startBelow(`export NODE_OPTIONS="--import=data:text/javascript,${crash}"`);
   // No file may grow beyond 8 KiB: enough for the lock, too little for a commit.
   const { ended, log } = await startBelow("ulimit -f 8");
   t.same(ended, [null, "SIGKILL"]);
@@ -72,4 +73,15 @@ t.test("a warning of Node is a line of the log like any other", async (t) => {
   const { log } = await startBelow(`export NODE_OPTIONS="--import=data:text/javascript,${code}"`);
   t.match(log, /^\S+ warning runtime_warning name=Warning message=careful$/m);
   t.notMatch(log, /^\(node:/m);
+});
+
+t.test("a damaged record of the log is a warning that says what to do", async (t) => {
+  rmSync(path, { recursive: true });
+  await makeLeft(path, { node: 1, voters: 1, slots: puts(3), learned: 4, flushed: 2 });
+  const environment = new LmdbEnvironment({ path: join(path, "log"), tables: LOG_TABLES, mode: "write" });
+  const key = entryKey(GROUP_ZERO, slot(2), 0);
+  await environment.commit([{ table: "entries", key, value: new Uint8Array(40) }]);
+  await environment.close();
+  const { log } = await startBelow("true", "--listen", `127.0.0.1:${port}`);
+  t.match(log, / warning log_damaged group=0 slots=1 first=2 advice=".*kvadm recover"/);
 });
