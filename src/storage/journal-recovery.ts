@@ -6,7 +6,6 @@ import { JOURNAL_FILE, readRing } from "./journal-file.ts";
 import type { JournalChecksums } from "./journal-layout.ts";
 import { decodeJournal } from "./journal-layout.ts";
 import type { EnvironmentOptions, RowOperation } from "./lmdb-environment.ts";
-import { LogLostError } from "./log-recovery.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
 import { JOURNAL_KEY } from "./schema.ts";
 import type { Identity } from "./storage.ts";
@@ -24,27 +23,34 @@ export function journalChecksums(crypto: Crypto, { incarnation, startCount }: Id
   return { crypto, salt: crypto.crc32(incarnation, startCount >>> 0) };
 }
 
-/** The commits that a node has left in its journal. Throws LogLostError, or DataDirectoryError `unreadable`. */
+export interface RecoveredJournal {
+  /** The commits before the first one that is lost. */
+  readonly operations: readonly RowOperation[];
+  /** Why later commits may be lost, to follow the log's path; undefined when none can be. */
+  readonly loss: string | undefined;
+}
+
+/** The commits that a node has left in its journal. Throws DataDirectoryError `unreadable`. */
 export function recoverJournal(
   { path, mode }: Pick<EnvironmentOptions, "path" | "mode">,
   checksums: JournalChecksums,
   position: number,
-): readonly RowOperation[] {
-  if (position === NO_JOURNAL) return [];
+): RecoveredJournal {
+  if (position === NO_JOURNAL) return { operations: [], loss: undefined };
   const ring = ringOf(path);
+  if (ring === undefined) return { operations: [], loss: "has lost its journal" };
   const { operations, isDamaged } = decodeJournal(checksums, ring, position);
   // A reader holds no lock, and a journal that is written while it is read looks damaged.
-  if (isDamaged && (mode !== "read" || equalBytes(ring, ringOf(path))))
-    throw new LogLostError("has a damaged journal");
-  return operations;
+  const isLost = isDamaged && (mode !== "read" || equalBytes(ring, ringOf(path) ?? ring));
+  return { operations, loss: isLost ? "has a damaged journal" : undefined };
 }
 
-function ringOf(path: string): Uint8Array {
+/** Undefined when the file is missing. */
+function ringOf(path: string): Uint8Array | undefined {
   try {
     return readRing(path);
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT")
-      throw new LogLostError("has lost its journal", { cause: error });
+    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
     throw fileSystemError(`${path}/${JOURNAL_FILE}`, error);
   }
 }

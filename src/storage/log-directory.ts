@@ -40,6 +40,8 @@ export interface OpenedLog {
   readonly environment: LmdbEnvironment;
   /** The environment with the commits that only the journal has. */
   readonly rows: RecentRows;
+  /** Why the latest commits may be lost. Only a log that is salvaged can have such a reason. */
+  readonly loss: string | undefined;
   readonly identity: Identity;
   /** The body of the identity's record. A state directory with the same body belongs to this log. */
   readonly identityBody: Uint8Array;
@@ -52,13 +54,15 @@ export interface OpenedLog {
 export interface OpenLogOptions {
   readonly path: string;
   readonly crypto: Crypto;
-  readonly mode: "write" | "read";
+  /** `salvage` reads, and accepts a journal that has lost commits. */
+  readonly mode: "write" | "read" | "salvage";
   readonly unsafeNoSync?: boolean;
 }
 
 /** Checks and opens the log environment. Throws DataDirectoryError `amnesia`, `damaged` or `newer_format`. */
 export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedLog> {
-  const { path, crypto, mode } = options;
+  const { path } = options;
+  const mode = options.mode === "write" ? "write" : "read";
   checkLogFile(path);
   let environment: LmdbEnvironment;
   try {
@@ -68,7 +72,7 @@ export async function openLogDirectory(options: OpenLogOptions): Promise<OpenedL
     throw lost(path, "cannot be opened", error);
   }
   try {
-    return { environment, ...readLog(environment, crypto, path) };
+    return { environment, ...readLog(environment, options) };
   } catch (error) {
     await environment.close();
     throw error;
@@ -85,7 +89,10 @@ function checkLogFile(path: string): void {
   }
 }
 
-function readLog(environment: LmdbEnvironment, crypto: Crypto, path: string): Omit<OpenedLog, "environment"> {
+function readLog(
+  environment: LmdbEnvironment,
+  { crypto, path, mode }: OpenLogOptions,
+): Omit<OpenedLog, "environment"> {
   const rows = new RecentRows(environment);
   const body = (type: RecordType, key: Uint8Array): Uint8Array => {
     const record = rows.get("meta", key);
@@ -100,12 +107,19 @@ function readLog(environment: LmdbEnvironment, crypto: Crypto, path: string): Om
     const identity = { ...decodeIdentity(identityBody), startCount };
     const position =
       version < FORMAT_VERSION_JOURNAL ? NO_JOURNAL : decodeCount(body(RECORD_TYPE.journal, JOURNAL_KEY));
-    rows.add(recoverJournal(environment.options, journalChecksums(crypto, identity), position));
+    const { operations, loss } = recoverJournal(
+      environment.options,
+      journalChecksums(crypto, identity),
+      position,
+    );
+    if (loss !== undefined && mode !== "salvage") throw lost(path, loss);
+    rows.add(operations);
     const groups = readGroups(rows, crypto);
     const stateOf = (group: GroupId): number =>
       decodeCount(body(RECORD_TYPE.statePointer, statePointerKey(group)));
     return {
       rows,
+      loss,
       identity,
       identityBody,
       peers: readPeers(rows, crypto, path),

@@ -16,6 +16,8 @@ export interface GroupLog {
   readonly group: GroupId;
   readonly identity: Identity;
   readonly recovered: RecoveredLog;
+  /** Why the log may lack its latest commits, such as "has lost its journal". */
+  readonly loss: string | undefined;
   /** N of the `state-N` in use. */
   readonly stateNumber: number;
   /** The sound entries from the first kept slot on, ascending. Consume them within the turn. */
@@ -31,17 +33,17 @@ export interface OfflineLog extends GroupLog {
 }
 
 /**
- * Reads a log without a lock, and without counting as a start. Accepts a retired directory only when `use` is
- * `read`. Rejects with DataDirectoryError.
+ * Reads a log without a lock, and without counting as a start. Only `salvage` accepts a retired directory, or a
+ * journal that has lost commits. Rejects with DataDirectoryError.
  */
 export async function readLogOffline(
   directory: string,
   crypto: Crypto,
-  use: "start" | "read" = "start",
+  mode: "read" | "salvage" = "read",
 ): Promise<OfflineLog> {
   const path = resolve(directory);
-  checkDataDirectory(path, use);
-  const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, mode: "read" });
+  checkDataDirectory(path, mode === "salvage" ? "read" : "start");
+  const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, mode });
   const others = [...log.groups.keys()].filter((group) => group !== GROUP_ZERO);
   return {
     ...groupLog(log, GROUP_ZERO, crypto),
@@ -57,6 +59,7 @@ function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
     group,
     identity: log.identity,
     recovered: recoveredLog(found),
+    loss: log.loss,
     stateNumber: stateNumberOf(log, group),
     *entries() {
       for (const { slot, read } of scanSlots(log.rows, crypto, group, firstKept)) {

@@ -101,6 +101,9 @@ export function lossesOf({ plan, course }: Recovery): readonly string[] {
   const names = plan.survivors.map(({ name }) => name).join(" and ");
   const { chosen, end, stop, beyond, chosenBeyond, doubtful } = course;
   const losses = [`writes that a majority without ${names} acknowledged from slot ${end} on, however many`];
+  for (const { name, log } of plan.survivors)
+    if (log.loss !== undefined)
+      losses.push(`the last writes that ${name} acknowledged, because it ${log.loss}`);
   if (end > chosen)
     losses.push(
       `writes that such a majority acknowledged in ${slotsText(chosen, end)}, where a later leader put another value`,

@@ -68,7 +68,7 @@ async function openLog(path: string, crypto: Crypto, closing: (() => Promise<voi
   checkDataDirectory(path, "read");
   const lock = await DirectoryLock.takeUnwritten(path);
   closing.push(() => lock.release());
-  const log = await readLogOffline(path, crypto, "read");
+  const log = await readLogOffline(path, crypto, "salvage");
   closing.push(() => log.close());
   return log;
 }
@@ -79,6 +79,8 @@ async function survivorOf(root: string, log: GroupLog, crypto: Crypto): Promise<
   const faults: string[] = [];
   const retirement = retirementOf(root);
   if (retirement !== undefined) faults.push(`retired: ${retirement}`);
+  if (log.loss !== undefined)
+    faults.push(`it ${log.loss}, so its log may lack the last quarter of a second or more`);
   const { damaged } = log.recovered;
   if (damaged.length > 0) {
     const slots = damaged.length > 10 ? `${damaged.slice(0, 10).join(" ")} ...` : damaged.join(" ");
@@ -101,7 +103,8 @@ async function basesOf(
     faults.push(`${state.directory} is unusable: ${state.reason}`);
   } else {
     const { mark } = state;
-    const isOfLog = mark.watermark >= firstKept && mark.watermark <= learned;
+    // The state may have slots that were lost with the journal.
+    const isOfLog = mark.watermark >= firstKept && (mark.watermark <= learned || log.loss !== undefined);
     if (!isOfLog || (mark.watermark === learned && mark.digest !== digest)) {
       faults.push(`${state.directory} is unusable: it does not belong to the log`);
     } else {

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -9,9 +9,11 @@ import { runProgram } from "../../../../src/cli/program/program.ts";
 import { without } from "../../../../src/paxos/membership-step.ts";
 import { openDataDirectory } from "../../../../src/storage/data-directory.ts";
 import { markFenced, markRetired } from "../../../../src/storage/directory-contents.ts";
+import { FIRST_POSITION } from "../../../../src/storage/journal-layout.ts";
+import { journalOperation } from "../../../../src/storage/journal-recovery.ts";
 import { LmdbEnvironment } from "../../../../src/storage/lmdb-environment.ts";
 import { entryKey, LOG_TABLES, STATE_TABLES, userKey } from "../../../../src/storage/schema.ts";
-import { bytesOf, deps } from "../../../contract/storage-fixture.ts";
+import { bytesOf, crypto, deps } from "../../../contract/storage-fixture.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 import { genesisOf, type Left, MADE_MS, makeLeft, memberChange, putAt, puts } from "../../left-directory.ts";
 
@@ -104,6 +106,23 @@ t.test("accepted values not known to be chosen are recovered, and the directory 
     [],
   );
 });
+
+t.test(
+  "a directory that has lost its journal gives the rest, also a state that is ahead of its log",
+  async (t) => {
+    const path = await left({ node: 1, voters: 1, slots: puts(3), learned: 3 });
+    const environment = new LmdbEnvironment({ path: join(path, "log"), tables: LOG_TABLES, mode: "write" });
+    await environment.commit([journalOperation(crypto, FIRST_POSITION)]);
+    await environment.close();
+    rmSync(join(path, "log", "journal"));
+    const { keys, stdout } = await recovered(path);
+    t.same([...keys.keys()], ["k1", "k2", "k3"]);
+    t.match(stdout, /\nmay be lost +the last writes that n1 acknowledged, because it has lost its journal/);
+    const later = await left({ node: 1, voters: 1, slots: puts(5), learned: 6 });
+    cpSync(join(later, "state-1"), join(path, "state-1"), { recursive: true });
+    t.same([...(await recovered(path)).keys.keys()], ["k1", "k2", "k3", "k4", "k5"]);
+  },
+);
 
 t.test("a dry run says what is there and what may be lost, and writes nothing", async (t) => {
   const path = await left({ node: 1, slots: puts(6), learned: 5, flushed: 3 });
