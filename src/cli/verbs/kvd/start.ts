@@ -30,7 +30,7 @@ import { writeSecrets } from "../../../storage/secrets-file.ts";
 import type { Storage } from "../../../storage/storage.ts";
 import { Endpoint } from "../../../transport/endpoint.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
-import { tuneEngine } from "../../daemon/engine-flags.ts";
+import { allowHeapGrowth, optimisingWhenBusy } from "../../daemon/engine-flags.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
 import { isJournalStream } from "../../daemon/journal.ts";
 import { keyLogger } from "../../daemon/key-log.ts";
@@ -131,7 +131,7 @@ async function start(run: Run): Promise<ExitCode> {
       lookup: systemLookup(network.families),
       openTransport: (options, deps) => new Endpoint(options, { ...deps, onSecret }),
       clock,
-      timers: loop,
+      timers: optimisingWhenBusy(loop),
       random,
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
@@ -148,7 +148,7 @@ async function start(run: Run): Promise<ExitCode> {
   );
   // Install the handlers before announcing the start.
   const stop = Promise.race([stopSignal(), hangups]);
-  tuneEngine();
+  allowHeapGrowth();
   node.start();
   report?.listening(() => node.status());
   tellStart(log, ownMember(storage.identity), network.local);
