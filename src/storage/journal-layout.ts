@@ -38,8 +38,8 @@ const BODY_BYTES = SECTOR_BYTES - BODY_OFFSET;
  *       record (u32 each), and the key
  *       the records
  *
- * Whoever reads a record verifies it, as with one from LMDB. So its bytes are summed only once, and damage in an entry
- * costs that slot and not the log.
+ * The commit's checksum does not cover the records. Each record has its own checksum, which the reader verifies. A write
+ * therefore computes no second checksum, and a damaged entry makes only its own slot unreadable.
  */
 const LIST_END_OFFSET = 4;
 const LIST_OFFSET = 8;
