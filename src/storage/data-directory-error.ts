@@ -73,10 +73,14 @@ function notADirectory(path: string, cause: unknown): DataDirectoryError {
 
 export function unwritable(path: string, cause: unknown): DataDirectoryError {
   const reason = cause instanceof Error ? cause.message : String(cause);
-  const isRefused = cause instanceof Error && "code" in cause && cause.code === "EACCES";
-  const advice = isRefused
+  const advice = hasCode(cause, "EACCES")
     ? "check its owner and its permissions"
     : "make room on that disk, or use another one";
   const message = `${path} cannot be written (${reason}): ${advice}`;
   return new DataDirectoryError("unreadable", message, { cause });
+}
+
+/** Whether a system call failed with this error code. */
+export function hasCode(error: unknown, code: string): boolean {
+  return error instanceof Error && "code" in error && error.code === code;
 }

@@ -1,6 +1,6 @@
 import { equalBytes } from "../base/bytes.ts";
 import type { Crypto } from "../base/seams.ts";
-import { fileSystemError } from "./data-directory-error.ts";
+import { fileSystemError, hasCode } from "./data-directory-error.ts";
 import { encodeCount } from "./identity-record.ts";
 import { JOURNAL_FILE, readRing } from "./journal-file.ts";
 import type { JournalChecksums } from "./journal-layout.ts";
@@ -50,7 +50,7 @@ function ringOf(path: string): Uint8Array | undefined {
   try {
     return readRing(path);
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+    if (hasCode(error, "ENOENT")) return undefined;
     throw fileSystemError(`${path}/${JOURNAL_FILE}`, error);
   }
 }

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
-import { DataDirectoryError, fileSystemError } from "./data-directory-error.ts";
+import { DataDirectoryError, fileSystemError, hasCode } from "./data-directory-error.ts";
 import { findTreeDamage, readTreeRecord, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
 
 /**
@@ -51,7 +51,7 @@ export function checkLmdbFile(directory: string): void {
 
 function unreadable(path: string, cause: unknown): unknown {
   // The directory was complete once, so the file is lost. The usual advice to make a new node would be wrong.
-  const isMissing = cause instanceof Error && "code" in cause && cause.code === "ENOENT";
+  const isMissing = hasCode(cause, "ENOENT");
   return isMissing
     ? new DataDirectoryError("missing", `${path} is missing`, { cause })
     : fileSystemError(path, cause);
