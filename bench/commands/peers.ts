@@ -1,10 +1,18 @@
+import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
 import { type Cell, median, type Ratios, ratiosOf } from "../cluster/cell.ts";
 import { measureFloor } from "../cluster/floor.ts";
-import { CONNECTIONS_MAX, OUTSTANDING_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
+import {
+  CONNECTIONS_MAX,
+  LOAD_OPTIONS,
+  OUTSTANDING_MAX,
+  SCHEDULE_OPTIONS,
+  scheduleOf,
+} from "../cluster/options.ts";
 import { measureOutage } from "../cluster/outage.ts";
 import { measureRounds, type Trial } from "../cluster/rounds.ts";
 import { choices, commandLine, runCommand, whole, wholes } from "../command-line.ts";
-import { DEFAULT_LOAD, type Load, type Op } from "../load/load.ts";
+import { KEYS_MAX } from "../load/keys.ts";
+import { DEFAULT_LOAD, keysFor, type Load, type Op } from "../load/load.ts";
 import { cellTable, floorTable, warningsOf } from "../report/cell-tables.ts";
 import { Report } from "../report/report.ts";
 import type { Cluster } from "../systems/cluster.ts";
@@ -39,10 +47,20 @@ await runCommand(async () => {
       default: "1,16,64,256",
       describe: "numbers of requests in flight",
     })
+    .option("value-bytes", {
+      type: "number",
+      default: DEFAULT_LOAD.valueBytes,
+      describe: "the size of a value",
+    })
+    .option("keys", { type: "number", describe: LOAD_OPTIONS.keys.describe })
+    .option("connections", {
+      type: "number",
+      describe: "the number of clients of every system, each with its own socket",
+    })
     .option("peer-connections", {
       type: "string",
       default: "8",
-      describe: "numbers of connections that each peer tries; its best counts",
+      describe: "without --connections: the numbers that each peer tries, of which its best counts",
     })
     .option("skeleton", {
       type: "boolean",
@@ -51,12 +69,23 @@ await runCommand(async () => {
     })
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
     .example("$0 --html peers.html", "everything, with plots")
+    .example("$0 --only put --outstanding 64 --value-bytes 65536", "large values")
     .example("$0 --peers etcd --only failover", "the time without service")
     .parseSync();
   const schedule = scheduleOf(options);
   const parts = choices("only", options.only, PARTS);
   const counts = wholes("outstanding", options.outstanding, OUTSTANDING_MAX);
-  const connections = wholes("peer-connections", options.peerConnections, CONNECTIONS_MAX);
+  const valueBytes = whole("value-bytes", options.valueBytes, VALUE_BYTES_MAX);
+  const load: Load = {
+    ...DEFAULT_LOAD,
+    valueBytes,
+    keys: whole("keys", options.keys ?? keysFor(valueBytes), KEYS_MAX),
+    connections: whole("connections", options.connections ?? 1, CONNECTIONS_MAX),
+  };
+  const connections =
+    options.connections === undefined
+      ? wholes("peer-connections", options.peerConnections, CONNECTIONS_MAX)
+      : [load.connections];
   const kills = whole("kills", options.kills, 1000);
   const peers = installed(choices("peers", options.peers, PEER_NAMES));
   const versions = await Promise.all(peers.map(async (peer) => `${peer.name} ${await peer.prepare()}`));
@@ -71,7 +100,7 @@ await runCommand(async () => {
     const cells: Cell[] = [];
     for (const op of ops) {
       const trials = counts.flatMap((outstanding) =>
-        trialsOf(clusters, { ...DEFAULT_LOAD, op, outstanding }, connections),
+        trialsOf(clusters, { ...load, op, outstanding }, connections),
       );
       cells.unshift(...(await measureRounds(trials, schedule)));
     }
@@ -100,7 +129,7 @@ function trialsOf(
 ): readonly Trial[] {
   const usable = [...new Set(peerConnections.map((count) => Math.min(count, load.outstanding)))];
   return clusters.flatMap((cluster) =>
-    (PEER_NAMES.includes(cluster.system.name) ? usable : [1]).map((connections) => ({
+    (PEER_NAMES.includes(cluster.system.name) ? usable : [load.connections]).map((connections) => ({
       cluster,
       load: { ...load, connections },
     })),
