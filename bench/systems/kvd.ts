@@ -6,6 +6,12 @@ import { CLIENT_LIBRARY, REPOSITORY } from "./checkout.ts";
 import { Cluster, type System } from "./cluster.ts";
 import { type CommandLine, scratchDirectory } from "./processes.ts";
 
+/**
+ * The generator shares the processors with the servers, so it trades memory for time, as those of the peers do. V8 counts
+ * received bytes against the limit of its small heap, and would mark all of it sixteen times a second for large values.
+ */
+const GENERATOR_HEAP = "--initial-old-space-size=256";
+
 export interface KvdOptions {
   readonly name?: string;
   /** The built checkout that provides the servers and the client library. */
@@ -62,6 +68,7 @@ export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> 
         ),
       ),
     generator: node(
+      GENERATOR_HEAP,
       join(import.meta.dirname, "../load/kvd-generator.js"),
       urlOf(CLIENT_LIBRARY),
       JSON.stringify(access),
