@@ -15,7 +15,7 @@ export async function openLink(
   onBatch: (batch: Uint8Array, from: number) => void,
 ): Promise<(to: number, batch: Uint8Array) => void> {
   const network = await openUdpNetwork({ host: HOST, port });
-  const aead = new SystemCrypto().aead(new Uint8Array(32));
+  const aead = new SystemCrypto().aead("chacha20-poly1305", new Uint8Array(32));
   const nonce = new Uint8Array(12);
   const memory = new Uint8Array(64 * 1024);
   network.onDatagram((datagram, from) => {

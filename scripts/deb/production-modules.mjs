@@ -5,8 +5,8 @@ import { basename, join, relative } from "node:path";
 const UNREAD_FILE =
   /\.(?:md|markdown|map|[cm]?ts|c|cc|cpp|h|gyp|gypi|yml|sh|html|tsbuildinfo)$|^\.|^rollup\.config\.js$/i;
 const UNREAD_FOLDER = /^(?:tests?|benchmarks?|bench|examples?|docs|docsify|fixtures|integration|scripts)$/;
-/** Binaries for systems with another C library than Debian's. */
-const FOREIGN_BINARY = /\.musl\.node$/;
+/** Binaries for another C library than Debian's, another platform, or another runtime than Node. */
+const FOREIGN_BINARY = new RegExp(`\\.musl\\.node$|\\.bare$|/prebuilds/(?!linux-${process.arch}(?:/|$))`);
 /** Only compilers read this package, although lmdb lists it as a run-time dependency. */
 const BUILD_ONLY = new Set(["node_modules/node-addon-api"]);
 /** The sources and build files of lmdb's binary. */

@@ -42,7 +42,7 @@ export interface Crypto {
    */
   diffieHellman(own: KeyPair, publicKey: Uint8Array): Uint8Array | undefined;
   /** `key` has 32 bytes. */
-  aead(key: Uint8Array): Aead;
+  aead(cipher: Cipher, key: Uint8Array): Aead;
 }
 
 /** An X25519 key pair, 32 bytes each. */
@@ -51,10 +51,10 @@ export interface KeyPair {
   readonly privateKey: Uint8Array;
 }
 
-/**
- * AES-256-GCM under one key, with tags of 16 bytes. A nonce has 12 bytes and must never be used to seal
- * twice.
- */
+export const CIPHERS = ["chacha20-poly1305", "aes-256-gcm"] as const;
+export type Cipher = (typeof CIPHERS)[number];
+
+/** A cipher under one key, with tags of 16 bytes. A nonce has 12 bytes and must never be used to seal twice. */
 export interface Aead {
   /**
    * Fills `sealed` with the ciphertext, which is as long as `plaintext`, and then the tag. `sealed` and
@@ -62,12 +62,10 @@ export interface Aead {
    */
   seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void;
   /**
-   * Returns the plaintext in new memory, or undefined when the ciphertext, the tag or `associated` is not
-   * what was sealed.
+   * Returns the plaintext, or undefined when the ciphertext, the tag or `associated` is not what was sealed.
+   * Either way it may overwrite `sealed`.
    */
   open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined;
-  /** Does the part of the next `seal` or `open` that needs only its nonce. A wrong guess costs only time. */
-  prepare(use: "seal" | "open", nonce: Uint8Array): void;
 }
 
 /**

@@ -1,27 +1,20 @@
 import {
-  type CipherGCM,
-  createCipheriv,
-  createDecipheriv,
   createHash,
   createHmac,
   createPrivateKey,
   createPublicKey,
-  createSecretKey,
-  type DecipherGCM,
   diffieHellman,
   type KeyObject,
 } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { copyBytes, equalBytes } from "../base/bytes.ts";
-import type { Aead, Crypto, KeyPair } from "../base/seams.ts";
+import type { Aead, Cipher, Crypto, KeyPair } from "../base/seams.ts";
+import { NodeAead, SodiumChaCha } from "./ciphers.ts";
 import { SHORT_BYTES_MAX, shortCrc32 } from "./short-crc.ts";
 
 /** The bytes in front of the 32 bytes of an X25519 private key in PKCS #8. Source: RFC 8410, 7. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
-const CIPHER = "aes-256-gcm";
-const TAG_BYTES = 16;
 
-/** Checksums, hashes and ciphers from Node's native code. */
+/** Checksums, hashes and ciphers from native code. */
 export class SystemCrypto implements Crypto {
   crc32(bytes: Uint8Array, seed = 0): number {
     return bytes.length <= SHORT_BYTES_MAX ? shortCrc32(bytes, seed) : crc32(bytes, seed);
@@ -52,8 +45,8 @@ export class SystemCrypto implements Crypto {
     }
   }
 
-  aead(key: Uint8Array): Aead {
-    return new AesGcm(key);
+  aead(cipher: Cipher, key: Uint8Array): Aead {
+    return cipher === "chacha20-poly1305" ? new SodiumChaCha(key) : new NodeAead(cipher, key);
   }
 }
 
@@ -70,66 +63,4 @@ function privateKeyOf(bytes: Uint8Array): KeyObject {
   });
   privateKeys.set(bytes, key);
   return key;
-}
-
-class AesGcm implements Aead {
-  readonly #ciphers: { readonly seal: NextCipher<CipherGCM>; readonly open: NextCipher<DecipherGCM> };
-
-  constructor(bytes: Uint8Array) {
-    const key = createSecretKey(bytes);
-    // Without a stated length, a tag cut to four bytes would pass.
-    const options = { authTagLength: TAG_BYTES };
-    this.#ciphers = {
-      seal: new NextCipher((nonce) => createCipheriv(CIPHER, key, nonce, options)),
-      open: new NextCipher((nonce) => createDecipheriv(CIPHER, key, nonce, options)),
-    };
-  }
-
-  prepare(use: "seal" | "open", nonce: Uint8Array): void {
-    this.#ciphers[use].prepare(nonce);
-  }
-
-  seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void {
-    const cipher = this.#ciphers.seal.take(nonce);
-    cipher.setAAD(associated);
-    sealed.set(cipher.update(plaintext));
-    cipher.final();
-    sealed.set(cipher.getAuthTag(), plaintext.length);
-  }
-
-  open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
-    const length = sealed.length - TAG_BYTES;
-    if (length < 0) return undefined;
-    const decipher = this.#ciphers.open.take(nonce);
-    decipher.setAAD(associated);
-    decipher.setAuthTag(sealed.subarray(length));
-    const plaintext = decipher.update(sealed.subarray(0, length));
-    try {
-      decipher.final();
-    } catch {
-      return undefined;
-    }
-    // A plain view: the slices of a Buffer share its memory, which callers do not expect.
-    return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
-  }
-}
-
-/** Node needs a new cipher object for each nonce, which takes as long to make as a small packet takes to seal. */
-class NextCipher<Cipher> {
-  readonly #make: (nonce: Uint8Array) => Cipher;
-  #prepared: { readonly nonce: Uint8Array; readonly cipher: Cipher } | undefined;
-
-  constructor(make: (nonce: Uint8Array) => Cipher) {
-    this.#make = make;
-  }
-
-  prepare(nonce: Uint8Array): void {
-    this.#prepared ??= { nonce: copyBytes(nonce), cipher: this.#make(nonce) };
-  }
-
-  take(nonce: Uint8Array): Cipher {
-    const prepared = this.#prepared;
-    this.#prepared = undefined;
-    return prepared !== undefined && equalBytes(prepared.nonce, nonce) ? prepared.cipher : this.#make(nonce);
-  }
 }

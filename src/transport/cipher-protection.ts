@@ -1,5 +1,4 @@
-import type { Aead, Crypto } from "../base/seams.ts";
-import { writeU48 } from "./octets.ts";
+import type { Aead, Cipher, Crypto } from "../base/seams.ts";
 import { numberOf, PACKET_OFFSET, PHASE_BIT, TAG_BYTES } from "./packet.ts";
 import type { Protection } from "./protection.ts";
 
@@ -28,14 +27,15 @@ export interface CipherDeps {
   readonly keyLifetime: KeyLifetime;
 }
 
-/** The two secrets of a link, 32 bytes each, as the handshake gives them. */
+/** The cipher of a link and its two secrets of 32 bytes, as the handshake gives them. */
 export interface LinkSecrets {
+  readonly cipher: Cipher;
   readonly sending: Uint8Array;
   readonly receiving: Uint8Array;
 }
 
 /**
- * AES-256-GCM over the payload, with the header as associated data. The nonce is the direction's salt, its last
+ * Encrypts the payload, with the header as associated data. The nonce is the direction's salt, its last
  * 48 bits XORed with the packet number: numbers are never used again on a link, so nonces are not, either.
  *
  * Both directions change their keys together, and the phase bit says which a packet is under. Neither end changes
@@ -44,6 +44,7 @@ export interface LinkSecrets {
  */
 export class CipherProtection implements Protection {
   readonly #crypto: Crypto;
+  readonly #cipher: Cipher;
   readonly #lifetime: KeyLifetime;
   readonly #nonce = new Uint8Array(NONCE_BYTES);
   /** A copy of the current packet's header, which is cheaper than a view. */
@@ -67,6 +68,7 @@ export class CipherProtection implements Protection {
 
   constructor(deps: CipherDeps, secrets: LinkSecrets, nowMs: number) {
     this.#crypto = deps.crypto;
+    this.#cipher = secrets.cipher;
     this.#lifetime = deps.keyLifetime;
     this.#sending = this.#keys(secrets.sending);
     this.#receiving = this.#keys(secrets.receiving);
@@ -126,17 +128,6 @@ export class CipherProtection implements Protection {
     return payload;
   }
 
-  prepareNext(): void {
-    this.#prepareFor("seal", this.#sending, this.#newestSealed + 1);
-    this.#prepareFor("open", this.#receiving, this.#newestOpened + 1);
-  }
-
-  #prepareFor(use: "seal" | "open", { aead, salt }: Keys, number: number): void {
-    writeU48(this.#header, PACKET_OFFSET.number, number);
-    this.#prepare(this.#header, salt);
-    aead.prepare(use, this.#nonce);
-  }
-
   #openWith(keys: Keys, datagram: Uint8Array): Uint8Array | undefined {
     this.#prepare(datagram, keys.salt);
     return keys.aead.open(this.#nonce, this.#header, datagram.subarray(PACKET_OFFSET.payload));
@@ -169,7 +160,7 @@ export class CipherProtection implements Protection {
 
   #keys(secret: Uint8Array): Keys {
     const salt = this.#expand(secret, LABEL.salt).subarray(0, NONCE_BYTES);
-    return { secret, aead: this.#crypto.aead(this.#expand(secret, LABEL.key)), salt };
+    return { secret, aead: this.#crypto.aead(this.#cipher, this.#expand(secret, LABEL.key)), salt };
   }
 
   /** HKDF-Expand for up to 32 bytes. Source: RFC 5869, 2.3. */

@@ -205,15 +205,11 @@ export class Endpoint implements TransportService {
       const hello = attempt.due(nowMs);
       if (hello !== undefined) this.#deps.transmit(attempt.to, hello);
     }
-    const flushed: Link[] = [];
     for (let left = this.#flushable.length; left > 0; left--) {
       const link = this.#flushable.shift() as Link;
       link.isFlushWanted = false;
       link.flush(nowMs);
-      flushed.push(link);
     }
-    // The peers are busy with these packets now, so this work delays no answer.
-    for (const { peer } of flushed) peer.protection.prepareNext();
   }
 
   stats(id: LinkId): LinkStats | undefined {
@@ -378,6 +374,7 @@ export class Endpoint implements TransportService {
       sender,
       windowBytes: windowOffered(this.#options.receiveBufferBytes),
       datagramBytesMax: DATAGRAM_BYTES_MAX,
+      knowsChaCha: true,
       messageBytesMax: this.#options.messageBytesMax,
       body,
     };

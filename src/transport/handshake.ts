@@ -14,12 +14,17 @@ import type { Protection } from "./protection.ts";
  * 0  sender         u32  the connection id that the other side is to write into its packets; 0 in a refusal
  * 4  window         u32  charged bytes (path.ts) that may be in flight towards the sender
  * 8  datagramBytes  u16  the largest datagram that the sender takes
- * 10 messageBytes   u32  the longest message that the sender puts together
+ * 10 features       u8   bit 0: the sender knows ChaCha20-Poly1305; other bits are ignored
+ * 11 messageBytes   u24  the longest message that the sender puts together
  * 14 length         u16
  * 16 body, then zeros
  * ```
+ *
+ * Older versions read the features as the highest byte of the message size, and then keep to their own, smaller limit.
  */
-const OFFSET = { sender: 0, window: 4, datagramBytes: 8, messageBytes: 10, length: 14, body: 16 } as const;
+const OFFSET = { sender: 0, window: 4, datagramBytes: 8, features: 10, length: 14, body: 16 } as const;
+const KNOWS_CHACHA = 1 << 24;
+const MESSAGE_BYTES_MASK = 0xff_ffff;
 
 /** The bytes of a greeting in front of its body. */
 export const GREETING_OVERHEAD_BYTES = OFFSET.body;
@@ -42,6 +47,7 @@ export interface Greeting {
   readonly sender: number;
   readonly windowBytes: number;
   readonly datagramBytesMax: number;
+  readonly knowsChaCha: boolean;
   readonly messageBytesMax: number;
   readonly body: Uint8Array;
 }
@@ -79,7 +85,7 @@ export interface Arrival {
 
 /** The greeting of a refusal. */
 export function refusalGreeting(body: Uint8Array): Greeting {
-  return { sender: 0, windowBytes: 0, datagramBytesMax: 0, messageBytesMax: 0, body };
+  return { sender: 0, windowBytes: 0, datagramBytesMax: 0, knowsChaCha: false, messageBytesMax: 0, body };
 }
 
 export function isRefusal(greeting: Greeting): boolean {
@@ -91,10 +97,11 @@ export function writeGreeting(room: Uint8Array, greeting: Greeting): void {
   const { body } = greeting;
   assert(OFFSET.body + body.length <= room.length, `a handshake body of ${body.length} bytes is too long`);
   assert(greeting.datagramBytesMax <= DATAGRAM_BYTES_MAX, "the datagram size fits 16 bits");
+  assert(greeting.messageBytesMax <= MESSAGE_BYTES_MASK, "the message size fits 24 bits");
   writeU32(room, OFFSET.sender, greeting.sender);
   writeU32(room, OFFSET.window, Math.min(greeting.windowBytes, 0xffffffff));
   writeU16(room, OFFSET.datagramBytes, greeting.datagramBytesMax);
-  writeU32(room, OFFSET.messageBytes, greeting.messageBytesMax);
+  writeU32(room, OFFSET.features, (greeting.knowsChaCha ? KNOWS_CHACHA : 0) | greeting.messageBytesMax);
   writeU16(room, OFFSET.length, body.length);
   room.set(body, OFFSET.body);
 }
@@ -109,7 +116,8 @@ export function readGreeting(payload: Uint8Array): Greeting | undefined {
     sender: readU32(payload, OFFSET.sender),
     windowBytes: Math.max(windowMin(), readU32(payload, OFFSET.window)),
     datagramBytesMax: Math.max(DATAGRAM_BYTES_SAFE, readU16(payload, OFFSET.datagramBytes)),
-    messageBytesMax: readU32(payload, OFFSET.messageBytes),
+    knowsChaCha: (readU32(payload, OFFSET.features) & KNOWS_CHACHA) !== 0,
+    messageBytesMax: readU32(payload, OFFSET.features) & MESSAGE_BYTES_MASK,
     body: copyBytes(payload.subarray(OFFSET.body, end)),
   };
 }

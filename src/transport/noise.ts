@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import { concatBytes, EMPTY_BYTES } from "../base/bytes.ts";
+import { concatBytes, copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
 import type { Aead, Crypto, KeyPair } from "../base/seams.ts";
 import { writeU32 } from "./octets.ts";
 
@@ -96,14 +96,14 @@ class SymmetricState {
   }
 
   decryptAndHash(sealed: Uint8Array): Uint8Array | undefined {
-    const plaintext = this.#current().open(this.#nextNonce(), this.hash, sealed);
+    const plaintext = this.#current().open(this.#nextNonce(), this.hash, copyBytes(sealed));
     this.mixHash(sealed);
     return plaintext;
   }
 
   #begin(chainingKey: Uint8Array, key: Uint8Array): void {
     this.chainingKey = chainingKey;
-    this.#cipher = this.#crypto.aead(key);
+    this.#cipher = this.#crypto.aead("aes-256-gcm", key);
     this.#nonce = 0;
   }
 

@@ -33,7 +33,7 @@ export const PACKET_TYPE = {
 export const PHASE_BIT = 0x80;
 export type PacketType = (typeof PACKET_TYPE)[keyof typeof PACKET_TYPE];
 
-/** Room for an AES-GCM tag, whatever the protection: changing it needs no new layout. */
+/** Room for the tag of a cipher, whatever the protection: changing it needs no new layout. */
 export const TAG_BYTES = 16;
 export const PACKET_BYTES_MIN = PACKET_OFFSET.payload + TAG_BYTES;
 /** Every path must carry datagrams of this size. Source: RFC 9000, 14. */

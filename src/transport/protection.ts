@@ -9,10 +9,8 @@ export interface Protection {
    * datagram, made in the buffer: `length + TAG_BYTES` bytes.
    */
   seal(buffer: Uint8Array, length: number): Uint8Array;
-  /** The payload in clear, without header and tag; undefined when the tag does not match. */
+  /** The payload in clear, without header and tag; undefined when the tag does not match. May overwrite both. */
   open(datagram: Uint8Array): Uint8Array | undefined;
-  /** Gets ready for the next packet in each direction. Call after a flush. */
-  prepareNext(): void;
   /** The other end has opened the packet with this number. */
   onAcknowledged(number: number): void;
   /** Updates and discards keys when they are due. */
@@ -61,6 +59,4 @@ export class ChecksumProtection implements Protection {
   onAcknowledged(): void {}
 
   tick(): void {}
-
-  prepareNext(): void {}
 }

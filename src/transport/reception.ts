@@ -1,4 +1,5 @@
 import { assert, unreachable } from "../base/assert.ts";
+import { copyBytes } from "../base/bytes.ts";
 import type { Address } from "../base/seams.ts";
 import { COOKIE_BYTES, Cookies } from "./cookies.ts";
 import type { Drops } from "./drops.ts";
@@ -110,7 +111,8 @@ export class Reception {
     if (halfOpen === undefined) return undefined;
     const { address, protection } = halfOpen.peer;
     if (from.port !== address.port || from.host !== address.host) return undefined;
-    if (protection.open(datagram) === undefined) return undefined;
+    // The new link opens the packet again.
+    if (protection.open(copyBytes(datagram)) === undefined) return undefined;
     this.#halfOpen.remove(halfOpen);
     return halfOpen;
   }

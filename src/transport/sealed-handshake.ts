@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
-import type { Crypto, KeyPair, Random } from "../base/seams.ts";
+import type { Cipher, Crypto, KeyPair, Random } from "../base/seams.ts";
 import { CipherProtection, type KeyLifetime } from "./cipher-protection.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import {
@@ -103,7 +103,8 @@ export function openSealed(greeting: Greeting, credentials: Credentials, deps: S
       const [sending, receiving] = handshake.split();
       deps.onSecret?.(greeting.sender, receiving);
       deps.onSecret?.(answer.sender, sending);
-      const protection = new CipherProtection(deps, { sending, receiving }, nowMs);
+      const secrets = { cipher: cipherOf(greeting, answer), sending, receiving };
+      const protection = new CipherProtection(deps, secrets, nowMs);
       return { greeting: answer, remote: credentials, protection };
     },
   };
@@ -149,9 +150,15 @@ export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number):
       writeHeader(reply, { type: PACKET_TYPE.sealedReply, receiver: sender, number: 0 });
       reply.set(message, PACKET_OFFSET.payload);
       const [receiving, sending] = handshake.split();
-      return { datagram: reply, protection: new CipherProtection(deps, { sending, receiving }, nowMs) };
+      const secrets = { cipher: cipherOf(greeting, own), sending, receiving };
+      return { datagram: reply, protection: new CipherProtection(deps, secrets, nowMs) };
     },
   };
+}
+
+/** The handshake authenticates both greetings, so nobody in between can change the choice. */
+function cipherOf(hello: Greeting, reply: Greeting): Cipher {
+  return hello.knowsChaCha && reply.knowsChaCha ? "chacha20-poly1305" : "aes-256-gcm";
 }
 
 /** The initiator's pattern and keys for these credentials. */

@@ -132,6 +132,7 @@ export interface TransportService {
   measure(link: LinkId, packets: number): void;
   /** Forgets unsent and unacknowledged messages whose epoch or position is less than that of `below`. */
   withdraw(link: LinkId, below: Withdrawable): void;
+  /** Takes ownership of `datagram`, and may decrypt it in place. */
   receive(datagram: Uint8Array, from: Address, nowMs: number): void;
   /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
   tick(nowMs: number): void;

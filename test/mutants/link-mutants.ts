@@ -1,4 +1,5 @@
 import { createDecipheriv } from "node:crypto";
+import { NodeAead } from "../../src/io/ciphers.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import * as rights from "../../src/kv/rights.ts";
 import { PeerDisks } from "../../src/node/members/peer-disks.ts";
@@ -57,6 +58,8 @@ export const LINK_MUTANTS: readonly Mutant[] = [
         createDecipheriv("aes-256-gcm", Buffer.alloc(32), Buffer.alloc(12)),
       );
       override(decipher, "final", () => () => Buffer.alloc(0));
+      // libsodium cannot be told to skip the check.
+      override(SystemCrypto.prototype, "aead", () => (cipher, key) => new NodeAead(cipher, key));
     },
   },
   {
@@ -66,12 +69,11 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     detectors: [testFile("transport/cipher-protection")],
     apply() {
       const nonce = new Uint8Array(12);
-      override(SystemCrypto.prototype, "aead", (make) => (key) => {
-        const aead = make(key);
+      override(SystemCrypto.prototype, "aead", (make) => (cipher, key) => {
+        const aead = make(cipher, key);
         return {
           seal: (_, ...rest) => aead.seal(nonce, ...rest),
           open: (_, ...rest) => aead.open(nonce, ...rest),
-          prepare: (use) => aead.prepare(use, nonce),
         };
       });
     },

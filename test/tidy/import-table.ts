@@ -62,6 +62,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:timers",
       "node:timers/*",
       "node:crypto",
+      "node:module",
       "node:zlib",
       "node:process",
       "node:perf_hooks",

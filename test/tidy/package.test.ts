@@ -6,11 +6,9 @@ const manifest = JSON.parse(readFileSync("package.json", "utf8"));
 t.test("the package brings what it depends on, as it was tested", async (t) => {
   t.strictSame(manifest.bundleDependencies, Object.keys(manifest.dependencies));
   const lmdb = JSON.parse(readFileSync("node_modules/lmdb/package.json", "utf8"));
-  t.strictSame(
-    manifest.optionalDependencies,
-    lmdb.optionalDependencies,
-    "and finds the binary of each platform",
-  );
+  const { "sodium-native": sodium, ...binaries } = manifest.optionalDependencies;
+  t.strictSame(binaries, lmdb.optionalDependencies, "and finds the binary of each platform");
+  t.match(sodium, /^[0-9.]+$/, "the optional cipher is pinned");
 });
 
 t.test("no script of the package runs where it is installed", async (t) => {

@@ -15,7 +15,7 @@ class End {
     const secrets = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)] as const;
     const [sending, receiving] = side === "left" ? secrets : [secrets[1], secrets[0]];
     const deps = { crypto: new SystemCrypto(), keyLifetime: LIFETIME };
-    this.protection = new CipherProtection(deps, { sending, receiving }, 0);
+    this.protection = new CipherProtection(deps, { cipher: "chacha20-poly1305", sending, receiving }, 0);
   }
 
   packet(): Uint8Array {
@@ -28,7 +28,7 @@ class End {
 
   /** Whether the packet opens to what was sealed. */
   takes(packet: Uint8Array): boolean {
-    const payload = this.protection.open(packet);
+    const payload = this.protection.open(packet.slice());
     if (payload === undefined) return false;
     this.protection.onAcknowledged((payload[0] as number) + ((payload[1] as number) << 8) - 1);
     return payload.length === 28 && payload.subarray(2).every((byte) => byte === 7);
@@ -51,9 +51,9 @@ t.test("any changed bit and any other length is refused, tags cut short among th
     }
   }
   for (let length = 0; length < packet.length; length++) {
-    t.equal(right.protection.open(packet.subarray(0, length)), undefined);
+    t.equal(right.protection.open(packet.slice(0, length)), undefined);
   }
-  t.equal(left.protection.open(packet), undefined, "a packet that is sent back is not taken");
+  t.equal(left.protection.open(packet.slice()), undefined, "a packet that is sent back is not taken");
   t.ok(right.takes(packet));
 });
 

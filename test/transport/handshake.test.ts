@@ -16,6 +16,7 @@ const GREETING = {
   sender: 0xfedcba98,
   windowBytes: 1_000_000,
   datagramBytesMax: 61_440,
+  knowsChaCha: true,
   messageBytesMax: 4_259_840,
   body: Uint8Array.of(1, 2, 3),
 };

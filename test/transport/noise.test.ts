@@ -82,7 +82,9 @@ for (const { pattern, ciphertexts } of VECTORS) {
     const nonce = new Uint8Array(12);
     for (const [index, payload] of [third, fourth].entries()) {
       const sealed = new Uint8Array(payload.length + 16);
-      crypto.aead(initiator.split()[index] as Uint8Array).seal(nonce, new Uint8Array(0), payload, sealed);
+      crypto
+        .aead("aes-256-gcm", initiator.split()[index] as Uint8Array)
+        .seal(nonce, new Uint8Array(0), payload, sealed);
       t.equal(toHex(sealed), ciphertexts[index + 2]);
     }
     if (pattern === IK_PSK2) t.same(responder.remoteStatic, INITIATOR.own.publicKey);

@@ -1,8 +1,17 @@
 import t from "tap";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { KEY_LIFETIME } from "../../src/transport/cipher-protection.ts";
+import { type Answer, type Arrival, type Reply, refusalGreeting } from "../../src/transport/handshake.ts";
 import type { Credentials, Keyring } from "../../src/transport/keyring.ts";
+import { ChecksumProtection } from "../../src/transport/protection.ts";
+import {
+  checkSealed,
+  openSealed,
+  readSealed,
+  type SealedHello,
+} from "../../src/transport/sealed-handshake.ts";
 import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "./encrypted-endpoint.ts";
-import { indexOf, LossyWorld, numbered } from "./lossy-world.ts";
+import { indexOf, LossyWorld, numbered, SeededRandom } from "./lossy-world.ts";
 
 const OTHER = new SystemCrypto().keyPair(new Uint8Array(32).fill(9));
 
@@ -83,4 +92,53 @@ t.test("replayed datagrams open no link and deliver nothing twice", async (t) =>
 
 function hosts(world: LossyWorld) {
   return { a: world.host(), b: Object.assign(world.host(), { world }) };
+}
+
+t.test("a link takes ChaCha20-Poly1305 only if both ends know it", async (t) => {
+  for (const knows of [
+    [true, true],
+    [true, false],
+    [false, true],
+    [false, false],
+  ] as const) {
+    const { initiator, responder, ciphers } = shaken(knows[0], knows[1]);
+    t.same([...ciphers], [knows[0] && knows[1] ? "chacha20-poly1305" : "aes-256-gcm"]);
+    for (const [from, to] of [
+      [initiator, responder],
+      [responder, initiator],
+    ] as const)
+      t.same(to.open(from.seal(new Uint8Array(29).fill(7), 13)), Uint8Array.of(7));
+  }
+});
+
+/** Both ends of a link after its handshake, and the ciphers that they have made for their packets. */
+function shaken(initiatorKnows: boolean, responderKnows: boolean) {
+  const ciphers = new Set<string>();
+  const crypto = new SystemCrypto();
+  const deps = {
+    crypto,
+    random: new SeededRandom(1),
+    keyring: KEYRING,
+    keyLifetime: KEY_LIFETIME,
+    checksum: new ChecksumProtection(crypto),
+  };
+  const greeting = (knowsChaCha: boolean) => ({
+    ...refusalGreeting(new Uint8Array(0)),
+    sender: 1,
+    knowsChaCha,
+  });
+  const opening = openSealed(greeting(initiatorKnows), PRINCIPAL, deps);
+  const arrival = readSealed(checkSealed(opening.hello, deps) as SealedHello, deps, 0) as Arrival;
+  const reply = arrival.answer(greeting(responderKnows)) as Reply;
+  const answer = opening.read(reply.datagram, 0) as Answer;
+  crypto.aead = (cipher, key) => {
+    ciphers.add(cipher);
+    return new SystemCrypto().aead(cipher, key);
+  };
+  // A key update makes each end's cipher again, without the handshake's in between.
+  for (const { protection } of [reply, answer]) {
+    protection.onAcknowledged(0);
+    protection.tick(KEY_LIFETIME.ms);
+  }
+  return { initiator: answer.protection, responder: reply.protection, ciphers };
 }

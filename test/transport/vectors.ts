@@ -15,6 +15,7 @@ const INITIATOR = crypto.keyPair(filled(0x11));
 const RESPONDER = crypto.keyPair(filled(0x22));
 const CLUSTER_KEY = filled(0x33);
 const SECRET = filled(0x44);
+const PRINCIPAL = { kind: "principal", id: "vector", secret: SECRET } as const;
 const EPHEMERALS = { initiator: filled(0x55), responder: filled(0x66) };
 const CONNECTIONS = { initiator: 0x01020304, responder: 0x0a0b0c0d };
 
@@ -27,9 +28,9 @@ function keyringOf(pair: typeof INITIATOR): Keyring {
   return { pairs: [pair], clusterKeys: [CLUSTER_KEY], principalKeys: () => [SECRET] };
 }
 
-function greeting(sender: number, body: string) {
+function greeting(sender: number, body: string, knowsChaCha: boolean) {
   const sizes = { windowBytes: 1_048_576, datagramBytesMax: 61_440, messageBytesMax: 4_259_840 };
-  return { sender, ...sizes, body: new TextEncoder().encode(body) };
+  return { sender, ...sizes, knowsChaCha, body: new TextEncoder().encode(body) };
 }
 
 /** A data packet whose payload is an empty ack block and a ping. */
@@ -40,16 +41,16 @@ function packet(protection: Protection, receiver: number, number: number): strin
   return toHex(protection.seal(buffer, PACKET_OFFSET.payload + 2));
 }
 
-function exchange(credentials: Credentials) {
+function exchange(credentials: Credentials, knowsChaCha: boolean) {
   const deps = { crypto, checksum, keyLifetime: KEY_LIFETIME };
   const initiator = { ...deps, random: drawing(EPHEMERALS.initiator), keyring: keyringOf(INITIATOR) };
   const responder = { ...deps, random: drawing(EPHEMERALS.responder), keyring: keyringOf(RESPONDER) };
-  const opening = openSealed(greeting(CONNECTIONS.initiator, "hello"), credentials, initiator);
+  const opening = openSealed(greeting(CONNECTIONS.initiator, "hello", knowsChaCha), credentials, initiator);
   const checked = checkSealed(opening.hello, responder);
   if (typeof checked === "string") throw new Error(checked);
   const arrival = readSealed(checked, responder, 0);
   if (typeof arrival === "string") throw new Error(arrival);
-  const reply = arrival.answer(greeting(CONNECTIONS.responder, "welcome"));
+  const reply = arrival.answer(greeting(CONNECTIONS.responder, "welcome", knowsChaCha));
   const answer = reply === undefined ? undefined : opening.read(reply.datagram, 0);
   if (reply === undefined || answer === undefined) throw new Error("the reply is sound");
   const first = packet(answer.protection, CONNECTIONS.responder, 0);
@@ -80,8 +81,9 @@ export function protocolVectors(): string {
       cluster: toHex(CLUSTER_KEY),
       "principal vector": toHex(SECRET),
     },
-    "between members": exchange({ kind: "node", key: RESPONDER.publicKey }),
-    "by the principal vector": exchange({ kind: "principal", id: "vector", secret: SECRET }),
+    "between members": exchange({ kind: "node", key: RESPONDER.publicKey }, false),
+    "by the principal vector": exchange(PRINCIPAL, false),
+    "by the principal vector, with ChaCha20-Poly1305": exchange(PRINCIPAL, true),
   };
   return `${JSON.stringify(vectors, undefined, 2)}\n`;
 }

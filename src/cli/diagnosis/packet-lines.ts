@@ -1,5 +1,6 @@
+import { copyBytes } from "../../base/bytes.ts";
 import { BALLOT_ZERO } from "../../base/ids.ts";
-import type { Crypto } from "../../base/seams.ts";
+import { CIPHERS, type Crypto } from "../../base/seams.ts";
 import { AckBlock } from "../../transport/ack-ranges.ts";
 import { CipherProtection, KEY_LIFETIME } from "../../transport/cipher-protection.ts";
 import {
@@ -79,10 +80,17 @@ export class PacketReader {
       return isPlain ? datagram.subarray(PACKET_OFFSET.payload, -TAG_BYTES) : undefined;
     }
     const known = this.#protections.get(receiver);
+    if (known !== undefined) return known.open(copyBytes(datagram));
+    // Only the encrypted greetings name the cipher, so the first packet that opens decides.
     const deps = { crypto: this.#crypto, keyLifetime: KEY_LIFETIME };
-    const protection = known ?? new CipherProtection(deps, { sending: secret, receiving: secret }, wallMs);
-    if (known === undefined) this.#protections.set(receiver, protection);
-    return protection.open(datagram);
+    for (const cipher of CIPHERS) {
+      const protection = new CipherProtection(deps, { cipher, sending: secret, receiving: secret }, wallMs);
+      const payload = protection.open(copyBytes(datagram));
+      if (payload === undefined) continue;
+      this.#protections.set(receiver, protection);
+      return payload;
+    }
+    return undefined;
   }
 }
 
