@@ -60,8 +60,11 @@ export class Inbox {
     return undefined;
   }
 
-  endDatagram(): void {
+  /** Returns whether the datagram ended with a request. */
+  endDatagram(): boolean {
+    const hasRequest = this.#arrival !== undefined;
     this.#arrival = undefined;
+    return hasRequest;
   }
 
   #onPeerMessage(from: NodeId, payload: Uint8Array): Prompt | undefined {

@@ -30,6 +30,7 @@ import type { ReplyHead } from "./replies.ts";
 import { Relay } from "./requests/relay.ts";
 import { Router } from "./requests/router.ts";
 import { State } from "./state/state.ts";
+import { TurnSchedule } from "./turn-schedule.ts";
 
 /** A tick that comes later than this first takes the datagrams that wait: they may prove that a peer is alive. */
 const LATE_TICK_MS = 40;
@@ -61,10 +62,10 @@ export class KvdNode {
   readonly #router: Router;
   readonly #status: Status;
   readonly #ticker: Ticker;
+  readonly #turns: TurnSchedule;
   readonly #rest: HomeRest;
   /** What the datagram that is being received has held: its last prompt message, or "work" after any other payload. */
   #prompt: Prompt | "work" | undefined;
-  #isTurnScheduled = false;
   #isStopped = false;
 
   /** Built from the bottom up: each part is given those that it uses. */
@@ -74,6 +75,7 @@ export class KvdNode {
     const { name } = ownMember(identity);
     this.#deps = deps;
     this.#ticker = new Ticker(deps, (lateMs) => this.#onTimer(lateMs));
+    this.#turns = new TurnSchedule(deps.timers, () => this.#onTurnDue());
     const health = new Health(deps, options.space, options.settings);
     const { counters, measures } = health;
 
@@ -130,7 +132,7 @@ export class KvdNode {
   start(): void {
     this.#deps.network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
     this.#ticker.start();
-    this.#scheduleTurn();
+    this.#turns.schedule();
   }
 
   /** Hands leadership over if it holds it, waits for what is being written, and closes everything. */
@@ -142,7 +144,7 @@ export class KvdNode {
     this.#wake();
     if (led.length > 0) {
       for (const { id } of led) this.#groups.wake(id)?.handOver();
-      this.#scheduleTurn();
+      this.#turns.schedule();
       await this.#until(() => !led.some(({ isLeading }) => isLeading), 2 * ELECTION_TIMEOUT_MS_MAX);
     }
     this.#ticker.stop();
@@ -176,7 +178,7 @@ export class KvdNode {
     const membership = next(this.#roster.membership);
     const refusal = this.#groups.home.consensus.changeRefusal(membership);
     if (refusal === undefined) this.#change(membership);
-    this.#scheduleTurn();
+    this.#turns.schedule();
     return refusal;
   }
 
@@ -221,13 +223,13 @@ export class KvdNode {
     if (this.#isStopped) return;
     const nowMs = this.#deps.clock.nowMs();
     this.#transport.receive(datagram, from, nowMs);
-    this.#inbox.endDatagram();
+    if (this.#inbox.endDatagram()) this.#turns.onRequests();
     const prompt = this.#prompt;
     this.#prompt = undefined;
     if (prompt === undefined) this.#ticker.wake();
-    if (prompt === undefined || prompt === "work") return this.#scheduleTurn();
+    if (prompt === undefined || prompt === "work") return this.#turns.schedule();
     // Clients wait for these messages, and for the replies that they allow. Gathering would only delay them.
-    if (!this.#isTurnScheduled) this.#transport.flush(nowMs);
+    if (!this.#turns.isScheduled) this.#transport.flush(nowMs);
     const { leftMs } = this.#rest;
     if (prompt === "heartbeat" && !this.#groups.home.isLeading)
       this.#ticker.follow(leftMs + FOLLOWER_REST_MS);
@@ -293,27 +295,19 @@ export class KvdNode {
     if (membership !== undefined) this.#groups.home.step({ kind: "change", membership });
   }
 
-  /** Ends the turn once the datagrams and finished writes that already wait are taken. */
-  #scheduleTurn(): void {
-    if (this.#isTurnScheduled) return;
-    this.#isTurnScheduled = true;
-    this.#deps.timers.soon(this.#onTurnDue);
-  }
-
-  readonly #onTurnDue = (): void => {
-    this.#isTurnScheduled = false;
+  #onTurnDue(): void {
     if (this.#isStopped) return;
     const { home, isAwake } = this.#groups;
     const hasBegun = !home.isLeading && !isAwake && this.#logWriter.begin();
     // Applying would hold up the answer to the leader. The end of the commit brings the next turn.
     if (hasBegun && !home.queries.isWaiting) this.#transport.flush(this.#deps.clock.nowMs());
     else this.#endTurn();
-  };
+  }
 
   /** Spares the event loop a pass, unless requests are gathering, which more datagrams could join. */
   #endTurnEarly(): void {
-    if (this.#isTurnScheduled || this.#isStopped) return;
-    if (this.#groups.home.writes.isGathering || this.#groups.isAwake) this.#scheduleTurn();
+    if (this.#turns.isScheduled || this.#isStopped) return;
+    if (this.#groups.home.writes.isGathering || this.#groups.isAwake) this.#turns.schedule();
     else this.#endTurn();
   }
 
@@ -324,7 +318,7 @@ export class KvdNode {
     // Accepts leave before this node's write begins. The commit queue holds the messages that must wait for it.
     this.#transport.flush(this.#deps.clock.nowMs());
     this.#logWriter.begin();
-    if (hasMore || hasAsked) this.#scheduleTurn();
+    if (hasMore || hasAsked) this.#turns.schedule();
   }
 
   /** Whether the condition holds before the time is up. */
