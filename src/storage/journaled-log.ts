@@ -1,9 +1,9 @@
 import type { Crypto, Fatal, Timer, Timers } from "../base/seams.ts";
-import { HangGuard } from "./hang-guard.ts";
 import { COMMIT_SECTORS_MAX, type JournalFile } from "./journal-file.ts";
 import { commitSectors, FIRST_POSITION, RING_SECTORS, SECTOR_BYTES } from "./journal-layout.ts";
 import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
 import { failStop, type LmdbEnvironment, type RowOperation } from "./lmdb-environment.ts";
+import { commitOrFail } from "./log-directory.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 import { TableEnd } from "./table-end.ts";
 
@@ -31,7 +31,6 @@ export class JournaledLog {
   readonly #deps: JournaledLogDeps;
   readonly #recent: RecentRows;
   readonly #entries: TableEnd;
-  readonly #guard: HangGuard;
   /** The journal is durable below this position. */
   #end = FIRST_POSITION;
   /** LMDB has all commits below this position, so their sectors may be overwritten. */
@@ -47,7 +46,6 @@ export class JournaledLog {
     this.#deps = deps;
     this.#recent = new RecentRows(deps.environment);
     this.#entries = new TableEnd(deps.environment, "entries");
-    this.#guard = new HangGuard(deps.timers, deps.fatal, "log");
   }
 
   /** Shows every commit that is done. */
@@ -105,7 +103,6 @@ export class JournaledLog {
   /** Leaves a log that needs no journal. No append may be under way. */
   async close(): Promise<void> {
     await this.checkpoint([journalOperation(this.#deps.crypto, NO_JOURNAL)]);
-    this.#guard.stop();
     this.#deps.journal.close();
     await this.#deps.environment.close();
   }
@@ -122,20 +119,17 @@ export class JournaledLog {
   }
 
   async #save(operations: readonly RowOperation[]): Promise<void> {
-    const { environment, crypto, fatal } = this.#deps;
     const end = this.#end;
     const rows = this.#recent.seal().concat(this.#garbage);
-    if (end !== this.#saved) rows.push(journalOperation(crypto, end));
+    if (end !== this.#saved) rows.push(journalOperation(this.#deps.crypto, end));
     this.#garbage = [];
     this.#gained = { sectors: 0, rows: 0 };
 
-    this.#guard.begin();
-    try {
-      await environment.commit(rows.concat(operations).map((one) => this.#placed(one)));
-    } catch (error) {
-      failStop("log", fatal, error);
-    }
-    this.#guard.end();
+    await commitOrFail(
+      this.#deps,
+      this.#deps,
+      rows.concat(operations).map((one) => this.#placed(one)),
+    );
     this.#recent.forgetSealed();
     this.#saved = end;
     this.#checkpoints--;
