@@ -106,7 +106,7 @@ export class Endpoint implements TransportService {
       sealing: this.#sealing,
       hasRoom: (replaced) => this.#byId.size - replaced.length < options.linksMax,
       newConnection: () => this.#newConnection(),
-      greeting: (connection, body) => this.#greeting(connection, body),
+      greeting: (connection, body) => this.#greeting(connection, body, deps.keyring !== undefined),
       peer: (greeting, from, proven) =>
         this.#peer(greeting, from, { ...proven, mayMove: proven.remote.kind === "principal" }),
     });
@@ -114,7 +114,7 @@ export class Endpoint implements TransportService {
 
   connect(to: Address, hello: Uint8Array, nowMs: number, credentials?: Credentials): LinkId {
     const ids = { id: this.#newLinkId(), connection: this.#newConnection() };
-    const greeting = this.#greeting(ids.connection, hello);
+    const greeting = this.#greeting(ids.connection, hello, credentials !== undefined);
     const opening =
       credentials === undefined
         ? openPlain(greeting, this.#checksum)
@@ -369,12 +369,12 @@ export class Endpoint implements TransportService {
     return undefined;
   }
 
-  #greeting(sender: number, body: Uint8Array): Greeting {
+  #greeting(sender: number, body: Uint8Array, isSealed: boolean): Greeting {
     return {
       sender,
       windowBytes: windowOffered(this.#options.receiveBufferBytes),
       datagramBytesMax: DATAGRAM_BYTES_MAX,
-      knowsChaCha: true,
+      knowsChaCha: isSealed,
       messageBytesMax: this.#options.messageBytesMax,
       body,
     };
