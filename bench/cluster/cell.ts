@@ -20,6 +20,7 @@ export interface Figures {
   /** Cores that other work on the machine kept busy. */
   readonly otherCpus: number;
   readonly otherProgramCpus: number;
+  readonly stolenCpus: number;
   /** The sum of all windows. */
   readonly errors: number;
   readonly rounds: number;
@@ -57,11 +58,17 @@ export function figuresOf(windows: readonly Window[]): Figures {
     watchEventsPerOp: over(({ watchEvents = 0, ops }) => watchEvents / ops),
     otherCpus: over(({ otherCpuUs, secs }) => otherCpuUs / 1e6 / secs, windows),
     otherProgramCpus: over(({ otherProgramsCpuUs, secs }) => otherProgramsCpuUs / 1e6 / secs, windows),
+    stolenCpus: over(stolenCpus, windows),
     errors: windows.reduce((sum, { errors }) => sum + errors, 0),
     rounds: windows.length,
     spread:
       windows.length === 1 ? Number.NaN : round((Math.max(...rates) - Math.min(...rates)) / opsPerSecond, 3),
   };
+}
+
+/** The cores that the hypervisor took during a window. */
+export function stolenCpus({ stolenCpuUs, secs }: Window): number {
+  return stolenCpuUs / 1e6 / secs;
 }
 
 export type Ratios = Readonly<Record<"opsPerSecond" | "p50" | "p99" | "serverCpu" | "clientCpu", number>>;

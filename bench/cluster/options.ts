@@ -14,6 +14,10 @@ const WARM_UP_SECONDS_MAX = 4;
 export const SCHEDULE_OPTIONS = {
   seconds: { type: "number", default: 4, describe: "the length of a measured window" },
   rounds: { type: "number", default: 3, describe: "windows per cell; the median is shown" },
+  retries: {
+    type: "number",
+    describe: "how often a window is repeated when the hypervisor has disturbed it",
+  },
   "warm-up": {
     type: "number",
     describe: "the most unrecorded seconds of each op at the start",
@@ -26,7 +30,8 @@ export function scheduleOf(options: InferredOptionTypes<typeof SCHEDULE_OPTIONS>
     options["warm-up"] === 0
       ? 0
       : positive("warm-up", options["warm-up"] ?? Math.min(WARM_UP_SECONDS_MAX, seconds));
-  return { seconds, rounds: whole("rounds", options.rounds, 1000), warmUpSeconds };
+  const retries = whole("retries", options.retries ?? 0, 100, 0);
+  return { seconds, rounds: whole("rounds", options.rounds, 1000), retries, warmUpSeconds };
 }
 
 /** Each of these takes a list with commas. */

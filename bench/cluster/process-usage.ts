@@ -4,6 +4,8 @@ import { readdirSync, readFileSync } from "node:fs";
 const CPU_TICK_US = 10_000;
 /** PF_KTHREAD, in field 9 of /proc/PID/stat. */
 const KERNEL_THREAD_FLAG = 0x0020_0000;
+/** The place of the stolen time among the numbers of /proc/stat. */
+const STEAL = 7;
 
 /** The usage of all threads of a process since it started. */
 export interface ProcessUsage {
@@ -65,6 +67,11 @@ export function machineCpuUs(): number {
   return parseMachineCpuUs(readFileSync("/proc/stat", "latin1"));
 }
 
+/** The part of that time in which the hypervisor ran other machines. */
+export function stolenCpuUs(): number {
+  return (machineTicks(readFileSync("/proc/stat", "latin1"))[STEAL] ?? 0) * CPU_TICK_US;
+}
+
 /** CPU time of all visible processes but the kernel's threads. */
 export function programsCpuUs(): number {
   let cpuUs = 0;
@@ -97,13 +104,13 @@ export function parseBytesWritten(io: string): number {
 
 /** Parses /proc/stat: user, nice, system, irq, softirq and steal, but not idle and iowait. Source: proc(5). */
 export function parseMachineCpuUs(stat: string): number {
-  const [user, nice, system, , , irq, softirq, steal] = (stat.split("\n", 1)[0] ?? "")
-    .trim()
-    .split(/\s+/)
-    .slice(1)
-    .map(Number);
+  const [user, nice, system, , , irq, softirq, steal] = machineTicks(stat);
   return (
     [user, nice, system, irq, softirq, steal].reduce<number>((sum, ticks) => sum + (ticks ?? 0), 0) *
     CPU_TICK_US
   );
+}
+
+function machineTicks(stat: string): readonly number[] {
+  return (stat.split("\n", 1)[0] ?? "").trim().split(/\s+/).slice(1).map(Number);
 }

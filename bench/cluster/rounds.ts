@@ -1,13 +1,14 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_LOAD, type Load } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { type Cell, figuresOf } from "./cell.ts";
+import { type Cell, figuresOf, stolenCpus } from "./cell.ts";
 import { usageOf } from "./process-usage.ts";
 import { measureWindow, timingOf, type Window } from "./window.ts";
 
 const QUIET_MS = 100;
 const QUIET_CPU_US_MAX = 20_000;
 const QUIET_TRIES = 30;
+const STOLEN_CPUS_MAX = 0.05;
 const BUSY_SECONDS_MAX = 10;
 /** V8 and the JVM optimise a function fully only after five to seven thousand calls. */
 const WARM_REQUESTS = 8000;
@@ -16,6 +17,8 @@ export interface Schedule {
   /** The length of one window. */
   readonly seconds: number;
   readonly rounds: number;
+  /** How often a window that the hypervisor has disturbed is measured again. */
+  readonly retries: number;
   /** Each op first runs unrecorded on each cluster for at most this long, for the compilers. */
   readonly warmUpSeconds: number;
 }
@@ -34,13 +37,16 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
   const runs = trials.map((trial) => ({ ...trial, windows: [] as Window[] }));
   for (let round = 1; round <= schedule.rounds; round++) {
     for (const { cluster, load, windows } of round % 2 === 1 ? runs : runs.toReversed()) {
-      const window = await measureWindow(cluster, load, timingOf(schedule.seconds));
+      const window = await calmestOf(schedule.retries, async () => {
+        const tried = await measureWindow(cluster, load, timingOf(schedule.seconds));
+        await settle(cluster);
+        return tried;
+      });
       windows.push(window);
       const what = `${cluster.system.name}, ${load.op} at ${load.rate === 0 ? load.outstanding : `${load.rate}/s`}`;
       console.error(
         `round ${round} of ${schedule.rounds}: ${what}: ${Math.round(window.ops / window.secs)} ops/s`,
       );
-      await settle(cluster);
     }
   }
   return runs.map(({ cluster: { system }, load, windows }) => ({
@@ -50,6 +56,21 @@ export async function measureRounds(trials: readonly Trial[], schedule: Schedule
     ...figuresOf(windows),
     isCold: cold.some((trial) => trial.cluster.system === system && trial.load.op === load.op),
   }));
+}
+
+/**
+ * Returns the first undisturbed window, or else the least disturbed. The choice ignores the rate and the
+ * latencies. Failed requests count in any case.
+ */
+export async function calmestOf(retries: number, measure: () => Promise<Window>): Promise<Window> {
+  let calmest = await measure();
+  let { errors } = calmest;
+  for (let left = retries; left > 0 && stolenCpus(calmest) > STOLEN_CPUS_MAX; left--) {
+    const window = await measure();
+    errors += window.errors;
+    if (stolenCpus(window) < stolenCpus(calmest)) calmest = window;
+  }
+  return { ...calmest, errors };
 }
 
 export async function measureCell(trial: Trial, schedule: Schedule): Promise<Cell> {

@@ -1,6 +1,6 @@
 import type { Load, LoadResult, Timing } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { machineCpuUs, programsCpuUs, threadCpuUs, usageOf } from "./process-usage.ts";
+import { machineCpuUs, programsCpuUs, stolenCpuUs, threadCpuUs, usageOf } from "./process-usage.ts";
 
 const WARM_UP_MS_MAX = 1000;
 
@@ -12,6 +12,8 @@ export interface Cost {
   readonly otherCpuUs: number;
   /** The part of it that programs took. The rest went to the kernel's threads, interrupts and the hypervisor. */
   readonly otherProgramsCpuUs: number;
+  /** The part of it that the hypervisor took. */
+  readonly stolenCpuUs: number;
   readonly leaderCpuUs: number;
   readonly leaderMainUs: number;
   readonly bytesWritten: number;
@@ -54,6 +56,7 @@ function costSoFar(cluster: Cluster, leader: number): Record<keyof Cost, number>
     clientCpuUs,
     otherCpuUs: machineCpuUs() - serverCpuUs - clientCpuUs,
     otherProgramsCpuUs: programsCpuUs() - serverCpuUs - clientCpuUs,
+    stolenCpuUs: stolenCpuUs(),
     leaderCpuUs: usageOf([cluster.pid(leader)]).cpuUs,
     leaderMainUs: threadCpuUs(cluster.pid(leader)),
     bytesWritten,

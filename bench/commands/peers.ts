@@ -26,6 +26,10 @@ const PEERS = [ETCD, ZOOKEEPER];
 const PEER_NAMES = PEERS.map(({ name }) => name);
 /** Gets run first, because a burst of writes slows the reads of etcd 3.4 until it restarts. */
 const OPS = ["get", "put"] as const;
+/** Gets put off no work, so their windows may be shorter. */
+const GET_WINDOW_PART = 1 / 4;
+const LEASED = "kvd with lease";
+const LEASE_MS = 250;
 const PARTS = [...OPS, "failover"];
 
 await runCommand(async () => {
@@ -67,6 +71,11 @@ await runCommand(async () => {
       default: false,
       describe: "also measure the bound that UDP, the cipher and the journal set",
     })
+    .option("lease", {
+      type: "boolean",
+      default: false,
+      describe: "also measure the gets of a kvd with the leader lease",
+    })
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
     .example("$0 --html peers.html", "everything, with plots")
     .example("$0 --only put --outstanding 64 --value-bytes 65536", "large values")
@@ -99,19 +108,30 @@ await runCommand(async () => {
     if (options.skeleton) clusters.push(await startSkeleton());
     const cells: Cell[] = [];
     for (const op of ops) {
+      const leased = op === "get" && options.lease ? [await startLeased()] : [];
       const trials = counts.flatMap((outstanding) =>
-        trialsOf(clusters, { ...load, op, outstanding }, connections),
+        trialsOf([...clusters, ...leased], { ...load, op, outstanding }, connections),
       );
-      cells.unshift(...(await measureRounds(trials, schedule)));
+      const seconds = schedule.seconds * (op === "get" ? GET_WINDOW_PART : 1);
+      cells.unshift(...(await measureRounds(trials, { ...schedule, seconds })));
+      for (const cluster of leased) await cluster.remove();
     }
     for (const cluster of clusters) await cluster.remove();
     reportRatios(report, "kvd", cells, counts);
     if (options.skeleton) reportRatios(report, SKELETON, cells, counts);
-    report.add(cellTable(cells, schedule, connections.length === 1 ? "connections" : undefined));
+    if (options.lease) reportRatios(report, LEASED, cells, counts);
+    const table = cellTable(cells, schedule, connections.length === 1 ? "connections" : undefined);
+    report.add({ ...table, notes: [...(table.notes ?? []), "The windows of gets are a quarter as long."] });
     report.add(floorTable(floor));
   }
   if (parts.includes("failover")) await reportOutages(report, starts, kills);
 });
+
+async function startLeased(): Promise<Cluster> {
+  const cluster = await startKvd({ name: LEASED });
+  await cluster.system.client.operator.setLeaderLease(LEASE_MS);
+  return cluster;
+}
 
 function installed(names: readonly string[]): readonly Peer[] {
   const wanted = PEERS.filter(({ name }) => names.includes(name));

@@ -1,4 +1,5 @@
 import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import type { Address } from "../../src/base/seams.ts";
 import type { Cell } from "../cluster/cell.ts";
 import { CONNECTIONS_MAX, NODES_MAX } from "../cluster/options.ts";
 import { memoryOf } from "../cluster/process-usage.ts";
@@ -30,6 +31,8 @@ export interface Growth extends Schedule {
 }
 
 interface Point extends Cell, ReturnType<typeof memoryOf> {
+  /** The longest delay of the leader's event loop so far, collections included. */
+  readonly stallMs: number | undefined;
   readonly restartMs: number | undefined;
 }
 
@@ -57,8 +60,17 @@ export async function measureCurve(
     const warmUpSeconds = growth.warmUpSeconds / (warm === undefined ? 1 : 2);
     if (setting === "keys") load.keys = await cluster.fill(load, Math.max(1000, endMs - performance.now()));
     const cell = await measureCell({ cluster, load }, { ...growth, warmUpSeconds });
-    const memory = memoryOf(cluster.pid(await cluster.leader()));
-    rows.push({ ...cell, ...memory, restartMs: await measureRestart(cluster) });
+    const leader = await cluster.leader();
+    const memory = memoryOf(cluster.pid(leader));
+    const { measures } = await cluster.system.client.operator.status(
+      cluster.system.addresses[leader] as Address,
+    );
+    rows.push({
+      ...cell,
+      ...memory,
+      stallMs: measures?.figures.get("loop_delay_ms"),
+      restartMs: await measureRestart(cluster),
+    });
     if (setting === "nodes") await cluster.remove();
     else warm = cluster;
   }
@@ -76,6 +88,7 @@ export async function measureCurve(
       ...(curve === "watchers" && { watchEventsPerOp: "watch events/op" }),
       residentMiB: "resident MiB",
       anonymousMiB: "MiB without files",
+      stallMs: "longest stall ms",
       restartMs: "restart ms",
     },
     rows,

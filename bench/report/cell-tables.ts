@@ -33,6 +33,7 @@ export const FIGURE_COLUMNS = {
   bytesWrittenPerOp: "bytes written/op",
   otherCpus: "other CPUs",
   otherProgramCpus: "other programs",
+  stolenCpus: "hypervisor",
   spread: "spread",
   errors: "errors",
 } as const;

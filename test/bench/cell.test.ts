@@ -1,5 +1,6 @@
 import t from "tap";
 import { type Cell, figuresOf, median, ratiosOf } from "../../bench/cluster/cell.ts";
+import { calmestOf } from "../../bench/cluster/rounds.ts";
 import type { Window } from "../../bench/cluster/window.ts";
 import { DEFAULT_LOAD } from "../../bench/load/load.ts";
 import { cellTable, ratioTable, warningsOf } from "../../bench/report/cell-tables.ts";
@@ -7,7 +8,7 @@ import { chartsOf } from "../../bench/report/charts.ts";
 import { pageSection } from "../../bench/report/page.ts";
 import { markdownOf } from "../../bench/report/table.ts";
 
-const SCHEDULE = { seconds: 2, rounds: 1, warmUpSeconds: 1 };
+const SCHEDULE = { seconds: 2, rounds: 1, retries: 0, warmUpSeconds: 1 };
 
 function windowOf(rate: number): Window {
   const ops = rate * 2;
@@ -24,6 +25,7 @@ function windowOf(rate: number): Window {
     leaderCpuUs: ops * 12,
     leaderMainUs: ops * 8,
     otherProgramsCpuUs: 0,
+    stolenCpuUs: 0,
     otherCpuUs: 1e6,
     bytesWritten: ops * 900,
   };
@@ -57,6 +59,7 @@ t.test("a cell shows medians of its windows, costs per operation, and how far th
     rounds: 3,
     spread: 1.5,
     otherProgramCpus: 0,
+    stolenCpus: 0,
     watchEventsPerOp: 0,
   });
 });
@@ -100,4 +103,18 @@ t.test("what was not measured is no figure, and a cold or silent cell says so", 
   const silent = figuresOf([{ ...windowOf(1), ops: 0, errors: 0, otherCpuUs: 0 }]);
   t.ok([silent.p50Ms, silent.p99Ms, silent.spread].every(Number.isNaN));
   t.match(warningsOf([{ ...silent, isCold: true }]), [/no request was answered/, /--warm-up was too short/]);
+});
+
+t.test("a window is repeated only while the hypervisor disturbs it, and the calmest counts", async (t) => {
+  const chosen = async (retries: number, stolen: readonly number[]) => {
+    const windows = stolen.map((cpus, index) => ({
+      ...windowOf(100 * (index + 1)),
+      stolenCpuUs: cpus * 2e6,
+    }));
+    const { ops, errors } = await calmestOf(retries, async () => windows.shift() as Window);
+    return { rate: ops / 2, errors };
+  };
+  t.same(await chosen(0, [0.5, 0]), { rate: 100, errors: 1 });
+  t.same(await chosen(3, [0.5, 0.04, 0]), { rate: 200, errors: 2 });
+  t.same(await chosen(2, [0.5, 0.2, 0.3, 0]), { rate: 200, errors: 3 });
 });
