@@ -150,6 +150,10 @@ export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number):
       writeHeader(reply, { type: PACKET_TYPE.sealedReply, receiver: sender, number: 0 });
       reply.set(message, PACKET_OFFSET.payload);
       const [receiving, sending] = handshake.split();
+      if (!isRefusal(own)) {
+        deps.onSecret?.(own.sender, receiving);
+        deps.onSecret?.(sender, sending);
+      }
       const secrets = { cipher: cipherOf(greeting, own), sending, receiving };
       return { datagram: reply, protection: new CipherProtection(deps, secrets, nowMs) };
     },

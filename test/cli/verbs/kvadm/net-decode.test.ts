@@ -18,8 +18,8 @@ const PRINCIPAL = { id: "web", secret: new Uint8Array(32).fill(7) };
 const CLIENT = { host: "10.0.0.1", port: 40_000 };
 const NODE = { host: "10.0.0.2", port: 7400 };
 
-/** A capture of a client that greets a node and asks it something, and the secrets of their link. */
-function recorded(): { capture: Uint8Array; keyLog: string } {
+/** A capture of a client that greets a node and asks it something, and the key log of one end. */
+function recorded(logger: "initiator" | "responder" = "responder"): { capture: Uint8Array; keyLog: string } {
   const records: Uint8Array[] = [];
   const secrets: string[] = [];
   const options = {
@@ -45,20 +45,23 @@ function recorded(): { capture: Uint8Array; keyLog: string } {
   ) => {
     const bytes = datagram.slice();
     records.push(record(from, to, bytes));
-    waiting.push(() => receiver().receive(bytes, from, 1));
+    waiting.push(() => receiver().receive(bytes.slice(), from, 1));
   };
   const shared = { crypto, random: new SystemRandom(), handler };
   const keyring = { pairs: [], clusterKeys: [], principalKeys: () => [PRINCIPAL.secret] };
+  const logOf = (end: typeof logger) => (receiver: number, secret: Uint8Array) => {
+    if (end === logger) secrets.push(`${receiver.toString(16).padStart(8, "0")} ${toHex(secret)}`);
+  };
   const node: Endpoint = new Endpoint(options, {
     ...shared,
     keyring,
+    onSecret: logOf("responder"),
     transmit: (_, datagram) => deliver(NODE, CLIENT, datagram, () => client),
   });
   const client: Endpoint = new Endpoint(options, {
     ...shared,
     transmit: (_, datagram) => deliver(CLIENT, NODE, datagram, () => node),
-    onSecret: (receiver, secret) =>
-      secrets.push(`${receiver.toString(16).padStart(8, "0")} ${toHex(secret)}`),
+    onSecret: logOf("initiator"),
   });
   const link: LinkId = client.connect(NODE, new Uint8Array(0), 0, { kind: "principal", ...PRINCIPAL });
   for (let turn = 0; turn < 6; turn++) {
@@ -115,11 +118,19 @@ t.test("captured packets are read with the secrets of their links, and only with
   t.match(told, { status: 0, stdout: /10\.0\.0\.1:40000 > 10\.0\.0\.2:7400 {2}1200B {2}sealedHello\n/ });
   t.match(told.stdout, /data [0-9a-f]{8} #\d+ .*pingRequest \d+B/);
   t.match(told.stdout, /groupRequest \d+B \(status for group 7\), rest \d+B \(group 7 wakes\)/);
+  t.notMatch(told.stdout, /\(sealed\)|not sealed/);
   const sealed = await decode(path);
   t.match(sealed, { status: 0, stdout: /data [0-9a-f]{8} #\d+ \(sealed\)/ });
   t.notMatch(sealed.stdout, /pingRequest/);
   const wrong = file("wrong", keyLog.replaceAll(/ .*/g, ` ${"00".repeat(32)}`));
   t.match(await decode(path, "--keys", wrong), { stdout: /not sealed with its secret/ });
+});
+
+t.test("the key log of the end that has opened a link reads it, too", async (t) => {
+  const { capture, keyLog } = recorded("initiator");
+  const { stdout } = await decode(file("opened.pcap", capture), "--keys", file("opener", keyLog));
+  t.match(stdout, /pingRequest/);
+  t.notMatch(stdout, /\(sealed\)|not sealed/);
 });
 
 t.test("a file that is not a capture is refused with advice", async (t) => {
