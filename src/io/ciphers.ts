@@ -1,25 +1,11 @@
 import { type CipherGCMTypes, createCipheriv, createDecipheriv } from "node:crypto";
-import { createRequire } from "node:module";
 import { copyBytes } from "../base/bytes.ts";
 import type { Aead, Cipher } from "../base/seams.ts";
+import { sodiumIfBusy } from "./sodium.ts";
 
 const TAG_BYTES = 16;
 /** Without a stated length, a tag cut to four bytes would pass. */
 const OPTIONS = { authTagLength: TAG_BYTES };
-/** Loading libsodium takes about 20 ms, which a program that sends a few requests should not pay. */
-export const PACKETS_BEFORE_SODIUM = 100;
-
-/** The part of sodium-native that is used. Decrypting throws when the tag is wrong. */
-interface Sodium {
-  crypto_aead_chacha20poly1305_ietf_encrypt(
-    ...args: [to: Uint8Array, from: Uint8Array, associated: Uint8Array, unused: null, ...Secrets]
-  ): void;
-  crypto_aead_chacha20poly1305_ietf_decrypt(
-    ...args: [to: Uint8Array, unused: null, from: Uint8Array, associated: Uint8Array, ...Secrets]
-  ): void;
-}
-
-type Secrets = [nonce: Uint8Array, key: Uint8Array];
 
 /** A cipher from Node, which needs a new object and new memory for each packet. */
 export class NodeAead implements Aead {
@@ -69,14 +55,14 @@ export class SodiumChaCha implements Aead {
   }
 
   seal(nonce: Uint8Array, associated: Uint8Array, plaintext: Uint8Array, sealed: Uint8Array): void {
-    const sodium = sodiumForPacket();
+    const sodium = sodiumIfBusy();
     if (sodium === undefined) this.#fallback.seal(nonce, associated, plaintext, sealed);
     else
       sodium.crypto_aead_chacha20poly1305_ietf_encrypt(sealed, plaintext, associated, null, nonce, this.#key);
   }
 
   open(nonce: Uint8Array, associated: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
-    const sodium = sodiumForPacket();
+    const sodium = sodiumIfBusy();
     if (sodium === undefined) return this.#fallback.open(nonce, associated, sealed);
     if (sealed.length < TAG_BYTES) return undefined;
     const plaintext = sealed.subarray(0, sealed.length - TAG_BYTES);
@@ -86,22 +72,5 @@ export class SodiumChaCha implements Aead {
     } catch {
       return undefined;
     }
-  }
-}
-
-let loaded: Sodium | undefined;
-let packets = 0;
-
-function sodiumForPacket(): Sodium | undefined {
-  if (packets <= PACKETS_BEFORE_SODIUM && packets++ === PACKETS_BEFORE_SODIUM) loaded = loadSodium();
-  return loaded;
-}
-
-/** The package is optional, and has no build for musl or for a glibc before 2.33. */
-function loadSodium(): Sodium | undefined {
-  try {
-    return createRequire(import.meta.url)("sodium-native") as Sodium;
-  } catch {
-    return undefined;
   }
 }

@@ -1,7 +1,8 @@
 import t from "tap";
 import { fromHex, toHex } from "../../src/base/bytes.ts";
 import { CIPHERS } from "../../src/base/seams.ts";
-import { NodeAead, PACKETS_BEFORE_SODIUM } from "../../src/io/ciphers.ts";
+import { NodeAead } from "../../src/io/ciphers.ts";
+import { USES_BEFORE_SODIUM } from "../../src/io/sodium.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 
 const KEY = Uint8Array.from({ length: 32 }, (_, index) => 0x80 + index);
@@ -19,7 +20,7 @@ function sealed(aead: ReturnType<SystemCrypto["aead"]>, text: Uint8Array): Uint8
 t.test("a busy process changes to libsodium, which gives Node's bytes and opens in place", async (t) => {
   const own = new SystemCrypto().aead("chacha20-poly1305", KEY);
   const reference = new NodeAead("chacha20-poly1305", KEY);
-  const lengths = [...Array(PACKETS_BEFORE_SODIUM).keys(), 0, 1, 1200, 61_412];
+  const lengths = [...Array(USES_BEFORE_SODIUM).keys(), 0, 1, 1200, 61_412];
   let isInPlace = false;
   for (const length of lengths) {
     const text = Uint8Array.from({ length }, (_, index) => index * 7);
