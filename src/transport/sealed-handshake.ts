@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
-import type { Cipher, Crypto, KeyPair, Random } from "../base/seams.ts";
-import { CipherProtection, type KeyLifetime } from "./cipher-protection.ts";
+import type { Crypto, KeyPair, Random } from "../base/seams.ts";
+import { CipherProtection, type KeyLifetime, type LinkSecrets } from "./cipher-protection.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import {
   type Arrival,
@@ -101,10 +101,7 @@ export function openSealed(greeting: Greeting, credentials: Credentials, deps: S
       const answer = answered === undefined ? undefined : readGreeting(answered);
       if (answer === undefined) return undefined;
       const [sending, receiving] = handshake.split();
-      deps.onSecret?.(greeting.sender, receiving);
-      deps.onSecret?.(answer.sender, sending);
-      const secrets = { cipher: cipherOf(greeting, answer), sending, receiving };
-      const protection = new CipherProtection(deps, secrets, nowMs);
+      const protection = protectionOf({ own: greeting, remote: answer, sending, receiving }, deps, nowMs);
       return { greeting: answer, remote: credentials, protection };
     },
   };
@@ -150,19 +147,28 @@ export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number):
       writeHeader(reply, { type: PACKET_TYPE.sealedReply, receiver: sender, number: 0 });
       reply.set(message, PACKET_OFFSET.payload);
       const [receiving, sending] = handshake.split();
-      if (!isRefusal(own)) {
-        deps.onSecret?.(own.sender, receiving);
-        deps.onSecret?.(sender, sending);
-      }
-      const secrets = { cipher: cipherOf(greeting, own), sending, receiving };
-      return { datagram: reply, protection: new CipherProtection(deps, secrets, nowMs) };
+      const protection = protectionOf({ own, remote: greeting, sending, receiving }, deps, nowMs);
+      return { datagram: reply, protection };
     },
   };
 }
 
-/** The handshake authenticates both greetings, so nobody in between can change the choice. */
-function cipherOf(hello: Greeting, reply: Greeting): Cipher {
-  return hello.knowsChaCha && reply.knowsChaCha ? "chacha20-poly1305" : "aes-256-gcm";
+/** The result of a handshake at one of its ends. */
+interface Agreement extends Omit<LinkSecrets, "cipher"> {
+  readonly own: Greeting;
+  readonly remote: Greeting;
+}
+
+/** Makes the protection of a new link, and gives its secrets to the key log. */
+function protectionOf(agreement: Agreement, deps: SealedDeps, nowMs: number): Protection {
+  const { own, remote, sending, receiving } = agreement;
+  if (!isRefusal(own)) {
+    deps.onSecret?.(own.sender, receiving);
+    deps.onSecret?.(remote.sender, sending);
+  }
+  // Both greetings are authenticated, so an attacker cannot change which cipher the link uses.
+  const cipher = own.knowsChaCha && remote.knowsChaCha ? "chacha20-poly1305" : "aes-256-gcm";
+  return new CipherProtection(deps, { cipher, sending, receiving }, nowMs);
 }
 
 /** The initiator's pattern and keys for these credentials. */
