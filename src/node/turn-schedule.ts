@@ -2,7 +2,7 @@ import type { Timers } from "../base/seams.ts";
 
 /** One pass of the event loop reads at most 32 datagrams. After this many with requests, more are probably waiting. */
 export const CROWD_DATAGRAMS = 8;
-/** So a turn gathers for a few milliseconds at most. */
+/** A turn ends after this many passes at the latest, so that it gathers requests for only a few milliseconds. */
 export const PASSES_MAX = 8;
 
 /**

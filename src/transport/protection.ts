@@ -9,7 +9,10 @@ export interface Protection {
    * datagram, made in the buffer: `length + TAG_BYTES` bytes.
    */
   seal(buffer: Uint8Array, length: number): Uint8Array;
-  /** The payload in clear, without header and tag; undefined when the tag does not match. May overwrite both. */
+  /**
+   * The payload in clear, without header and tag; undefined when the tag does not match. Either way the
+   * datagram's payload may be overwritten.
+   */
   open(datagram: Uint8Array): Uint8Array | undefined;
   /** The other end has opened the packet with this number. */
   onAcknowledged(number: number): void;
