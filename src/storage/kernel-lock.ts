@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
-import { DataDirectoryError, fileSystemError } from "./data-directory-error.ts";
+import { DataDirectoryError, fileSystemError, hasCode } from "./data-directory-error.ts";
 
 /** The descriptor's number in the child process: the first one after its standard ones. */
 const LENT_DESCRIPTOR = 3;
@@ -45,7 +45,7 @@ function open(directory: string): number {
 }
 
 function unlockable(directory: string, cause: Error): DataDirectoryError {
-  const isMissing = "code" in cause && cause.code === "ENOENT";
+  const isMissing = hasCode(cause, "ENOENT");
   const why = isMissing
     ? "the program 'flock' is missing: install util-linux"
     : `${cause.message}: name a directory on a local disk`;
