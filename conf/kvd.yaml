@@ -72,7 +72,7 @@ security: auto
   # bytes: 64MiB
 
 # How much is written between local snapshots, up to either limit. A large state also waits until half its
-# size has been written. Those above 64 MiB take at most a twentieth of the time, unless the log reaches back to them.
+# size has been written. If the log no longer reaches back to the last one, they are a second apart for each MiB.
 # snapshot:
   # A whole number from 1 to 1000000000; by default 100000.
   # slots: 100000

@@ -16,9 +16,8 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
   bytes: SNAPSHOT_PERIOD_BYTES,
 };
 
-/** Large periodic snapshots take at most one part in this many of a member's time. */
-const TIME_PARTS = 20;
-const SMALL_BYTES_MAX = 64 * 1024 * 1024;
+/** The average rate at which a member writes periodic snapshots that its log will not continue: 1 MiB a second. */
+const BYTES_PER_MS = (1024 * 1024) / 1000;
 
 export interface SnapshotMakerDeps {
   readonly snapshots: SnapshotStorage;
@@ -36,9 +35,10 @@ export class SnapshotMaker {
   /** Bytes of values that were applied since the last snapshot was begun. */
   #bytes = 0;
   #wanted: Slot | undefined;
-  /** When the last snapshot was begun, and how long it was seen being written. */
-  #beganMs = 0;
-  #tookMs = 0;
+  /** When the last snapshot was begun, or else the first tick. */
+  #beganMs: number | undefined;
+  /** The snapshot that is due waits until then. */
+  #pausedUntilMs: number | undefined;
   /** A snapshot is due, and the disk has no room for it. */
   lacksRoom = false;
 
@@ -66,37 +66,48 @@ export class SnapshotMaker {
   /** Begins a snapshot if one is due. The log begins at `firstKept`. */
   tick(nowMs: number, firstKept: Slot): void {
     const { snapshots } = this.#deps;
-    if (snapshots.isWriting) this.#tookMs = nowMs - this.#beganMs;
-    const isDue = !snapshots.isWriting && this.#isDue(this.#isPausing(nowMs, firstKept));
+    this.#beganMs ??= nowMs;
+    const isDue =
+      !snapshots.isWriting && (this.#isWanted() || (this.#isOld() && !this.#isPausing(nowMs, firstKept)));
     this.lacksRoom = isDue && !this.hasRoom;
     if (!isDue || this.lacksRoom) return;
     this.#bytes = 0;
     this.#beganMs = nowMs;
-    this.#tookMs = 0;
+    this.#pausedUntilMs = undefined;
     snapshots.write(() => undefined);
+  }
+
+  /** The watermark of the last snapshot. Without one, the log has to reach back to its first slot. */
+  get #from(): number {
+    return this.#deps.snapshots.latest?.watermark ?? 1;
+  }
+
+  #isWanted(): boolean {
+    const { snapshots, state } = this.#deps;
+    if (this.#wanted === undefined) return false;
+    if (snapshots.latest === undefined || this.#from < this.#wanted) return state.durable >= this.#wanted;
+    this.#wanted = undefined;
+    return false;
+  }
+
+  #isOld(): boolean {
+    const { snapshots, state } = this.#deps;
+    const { slots, bytes } = this.#period;
+    const age = state.durable - this.#from;
+    // A large state is not written anew for a few small values.
+    return (
+      (age >= slots || (this.#bytes >= bytes && age > 0)) && this.#bytes * 2 >= (snapshots.latest?.bytes ?? 0)
+    );
   }
 
   /**
    * Under steady load a large state would be written again without a break, which halves the rate of writes. That gains
    * nothing when the log is truncated faster, because a snapshot cannot rebuild the state without the slots after it.
+   * The pause is fixed when it begins, so that it also ends for a state that keeps growing.
    */
   #isPausing(nowMs: number, firstKept: Slot): boolean {
-    const { latest } = this.#deps.snapshots;
-    if (latest === undefined || latest.bytes <= SMALL_BYTES_MAX || latest.watermark >= firstKept)
-      return false;
-    return nowMs - this.#beganMs < TIME_PARTS * this.#tookMs;
-  }
-
-  #isDue(isPausing: boolean): boolean {
-    const { snapshots, state } = this.#deps;
-    const { latest } = snapshots;
-    const { durable } = state;
-    const from = latest?.watermark ?? 1;
-    if (latest !== undefined && this.#wanted !== undefined && from >= this.#wanted) this.#wanted = undefined;
-    if (this.#wanted !== undefined && durable >= this.#wanted) return true;
-    const { slots, bytes } = this.#period;
-    const isOld = durable - from >= slots || (this.#bytes >= bytes && durable > from);
-    // A large state is not written anew for a few small values.
-    return isOld && !isPausing && this.#bytes * 2 >= (latest?.bytes ?? 0);
+    if (this.#from >= firstKept) return false;
+    this.#pausedUntilMs ??= (this.#beganMs ?? nowMs) + this.#deps.state.snapshotBytesMax / BYTES_PER_MS;
+    return nowMs < this.#pausedUntilMs;
   }
 }

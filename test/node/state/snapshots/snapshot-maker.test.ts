@@ -9,11 +9,11 @@ const at = (value: number): Slot => value as Slot;
 function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoom: true }) {
   const state = { durable: at(1), snapshotBytesMax: 1 };
   const maker = new SnapshotMaker({ snapshots, state, space: { hasRoomFor: () => disk.hasRoom } }, period);
-  const tick = (durable: Slot, nowMs = 0, firstKept = durable): void => {
+  const tick = (durable: Slot, nowMs = 0, firstKept = at(1)): void => {
     state.durable = durable;
     maker.tick(nowMs, firstKept);
   };
-  return { maker, tick };
+  return { maker, state, tick };
 }
 
 t.test("a snapshot is made after the configured number of slots or bytes", async (t) => {
@@ -46,37 +46,44 @@ t.test("a large state is not rewritten for a few small values", async (t) => {
   t.equal(snapshots.writes, 1);
 });
 
-/** A state of 100 MB was written from second 1 to second 3, and enough was applied since. */
-function afterLargeSnapshot() {
+const MIB = 1024 * 1024;
+
+/** A member has started at second 1, and its state of 100 MiB has been due for a snapshot since second 3. */
+function withLargeState() {
   const snapshots = new FakeSnapshots();
-  const { maker, tick } = setUp(snapshots, { slots: 100, bytes: 5000 });
-  tick(at(200), 1000);
-  tick(at(200), 3000);
-  snapshots.written(manifestAt(200, 100_000));
-  maker.note(1e9);
-  return { snapshots, maker, tick };
+  const { maker, state, tick } = setUp(snapshots, { slots: 100, bytes: 5000 });
+  tick(at(1), 1000);
+  state.snapshotBytesMax = 100 * MIB;
+  tick(at(200), 3000, at(150));
+  return { snapshots, maker, state, tick };
 }
 
-t.test("large periodic snapshots take a twentieth of a member's time", async (t) => {
-  const { snapshots, tick } = afterLargeSnapshot();
-  tick(at(900), 40_999);
+t.test("periodic snapshots that the log does not continue take a second for each MiB", async (t) => {
+  const { snapshots, maker, state, tick } = withLargeState();
+  state.snapshotBytesMax = 300 * MIB;
+  tick(at(900), 100_999, at(800));
+  t.equal(snapshots.writes, 0);
+  tick(at(900), 101_000, at(800));
+  t.equal(snapshots.writes, 1, "the growth of the state has not prolonged the pause");
+  snapshots.written(manifestAt(900));
+  maker.note(1e9);
+  tick(at(2000), 400_999, at(1900));
   t.equal(snapshots.writes, 1);
-  tick(at(900), 41_000);
+  tick(at(2000), 401_000, at(1900));
   t.equal(snapshots.writes, 2);
 });
 
-t.test(
-  "no pause delays a snapshot that a member needs, or one whose predecessor the log continues",
-  async (t) => {
-    const needed = afterLargeSnapshot();
-    needed.maker.want(at(900));
-    needed.tick(at(900), 3001);
-    t.equal(needed.snapshots.writes, 2);
-    const continued = afterLargeSnapshot();
-    continued.tick(at(900), 3001, at(200));
-    t.equal(continued.snapshots.writes, 2);
-  },
-);
+t.test("no pause delays a snapshot that a member needs, or one that the log continues", async (t) => {
+  const needed = withLargeState();
+  needed.maker.want(at(200));
+  needed.tick(at(200), 3001, at(150));
+  t.equal(needed.snapshots.writes, 1);
+  const continued = withLargeState();
+  continued.snapshots.latest = manifestAt(150);
+  continued.maker.note(1e9);
+  continued.tick(at(900), 3001, at(150));
+  t.equal(continued.snapshots.writes, 1);
+});
 
 t.test("one that a member needs is made as soon as the state on disk reaches so far, once", async (t) => {
   const snapshots = new FakeSnapshots();
