@@ -29,6 +29,12 @@ const IDLE_TIMEOUT_MS = 5_000;
 const PRESSING = { probeMs: 150, silenceMs: 400 };
 /** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
 const WAITING = { probeMs: 500, silenceMs: 1_300 };
+/**
+ * A node that falls silent again within this time is more likely overloaded than dead, and each new handshake would add to
+ * its load. So every silence doubles the time that the next one may last.
+ */
+const PATIENT_MS = 10_000;
+const PATIENCE_MAX = 4;
 /** A node that went silent is not tried again before this. */
 const REOPEN_MS = 200;
 /** A host whose name is not known is looked up again after this long. */
@@ -174,15 +180,20 @@ export class Links implements LinkHandler {
       const { link } = node.phase;
       const { probeMs, silenceMs } = node.outstanding > node.longPolls ? PRESSING : WAITING;
       const quietMs = nowMs - node.quietSinceMs;
-      const rttMs = this.#transport.stats(link)?.rttMs || RTT_INITIAL_MS;
-      if (quietMs >= Math.max(silenceMs, 8 * rttMs)) {
+      const stats = this.#transport.stats(link);
+      const rttMs = stats?.rttMs || RTT_INITIAL_MS;
+      if (nowMs >= node.patientUntilMs) node.patience = 1;
+      if (quietMs >= Math.max(node.patience * silenceMs, 8 * rttMs)) {
+        node.patience = Math.min(PATIENCE_MAX, 2 * node.patience);
+        node.patientUntilMs = nowMs + PATIENT_MS;
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
         if (node.probedMs < node.quietSinceMs && node.outstanding > node.longPolls)
           this.#alertAnother(node, nowMs);
         node.probedMs = nowMs;
-        this.send(node, link, PROBE, nowMs);
+        // The transport already repeats whatever is not acknowledged.
+        if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
       }
     }
   }

@@ -22,6 +22,7 @@ import { Mover } from "./groups/mover.ts";
 import { Health } from "./health/health.ts";
 import { Status } from "./health/status.ts";
 import { Inbox, type Prompt } from "./inbox.ts";
+import { Intake, type Patient } from "./intake.ts";
 import { LogWriter } from "./log-writer.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
@@ -130,7 +131,13 @@ export class KvdNode {
 
   /** Starts listening and ticking. Chosen slots that the state lacks are applied meanwhile, in short turns. */
   start(): void {
-    this.#deps.network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
+    const intake = new Intake({
+      timers: this.#deps.timers,
+      kindOf: (datagram) => this.#kindOf(datagram),
+      handle: (datagram, from) => this.#onDatagram(datagram, from),
+      onDropped: (kind) => this.#health.counters.add(`dropped_${kind}_overload`),
+    });
+    this.#deps.network.onDatagram((datagram, from) => intake.take(datagram, from));
     this.#ticker.start();
     this.#turns.schedule();
   }
@@ -217,6 +224,12 @@ export class KvdNode {
         },
       },
     });
+  }
+
+  #kindOf(datagram: Uint8Array): Patient | undefined {
+    const link = this.#transport.peek(datagram);
+    if (link === undefined || link === "hello") return link;
+    return this.#members.peers.memberOf(link) === undefined ? "packet" : undefined;
   }
 
   #onDatagram(datagram: Uint8Array, from: Address): void {

@@ -27,7 +27,7 @@ import { datagramBytesFor, windowOffered } from "./path.ts";
 import { openPlain } from "./plain-handshake.ts";
 import { ChecksumProtection, type Protection } from "./protection.ts";
 import { Reception } from "./reception.ts";
-import { openSealed, type SealedDeps } from "./sealed-handshake.ts";
+import { isPrincipalsHello, openSealed, type SealedDeps } from "./sealed-handshake.ts";
 import { SendMemory } from "./send-memory.ts";
 import type {
   DownReason,
@@ -46,6 +46,9 @@ import { UnprovenAddresses } from "./unproven-addresses.ts";
  * checked only at the next tick.
  */
 const LATE_TICK_MS = 5 * TICK_MS;
+
+/** Idle links get a tick only this often. Every tick for two thousand of them took a seventh of a core. */
+const SWEEP_MS = 200;
 
 /** The send memory of all links together: eight full links. Beyond it new messages are refused. */
 const SEND_BYTES_MAX = 256 * 1024 * 1024;
@@ -73,6 +76,9 @@ export class Endpoint implements TransportService {
   readonly #unproven = new UnprovenAddresses();
   /** Links with something to send; a link is on it once. */
   readonly #flushable = new Fifo<Link>();
+  /** The links that get every tick. */
+  readonly #busy = new Set<Link>();
+  #sweptMs = Number.NEGATIVE_INFINITY;
   #endings: Ending[] = [];
   #linkIdNext = 1;
   #tickedMs = Number.NEGATIVE_INFINITY;
@@ -179,6 +185,11 @@ export class Endpoint implements TransportService {
     }
   }
 
+  peek(datagram: Uint8Array): LinkId | "hello" | undefined {
+    if (datagram.length < PACKET_BYTES_MIN) return undefined;
+    return isPrincipalsHello(datagram) ? "hello" : this.#byConnection.get(receiverOf(datagram))?.id;
+  }
+
   tick(nowMs: number): void {
     this.#reportEndings();
     this.#noteStall(nowMs);
@@ -192,10 +203,13 @@ export class Endpoint implements TransportService {
       this.#attempts.delete(attempt.connection);
       this.#deps.handler.onDown(attempt.id, "no_answer", EMPTY_BYTES);
     }
-    for (const link of this.#byId.values()) {
+    const isSweep = nowMs - this.#sweptMs >= SWEEP_MS;
+    if (isSweep) this.#sweptMs = nowMs;
+    for (const link of isSweep ? this.#byId.values() : this.#busy) {
       link.peer.protection.tick(nowMs);
       const reason = link.tick(nowMs);
       if (reason !== undefined) this.#bringDown(link, reason);
+      else if (!link.isBusy) this.#busy.delete(link);
     }
   }
 
@@ -209,6 +223,7 @@ export class Endpoint implements TransportService {
       const link = this.#flushable.shift() as Link;
       link.isFlushWanted = false;
       link.flush(nowMs);
+      if (link.isBusy && this.#byId.has(link.id)) this.#busy.add(link);
     }
   }
 
@@ -253,6 +268,7 @@ export class Endpoint implements TransportService {
     const isElsewhere = from.port !== peer.address.port || from.host !== peer.address.host;
     if (isElsewhere && !peer.mayMove) return this.#drops.count("wrong_source");
     const newest = peer.protection.newestOpened;
+    this.#busy.add(link);
     const reason = link.receive(datagram, nowMs);
     if (reason !== undefined && this.#byId.has(link.id)) return this.#bringDown(link, reason);
     if (peer.protection.newestOpened <= newest) return;
@@ -346,6 +362,7 @@ export class Endpoint implements TransportService {
 
   #forget(link: Link): void {
     this.#byId.delete(link.id);
+    this.#busy.delete(link);
     this.#byConnection.delete(link.connection);
     this.#reception.forget(link.peer);
     this.#unproven.delete(link.peer.address);

@@ -3,8 +3,8 @@ import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 import type { LinkPeer } from "./link.ts";
 import type { LinkId } from "./service.ts";
 
-/** Beyond this many unproven hellos, the oldest is evicted. */
-export const HALF_OPEN_MAX = 256;
+/** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, a crowd that starts at once evicts itself. */
+export const HALF_OPEN_MAX = 2048;
 
 /** A hello that was answered, whose sender has not yet shown that it got the answer. */
 export interface HalfOpen {

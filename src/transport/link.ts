@@ -55,6 +55,8 @@ const PROBE_PACKETS = 2;
 /** A link ends after this many unanswered probes, but not before SILENCE_MS_MIN. */
 const PROBES_UNTIL_SILENT = 8;
 const SILENCE_MS_MIN = 1000;
+/** Without messages nobody waits, and quick probes from thousands of idle links would keep a slow node from catching up. */
+const IDLE_PROBE_MS = 500;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
 /** On a path that reorders packets, loss detection waits this much longer. */
@@ -251,6 +253,11 @@ export class Link {
     return this.#deliver(payload, frames);
   }
 
+  /** Whether it needs every tick. Its other time-outs take seconds. */
+  get isBusy(): boolean {
+    return this.#sent.oldest !== undefined || this.#acknowledger.isPending || this.#windows.isPaced;
+  }
+
   /** Checks all time-outs. Returns why the link ended, if it did. */
   tick(nowMs: number): DownReason | undefined {
     this.#nowMs = nowMs;
@@ -337,7 +344,8 @@ export class Link {
     const oldest = this.#sent.oldest;
     if (oldest === undefined) return undefined;
     const sinceMs = Math.max(oldest.sentMs, this.#probeMs);
-    if (nowMs - sinceMs < this.#rtt.probeMs(this.#probes)) return undefined;
+    if (nowMs - sinceMs < Math.max(this.#rtt.probeMs(this.#probes), this.#isIdle() ? IDLE_PROBE_MS : 0))
+      return undefined;
     if (this.#probes === 0) this.#probingSinceMs = nowMs;
     this.#probes++;
     this.#probeMs = nowMs;
@@ -356,6 +364,12 @@ export class Link {
     this.#probePackets = PROBE_PACKETS;
     this.ping();
     return undefined;
+  }
+
+  /** Whether the link has been answered before, and only keep-alives are in flight: no message and no padded packet. */
+  #isIdle(): boolean {
+    const { bytes, largestAcked } = this.#sent;
+    return this.#outbox.heldBytes === 0 && bytes < DATAGRAM_BYTES_SAFE / 2 && largestAcked >= 0;
   }
 
   #deliver(packet: Uint8Array, frames: number): DownReason | undefined {

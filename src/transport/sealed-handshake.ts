@@ -116,6 +116,13 @@ export interface SealedHello {
   readonly psk: Uint8Array;
 }
 
+/** Whether the datagram has the form of an encrypted hello from a principal. */
+export function isPrincipalsHello(datagram: Uint8Array): boolean {
+  const isSealed =
+    datagram.length === HELLO_BYTES && datagram[PACKET_OFFSET.type] === PACKET_TYPE.sealedHello;
+  return isSealed && datagram[OFFSET.idLength] !== 0;
+}
+
 /** Checks the proof of an encrypted hello, which is cheap. */
 export function checkSealed(datagram: Uint8Array, deps: SealedDeps): SealedHello | HelloFault {
   if (datagram.length !== HELLO_BYTES || receiverOf(datagram) !== 0) return "hello_malformed";

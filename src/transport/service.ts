@@ -134,6 +134,8 @@ export interface TransportService {
   withdraw(link: LinkId, below: Withdrawable): void;
   /** Takes ownership of `datagram`, and may decrypt it in place. */
   receive(datagram: Uint8Array, from: Address, nowMs: number): void;
+  /** The link that a datagram claims to belong to, or "hello" for a principal's. Cheap, because it checks nothing. */
+  peek(datagram: Uint8Array): LinkId | "hello" | undefined;
   /** Time-outs, probes, keep-alives, hellos: call every TICK_MS or so; a late call is harmless. */
   tick(nowMs: number): void;
   /**

@@ -1,5 +1,6 @@
 import t from "tap";
 import { isLoopback } from "../../src/client/links.ts";
+import { PACKET_OFFSET, PACKET_TYPE } from "../../src/transport/packet.ts";
 import { FakeNode, threeNodes, World } from "./world.ts";
 
 t.test("loopback is 127.0.0.0/8 and ::1, nothing else", async (t) => {
@@ -52,6 +53,34 @@ t.test("a node that is only to answer some day is probed rarely, and missed all 
   );
   await world.resolve(client.put("a", "2"));
   t.match((await world.resolve(change)).value, { kind: "put" });
+  client.close();
+});
+
+t.test("a node that falls silent again and again gets more time, for ten seconds", async (t) => {
+  const world = new World();
+  const node = new FakeNode(world, "n1", 7401);
+  world.leader = node;
+  const client = world.client();
+  /** The number of links that a read needs when the node is silent for this long. */
+  const linksFor = async (silenceMs: number): Promise<number> => {
+    await world.resolve(client.put("a", "1"));
+    const before = handshakes.size;
+    node.isFrozen = true;
+    const read = client.get("a");
+    await world.run(silenceMs);
+    node.isFrozen = false;
+    await world.resolve(read);
+    return 1 + handshakes.size - before;
+  };
+  const handshakes = new Set<string>();
+  const [place, receive] = ["127.0.0.1:7401", world.sockets.get("127.0.0.1:7401")];
+  world.sockets.set(place, (datagram, from) => {
+    if (datagram[PACKET_OFFSET.type] === PACKET_TYPE.hello) handshakes.add(datagram.join());
+    receive?.(datagram, from);
+  });
+  t.same([await linksFor(550), await linksFor(550)], [2, 1]);
+  await world.run(10_000);
+  t.equal(await linksFor(550), 2);
   client.close();
 });
 

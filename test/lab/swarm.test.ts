@@ -9,7 +9,7 @@ const [FIRST, LAST] = (ASKED ?? "1..50").split("..").map(Number) as [number, num
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [395274704, 347445132, 60405040, 2564949342, 3135090319, 291490341];
+const DIGESTS = [578251117, 163053130, 1557172404, 1574234893, 4082291948, 4044502562];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const past = ASKED === undefined ? PAST_FAILURES.map(({ seed }) => seed) : [];

@@ -6,12 +6,14 @@ import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { measureCatchUp } from "./catch-up.ts";
+import { sendCrowd } from "./crowd.ts";
 import { holdIdleConnections } from "./idle-connections.ts";
 import { fireAtLeader } from "./under-fire.ts";
 
 const USAGE = `npm run hardship -- catch-up [--writes 100000]
 npm run hardship -- datagrams [--count 100000] [--burst 200] [--seed S] [--encrypted]
 npm run hardship -- connections [--count 10000]
+npm run hardship -- crowd [--count 1000] [--encrypted]
 
 catch-up: kills a follower, writes so often, starts it again; prints how long it took to catch up and
           what the others did meanwhile.
@@ -20,6 +22,8 @@ datagrams: fires random, truncated, replayed, mutated and forged datagrams at th
           It pauses for 2 ms after each burst. 1,000,000 take three minutes, and longer in smaller bursts.
 connections: holds idle HTTP connections to a node, as many as the descriptors allow; prints how many it
           reached and what they cost.
+crowd:    lets that many clients connect at the same moment and put without a pause; prints when all had
+          been served, and whether the leader stayed.
 
 Exit codes: 0 clean, 1 something broke, 2 usage.`;
 
@@ -69,6 +73,16 @@ async function connections(cluster: DevCluster, count: number): Promise<number> 
   return serves && reached > 0 ? 0 : 1;
 }
 
+async function crowd(cluster: DevCluster, count: number): Promise<number> {
+  const { connectedMs, doneMs, unserved, hasKeptLeader } = await sendCrowd(cluster, count);
+  console.log(
+    `${count} clients had an answer after ${Math.round(connectedMs)} ms, and were done after ${Math.round(doneMs)} ms`,
+  );
+  console.log(hasKeptLeader ? "the leader stayed" : "FAULT there was an election");
+  if (unserved > 0) console.log(`FAULT ${unserved} clients were not served`);
+  return hasKeptLeader && unserved === 0 ? 0 : 1;
+}
+
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
@@ -84,9 +98,11 @@ const KINDS: Readonly<Record<string, (cluster: DevCluster) => Promise<number>>> 
   "catch-up": (cluster) => catchUp(cluster, writes),
   datagrams: (cluster) => datagrams(cluster, count, seed, burst),
   connections: (cluster) => connections(cluster, count),
+  crowd: (cluster) => crowd(cluster, count),
 };
+const COUNTS: Readonly<Record<string, string>> = { connections: "10000", crowd: "1000" };
 const [kind = ""] = positionals;
-const wanted = values.count ?? (kind === "connections" ? "10000" : "100000");
+const wanted = values.count ?? COUNTS[kind] ?? "100000";
 const [writes, count, seed] = [values.writes, wanted, values.seed].map(Number) as [number, number, number];
 const burst = Number(values.burst);
 const run = KINDS[kind];
@@ -97,7 +113,7 @@ else if (run === undefined || !areWhole) {
   process.exitCode = 2;
 } else {
   const directory = mkdtempSync(join(tmpdir(), "kvd-hardship-"));
-  const isEncrypted = values.encrypted && kind === "datagrams";
+  const isEncrypted = values.encrypted && (kind === "datagrams" || kind === "crowd");
   const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: 3, isEncrypted });
   try {
     process.exitCode = await run(cluster);

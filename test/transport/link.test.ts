@@ -57,6 +57,23 @@ t.test("a lost last packet is sent again by a probe", async (t) => {
   t.ok(world.runUntil(() => b.payloads.length === 1, 100));
 });
 
+t.test("an unanswered keep-alive is repeated twice a second, and a message at once", async (t) => {
+  const world = new LossyWorld(1);
+  const { a } = world.pair();
+  world.run(200);
+  let sent = 0;
+  world.filter = (from) => {
+    if (from.port === a.address.port) sent++;
+    return false;
+  };
+  t.ok(world.runUntil(() => sent === 1, 60_000));
+  world.run(1200);
+  t.equal(sent, 3);
+  a.endpoint.sendMessage(a.link, numbered(0, 50));
+  world.run(200);
+  t.ok(sent >= 5, `${sent} packets`);
+});
+
 t.test("bulk at full speed loses nothing on a clean path and fills its datagrams", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();

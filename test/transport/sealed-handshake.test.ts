@@ -23,6 +23,20 @@ function world(initiator: Keyring, responder: Keyring): LossyWorld {
   );
 }
 
+t.test("a look at a datagram tells its link, and a principal's hello from a member's", async (t) => {
+  for (const credentials of [MEMBER, PRINCIPAL]) {
+    const world = new LossyWorld(1, encrypted(credentials));
+    const seen: Uint8Array[] = [];
+    world.filter = (_from, _to, datagram) => seen.push(datagram.slice()) > 0;
+    const { b } = world.pair();
+    const [hello, reply, proof] = seen as [Uint8Array, Uint8Array, Uint8Array];
+    t.same(
+      [hello, reply, proof, proof.subarray(0, 3)].map((datagram) => b.endpoint.peek(datagram)),
+      [credentials === PRINCIPAL ? "hello" : undefined, undefined, b.link, undefined],
+    );
+  }
+});
+
 t.test("both ends learn the peer's identity, and nothing travels in clear", async (t) => {
   for (const credentials of [MEMBER, PRINCIPAL]) {
     const world = new LossyWorld(1, encrypted(credentials));

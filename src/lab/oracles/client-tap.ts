@@ -75,6 +75,7 @@ function withRequests(
     tick: (nowMs) => service.tick(nowMs),
     flush: (nowMs) => service.flush(nowMs),
     stats: (link) => service.stats(link),
+    peek: (datagram) => service.peek(datagram),
     remoteOf: (link) => service.remoteOf(link),
     drops: () => service.drops(),
   };

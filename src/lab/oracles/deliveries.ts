@@ -135,6 +135,7 @@ export class Deliveries {
       },
       flush: (nowMs) => service.flush(nowMs),
       stats: (link) => service.stats(link),
+      peek: (datagram) => service.peek(datagram),
       remoteOf: (link) => service.remoteOf(link),
       drops: () => service.drops(),
     };

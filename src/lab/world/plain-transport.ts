@@ -168,6 +168,8 @@ export class PlainTransport implements TransportService {
     return this.#byId.get(id)?.stats;
   }
 
+  peek(): undefined {}
+
   remoteOf(id: LinkId): Remote | undefined {
     return this.#byId.has(id) ? UNPROVEN : undefined;
   }

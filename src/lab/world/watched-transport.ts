@@ -96,6 +96,10 @@ class WatchedTransport implements TransportService {
     return this.#transport.stats(link);
   }
 
+  peek(datagram: Uint8Array): LinkId | "hello" | undefined {
+    return this.#transport.peek(datagram);
+  }
+
   remoteOf(link: LinkId): Remote | undefined {
     return this.#transport.remoteOf(link);
   }

@@ -58,6 +58,7 @@ class End {
         const path = { windowBytes: 0, datagramBytes: 1200, acked: 0, lost: 0, largeLost: 0 };
         return { rttMs: 1, loss: 0, queuedBytes: this.queuedBytes, inFlightBytes: 0, ...path };
       },
+      peek: () => undefined,
       remoteOf: () => undefined,
       drops: () => new Map(),
     };

@@ -56,6 +56,7 @@ function harness(records: readonly PeerRecord[] = []) {
     tick: () => undefined,
     flush: () => undefined,
     stats: () => undefined,
+    peek: () => undefined,
     remoteOf: () => undefined,
     drops: () => new Map(),
   };

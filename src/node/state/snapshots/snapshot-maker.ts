@@ -78,14 +78,14 @@ export class SnapshotMaker {
   }
 
   /** The watermark of the last snapshot. Without one, the log has to reach back to its first slot. */
-  get #from(): number {
+  #from(): number {
     return this.#deps.snapshots.latest?.watermark ?? 1;
   }
 
   #isWanted(): boolean {
     const { snapshots, state } = this.#deps;
     if (this.#wanted === undefined) return false;
-    if (snapshots.latest === undefined || this.#from < this.#wanted) return state.durable >= this.#wanted;
+    if (snapshots.latest === undefined || this.#from() < this.#wanted) return state.durable >= this.#wanted;
     this.#wanted = undefined;
     return false;
   }
@@ -93,7 +93,7 @@ export class SnapshotMaker {
   #isOld(): boolean {
     const { snapshots, state } = this.#deps;
     const { slots, bytes } = this.#period;
-    const age = state.durable - this.#from;
+    const age = state.durable - this.#from();
     // A large state is not written anew for a few small values.
     return (
       (age >= slots || (this.#bytes >= bytes && age > 0)) && this.#bytes * 2 >= (snapshots.latest?.bytes ?? 0)
@@ -106,7 +106,7 @@ export class SnapshotMaker {
    * The pause is fixed when it begins, so that it also ends for a state that keeps growing.
    */
   #isPausing(nowMs: number, firstKept: Slot): boolean {
-    if (this.#from >= firstKept) return false;
+    if (this.#from() >= firstKept) return false;
     this.#pausedUntilMs ??= (this.#beganMs ?? nowMs) + this.#deps.state.snapshotBytesMax / BYTES_PER_MS;
     return nowMs < this.#pausedUntilMs;
   }
