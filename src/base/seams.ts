@@ -54,7 +54,12 @@ export interface KeyPair {
 export const CIPHERS = ["chacha20-poly1305", "aes-256-gcm"] as const;
 export type Cipher = (typeof CIPHERS)[number];
 
-/** A cipher under one key, with tags of 16 bytes. A nonce has 12 bytes and must never be used to seal twice. */
+/** The length of an X25519 key, of a pre-shared key and of a cipher's key. */
+export const KEY_BYTES = 32;
+/** The length of a cipher's tag. */
+export const TAG_BYTES = 16;
+
+/** A cipher under one key. A nonce has 12 bytes and must never be used to seal twice. */
 export interface Aead {
   /**
    * Fills `sealed` with the ciphertext, which is as long as `plaintext`, and then the tag. `sealed` and

@@ -1,9 +1,8 @@
 import { type CipherGCMTypes, createCipheriv, createDecipheriv } from "node:crypto";
 import { copyBytes } from "../base/bytes.ts";
-import type { Aead, Cipher } from "../base/seams.ts";
+import { type Aead, type Cipher, TAG_BYTES } from "../base/seams.ts";
 import { sodiumIfBusy } from "./sodium.ts";
 
-const TAG_BYTES = 16;
 /** Without a stated length, a tag cut to four bytes would pass. */
 const OPTIONS = { authTagLength: TAG_BYTES };
 

@@ -1,10 +1,10 @@
 import { createPrivateKey, createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
+import { KEY_BYTES } from "../base/seams.ts";
 import { sodiumIfBusy } from "./sodium.ts";
 
 // Node takes ten times as long as libsodium to make a key pair. After an election all clients greet the new leader at once,
 // and the answers to its heartbeats wait behind them.
 
-const KEY_BYTES = 32;
 /** The bytes in front of the 32 bytes of an X25519 private key in PKCS #8. Source: RFC 8410, 7. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b656e04220420", "hex");
 

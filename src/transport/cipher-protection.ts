@@ -1,5 +1,5 @@
-import type { Aead, Cipher, Crypto } from "../base/seams.ts";
-import { numberOf, PACKET_OFFSET, PHASE_BIT, TAG_BYTES } from "./packet.ts";
+import { type Aead, type Cipher, type Crypto, TAG_BYTES } from "../base/seams.ts";
+import { numberOf, PACKET_OFFSET, PHASE_BIT } from "./packet.ts";
 import type { Protection } from "./protection.ts";
 
 /** How long a key is used at most: new ones follow when either bound is reached. */

@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import type { Address } from "../base/seams.ts";
+import { type Address, TAG_BYTES } from "../base/seams.ts";
 import { ACK_BLOCK_BYTES_MAX, type AckBlock, writeEmptyAckBlock } from "./ack-ranges.ts";
 import { Acknowledger } from "./acknowledger.ts";
 import type { Drops } from "./drops.ts";
@@ -25,14 +25,7 @@ import { Inbox } from "./inbox.ts";
 import type { Remote } from "./keyring.ts";
 import { readU48, U48_LIMIT } from "./octets.ts";
 import { type Cut, Outbox } from "./outbox.ts";
-import {
-  DATAGRAM_BYTES_SAFE,
-  numberOf,
-  PACKET_OFFSET,
-  PACKET_TYPE,
-  TAG_BYTES,
-  writeHeader,
-} from "./packet.ts";
+import { DATAGRAM_BYTES_SAFE, numberOf, PACKET_OFFSET, PACKET_TYPE, writeHeader } from "./packet.ts";
 import { chargeOf, datagramBytesWithin } from "./path.ts";
 import { PathSize } from "./path-size.ts";
 import { PathTally } from "./path-tally.ts";

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { concatBytes, copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
-import type { Aead, Crypto, KeyPair } from "../base/seams.ts";
+import { type Aead, type Crypto, KEY_BYTES, type KeyPair, TAG_BYTES } from "../base/seams.ts";
 import { writeU32 } from "./octets.ts";
 
 /**
@@ -36,8 +36,6 @@ export const NN_PSK0: Pattern = {
   ],
 };
 
-const KEY_BYTES = 32;
-const TAG_BYTES = 16;
 const NONCE_BYTES = 12;
 
 export interface NoiseKeys {

@@ -1,3 +1,4 @@
+import { TAG_BYTES } from "../base/seams.ts";
 import { readU32, readU48, writeU32, writeU48 } from "./octets.ts";
 
 /**
@@ -33,8 +34,7 @@ export const PACKET_TYPE = {
 export const PHASE_BIT = 0x80;
 export type PacketType = (typeof PACKET_TYPE)[keyof typeof PACKET_TYPE];
 
-/** Room for the tag of a cipher, whatever the protection: changing it needs no new layout. */
-export const TAG_BYTES = 16;
+/** Plain packets also have room for the tag of a cipher, so that all have one layout. */
 export const PACKET_BYTES_MIN = PACKET_OFFSET.payload + TAG_BYTES;
 /** Every path must carry datagrams of this size. Source: RFC 9000, 14. */
 export const DATAGRAM_BYTES_SAFE = 1200;

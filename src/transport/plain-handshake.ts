@@ -1,4 +1,5 @@
 import { assert } from "../base/assert.ts";
+import { TAG_BYTES } from "../base/seams.ts";
 import {
   type Arrival,
   GREETING_OVERHEAD_BYTES,
@@ -10,14 +11,7 @@ import {
   writeGreeting,
 } from "./handshake.ts";
 import { UNPROVEN } from "./keyring.ts";
-import {
-  PACKET_OFFSET,
-  PACKET_TYPE,
-  type PacketHeader,
-  receiverOf,
-  TAG_BYTES,
-  writeHeader,
-} from "./packet.ts";
+import { PACKET_OFFSET, PACKET_TYPE, type PacketHeader, receiverOf, writeHeader } from "./packet.ts";
 import type { Protection } from "./protection.ts";
 
 const FIXED_BYTES = PACKET_OFFSET.payload + GREETING_OVERHEAD_BYTES + TAG_BYTES;

@@ -1,6 +1,6 @@
-import type { Crypto } from "../base/seams.ts";
+import { type Crypto, TAG_BYTES } from "../base/seams.ts";
 import { readU32, writeU32 } from "./octets.ts";
-import { PACKET_OFFSET, TAG_BYTES } from "./packet.ts";
+import { PACKET_OFFSET } from "./packet.ts";
 
 /** Seals and opens the packets of a link, with a cipher or a checksum. */
 export interface Protection {

@@ -1,6 +1,6 @@
 import { assert, unreachable } from "../base/assert.ts";
 import { copyBytes } from "../base/bytes.ts";
-import type { Address } from "../base/seams.ts";
+import { type Address, TAG_BYTES } from "../base/seams.ts";
 import { COOKIE_BYTES, Cookies } from "./cookies.ts";
 import type { Drops } from "./drops.ts";
 import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
@@ -8,7 +8,7 @@ import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreet
 import { HINT, type Hint } from "./hint.ts";
 import type { LinkPeer } from "./link.ts";
 import { readU32 } from "./octets.ts";
-import { PACKET_OFFSET, PACKET_TYPE, type PacketType, TAG_BYTES, writeHeader } from "./packet.ts";
+import { PACKET_OFFSET, PACKET_TYPE, type PacketType, writeHeader } from "./packet.ts";
 import { receivePlain } from "./plain-handshake.ts";
 import { COOKIE_AT, checkSealed, type HelloFault, readSealed, type SealedDeps } from "./sealed-handshake.ts";
 import type { LinkHandler, LinkId } from "./service.ts";

@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
-import type { Crypto, KeyPair, Random } from "../base/seams.ts";
+import { type Crypto, KEY_BYTES, type KeyPair, type Random, TAG_BYTES } from "../base/seams.ts";
 import { CipherProtection, type KeyLifetime, type LinkSecrets } from "./cipher-protection.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import {
@@ -16,7 +16,7 @@ import {
 import type { Credentials, Keyring } from "./keyring.ts";
 import { IK_PSK2, NN_PSK0, NoiseHandshake } from "./noise.ts";
 import { readU32, writeU32 } from "./octets.ts";
-import { PACKET_OFFSET, PACKET_TYPE, receiverOf, TAG_BYTES, writeHeader } from "./packet.ts";
+import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "./packet.ts";
 import type { Protection } from "./protection.ts";
 import { isSameSecret } from "./secrets.ts";
 import type { EndpointDeps } from "./service.ts";
@@ -44,7 +44,6 @@ const PROOF_BYTES = 16;
 /** The offset of the cookie in a hello. */
 export const COOKIE_AT = HELLO_BYTES - TAG_BYTES - COOKIE_BYTES;
 const PROOF_AT = COOKIE_AT - PROOF_BYTES;
-const KEY_BYTES = 32;
 
 /** The longest body that fits every encrypted hello and every answer. */
 export const SEALED_BODY_BYTES_MAX =

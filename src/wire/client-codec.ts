@@ -1,6 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../base/assert.ts";
 import { LEASES_PAGE_MAX, PRINCIPALS_MAX } from "../base/limits.ts";
+import { KEY_BYTES } from "../base/seams.ts";
 import { eventsBody, historyBody, readEvents, readHistoryReply } from "./event-fields.ts";
 import {
   bytesField,
@@ -33,7 +34,6 @@ import {
   withHead,
 } from "./reply-fields.ts";
 import type { Reply } from "./reply-messages.ts";
-import { KEY_BYTES } from "./request-fields.ts";
 import type { Request } from "./request-messages.ts";
 import { declarationOf, REQUESTS } from "./requests.ts";
 import { RESULT_REPLY, readResultReply } from "./result-fields.ts";

@@ -1,6 +1,7 @@
 import type protobuf from "protobufjs/minimal.js";
 import { equalBytes } from "../base/bytes.ts";
 import { NODE_ID_MAX } from "../base/ids.ts";
+import { KEY_BYTES } from "../base/seams.ts";
 import type { Member, MemberRole, Membership } from "../paxos/membership.ts";
 import type { MembershipCodec, MembershipEntry } from "../paxos/membership-entry.ts";
 import {
@@ -21,7 +22,6 @@ import { kvd } from "./schema.generated.js";
 
 const ROLES: readonly MemberRole[] = ["voter", "learner", "joining"];
 const INCARNATION_BYTES = 16;
-const KEY_BYTES = 32;
 
 /** Encodes a membership. Equal memberships must give equal bytes on all nodes and in all versions. */
 export function encodeMembership(membership: Membership): Uint8Array {

@@ -2,6 +2,7 @@ import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { SNAPSHOT_HASH_BYTES } from "../base/limits.ts";
+import { KEY_BYTES } from "../base/seams.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
 import {
   amountField,
@@ -20,9 +21,6 @@ import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { principalIdField } from "./principal-fields.ts";
 import type { ChangeKeysRequest, Consistency, KeyChange, Request, WatchRequest } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
-
-/** The length of an X25519 key and of a cluster key. */
-export const KEY_BYTES = 32;
 
 /** Reads a request that has only an id. */
 export function readAsked<Kind extends "status" | "ping" | "cancel" | "measure">(

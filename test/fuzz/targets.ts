@@ -1,16 +1,11 @@
 import fc from "fast-check";
 import type { GroupId } from "../../src/base/ids.ts";
+import { TAG_BYTES } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { AckBlock } from "../../src/transport/ack-ranges.ts";
 import { inspectFrames } from "../../src/transport/frame.ts";
 import { readGreeting } from "../../src/transport/handshake.ts";
-import {
-  PACKET_OFFSET,
-  PACKET_TYPE,
-  receiverOf,
-  TAG_BYTES,
-  writeHeader,
-} from "../../src/transport/packet.ts";
+import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../../src/transport/packet.ts";
 import { ChecksumProtection } from "../../src/transport/protection.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
 import { decodeHello, decodeHelloReply, encodeHello, encodeHelloReply } from "../../src/wire/hello-codec.ts";

@@ -1,17 +1,10 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Address } from "../../src/base/seams.ts";
+import { type Address, TAG_BYTES } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import {
-  numberOf,
-  PACKET_OFFSET,
-  PACKET_TYPE,
-  receiverOf,
-  TAG_BYTES,
-  writeHeader,
-} from "../../src/transport/packet.ts";
+import { numberOf, PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../../src/transport/packet.ts";
 import { ChecksumProtection } from "../../src/transport/protection.ts";
 
 /** Kinds of hostile datagrams, in equal shares. */

@@ -1,7 +1,8 @@
-import t from "tap";
+import t, { type Test } from "tap";
+import { CIPHERS, type Cipher, TAG_BYTES } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { CipherProtection, OLD_KEYS_MS } from "../../src/transport/cipher-protection.ts";
-import { PACKET_TYPE, TAG_BYTES, writeHeader } from "../../src/transport/packet.ts";
+import { PACKET_TYPE, writeHeader } from "../../src/transport/packet.ts";
 import { SeededRandom } from "./lossy-world.ts";
 
 const LIFETIME = { packets: 100, ms: 60_000 };
@@ -11,11 +12,11 @@ class End {
   readonly protection: CipherProtection;
   #number = 0;
 
-  constructor(side: "left" | "right") {
+  constructor(side: "left" | "right", cipher: Cipher) {
     const secrets = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)] as const;
     const [sending, receiving] = side === "left" ? secrets : [secrets[1], secrets[0]];
     const deps = { crypto: new SystemCrypto(), keyLifetime: LIFETIME };
-    this.protection = new CipherProtection(deps, { cipher: "chacha20-poly1305", sending, receiving }, 0);
+    this.protection = new CipherProtection(deps, { cipher, sending, receiving }, 0);
   }
 
   packet(): Uint8Array {
@@ -39,29 +40,36 @@ function phaseOf(packet: Uint8Array): number {
   return (packet[1] as number) >> 7;
 }
 
-t.test("any changed bit and any other length is refused, tags cut short among them", async (t) => {
-  const left = new End("left");
-  const right = new End("right");
-  const packet = left.packet();
-  for (let at = 0; at < packet.length; at++) {
-    for (const bit of [1, 128]) {
-      const changed = packet.slice();
-      changed[at] = (changed[at] as number) ^ bit;
-      t.equal(right.protection.open(changed), undefined);
-    }
-  }
-  for (let length = 0; length < packet.length; length++) {
-    t.equal(right.protection.open(packet.slice(0, length)), undefined);
-  }
-  t.equal(left.protection.open(packet.slice()), undefined, "a packet that is sent back is not taken");
-  t.ok(right.takes(packet));
-});
+function forEachCipher(name: string, run: (t: Test, cipher: Cipher) => Promise<void>): void {
+  for (const cipher of CIPHERS) t.test(`${cipher}: ${name}`, (t) => run(t, cipher));
+}
 
-t.test(
+forEachCipher(
+  "any changed bit and any other length is refused, tags cut short among them",
+  async (t, cipher) => {
+    const left = new End("left", cipher);
+    const right = new End("right", cipher);
+    const packet = left.packet();
+    for (let at = 0; at < packet.length; at++) {
+      for (const bit of [1, 128]) {
+        const changed = packet.slice();
+        changed[at] = (changed[at] as number) ^ bit;
+        t.equal(right.protection.open(changed), undefined);
+      }
+    }
+    for (let length = 0; length < packet.length; length++) {
+      t.equal(right.protection.open(packet.slice(0, length)), undefined);
+    }
+    t.equal(left.protection.open(packet.slice()), undefined, "a packet that is sent back is not taken");
+    t.ok(right.takes(packet));
+  },
+);
+
+forEachCipher(
   "both ends change their keys together, by count and by time, and old packets open for a while",
-  async (t) => {
-    const left = new End("left");
-    const right = new End("right");
+  async (t, cipher) => {
+    const left = new End("left", cipher);
+    const right = new End("right", cipher);
     const late = left.packet();
     t.ok(right.takes(left.packet()));
     t.ok(left.takes(right.packet()));
@@ -82,9 +90,9 @@ t.test(
   },
 );
 
-t.test("a key update waits until the other end has followed the last one", async (t) => {
-  const left = new End("left");
-  const right = new End("right");
+forEachCipher("a key update waits until the other end has followed the last one", async (t, cipher) => {
+  const left = new End("left", cipher);
+  const right = new End("right", cipher);
   left.protection.tick(LIFETIME.ms);
   t.equal(phaseOf(left.packet()), 0, "nothing was acknowledged yet");
   t.ok(right.takes(left.packet()));
@@ -95,12 +103,12 @@ t.test("a key update waits until the other end has followed the last one", async
   t.equal(phaseOf(left.packet()), 1);
 });
 
-t.test(
+forEachCipher(
   "through loss, reordering and changes from both ends every packet opens, under a key of its own",
-  async (t) => {
+  async (t, cipher) => {
     for (let seed = 1; seed <= 20; seed++) {
       const random = new SeededRandom(seed);
-      const ends = [new End("left"), new End("right")] as const;
+      const ends = [new End("left", cipher), new End("right", cipher)] as const;
       const flights: { to: End; packet: Uint8Array; untilMs: number }[] = [];
       let phases = 0;
       for (let nowMs = 0; nowMs < 20 * LIFETIME.ms; nowMs += 1000) {
@@ -121,20 +129,23 @@ t.test(
   },
 );
 
-t.test("no two packets share a key stream, in either direction or across key updates (I37)", async (t) => {
-  const [left, right] = [new End("left"), new End("right")];
-  const ciphertexts = new Set<string>();
-  for (let count = 0; count < 3 * LIFETIME.packets; count++) {
-    for (const [from, to] of [
-      [left, right],
-      [right, left],
-    ] as const) {
-      const packet = from.packet();
-      // This part of the plaintext is the same in all packets.
-      ciphertexts.add(packet.subarray(14, 40).join());
-      to.takes(packet);
-      from.protection.tick(0);
+forEachCipher(
+  "no two packets share a key stream, in either direction or across key updates (I37)",
+  async (t, cipher) => {
+    const [left, right] = [new End("left", cipher), new End("right", cipher)];
+    const ciphertexts = new Set<string>();
+    for (let count = 0; count < 3 * LIFETIME.packets; count++) {
+      for (const [from, to] of [
+        [left, right],
+        [right, left],
+      ] as const) {
+        const packet = from.packet();
+        // This part of the plaintext is the same in all packets.
+        ciphertexts.add(packet.subarray(14, 40).join());
+        to.takes(packet);
+        from.protection.tick(0);
+      }
     }
-  }
-  t.equal(ciphertexts.size, 6 * LIFETIME.packets);
-});
+    t.equal(ciphertexts.size, 6 * LIFETIME.packets);
+  },
+);

@@ -1,6 +1,6 @@
 import { copyBytes } from "../../base/bytes.ts";
 import { BALLOT_ZERO } from "../../base/ids.ts";
-import { CIPHERS, type Crypto } from "../../base/seams.ts";
+import { CIPHERS, type Crypto, TAG_BYTES } from "../../base/seams.ts";
 import { AckBlock } from "../../transport/ack-ranges.ts";
 import { CipherProtection, KEY_LIFETIME } from "../../transport/cipher-protection.ts";
 import {
@@ -21,7 +21,6 @@ import {
   PACKET_VERSION,
   PHASE_BIT,
   receiverOf,
-  TAG_BYTES,
 } from "../../transport/packet.ts";
 import { decodeRequest } from "../../wire/client-codec.ts";
 import { MESSAGE_TYPE } from "../../wire/payload.ts";

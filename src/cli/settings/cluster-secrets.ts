@@ -1,4 +1,4 @@
-import type { Crypto, Random } from "../../base/seams.ts";
+import { type Crypto, KEY_BYTES, type Random } from "../../base/seams.ts";
 import { formatToken, newToken, type Token, verifierOf } from "../../io/principal-token.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import type { Member, Membership } from "../../paxos/membership.ts";
@@ -7,7 +7,6 @@ import type { MembersView } from "../../wire/member-messages.ts";
 import { type NamedEndpoint, planCluster } from "./cluster-file.ts";
 import { formatNodeFile, type NodePlan } from "./node-file.ts";
 
-const KEY_BYTES = 32;
 const SEED_BYTES = 32;
 /** The id of a cluster's first principal. */
 const FOUNDER = "admin";

@@ -2,12 +2,12 @@ import { stringify } from "yaml";
 import { z } from "zod";
 import { fromHex, toHex } from "../../base/bytes.ts";
 import { NODE_ID_MAX, nodeId } from "../../base/ids.ts";
+import { KEY_BYTES } from "../../base/seams.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import type { NodeKeys } from "../../node/access/node-keys.ts";
 import { parseYaml } from "../files/yaml-file.ts";
 
 const FORMAT = 1;
-const KEY_BYTES = 32;
 /** Old keys are kept while handshakes may still use them. */
 const KEYS_MAX = 16;
 const HEAD =

@@ -1,9 +1,8 @@
-import type { Crypto } from "../../base/seams.ts";
+import { type Crypto, KEY_BYTES } from "../../base/seams.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
 import type { Credentials, Keyring } from "../../transport/keyring.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 
-const KEY_BYTES = 32;
 /** So short that both ends of a link change their keys all the time, also while packets are lost or late. */
 const KEY_LIFETIME = { packets: 200, ms: 3000 };
 
