@@ -1,36 +1,27 @@
 import { assert } from "../base/assert.ts";
-import { type Address, TAG_BYTES } from "../base/seams.ts";
-import { ACK_BLOCK_BYTES_MAX, type AckBlock, writeEmptyAckBlock } from "./ack-ranges.ts";
+import type { Address } from "../base/seams.ts";
+import type { AckBlock } from "./ack-ranges.ts";
 import { Acknowledger } from "./acknowledger.ts";
-import type { Drops } from "./drops.ts";
-import { Fifo } from "./fifo.ts";
 import {
   ABANDON_OFFSET,
   DATAGRAM_OFFSET,
-  DATAGRAM_OVERHEAD_BYTES,
   FRAGMENT_OFFSET,
-  FRAGMENT_OVERHEAD_BYTES,
   FRAME_TYPE,
   frameEnd,
   inspectFrames,
-  type Room,
   readFragmentPlace,
   WHOLE_OFFSET,
-  WHOLE_OVERHEAD_BYTES,
-  writeClose,
-  writeDatagram,
-  writePing,
 } from "./frame.ts";
 import { Inbox } from "./inbox.ts";
 import type { Remote } from "./keyring.ts";
-import { readU48, U48_LIMIT } from "./octets.ts";
-import { type Cut, Outbox } from "./outbox.ts";
-import { DATAGRAM_BYTES_SAFE, numberOf, PACKET_OFFSET, PACKET_TYPE, writeHeader } from "./packet.ts";
-import { chargeOf, datagramBytesWithin } from "./path.ts";
+import { readU48 } from "./octets.ts";
+import { Outbox } from "./outbox.ts";
+import { type Addressee, cutFor, Packer, type PackerContext } from "./packer.ts";
+import { DATAGRAM_BYTES_SAFE, numberOf } from "./packet.ts";
+import { datagramBytesWithin } from "./path.ts";
 import { PathSize } from "./path-size.ts";
 import { PathTally } from "./path-tally.ts";
-import type { Protection } from "./protection.ts";
-import { SentPacket, SentPackets } from "./retransmit.ts";
+import { type SentPacket, SentPackets } from "./retransmit.ts";
 import { RttEstimator } from "./rtt.ts";
 import type { SendMemory } from "./send-memory.ts";
 import type { DownReason, LinkHandler, LinkId, LinkStats, Urgency, Withdrawable } from "./service.ts";
@@ -39,7 +30,6 @@ import { Windows } from "./windows.ts";
 
 /** Source: RFC 6479; larger than any reordering that a path shows. */
 const REPLAY_PACKETS = 2048;
-const DATAGRAMS_QUEUED_MAX = 64;
 /** The send memory of one link, bookkeeping included: about eight of the longest messages. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -55,24 +45,12 @@ const KEEP_ALIVES_PER_TIMEOUT = 3;
 /** On a path that reorders packets, loss detection waits this much longer. */
 const REORDERING_FACTOR = 1.5;
 
-const MEASURING_PACKETS_MAX = 64;
-
-/** Every packet reserves room for a ping or close frame. */
-const SIGNAL_BYTES = 1;
-const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SIGNAL_BYTES;
-
 /** State shared by all links of an endpoint. */
-export interface LinkContext {
-  readonly transmit: (to: Address, datagram: Uint8Array) => void;
+export interface LinkContext extends PackerContext {
   readonly handler: LinkHandler;
-  readonly drops: Drops;
-  /** Where packets are put together, one at a time. */
-  readonly buffer: Uint8Array;
   readonly ackBlock: AckBlock;
   /** The budget for unacknowledged messages. */
   readonly memory: SendMemory;
-  /** A pool of unused packet records. */
-  readonly spare: SentPacket[];
   /** The link has something for the next flush. */
   readonly wantsFlush: (link: Link) => void;
   readonly idleTimeoutMs: number;
@@ -83,26 +61,18 @@ export interface LinkContext {
   stalledUntilMs: number;
 }
 
-export interface LinkPeer {
-  /** Changes when the peer shows that it has moved. */
-  address: Address;
-  /** The connection id that the peer chose, which our packets carry. */
-  readonly connection: number;
+export interface LinkPeer extends Addressee {
   /** How much the peer's buffer takes from us, in charged bytes. */
   readonly windowBytes: number;
-  /** The datagram size that is safe without probing. */
-  readonly datagramBytes: number;
   /** The largest datagram that the peer takes. */
   readonly datagramBytesMax: number;
   readonly messageBytesMax: number;
-  /** Guards the packets of this link in both directions. */
-  readonly protection: Protection;
   readonly remote: Remote;
   /** Whether the link follows the peer to a new address. */
   readonly mayMove: boolean;
 }
 
-/** One live connection: packs and opens its packets, and decides what is sent again. */
+/** One live connection: opens its packets, and decides what is sent again. */
 export class Link {
   readonly id: LinkId;
   /** The connection id that this side chose, which the peer's packets carry. */
@@ -116,22 +86,17 @@ export class Link {
   readonly #acknowledger: Acknowledger;
   readonly #inbox: Inbox;
   readonly #outbox: Outbox;
-  readonly #datagrams = new Fifo<Uint8Array>();
   readonly #sent = new SentPackets();
   readonly #rtt = new RttEstimator();
   readonly #windows: Windows;
   readonly #size: PathSize;
-  #isPingDue = false;
-  /** Probe packets ignore the windows, because the acknowledgements that would open them may be lost. */
-  #probePackets = 0;
+  readonly #packer: Packer;
   #heardMs: number;
   #pingedMs: number;
   #probes = 0;
   #probeMs = 0;
   #probingSinceMs = 0;
   readonly #tally: PathTally;
-  /** The number of padded packets that `measure` still has to send. */
-  #measuring = 0;
   #nowMs: number;
 
   constructor(ids: { id: LinkId; connection: number }, peer: LinkPeer, context: LinkContext, nowMs: number) {
@@ -155,6 +120,13 @@ export class Link {
       heldBytesMax: HELD_BYTES_MAX,
       memory: context.memory,
     });
+    const parts = {
+      acknowledger: this.#acknowledger,
+      outbox: this.#outbox,
+      windows: this.#windows,
+      size: this.#size,
+    };
+    this.#packer = new Packer(context, peer, { ...parts, sent: this.#sent, tally: this.#tally });
   }
 
   get stats(): LinkStats {
@@ -171,15 +143,7 @@ export class Link {
   }
 
   sendDatagram(payload: Uint8Array): void {
-    if (payload.length > this.peer.datagramBytes - FIXED_BYTES - DATAGRAM_OVERHEAD_BYTES) {
-      this.#context.drops.count("datagram_too_large");
-      return;
-    }
-    if (this.#datagrams.length >= DATAGRAMS_QUEUED_MAX) {
-      this.#datagrams.shift();
-      this.#context.drops.count("datagram_queue_full");
-    }
-    this.#datagrams.push(payload);
+    this.#packer.addDatagram(payload);
     this.#context.wantsFlush(this);
   }
 
@@ -196,13 +160,12 @@ export class Link {
 
   /** Asks the peer for a sign of life with the next flush. */
   ping(): void {
-    this.#isPingDue = true;
+    this.#packer.ping();
     this.#context.wantsFlush(this);
   }
 
-  /** The next flush sends this many packets of the safe size, padded with pings. */
   measure(packets: number): void {
-    this.#measuring = Math.min(this.#measuring + packets, MEASURING_PACKETS_MAX);
+    this.#packer.measure(packets);
     this.#context.wantsFlush(this);
   }
 
@@ -274,14 +237,10 @@ export class Link {
     if (this.#state === "ended") return;
     this.#nowMs = nowMs;
     this.#windows.onFlush(nowMs);
-    for (let size = this.#size.takeProbe(); size !== undefined; size = this.#size.takeProbe()) {
-      this.#tryPath(size, nowMs);
-    }
-    while (this.#emit(nowMs, false));
-    this.#probePackets = 0;
+    this.#packer.flush(nowMs);
     this.#windows.onFlushed(this.#hasWork);
     if (this.#state !== "closing") return;
-    this.#emit(nowMs, true);
+    this.#packer.close();
     this.end();
   }
 
@@ -298,16 +257,16 @@ export class Link {
     this.#windows.onAcked(packet, this.#nowMs);
     if (packet.acknowledges >= 0) this.#acknowledger.onHeard(packet.acknowledges);
     this.#outbox.onAcked(packet);
-    this.#recycle(packet);
+    this.#packer.recycle(packet);
   };
 
   readonly #onLost = (packet: SentPacket): void => {
     this.#size.onLost(packet, this.#nowMs);
-    if (packet.triesPath) return this.#recycle(packet);
+    if (packet.triesPath) return this.#packer.recycle(packet);
     this.#tally.onLost(packet);
     this.#windows.onLost(packet, this.#nowMs);
     this.#outbox.onLost(packet);
-    this.#recycle(packet);
+    this.#packer.recycle(packet);
   };
 
   #onAckBlock(block: AckBlock, nowMs: number): void {
@@ -354,8 +313,8 @@ export class Link {
       this.#outbox.onLost(packet);
       packet.carryNothing();
     }
-    this.#probePackets = PROBE_PACKETS;
-    this.ping();
+    this.#packer.probe(PROBE_PACKETS);
+    this.#context.wantsFlush(this);
     return undefined;
   }
 
@@ -400,65 +359,6 @@ export class Link {
     return undefined;
   }
 
-  /** Puts one packet together and transmits it; false when there is nothing to send, or no window for it. */
-  #emit(nowMs: number, isLast: boolean): boolean {
-    const isProbe = this.#probePackets > 0;
-    const isOpen = this.#isPingDue || isProbe || this.#windows.isOpen;
-    const hasPrompt = isOpen && this.#outbox.hasWork("prompt");
-    const isBackground = isOpen && this.#isBackgroundsTurn(hasPrompt) && this.#outbox.hasWork("background");
-    const carries = hasPrompt || isBackground;
-    const isMeasure = this.#measuring > 0;
-    const isWanted = carries || isMeasure || this.#isPingDue || this.#datagrams.length > 0 || isLast;
-    if (!isWanted && !this.#acknowledger.isDue(nowMs)) return false;
-    const { buffer, spare } = this.#context;
-    const record = spare.pop() ?? new SentPacket();
-    const room: Room = {
-      bytes: buffer,
-      offset: this.#writeAcks(record, nowMs),
-      end: this.#size.bytes - TAG_BYTES - SIGNAL_BYTES,
-    };
-    record.isProbe = isProbe;
-    if (isProbe) this.#probePackets--;
-    const isPing = this.#isPingDue || isMeasure;
-    if (isPing) room.offset = writePing(buffer, room.offset);
-    this.#isPingDue = false;
-    const hasDatagrams = this.#datagrams.length > 0;
-    this.#packDatagrams(room);
-    if (carries) this.#pack(room, record, isBackground ? "background" : "prompt");
-    if (isMeasure) this.#fill(room);
-    if (isLast) room.offset = writeClose(buffer, room.offset);
-    const isEliciting = isPing || record.messages.length > 0;
-    // Heartbeats and acknowledgements are never retransmitted, and a few lost in a row depose a leader.
-    // The peer's replay window drops the second copy when both arrive.
-    const isDoubled = this.#tally.isLossy && (hasDatagrams || !isEliciting);
-    this.#transmit(room.offset, record, isEliciting, isDoubled);
-    return !isLast;
-  }
-
-  #pack(room: Room, record: SentPacket, urgency: Urgency): void {
-    this.#windows.onPacked(urgency);
-    if (urgency === "prompt") this.#outbox.pack(room, record);
-    else this.#outbox.packBackground(room, record);
-  }
-
-  /** Pads the packet to the safe size. */
-  #fill(room: Room): void {
-    this.#measuring--;
-    const end = Math.min(room.end, DATAGRAM_BYTES_SAFE - TAG_BYTES - SIGNAL_BYTES);
-    while (room.offset < end) room.offset = writePing(room.bytes, room.offset);
-  }
-
-  /** Sends an MTU probe: a packet of this size that holds only padding. */
-  #tryPath(bytes: number, nowMs: number): void {
-    const { buffer, spare } = this.#context;
-    const record = spare.pop() ?? new SentPacket();
-    record.isProbe = true;
-    record.triesPath = true;
-    let offset = this.#writeAcks(record, nowMs);
-    while (offset < bytes - TAG_BYTES) offset = writePing(buffer, offset);
-    this.#transmit(offset, record, true);
-  }
-
   /** Call when an MTU probe was acknowledged. */
   #grow(): void {
     this.#windows.resize(this.#size.bytes);
@@ -466,59 +366,7 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
-  #writeAcks(record: SentPacket, nowMs: number): number {
-    const { buffer } = this.#context;
-    if (!this.#acknowledger.isPending) return writeEmptyAckBlock(buffer, PACKET_OFFSET.payload);
-    record.acknowledges = this.#acknowledger.largest;
-    return this.#acknowledger.write(buffer, PACKET_OFFSET.payload, nowMs);
-  }
-
-  #packDatagrams(room: Room): void {
-    for (let next = this.#datagrams.peek(); next !== undefined; next = this.#datagrams.peek()) {
-      if (room.offset + DATAGRAM_OVERHEAD_BYTES + next.length > room.end) return;
-      room.offset = writeDatagram(room.bytes, room.offset, next);
-      this.#datagrams.shift();
-    }
-  }
-
-  #transmit(length: number, record: SentPacket, isEliciting: boolean, isDoubled = false): void {
-    const { buffer, transmit } = this.#context;
-    const number = this.#sent.next;
-    assert(number < U48_LIMIT, "packet numbers never run out");
-    assert(length + TAG_BYTES <= this.#size.bytes || record.triesPath, "a packet fits its path");
-    writeHeader(buffer, { type: PACKET_TYPE.data, receiver: this.peer.connection, number });
-    if (isEliciting) {
-      record.number = number;
-      record.sentMs = this.#nowMs;
-      record.bytes = length + TAG_BYTES;
-      record.charge = chargeOf(record.bytes);
-      this.#sent.add(record);
-    } else {
-      this.#sent.add(undefined);
-      this.#recycle(record);
-    }
-    const datagram = this.peer.protection.seal(buffer, length);
-    transmit(this.peer.address, datagram);
-    if (isDoubled) transmit(this.peer.address, datagram);
-  }
-
-  #isBackgroundsTurn(hasPrompt: boolean): boolean {
-    return this.#probePackets > 0 ? !hasPrompt : this.#windows.isBackgroundsTurn(hasPrompt);
-  }
-
   #drop(reason: string): undefined {
     this.#context.drops.count(reason);
   }
-
-  #recycle(packet: SentPacket): void {
-    packet.reset();
-    this.#context.spare.push(packet);
-  }
-}
-
-function cutFor(datagramBytes: number): Cut {
-  return {
-    wholeBytesMax: datagramBytes - FIXED_BYTES - WHOLE_OVERHEAD_BYTES,
-    pieceBytes: datagramBytes - FIXED_BYTES - FRAGMENT_OVERHEAD_BYTES,
-  };
 }

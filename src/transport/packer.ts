@@ -1,0 +1,244 @@
+import { assert } from "../base/assert.ts";
+import { type Address, TAG_BYTES } from "../base/seams.ts";
+import { ACK_BLOCK_BYTES_MAX, writeEmptyAckBlock } from "./ack-ranges.ts";
+import type { Acknowledger } from "./acknowledger.ts";
+import type { Drops } from "./drops.ts";
+import { Fifo } from "./fifo.ts";
+import {
+  DATAGRAM_OVERHEAD_BYTES,
+  FRAGMENT_OVERHEAD_BYTES,
+  type Room,
+  WHOLE_OVERHEAD_BYTES,
+  writeClose,
+  writeDatagram,
+  writePing,
+} from "./frame.ts";
+import { U48_LIMIT } from "./octets.ts";
+import type { Cut, Outbox } from "./outbox.ts";
+import { DATAGRAM_BYTES_SAFE, PACKET_OFFSET, PACKET_TYPE, writeHeader } from "./packet.ts";
+import { chargeOf } from "./path.ts";
+import type { PathSize } from "./path-size.ts";
+import type { PathTally } from "./path-tally.ts";
+import type { Protection } from "./protection.ts";
+import { SentPacket, type SentPackets } from "./retransmit.ts";
+import type { Urgency } from "./service.ts";
+import type { Windows } from "./windows.ts";
+
+const DATAGRAMS_QUEUED_MAX = 64;
+const MEASURING_PACKETS_MAX = 64;
+
+/** Every packet reserves room for a ping or close frame. */
+const SIGNAL_BYTES = 1;
+const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SIGNAL_BYTES;
+
+/** What the packers of all links of an endpoint share. */
+export interface PackerContext {
+  readonly transmit: (to: Address, datagram: Uint8Array) => void;
+  readonly drops: Drops;
+  /** Where packets are put together, one at a time. */
+  readonly buffer: Uint8Array;
+  /** A pool of unused packet records. */
+  readonly spare: SentPacket[];
+}
+
+/** Where a link's packets go. */
+export interface Addressee {
+  /** Changes when the peer shows that it has moved. */
+  address: Address;
+  /** The connection id that the peer chose, which our packets carry. */
+  readonly connection: number;
+  /** The datagram size that is safe without probing. */
+  readonly datagramBytes: number;
+  /** Guards the packets of this link in both directions. */
+  readonly protection: Protection;
+}
+
+/** The parts of its link that a packer uses. */
+export interface PackerParts {
+  readonly acknowledger: Acknowledger;
+  readonly outbox: Outbox;
+  readonly sent: SentPackets;
+  readonly windows: Windows;
+  readonly size: PathSize;
+  readonly tally: PathTally;
+}
+
+/** Puts the packets of one link together, and transmits them. */
+export class Packer {
+  readonly #context: PackerContext;
+  readonly #peer: Addressee;
+  readonly #parts: PackerParts;
+  readonly #datagrams = new Fifo<Uint8Array>();
+  #isPingDue = false;
+  /** Probe packets ignore the windows, because the acknowledgements that would open them may be lost. */
+  #probePackets = 0;
+  /** The number of padded packets that `measure` still has to send. */
+  #measuring = 0;
+  #nowMs = 0;
+
+  constructor(context: PackerContext, peer: Addressee, parts: PackerParts) {
+    this.#context = context;
+    this.#peer = peer;
+    this.#parts = parts;
+  }
+
+  /** Queues a payload that is sent at most once. */
+  addDatagram(payload: Uint8Array): void {
+    const { drops } = this.#context;
+    if (payload.length > this.#peer.datagramBytes - FIXED_BYTES - DATAGRAM_OVERHEAD_BYTES)
+      return drops.count("datagram_too_large");
+    if (this.#datagrams.length >= DATAGRAMS_QUEUED_MAX) {
+      this.#datagrams.shift();
+      drops.count("datagram_queue_full");
+    }
+    this.#datagrams.push(payload);
+  }
+
+  /** The next flush asks the peer for an acknowledgement. */
+  ping(): void {
+    this.#isPingDue = true;
+  }
+
+  /** Like `ping`, and up to this many packets of the next flush may exceed the windows. */
+  probe(packets: number): void {
+    this.#probePackets = packets;
+    this.ping();
+  }
+
+  /** The next flush sends this many packets of the safe size, padded with pings. */
+  measure(packets: number): void {
+    this.#measuring = Math.min(this.#measuring + packets, MEASURING_PACKETS_MAX);
+  }
+
+  /** Transmits everything that the windows allow. */
+  flush(nowMs: number): void {
+    const { size } = this.#parts;
+    this.#nowMs = nowMs;
+    for (let bytes = size.takeProbe(); bytes !== undefined; bytes = size.takeProbe()) this.#tryPath(bytes);
+    while (this.#emit(false));
+    this.#probePackets = 0;
+  }
+
+  /** Transmits the last packet. Call right after `flush`. */
+  close(): void {
+    this.#emit(true);
+  }
+
+  /** Returns the record of a packet that is no longer in flight to the pool. */
+  recycle(packet: SentPacket): void {
+    packet.reset();
+    this.#context.spare.push(packet);
+  }
+
+  /** Puts one packet together and transmits it; false when there is nothing to send, or no window for it. */
+  #emit(isLast: boolean): boolean {
+    const { acknowledger, outbox, windows, size, tally } = this.#parts;
+    const isProbe = this.#probePackets > 0;
+    const isOpen = this.#isPingDue || isProbe || windows.isOpen;
+    const hasPrompt = isOpen && outbox.hasWork("prompt");
+    const isBackground = isOpen && this.#isBackgroundsTurn(hasPrompt) && outbox.hasWork("background");
+    const carries = hasPrompt || isBackground;
+    const isMeasure = this.#measuring > 0;
+    const isWanted = carries || isMeasure || this.#isPingDue || this.#datagrams.length > 0 || isLast;
+    if (!isWanted && !acknowledger.isDue(this.#nowMs)) return false;
+    const { buffer, spare } = this.#context;
+    const record = spare.pop() ?? new SentPacket();
+    const room: Room = {
+      bytes: buffer,
+      offset: this.#writeAcks(record),
+      end: size.bytes - TAG_BYTES - SIGNAL_BYTES,
+    };
+    record.isProbe = isProbe;
+    if (isProbe) this.#probePackets--;
+    const isPing = this.#isPingDue || isMeasure;
+    if (isPing) room.offset = writePing(buffer, room.offset);
+    this.#isPingDue = false;
+    const hasDatagrams = this.#datagrams.length > 0;
+    this.#packDatagrams(room);
+    if (carries) this.#pack(room, record, isBackground ? "background" : "prompt");
+    if (isMeasure) this.#fill(room);
+    if (isLast) room.offset = writeClose(buffer, room.offset);
+    const isEliciting = isPing || record.messages.length > 0;
+    // Heartbeats and acknowledgements are never retransmitted, and a few lost in a row depose a leader.
+    // The peer's replay window drops the second copy when both arrive.
+    const isDoubled = tally.isLossy && (hasDatagrams || !isEliciting);
+    this.#transmit(room.offset, record, isEliciting, isDoubled);
+    return true;
+  }
+
+  #isBackgroundsTurn(hasPrompt: boolean): boolean {
+    return this.#probePackets > 0 ? !hasPrompt : this.#parts.windows.isBackgroundsTurn(hasPrompt);
+  }
+
+  #pack(room: Room, record: SentPacket, urgency: Urgency): void {
+    const { windows, outbox } = this.#parts;
+    windows.onPacked(urgency);
+    if (urgency === "prompt") outbox.pack(room, record);
+    else outbox.packBackground(room, record);
+  }
+
+  /** Pads the packet to the safe size. */
+  #fill(room: Room): void {
+    this.#measuring--;
+    const end = Math.min(room.end, DATAGRAM_BYTES_SAFE - TAG_BYTES - SIGNAL_BYTES);
+    while (room.offset < end) room.offset = writePing(room.bytes, room.offset);
+  }
+
+  /** Sends an MTU probe: a packet of this size that holds only padding. */
+  #tryPath(bytes: number): void {
+    const { buffer, spare } = this.#context;
+    const record = spare.pop() ?? new SentPacket();
+    record.isProbe = true;
+    record.triesPath = true;
+    let offset = this.#writeAcks(record);
+    while (offset < bytes - TAG_BYTES) offset = writePing(buffer, offset);
+    this.#transmit(offset, record, true);
+  }
+
+  #writeAcks(record: SentPacket): number {
+    const { buffer } = this.#context;
+    const { acknowledger } = this.#parts;
+    if (!acknowledger.isPending) return writeEmptyAckBlock(buffer, PACKET_OFFSET.payload);
+    record.acknowledges = acknowledger.largest;
+    return acknowledger.write(buffer, PACKET_OFFSET.payload, this.#nowMs);
+  }
+
+  #packDatagrams(room: Room): void {
+    for (let next = this.#datagrams.peek(); next !== undefined; next = this.#datagrams.peek()) {
+      if (room.offset + DATAGRAM_OVERHEAD_BYTES + next.length > room.end) return;
+      room.offset = writeDatagram(room.bytes, room.offset, next);
+      this.#datagrams.shift();
+    }
+  }
+
+  #transmit(length: number, record: SentPacket, isEliciting: boolean, isDoubled = false): void {
+    const { buffer, transmit } = this.#context;
+    const { sent, size } = this.#parts;
+    const { address, connection, protection } = this.#peer;
+    const number = sent.next;
+    assert(number < U48_LIMIT, "packet numbers never run out");
+    assert(length + TAG_BYTES <= size.bytes || record.triesPath, "a packet fits its path");
+    writeHeader(buffer, { type: PACKET_TYPE.data, receiver: connection, number });
+    if (isEliciting) {
+      record.number = number;
+      record.sentMs = this.#nowMs;
+      record.bytes = length + TAG_BYTES;
+      record.charge = chargeOf(record.bytes);
+      sent.add(record);
+    } else {
+      sent.add(undefined);
+      this.recycle(record);
+    }
+    const datagram = protection.seal(buffer, length);
+    transmit(address, datagram);
+    if (isDoubled) transmit(address, datagram);
+  }
+}
+
+/** How messages are cut for packets of this size. */
+export function cutFor(datagramBytes: number): Cut {
+  return {
+    wholeBytesMax: datagramBytes - FIXED_BYTES - WHOLE_OVERHEAD_BYTES,
+    pieceBytes: datagramBytes - FIXED_BYTES - FRAGMENT_OVERHEAD_BYTES,
+  };
+}
