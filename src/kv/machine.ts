@@ -18,7 +18,7 @@ import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
 import type { Overlay } from "./overlay.ts";
 import type { PlainChanges } from "./plain-puts.ts";
-import { areValid, PlainSlot } from "./plain-slot.ts";
+import { canSucceed, PlainSlot } from "./plain-slot.ts";
 import type { Principal } from "./principal.ts";
 import { Principals } from "./principals.ts";
 import { Holdings } from "./shards/holdings.ts";
@@ -175,7 +175,7 @@ export class Machine {
   applyPlain(slot: Slot, batch: PlainBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
     if (expiryMs <= Math.max(this.#timeMs, batch.stampMs)) return undefined;
-    if (!this.holdings.isWhole || !areValid(batch.puts)) return undefined;
+    if (!canSucceed(batch, this.holdings)) return undefined;
     this.#advance(slot);
     this.#stamp(batch);
     const plain = new PlainSlot(batch, overlay, {

@@ -30,11 +30,14 @@ export interface PlainStart {
   readonly holdings: Holdings;
 }
 
-/** Whether all keys and values have valid lengths. */
-export function areValid(puts: readonly PlainPut[]): boolean {
-  for (const { keyStart, keyEnd, valueStart, end } of puts)
+/** Whether all keys and values have valid lengths, and the group serves all keys. */
+export function canSucceed({ bytes, puts }: PlainBatch, holdings: Holdings): boolean {
+  const { isWhole } = holdings;
+  for (const { keyStart, keyEnd, valueStart, end } of puts) {
     if (keyEnd === keyStart || keyEnd - keyStart > KEY_BYTES_MAX || end - valueStart > VALUE_BYTES_MAX)
       return false;
+    if (!isWhole && !holdings.serves(bytes.subarray(keyStart, keyEnd))) return false;
+  }
   return true;
 }
 

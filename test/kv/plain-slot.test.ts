@@ -1,12 +1,22 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { BALLOT_ZERO, ballot, nodeId, offsetSlot, slot } from "../../src/base/ids.ts";
+import {
+  BALLOT_ZERO,
+  ballot,
+  GROUP_ZERO,
+  type GroupId,
+  nodeId,
+  offsetSlot,
+  slot,
+} from "../../src/base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
 import type { Batch, Operation } from "../../src/kv/command.ts";
 import { keyHash } from "../../src/kv/key-index.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Overlay } from "../../src/kv/overlay.ts";
+import { Holdings } from "../../src/kv/shards/holdings.ts";
+import { ALL_SHARDS, shardBit, shardOf } from "../../src/kv/shards/shard.ts";
 import { sliceRows } from "../../src/kv/slice.ts";
 import { StateHash } from "../../src/kv/state-hash.ts";
 import { decodeBatch, encodeBatch, encodeCommand } from "../../src/wire/command-codec.ts";
@@ -17,11 +27,18 @@ import { TestState, testCrypto, text } from "./test-state.ts";
 class Replica {
   readonly #disk = new TestState();
   readonly #overlay = new Overlay(this.#disk, slot(1));
-  readonly #machine = new Machine(this.#overlay, this.#disk.recovered(), testCrypto);
+  readonly #machine: Machine;
   readonly #hasher = new StateHash(testCrypto);
   #slot = slot(1);
   #hash = 0;
   shortcuts = 0;
+
+  constructor(holdings = new Holdings(GROUP_ZERO, undefined)) {
+    const { group, encoded: sharding } = holdings;
+    const recovered = this.#disk.recovered();
+    const meta = { ...recovered.meta, ...(sharding && { sharding }) };
+    this.#machine = new Machine(this.#overlay, { ...recovered, meta }, testCrypto, group);
+  }
 
   /** Returns all that can be seen of the slot. */
   apply(bytes: Uint8Array, takesShortcut: boolean) {
@@ -68,6 +85,15 @@ const KEYS = [
   ...collidingKeys(),
 ];
 
+/** A group to which the shards of the prefix `k` came at revision 5, but for that of the key `kk`. */
+function sharded(group: number): Holdings {
+  const prefix = text("k");
+  const holdings = new Holdings(group as GroupId, undefined);
+  const shards = ALL_SHARDS & ~shardBit(shardOf(text("kk"), prefix));
+  holdings.transfer({ prefix, shards, isArrival: true, revision: 5, skipped: 0 }, 0);
+  return holdings;
+}
+
 const someKey = fc.constantFrom(...KEYS);
 const someValue = fc
   .tuple(fc.constantFrom(0, 1, 5, 64, 65, 96, 97, 255, 600, 1850, 1851, 9000, 131_100), fc.nat(255))
@@ -106,10 +132,11 @@ const someSlot = fc.record({
   next: fc.constantFrom("go on", "go on", "go on", "seal", "flush", "send again"),
 });
 
-t.test("plain puts have the same outcomes, hashes and rows with and without a draft", async (t) => {
+/** Returns how often the shortcut was taken. */
+function compareBothWays(holdings?: Holdings): number {
   let shortcuts = 0;
   const property = fc.property(fc.array(someSlot, { maxLength: 25, size: "max" }), (slots) => {
-    const [short, general] = [new Replica(), new Replica()];
+    const [short, general] = [new Replica(holdings), new Replica(holdings)];
     const apply = (bytes: Uint8Array) =>
       deepStrictEqual(short.apply(bytes, true), general.apply(bytes, false));
     let [stampMs, last] = [1, 3];
@@ -133,7 +160,15 @@ t.test("plain puts have the same outcomes, hashes and rows with and without a dr
     shortcuts += short.shortcuts;
   });
   fc.assert(property, { numRuns: 60 });
-  t.ok(shortcuts > 100, "the shortcut was taken");
+  return shortcuts;
+}
+
+t.test("plain puts have the same outcomes, hashes and rows with and without a draft", async (t) => {
+  t.ok(compareBothWays() > 100, "the shortcut was taken");
+});
+
+t.test("so do those of home and of another group, which serve only some of the keys", async (t) => {
+  for (const group of [0, 1]) t.ok(compareBothWays(sharded(group)) > 20, "the shortcut was taken");
 });
 
 t.test("the shortcut also agrees on a compacted delete, and on a row that is exactly full", async (t) => {
