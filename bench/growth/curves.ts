@@ -10,6 +10,7 @@ import { FIGURE_COLUMNS, SETTING_COLUMNS, warningsOf } from "../report/cell-tabl
 import type { Table } from "../report/table.ts";
 import type { Cluster } from "../systems/cluster.ts";
 import { type Kvd, startKvd } from "../systems/kvd.ts";
+import { longestCollectionMs, TRACE_COLLECTIONS } from "./collections.ts";
 import { rejoin } from "./rejoin.ts";
 
 const RESTART_MS_MAX = 300_000;
@@ -33,6 +34,8 @@ export interface Growth extends Schedule {
 interface Point extends Cell, ReturnType<typeof memoryOf> {
   /** The longest delay of the leader's event loop so far, collections included. */
   readonly stallMs: number | undefined;
+  /** The longest pause of the leader's main thread for a garbage collection so far. */
+  readonly collectionMs: number;
   readonly restartMs: number | undefined;
 }
 
@@ -55,7 +58,7 @@ export async function measureCurve(
     const { nodes, ...load } = { ...growth.load, nodes: 3, [setting]: point };
     if (setting === "valueBytes") load.keys = keysFor(point);
     console.error(`measuring: ${curve} ${point}`);
-    const cluster = warm ?? (await startKvd({ nodes }));
+    const cluster = warm ?? (await startKvd({ nodes, serverFlags: [TRACE_COLLECTIONS] }));
     // In a warm cluster only the restarted follower has to compile again.
     const warmUpSeconds = growth.warmUpSeconds / (warm === undefined ? 1 : 2);
     if (setting === "keys") load.keys = await cluster.fill(load, Math.max(1000, endMs - performance.now()));
@@ -69,6 +72,7 @@ export async function measureCurve(
       ...cell,
       ...memory,
       stallMs: measures?.figures.get("loop_delay_ms"),
+      collectionMs: longestCollectionMs(cluster.outputOf(leader), cluster.pid(leader)),
       restartMs: await measureRestart(cluster),
     });
     if (setting === "nodes") await cluster.remove();
@@ -89,6 +93,7 @@ export async function measureCurve(
       residentMiB: "resident MiB",
       anonymousMiB: "MiB without files",
       stallMs: "longest stall ms",
+      collectionMs: "longest collection ms",
       restartMs: "restart ms",
     },
     rows,

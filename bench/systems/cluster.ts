@@ -49,8 +49,13 @@ export class Cluster<S extends System = System> {
   pid(server: number): number {
     const child = this.#servers.get(server) as ChildProcess;
     if (child.exitCode === null && child.signalCode === null) return child.pid as number;
-    const last = readFileSync(this.#logOf(server), "utf8").trimEnd().split("\n").slice(-10);
+    const last = this.outputOf(server).trimEnd().split("\n").slice(-10);
     throw new Error(`a server of ${this.system.name} ended. Its log ends with:\n${last.join("\n")}`);
+  }
+
+  /** All that the server has printed, over all of its starts. */
+  outputOf(server: number): string {
+    return readFileSync(this.#logOf(server), "utf8");
   }
 
   pids(): readonly number[] {

@@ -21,6 +21,8 @@ export interface KvdOptions {
   readonly isEncrypted?: boolean;
   /** Node's options, for the servers and the generator. */
   readonly nodeFlags?: readonly string[];
+  /** Further options of Node, for the servers only. */
+  readonly serverFlags?: readonly string[];
   /** Further flags of `kvd start`. */
   readonly settings?: readonly string[];
   /** A script to run instead of bin/kvd. */
@@ -61,6 +63,7 @@ export async function startKvd(options: KvdOptions = {}): Promise<Cluster<Kvd>> 
       .list()
       .map(({ dir, endpoint, url }) =>
         node(
+          ...(options.serverFlags ?? []),
           options.program ?? join(checkout, "bin/kvd"),
           ...["start", "--data-dir", dir, "--listen", endpoint, "--http-listen", new URL(url).host],
           ...["--security", keyFile === undefined ? "plain" : "encrypted"],
