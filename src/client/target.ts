@@ -2,12 +2,12 @@ import type { GroupId } from "../base/ids.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import type { Address } from "../base/seams.ts";
 import type { Operation } from "../kv/command.ts";
+import { keysOfOperation } from "../kv/operation-keys.ts";
 import { locateTogether } from "../kv/shards/location.ts";
 import type { ShardMap } from "../kv/shards/map.ts";
 import { ownerOf } from "../kv/shards/map.ts";
 import type { Scope } from "../kv/shards/shard.ts";
 import { entryFor } from "../kv/shards/shard.ts";
-import { keysOfOperation } from "../kv/shards/write-refusal.ts";
 import { invalidAddressReason } from "./endpoint-text.ts";
 import { misuse } from "./misuse.ts";
 

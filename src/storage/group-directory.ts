@@ -24,6 +24,8 @@ export interface StorageDeps {
   readonly fatal: Fatal;
   /** Absent: all rows of the state are written from this thread. */
   readonly openStateThread?: OpenStateThread;
+  /** Absent: no pages of the state are prefetched. */
+  readonly watchDiskReads?: () => () => boolean;
   readonly onStateLost?: OnStateLost;
 }
 

@@ -1,4 +1,6 @@
 import { assert } from "../base/assert.ts";
+import { GROUP_ZERO } from "../base/ids.ts";
+import { KEY_BYTES_MAX } from "../base/limits.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { releaseBlocks } from "../kv/spare-blocks.ts";
 import type { HangGuard } from "./hang-guard.ts";
@@ -6,6 +8,7 @@ import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
 import { packSlice, withOwnBlocks } from "./packed-slice.ts";
 import { type OnDamage, PinnedState } from "./pinned-state.ts";
+import { userKey } from "./schema.ts";
 import { SliceCommit } from "./slice-commit.ts";
 import type { StateMark } from "./snapshot.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "./snapshot-chunks.ts";
@@ -23,6 +26,8 @@ import { mapInTurns, type Turns } from "./turn-rows.ts";
 export interface GroupStateDeps {
   readonly environment: LmdbEnvironment;
   readonly thread: LazyThread;
+  /** Whether the process has had to read from the disk lately. */
+  readonly hasReadDisk?: (() => boolean) | undefined;
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
   readonly guard: HangGuard;
@@ -68,6 +73,17 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   get isFlushing(): boolean {
     return this.#isFlushing;
+  }
+
+  prefetch(keys: () => readonly Uint8Array[]): void {
+    const { environment, hasReadDisk } = this.#deps;
+    // While all pages are in the cache, this would only look each key up twice.
+    if (hasReadDisk?.() !== true) return;
+    const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
+    environment.prefetch(
+      "keys",
+      valid.map((key) => userKey(GROUP_ZERO, key)),
+    );
   }
 
   flush(slice: Slice, done: () => void): void {

@@ -17,6 +17,7 @@ import { GROUPS_DIRECTORY } from "./schema.ts";
  *   a further instruction passes `txnStartThreshold`.
  * - A read without a transaction starts a timer, which wakes the process a millisecond later.
  * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
+ * - While a prefetch of any environment is under way, `close` may resolve before it has closed.
  * - A failed commit may leave the environment unusable, so nothing is ever tried again.
  * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
  *   are opened, and never made by opening them.
@@ -30,6 +31,13 @@ let mapSize: number | undefined;
 const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
 const TABLES_MAX = 16;
 const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
+
+/** Of the four threads in Node's pool, a prefetch leaves one to the log. */
+const PREFETCH_THREADS = 3;
+const PREFETCH_KEYS_MAX = 1024;
+/** The prefetch that is under way in any environment, and the number of environments that are closing. */
+let prefetching: Promise<unknown> | undefined;
+let closing = 0;
 
 /** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
 export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE_BYTES}; keys and values binary; named tables`;
@@ -150,6 +158,21 @@ export class LmdbEnvironment {
     return shared && plainView(shared);
   }
 
+  /**
+   * Has other threads bring the pages of these rows into the page cache, while the caller reads them in this order. Does
+   * nothing while an earlier prefetch is under way.
+   */
+  prefetch(table: string, keys: readonly Uint8Array[]): void {
+    if (prefetching !== undefined || closing > 0) return;
+    // The caller's own thread takes every fourth key.
+    const shares = Array.from({ length: PREFETCH_THREADS }, (_, thread) =>
+      keys.filter((_, index) => index < PREFETCH_KEYS_MAX && index % (PREFETCH_THREADS + 1) === thread + 1),
+    );
+    prefetching = Promise.all(shares.map((share) => this.#table(table).prefetch(share))).then(() => {
+      prefetching = undefined;
+    });
+  }
+
   /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
   *range(table: string, bounds: RangeBounds, transaction?: ReadTransaction): Generator<Row> {
     const at = transaction === undefined ? {} : { transaction };
@@ -238,7 +261,13 @@ export class LmdbEnvironment {
 
   async close(): Promise<void> {
     for (const transaction of this.#pinned.splice(0)) transaction.done();
-    await this.#root.close();
+    closing++;
+    try {
+      if (prefetching !== undefined) await prefetching;
+      await this.#root.close();
+    } finally {
+      closing--;
+    }
     // lmdb keeps every database that it ever opened, by the name of its directory, and the memory that
     // belongs to it.
     const own = new Set<unknown>([this.#root, ...this.#tables.values()]);

@@ -38,6 +38,7 @@ export interface StateDirectoryDeps {
   /** The encoded identity. A state with another one belongs to another data directory, and is refused. */
   readonly identity: Uint8Array;
   readonly openStateThread?: OpenStateThread;
+  readonly watchDiskReads?: () => () => boolean;
   readonly unsafeNoSync?: boolean;
 }
 
@@ -70,6 +71,7 @@ export class StateDirectory {
     this.#deps = {
       environment,
       thread: new LazyThread(environment.options, deps.openStateThread),
+      hasReadDisk: deps.watchDiskReads?.(),
       crypto: deps.crypto,
       timers: deps.timers,
       guard: this.#guard,

@@ -77,6 +77,11 @@ export interface StateStorage extends AppliedState {
    * `done` runs in a turn of its own. From then on, and not earlier, reads of this object see the slice.
    */
   flush(slice: Slice, done: () => void): void;
+  /**
+   * A hint that these keys are about to be read, in this order. A state that has left the page cache then fetches
+   * several of their pages at once. Any other state does not call `keys`.
+   */
+  prefetch?(keys: () => readonly Uint8Array[]): void;
   /** Bytes in use, for people and quotas. */
   bytes(): number;
   /** The room that a snapshot of this state may need. */

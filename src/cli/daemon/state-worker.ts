@@ -1,5 +1,6 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../../base/assert.ts";
+import { watchDiskReads } from "../../io/disk-reads.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { LmdbEnvironment } from "../../storage/lmdb-environment.ts";
 import { type JobKind, STATE_JOBS, StateDamage } from "../../storage/state-jobs.ts";
@@ -12,7 +13,7 @@ const crypto = new SystemCrypto();
 const busy = workerData as Int32Array;
 /** By path. lmdb shares one environment between all threads that open the same file. */
 const environments = new Map<string, LmdbEnvironment>();
-let readBlocks = 0;
+const hasReadDisk = watchDiskReads();
 
 port.on("message", async (order: StateOrder) => {
   const answer = await perform(order).catch((error: unknown): StateAnswer => {
@@ -40,10 +41,4 @@ async function perform<Kind extends JobKind>({
   if (typeof job === "string") return { output: undefined, buffers };
   const { output, moved } = await STATE_JOBS[job.kind]({ crypto, environment, hasReadDisk }, job.input);
   return { output, buffers: [...buffers, ...ownBuffers(moved)] };
-}
-
-function hasReadDisk(): boolean {
-  const before = readBlocks;
-  readBlocks = process.resourceUsage().fsRead;
-  return readBlocks > before;
 }

@@ -4,21 +4,11 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import { decodeShape } from "../../base/shape.ts";
 import type { Operation } from "../command.ts";
 import { declarationOf } from "../command.ts";
-import { fenceOf } from "../fence.ts";
-import { keyAccess } from "../key-access.ts";
-import type { KeyInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
+import { keysOfOperation } from "../operation-keys.ts";
 import { type Holdings, movedAway } from "./holdings.ts";
 import { locateTogether } from "./location.ts";
 import { SCOPE, shardBit } from "./shard.ts";
-
-/** The keys on which an operation depends, its fence included; empty for one that names no keys. */
-export function keysOfOperation(operation: Operation): readonly KeyInterval[] {
-  const access = declarationOf(operation).access(operation);
-  const keys = typeof access === "string" ? [] : access;
-  const fence = fenceOf(operation);
-  return fence === undefined ? keys : [...keys, keyAccess("read", fence.key)];
-}
 
 /** Why this group does not execute an operation. The refusal leaves no result, so the request may go on elsewhere. */
 export function writeRefusal(holdings: Holdings, operation: Operation): Failure | undefined {

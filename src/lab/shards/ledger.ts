@@ -6,11 +6,12 @@ import type { Batch, Command, RequestIdentity, Result } from "../../kv/command.t
 import type { KeyEvent } from "../../kv/event.ts";
 import { ExactlyOnce } from "../../kv/exactly-once.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
+import { keysOfOperation } from "../../kv/operation-keys.ts";
 import { changedKeysMax } from "../../kv/operation-size.ts";
 import type { CommandOutcome } from "../../kv/outcome.ts";
 import type { MovePart } from "../../kv/shards/holdings.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
-import { keysOfOperation, writeRefusal } from "../../kv/shards/write-refusal.ts";
+import { writeRefusal } from "../../kv/shards/write-refusal.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
 import { equalValues, type Value } from "../../paxos/value.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";

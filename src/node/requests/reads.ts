@@ -16,7 +16,7 @@ const LINEARIZABLE: Freshness = { level: "linearizable" };
 
 export interface ReadsDeps {
   readonly clock: Pick<Clock, "nowMs">;
-  readonly state: Pick<State, "applied" | "refusal" | "machine" | "reader" | "events">;
+  readonly state: Pick<State, "applied" | "refusal" | "machine" | "reader" | "events" | "prefetch">;
   readonly time: Pick<ClusterClock, "timeMs">;
   readonly replies: Pick<Replies, "answer" | "refuse">;
   /** Answers what is asked of the past, over several turns. */
@@ -83,6 +83,9 @@ export class Reads {
       return;
     }
     this.#staleness.confirm(index, question.askedMs);
+    this.#deps.state.prefetch(() =>
+      question.reads.flatMap(({ request }) => (request.kind === "get" ? [request.key] : [])),
+    );
     for (const read of question.reads) {
       const revision = read.request.consistency.minRevision ?? 0;
       this.#await({ applied: index, revision, isConfirmed: true }, read);

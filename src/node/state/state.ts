@@ -7,6 +7,7 @@ import type { Batch } from "../../kv/command.ts";
 import type { EventReader } from "../../kv/event.ts";
 import { EventHistory } from "../../kv/event-history.ts";
 import { type AppliedSlot, Machine } from "../../kv/machine.ts";
+import { keysOfOperation } from "../../kv/operation-keys.ts";
 import type { CommandOutcome } from "../../kv/outcome.ts";
 import { Overlay } from "../../kv/overlay.ts";
 import type { AppliedState } from "../../kv/state.ts";
@@ -166,6 +167,11 @@ export class State {
     return outcomes;
   }
 
+  /** See `StateStorage.prefetch`. */
+  prefetch(keys: () => readonly Uint8Array[]): void {
+    if (!this.#isIdle()) this.#loaded.disk.prefetch?.(keys);
+  }
+
   /** The log on disk holds every chosen slot below `watermark`. */
   onLearned(watermark: Slot): void {
     if (watermark > this.#learnedDurable) this.#learnedDurable = watermark;
@@ -218,6 +224,7 @@ export class State {
   #execute(slot: Slot, value: Value, batch: Batch | undefined): AppliedSlot {
     const { machine, overlay } = this.#loaded;
     if (value.kind !== "batch") return machine.applyNoop(slot);
+    this.prefetch(() => keysOf(batch ?? decodeChosen(value)));
     // Even for a batch that is decoded already: its objects have left the processor's cache since it was proposed.
     const puts = scanPlainPuts(value.bytes);
     return (
@@ -247,6 +254,11 @@ export class State {
       marks: new SliceMarks(crypto, recovered),
     };
   }
+}
+
+/** The keys that a batch names, and the first keys of its ranges. */
+function keysOf({ commands }: Batch): Uint8Array[] {
+  return commands.flatMap(({ operation }) => keysOfOperation(operation).map(({ start }) => start));
 }
 
 /** A chosen batch that does not decode is a bug of the node that proposed it: no node may apply past it. */

@@ -23,7 +23,13 @@ function world() {
     revision: 1,
     expiries: { size: 0 },
   };
-  const state = { applied: 5 as Slot, machine, events: new EventLog(), reader: { get: () => undefined } };
+  const state = {
+    applied: 5 as Slot,
+    machine,
+    events: new EventLog(),
+    reader: { get: () => undefined },
+    prefetch: () => undefined,
+  };
   const queries = new Queries({
     clock: { nowMs: () => 0, wallMs: () => 0 },
     state,

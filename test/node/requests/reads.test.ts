@@ -16,6 +16,8 @@ class Bench {
   revision = 7;
   refusal: Failure | undefined;
   readonly told = new Map<number, Told>();
+  /** The number of keys in each prefetch. */
+  readonly prefetched: number[] = [];
   readonly reads = new Reads({
     clock: { nowMs: () => this.nowMs },
     state: this.#state(),
@@ -45,6 +47,7 @@ class Bench {
         expiries: { size: 0 },
       },
       reader: { get: () => undefined },
+      prefetch: (keys: () => readonly Uint8Array[]) => bench.prefetched.push(keys().length),
     };
     return state as unknown as ReadsDeps["state"];
   }
@@ -84,6 +87,13 @@ t.test("a linearizable read is answered when an index asked for after it is appl
   t.equal(bench.last, undefined);
   bench.apply(12, 7);
   t.strictSame(bench.last, { level: "linearizable" });
+});
+
+t.test("the gets that share an index are prefetched together", async (t) => {
+  const bench = new Bench();
+  for (let count = 0; count < 3; count++) bench.ask({ level: "linearizable" });
+  bench.confirm(slot(10));
+  t.same(bench.prefetched, [3]);
 });
 
 t.test("a node without a state answers no read at any level", async (t) => {

@@ -3,6 +3,7 @@ import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { Address, Fatal, Random } from "../../../base/seams.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { isLoopback } from "../../../client/links.ts";
+import { watchDiskReads } from "../../../io/disk-reads.ts";
 import { diskSpace } from "../../../io/disk-space.ts";
 import { LoopDelays } from "../../../io/loop-delays.ts";
 import { formatToken, newToken, verifierOf } from "../../../io/principal-token.ts";
@@ -186,7 +187,7 @@ function newInsider(random: Random): Insider & { readonly key: string } {
 
 async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> {
   try {
-    return await openDataDirectory(path, { ...deps, openStateThread });
+    return await openDataDirectory(path, { ...deps, openStateThread, watchDiskReads });
   } catch (error) {
     throw dataDirectoryProblem(error);
   }

@@ -1,0 +1,16 @@
+/** After a no, the system is not asked again for this long. The question takes some microseconds. */
+const QUIET_MS = 20;
+
+/** Returns a function that says whether this process has had to read from the disk since it last asked the system. */
+export function watchDiskReads(): () => boolean {
+  let blocks = 0;
+  let quietUntilMs = 0;
+  return () => {
+    const nowMs = performance.now();
+    if (nowMs < quietUntilMs) return false;
+    const before = blocks;
+    blocks = process.resourceUsage().fsRead;
+    if (blocks === before) quietUntilMs = nowMs + QUIET_MS;
+    return blocks > before;
+  };
+}
