@@ -110,7 +110,8 @@ export class Endpoint implements TransportService {
       handler: deps.handler,
       drops: this.#drops,
       sealing: this.#sealing,
-      hasRoom: (replaced) => this.#byId.size - replaced.length < options.linksMax,
+      hasRoom: ({ replaces, isReserved }) =>
+        isReserved === true || this.#byId.size - replaces.length < options.linksMax,
       newConnection: () => this.#newConnection(),
       greeting: (connection, body) => this.#greeting(connection, body, deps.keyring !== undefined),
       peer: (greeting, from, proven) =>
@@ -297,7 +298,7 @@ export class Endpoint implements TransportService {
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) this.#bringDown(replaced, "replaced");
     }
-    if (this.#byId.size >= this.#options.linksMax) {
+    if (!halfOpen.isReserved && this.#byId.size >= this.#options.linksMax) {
       this.#drops.count("links_full");
       return undefined;
     }

@@ -1,20 +1,19 @@
 import type { Address } from "../base/seams.ts";
 import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 import type { LinkPeer } from "./link.ts";
-import type { LinkId } from "./service.ts";
+import type { LinkClaim } from "./service.ts";
 
 /** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, a crowd that starts at once evicts itself. */
 export const HALF_OPEN_MAX = 2048;
 
 /** A hello that was answered, whose sender has not yet shown that it got the answer. */
-export interface HalfOpen {
+export interface HalfOpen extends LinkClaim {
   /** The connection id that this side chose. */
   readonly connection: number;
   readonly peer: LinkPeer;
   readonly hello: Uint8Array;
   /** The sealed reply, for a repeated hello. */
   readonly reply: Uint8Array;
-  readonly replaces: readonly LinkId[];
   readonly untilMs: number;
 }
 

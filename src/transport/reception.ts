@@ -11,7 +11,7 @@ import { readU32 } from "./octets.ts";
 import { PACKET_OFFSET, PACKET_TYPE, type PacketType, writeHeader } from "./packet.ts";
 import { receivePlain } from "./plain-handshake.ts";
 import { COOKIE_AT, checkSealed, type HelloFault, readSealed, type SealedDeps } from "./sealed-handshake.ts";
-import type { LinkHandler, LinkId } from "./service.ts";
+import type { LinkClaim, LinkHandler } from "./service.ts";
 import { Sources } from "./sources.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
@@ -42,8 +42,8 @@ export interface ReceptionDeps {
   readonly handler: LinkHandler;
   readonly drops: Drops;
   readonly sealing: SealedDeps;
-  /** Whether one more link fits after the `replaced` ones are closed. */
-  readonly hasRoom: (replaced: readonly LinkId[]) => boolean;
+  /** Whether one more link fits, once those that it replaces are closed. */
+  readonly hasRoom: (claim: LinkClaim) => boolean;
   readonly newConnection: () => number;
   readonly greeting: (connection: number, body: Uint8Array) => Greeting;
   readonly peer: (
@@ -179,7 +179,7 @@ export class Reception {
         return;
       }
       case "accept":
-        if (!this.#deps.hasRoom(admission.replaces)) return drops.count("links_full");
+        if (!this.#deps.hasRoom(admission)) return drops.count("links_full");
         return this.#accept(arrival, admission, { from, nowMs });
       default:
         unreachable(admission);
@@ -188,7 +188,7 @@ export class Reception {
 
   #accept(
     { greeting, remote, answer }: Arrival,
-    { reply: body, replaces }: { readonly reply: Uint8Array; readonly replaces: readonly LinkId[] },
+    { reply: body, replaces, isReserved }: LinkClaim & { readonly reply: Uint8Array },
     { from, nowMs }: { readonly from: Address; readonly nowMs: number },
   ): void {
     const { drops } = this.#deps;
@@ -197,7 +197,7 @@ export class Reception {
     if (reply === undefined) return drops.count("hello_malformed");
     assert(reply.datagram.length <= HELLO_BYTES, "a reply is never longer than the hello");
     const peer = this.#deps.peer(greeting, from, { remote, protection: reply.protection });
-    const halfOpen = { connection, peer, hello: greeting.body, reply: reply.datagram, replaces };
+    const halfOpen = { connection, peer, hello: greeting.body, reply: reply.datagram, replaces, isReserved };
     if (this.#halfOpen.add(halfOpen, nowMs)) drops.count("half_open_full");
     this.#answer(from, reply.datagram);
   }

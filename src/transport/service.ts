@@ -34,14 +34,17 @@ export type DownReason =
   | "hint"
   | "replaced"; // the handler accepted a newer hello in its place
 
+/** The room that a new link asks for. */
+export interface LinkClaim {
+  /** Links that this one replaces. */
+  readonly replaces: readonly LinkId[];
+  /** It is admitted beyond `linksMax`, so the handler must bound such links itself. */
+  readonly isReserved?: boolean | undefined;
+}
+
 /** The responder's decision about a hello. Bodies are encoded by wire, and opaque here. */
 export type Admission =
-  | {
-      readonly kind: "accept";
-      readonly reply: Uint8Array;
-      /** Links that this one replaces. */
-      readonly replaces: readonly LinkId[];
-    }
+  | ({ readonly kind: "accept"; readonly reply: Uint8Array } & LinkClaim)
   | { readonly kind: "refuse"; readonly reply: Uint8Array }
   | { readonly kind: "ignore" };
 

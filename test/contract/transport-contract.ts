@@ -246,15 +246,22 @@ export function transportContract(t: Test, open: TransportFactory): void {
     t.equal(a.downs[0]?.reason, "silent");
   });
 
-  t.test("hellos beyond the number of links are ignored and counted", async (t) => {
-    const world = new LossyWorld(1, open);
-    const b = world.host({ linksMax: 2 });
-    const hosts = [world.host(), world.host(), world.host()];
-    for (const host of hosts) host.endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
-    world.run(4000);
-    t.equal(b.ups.length, 2);
-    t.ok((b.endpoint.drops().get("links_full") ?? 0) > 0);
-  });
+  t.test(
+    "hellos beyond the number of links are ignored and counted, unless theirs is reserved",
+    async (t) => {
+      const world = new LossyWorld(1, open);
+      const b = world.host({ linksMax: 2 });
+      const hosts = [world.host(), world.host(), world.host()];
+      for (const host of hosts) host.endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
+      world.run(4000);
+      t.equal(b.ups.length, 2);
+      t.ok((b.endpoint.drops().get("links_full") ?? 0) > 0);
+      b.admission = () => ({ kind: "accept", reply: Uint8Array.of(9), replaces: [], isReserved: true });
+      world.host().endpoint.connect(b.address, new Uint8Array(0), world.nowMs);
+      world.run(100);
+      t.equal(b.ups.length, 3);
+    },
+  );
 }
 
 function assertExactlyOnce(t: Test, host: Host, sizes: readonly number[]): void {

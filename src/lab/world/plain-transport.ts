@@ -11,6 +11,7 @@ import type {
   DownReason,
   EndpointDeps,
   EndpointOptions,
+  LinkClaim,
   LinkId,
   LinkStats,
   TransportService,
@@ -22,12 +23,11 @@ import { decodePlain, encodePlain, PLAIN_KIND, type PlainPacket } from "./plain-
 /** A tick this late means that the process stood still, and has not read what arrived meanwhile. */
 const LATE_TICK_MS = 5 * TICK_MS;
 
-interface HalfOpen {
+interface HalfOpen extends LinkClaim {
   readonly connection: number;
   readonly peer: PlainPeer;
   readonly hello: Uint8Array;
   readonly reply: Uint8Array;
-  readonly replaces: readonly LinkId[];
   readonly untilMs: number;
 }
 
@@ -199,7 +199,7 @@ export class PlainTransport implements TransportService {
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) this.#bringDown(replaced, "replaced");
     }
-    if (this.#byId.size >= this.#options.linksMax) {
+    if (!halfOpen.isReserved && this.#byId.size >= this.#options.linksMax) {
       this.#replies.delete(replyKey(halfOpen.peer));
       this.#drops.count("links_full");
       return undefined;
@@ -226,8 +226,9 @@ export class PlainTransport implements TransportService {
       this.#answers.push({ to: from, datagram: greeting(refusal) });
       return;
     }
-    const { replaces } = admission;
-    if (this.#byId.size - replaces.length >= this.#options.linksMax) return this.#drops.count("links_full");
+    const { replaces, isReserved } = admission;
+    if (!isReserved && this.#byId.size - replaces.length >= this.#options.linksMax)
+      return this.#drops.count("links_full");
     const connection = this.#newConnection();
     const reply = greeting({
       kind: PLAIN_KIND.reply,
@@ -236,7 +237,7 @@ export class PlainTransport implements TransportService {
       body: admission.reply,
     });
     const untilMs = nowMs + HANDSHAKE_TIMEOUT_MS;
-    this.#halfOpen.set(connection, { connection, peer, hello: body, reply, replaces, untilMs });
+    this.#halfOpen.set(connection, { connection, peer, hello: body, reply, replaces, isReserved, untilMs });
     this.#replies.set(replyKey(peer), reply);
     this.#answers.push({ to: from, datagram: reply });
   }

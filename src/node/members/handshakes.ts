@@ -89,7 +89,13 @@ export class Handshakes {
     const verdict = this.#deps.peers.judge(hello, remote);
     switch (verdict.kind) {
       case "welcome":
-        return { kind: "accept", reply: encodeHelloReply(verdict.reply), replaces: verdict.replaces };
+        // Two members whose links are all taken by clients must still reach each other.
+        return {
+          kind: "accept",
+          reply: encodeHelloReply(verdict.reply),
+          replaces: verdict.replaces,
+          isReserved: true,
+        };
       case "wait":
         return { kind: "ignore" };
       case "refused":
