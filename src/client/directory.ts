@@ -33,9 +33,6 @@ export interface KnownNode {
   /** When it was last heard of, or when the oldest wait began, whichever is later: silence counts from here. */
   quietSinceMs: number;
   probedMs: number;
-  /** Multiplies the time that the node may be silent, until `patientUntilMs`. */
-  patience: number;
-  patientUntilMs: number;
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
   /** Its link's queue was full: nothing is offered before this. */
@@ -97,8 +94,6 @@ export class Directory {
       longPolls: 0,
       quietSinceMs: 0,
       probedMs: 0,
-      patience: 1,
-      patientUntilMs: 0,
       refusals: 0,
       fullUntilMs: 0,
     };

@@ -20,6 +20,7 @@ import type { Reply } from "../wire/reply-messages.ts";
 import type { LeaderHint } from "../wire/status-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
+import { Patience } from "./patience.ts";
 
 type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
@@ -29,12 +30,6 @@ const IDLE_TIMEOUT_MS = 5_000;
 const PRESSING = { probeMs: 150, silenceMs: 400 };
 /** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
 const WAITING = { probeMs: 500, silenceMs: 1_300 };
-/**
- * A node that falls silent again within this time is more likely overloaded than dead, and each new handshake would add to
- * its load. So every silence doubles the time that the next one may last.
- */
-const PATIENT_MS = 10_000;
-const PATIENCE_MAX = 4;
 /** A node that went silent is not tried again before this. */
 const REOPEN_MS = 200;
 /** A host whose name is not known is looked up again after this long. */
@@ -92,6 +87,7 @@ export class Links implements LinkHandler {
   readonly #transport: TransportService;
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
+  readonly #patience = new Patience();
   #isFlushDue = false;
   #requestsOfTurn = 0;
   /** Empty until the first welcome. From then on, the client accepts only nodes of this cluster. */
@@ -175,6 +171,7 @@ export class Links implements LinkHandler {
 
   /** Probes the links that have been quiet while an answer is due, and gives up on the silent ones. */
   watchSilence(nowMs: number): void {
+    this.#patience.tick(this.#directory.leader, nowMs);
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
@@ -182,10 +179,8 @@ export class Links implements LinkHandler {
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
-      if (nowMs >= node.patientUntilMs) node.patience = 1;
-      if (quietMs >= Math.max(node.patience * silenceMs, 8 * rttMs)) {
-        node.patience = Math.min(PATIENCE_MAX, 2 * node.patience);
-        node.patientUntilMs = nowMs + PATIENT_MS;
+      if (quietMs >= Math.max(silenceMs, this.#patience.factorFor(node) * PRESSING.silenceMs, 8 * rttMs)) {
+        this.#patience.onSilent(node, nowMs);
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {

@@ -56,7 +56,7 @@ t.test("a node that is only to answer some day is probed rarely, and missed all 
   client.close();
 });
 
-t.test("a node that falls silent again and again gets more time, for ten seconds", async (t) => {
+t.test("a leader that falls silent and stays the leader gets more time, for ten seconds", async (t) => {
   const world = new World();
   const node = new FakeNode(world, "n1", 7401);
   world.leader = node;
@@ -81,6 +81,26 @@ t.test("a node that falls silent again and again gets more time, for ten seconds
   t.same([await linksFor(550), await linksFor(550)], [2, 1]);
   await world.run(10_000);
   t.equal(await linksFor(550), 2);
+  client.close();
+});
+
+t.test("leaders that fail in turns are each given up as quickly as the first", async (t) => {
+  const { world, nodes } = threeNodes();
+  const client = world.client();
+  const outagesMs: number[] = [];
+  for (let round = 0; round < 6; round++) {
+    const [failing, next] = round % 2 === 0 ? nodes : [nodes[1], nodes[0]];
+    await world.resolve(client.put("a", "1"));
+    await world.run(500);
+    await world.resolve(client.put("a", "1"));
+    failing.isFrozen = true;
+    world.leader = next;
+    const startMs = world.nowMs();
+    await world.resolve(client.put("a", "2"));
+    outagesMs.push(world.nowMs() - startMs);
+    failing.isFrozen = false;
+  }
+  t.ok(Math.max(...outagesMs) < 600, outagesMs.join());
   client.close();
 });
 

@@ -9,7 +9,7 @@ const [FIRST, LAST] = (ASKED ?? "1..50").split("..").map(Number) as [number, num
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [578251117, 163053130, 1557172404, 1574234893, 4082291948, 4044502562];
+const DIGESTS = [1691777710, 1245382994, 1557172404, 3469875003, 2269553131, 2947486489];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const past = ASKED === undefined ? PAST_FAILURES.map(({ seed }) => seed) : [];
