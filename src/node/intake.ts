@@ -5,14 +5,14 @@ import { Fifo } from "../transport/fifo.ts";
 export const PASS_DATAGRAMS = 32;
 
 /** What may wait: a packet on a client's link, and a client's hello, which costs as much as dozens of packets. */
-export type Patient = "packet" | "hello";
+export type Deferrable = "packet" | "hello";
 
 /** The datagrams that are served in a pass that has emptied the socket, and the most that may wait. */
 export const SHARES = {
   packet: { served: 64, waitingMax: 8192, bytesMax: 8 * 1024 * 1024 },
   // A long queue of hellos would be answered after their senders have given up.
   hello: { served: 2, waitingMax: 256, bytesMax: Number.POSITIVE_INFINITY },
-} as const satisfies Record<Patient, unknown>;
+} as const satisfies Record<Deferrable, unknown>;
 
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
@@ -20,9 +20,9 @@ export const FULL_PASS_PART = 1 / 8;
 export interface IntakeDeps {
   readonly timers: Pick<Timers, "soon">;
   /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
-  readonly kindOf: (datagram: Uint8Array) => Patient | undefined;
+  readonly kindOf: (datagram: Uint8Array) => Deferrable | undefined;
   readonly handle: DatagramHandler;
-  readonly onDropped: (kind: Patient) => void;
+  readonly onDropped: (kind: Deferrable) => void;
 }
 
 /**
@@ -32,7 +32,7 @@ export interface IntakeDeps {
 export class Intake {
   readonly #deps: IntakeDeps;
   readonly #queues = { packet: new Queue(SHARES.packet), hello: new Queue(SHARES.hello) };
-  /** The datagrams since the last pass that was watched. Most passes are not, which spares them a callback. */
+  /** The datagrams since the last watched pass ended. Watching costs a callback, so it begins only after a full count. */
   #read = 0;
   #isWatching = false;
   #isCongested = false;
@@ -71,13 +71,13 @@ export class Intake {
 
 /** The waiting datagrams of one kind. */
 class Queue {
-  readonly #share: (typeof SHARES)[Patient];
+  readonly #share: (typeof SHARES)[Deferrable];
   readonly #waiting = new Fifo<{ readonly datagram: Uint8Array; readonly from: Address }>();
   #bytes = 0;
   /** The fraction of a datagram that earlier passes have left over. */
   #credit = 0;
 
-  constructor(share: (typeof SHARES)[Patient]) {
+  constructor(share: (typeof SHARES)[Deferrable]) {
     this.#share = share;
   }
 

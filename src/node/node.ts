@@ -22,7 +22,7 @@ import { Mover } from "./groups/mover.ts";
 import { Health } from "./health/health.ts";
 import { Status } from "./health/status.ts";
 import { Inbox, type Prompt } from "./inbox.ts";
-import { Intake, type Patient } from "./intake.ts";
+import { type Deferrable, Intake } from "./intake.ts";
 import { LogWriter } from "./log-writer.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
@@ -226,7 +226,7 @@ export class KvdNode {
     });
   }
 
-  #kindOf(datagram: Uint8Array): Patient | undefined {
+  #kindOf(datagram: Uint8Array): Deferrable | undefined {
     const link = this.#transport.peek(datagram);
     if (link === undefined || link === "hello") return link;
     return this.#members.peers.memberOf(link) === undefined ? "packet" : undefined;

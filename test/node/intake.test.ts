@@ -1,5 +1,5 @@
 import t from "tap";
-import { FULL_PASS_PART, Intake, PASS_DATAGRAMS, type Patient, SHARES } from "../../src/node/intake.ts";
+import { type Deferrable, FULL_PASS_PART, Intake, PASS_DATAGRAMS, SHARES } from "../../src/node/intake.ts";
 
 const FROM = { host: "127.0.0.1", port: 1 };
 const KINDS = ["member", "packet", "hello"] as const;
@@ -11,11 +11,11 @@ const many = (count: number, kind: Kind): Kind[] => new Array(count).fill(kind);
 function setUp(bytes = 8) {
   const waiting: (() => void)[] = [];
   const handled: Uint8Array[] = [];
-  const dropped: Patient[] = [];
+  const dropped: Deferrable[] = [];
   const kindOf = (datagram: Uint8Array): Kind => KINDS[datagram[0] as number] as Kind;
   const intake = new Intake({
     timers: { soon: (action) => void waiting.push(action) },
-    kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Patient)),
+    kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
     handle: (datagram) => handled.push(datagram),
     onDropped: (kind) => dropped.push(kind),
   });

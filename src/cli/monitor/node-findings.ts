@@ -18,7 +18,7 @@ const FILLING_MS_MIN = 10 * 60_000;
 const FILLING_TIMES_MAX = 24;
 /** A weekend, and time to do something about it. */
 const FULL_SOON_MS = 72 * 3_600_000;
-/** A snapshot is due every period. After this many, something is preventing it. */
+/** A snapshot is due every period. After this many, and outside of a pause, something is preventing it. */
 const SNAPSHOT_PERIODS_MAX = 20;
 /** A log longer than this many tails is being retained for a lagging member. */
 const LOG_TAILS_MAX = 3;
@@ -138,7 +138,7 @@ function oldSnapshot({ name, status }: Answered, { figures, settings }: NodeMeas
   const period = Number(settings.get("snapshot.slots"));
   const slot = figures.get("snapshot_slot") ?? 0;
   const age = status.stateDurable - slot;
-  if (!(age > SNAPSHOT_PERIODS_MAX * period)) return [];
+  if (figures.has("snapshot_paused") || !(age > SNAPSHOT_PERIODS_MAX * period)) return [];
   return [
     {
       severity: "advice",

@@ -54,14 +54,14 @@ export class Measures {
   }
 
   /** The measurements for the status. `isFounded`: whether the cluster has been founded. */
-  report(isFounded: boolean): NodeMeasures {
+  report(isFounded: boolean, isSnapshotPaused = false): NodeMeasures {
     const { clock, settings } = this.#deps;
     const timings = new Map(this.#timings.all);
     timings.set("log_commit_lately", this.#commits.counts(clock.nowMs()));
-    return { wallMs: clock.wallMs(), figures: this.#figures(isFounded), settings, timings };
+    return { wallMs: clock.wallMs(), figures: this.#figures(isFounded, isSnapshotPaused), settings, timings };
   }
 
-  #figures(isFounded: boolean): ReadonlyMap<string, number> {
+  #figures(isFounded: boolean, isSnapshotPaused: boolean): ReadonlyMap<string, number> {
     const { clock, space, snapshots, machine } = this.#deps;
     const nowMs = clock.nowMs();
     const { watermark, bytes } = snapshots.latest ?? { watermark: 0, bytes: 0 };
@@ -74,6 +74,7 @@ export class Measures {
       ["groups_max", GROUPS_MAX],
       ["snapshot_slot", watermark],
       ["snapshot_bytes", bytes],
+      ...(isSnapshotPaused ? [["snapshot_paused", 1] as const] : []),
       ...diskFigures(space),
       ...(machine?.() ?? []),
     ]);

@@ -25,6 +25,10 @@ const figures = (of: Readonly<Record<string, number>>): Partial<NodeMeasures> =>
   figures: new Map(Object.entries(of)),
 });
 
+t.test("an old snapshot is no finding while the next one waits on purpose", async (t) => {
+  t.same(found(figures({ snapshot_slot: 5_000, snapshot_paused: 1 }), { stateDurable: slot(30_000) }), []);
+});
+
 t.test("a healthy node has no finding, nor has one without measurements", async (t) => {
   const roomy = { disk_free_bytes: 900, disk_reserve_bytes: 100, snapshot_slot: 50_000, loop_delay_ms: 20 };
   const even = { receive_buffer_bytes: 4, receive_buffer_wanted_bytes: 4 };

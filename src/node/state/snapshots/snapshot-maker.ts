@@ -41,6 +41,8 @@ export class SnapshotMaker {
   #pausedUntilMs: number | undefined;
   /** A snapshot is due, and the disk has no room for it. */
   lacksRoom = false;
+  /** The last snapshot is old, and the next one waits on purpose. */
+  isPaused = false;
 
   constructor(deps: SnapshotMakerDeps, period: SnapshotPeriod) {
     this.#deps = deps;
@@ -67,12 +69,14 @@ export class SnapshotMaker {
   tick(nowMs: number, firstKept: Slot): void {
     const { snapshots } = this.#deps;
     this.#beganMs ??= nowMs;
-    const isDue =
-      !snapshots.isWriting && (this.#isWanted() || (this.#isOld() && !this.#isPausing(nowMs, firstKept)));
+    const isOld = !snapshots.isWriting && this.#isOld();
+    this.isPaused = isOld && nowMs < this.#endOfPause(this.#beganMs, firstKept);
+    const isDue = (isOld && !this.isPaused) || (!snapshots.isWriting && this.#isWanted());
     this.lacksRoom = isDue && !this.hasRoom;
     if (!isDue || this.lacksRoom) return;
     this.#bytes = 0;
     this.#beganMs = nowMs;
+    this.isPaused = false;
     this.#pausedUntilMs = undefined;
     snapshots.write(() => undefined);
   }
@@ -105,9 +109,9 @@ export class SnapshotMaker {
    * nothing when the log is truncated faster, because a snapshot cannot rebuild the state without the slots after it.
    * The pause is fixed when it begins, so that it also ends for a state that keeps growing.
    */
-  #isPausing(nowMs: number, firstKept: Slot): boolean {
-    if (this.#from() >= firstKept) return false;
-    this.#pausedUntilMs ??= (this.#beganMs ?? nowMs) + this.#deps.state.snapshotBytesMax / BYTES_PER_MS;
-    return nowMs < this.#pausedUntilMs;
+  #endOfPause(beganMs: number, firstKept: Slot): number {
+    if (this.#from() >= firstKept) return beganMs;
+    this.#pausedUntilMs ??= beganMs + this.#deps.state.snapshotBytesMax / BYTES_PER_MS;
+    return this.#pausedUntilMs;
   }
 }

@@ -55,6 +55,11 @@ export class Snapshots {
     return this.#deps.snapshots.isWriting;
   }
 
+  /** Whether a periodic snapshot waits on purpose. */
+  get isPaused(): boolean {
+    return this.#maker.isPaused;
+  }
+
   /** The first slot that the log must keep to continue a snapshot; undefined if no snapshot needs the log. */
   logNeededFrom(nowMs: number): Slot | undefined {
     const asked = this.#server.neededFrom(nowMs);

@@ -63,7 +63,9 @@ t.test("periodic snapshots that the log does not continue take a second for each
   state.snapshotBytesMax = 300 * MIB;
   tick(at(900), 100_999, at(800));
   t.equal(snapshots.writes, 0);
+  t.ok(maker.isPaused);
   tick(at(900), 101_000, at(800));
+  t.notOk(maker.isPaused);
   t.equal(snapshots.writes, 1, "the growth of the state has not prolonged the pause");
   snapshots.written(manifestAt(900));
   maker.note(1e9);
