@@ -39,7 +39,9 @@ const PROBE_PACKETS = 2;
 const PROBES_UNTIL_SILENT = 8;
 const SILENCE_MS_MIN = 1000;
 /** Without messages nobody waits, and quick probes from thousands of idle links would keep a slow node from catching up. */
-const IDLE_PROBE_MS = 500;
+const IDLE_PROBE_MS = 250;
+/** Such a probe counts for this many, so that a dead link ends about as soon as a busy one. */
+const IDLE_PROBE_WEIGHT = 2;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
 /** On a path that reorders packets, loss detection waits this much longer. */
@@ -296,10 +298,11 @@ export class Link {
     const oldest = this.#sent.oldest;
     if (oldest === undefined) return undefined;
     const sinceMs = Math.max(oldest.sentMs, this.#probeMs);
-    if (nowMs - sinceMs < Math.max(this.#rtt.probeMs(this.#probes), this.#isIdle() ? IDLE_PROBE_MS : 0))
+    const isIdle = this.#isIdle();
+    if (nowMs - sinceMs < Math.max(this.#rtt.probeMs(this.#probes), isIdle ? IDLE_PROBE_MS : 0))
       return undefined;
     if (this.#probes === 0) this.#probingSinceMs = nowMs;
-    this.#probes++;
+    this.#probes += isIdle ? IDLE_PROBE_WEIGHT : 1;
     this.#probeMs = nowMs;
     // The path may drop only large packets, so above the safe size hearing the peer proves nothing.
     const silentSinceMs = this.#size.isFound

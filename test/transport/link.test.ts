@@ -57,7 +57,7 @@ t.test("a lost last packet is sent again by a probe", async (t) => {
   t.ok(world.runUntil(() => b.payloads.length === 1, 100));
 });
 
-t.test("an unanswered keep-alive is repeated twice a second, and a message at once", async (t) => {
+t.test("an unanswered keep-alive is repeated slowly, and its link ends as soon as a busy one", async (t) => {
   const world = new LossyWorld(1);
   const { a } = world.pair();
   world.run(200);
@@ -67,11 +67,10 @@ t.test("an unanswered keep-alive is repeated twice a second, and a message at on
     return false;
   };
   t.ok(world.runUntil(() => sent === 1, 60_000));
-  world.run(1200);
-  t.equal(sent, 3);
-  a.endpoint.sendMessage(a.link, numbered(0, 50));
   world.run(200);
-  t.ok(sent >= 5, `${sent} packets`);
+  t.equal(sent, 1);
+  t.ok(world.runUntil(() => a.downs.length === 1, 1200));
+  t.equal(sent, 5);
 });
 
 t.test("bulk at full speed loses nothing on a clean path and fills its datagrams", async (t) => {

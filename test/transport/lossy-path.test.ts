@@ -112,6 +112,8 @@ t.test("a queue too short to show by round trips is found by what it lets throug
 t.test("at 20 % loss a leader hears an answer to its heartbeats within every time-out", async (t) => {
   const world = new LossyWorld(1);
   const { a, b } = world.pair();
+  // The handshake's own ping ends first. Its loss would count until later packets were acknowledged, and none are.
+  world.run(200);
   const beat = (count: number): void => {
     for (let index = 0; index < count; index++) {
       a.endpoint.sendDatagram(a.link, numbered(index, 40));
