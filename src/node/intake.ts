@@ -32,7 +32,7 @@ export interface IntakeDeps {
 export class Intake {
   readonly #deps: IntakeDeps;
   readonly #queues = { packet: new Queue(SHARES.packet), hello: new Queue(SHARES.hello) };
-  /** The datagrams since the last watched pass ended. Watching costs a callback, so it begins only after a full count. */
+  /** The datagrams read since `#onPassEnded` last ran. To save callbacks, it runs only after PASS_DATAGRAMS or while any wait. */
   #read = 0;
   #isWatching = false;
   #isCongested = false;

@@ -47,7 +47,7 @@ import { UnprovenAddresses } from "./unproven-addresses.ts";
  */
 const LATE_TICK_MS = 5 * TICK_MS;
 
-/** Idle links get a tick only this often. Every tick for two thousand of them took a seventh of a core. */
+/** Idle links get a tick only this often. Ticking a thousand links every time took a fifteenth of a core. */
 const SWEEP_MS = 200;
 
 /** The send memory of all links together: eight full links. Beyond it new messages are refused. */

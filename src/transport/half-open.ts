@@ -3,7 +3,7 @@ import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 import type { LinkPeer } from "./link.ts";
 import type { LinkClaim } from "./service.ts";
 
-/** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, a crowd that starts at once evicts itself. */
+/** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, the hellos of a crowd evict each other. */
 export const HALF_OPEN_MAX = 2048;
 
 /** A hello that was answered, whose sender has not yet shown that it got the answer. */

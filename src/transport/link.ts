@@ -38,9 +38,9 @@ const PROBE_PACKETS = 2;
 /** A link ends after this many unanswered probes, but not before SILENCE_MS_MIN. */
 const PROBES_UNTIL_SILENT = 8;
 const SILENCE_MS_MIN = 1000;
-/** Without messages nobody waits, and quick probes from thousands of idle links would keep a slow node from catching up. */
+/** An idle link waits at least this long between probes. Faster probes from thousands of links would overload a slow node. */
 const IDLE_PROBE_MS = 250;
-/** Such a probe counts for this many, so that a dead link ends about as soon as a busy one. */
+/** An idle probe counts as this many towards PROBES_UNTIL_SILENT, so a dead link ends as soon whether idle or busy. */
 const IDLE_PROBE_WEIGHT = 2;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
@@ -122,13 +122,13 @@ export class Link {
       heldBytesMax: HELD_BYTES_MAX,
       memory: context.memory,
     });
-    const parts = {
+    this.#packer = new Packer(context, peer, {
+      ...path,
       acknowledger: this.#acknowledger,
       outbox: this.#outbox,
       windows: this.#windows,
       size: this.#size,
-    };
-    this.#packer = new Packer(context, peer, { ...parts, sent: this.#sent, tally: this.#tally });
+    });
   }
 
   get stats(): LinkStats {
