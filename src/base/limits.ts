@@ -107,7 +107,7 @@ export const LOG_ROW_BYTES_MAX = 2000;
 export const EVENT_ROW_BYTES_MAX = 1900;
 
 /**
- * A slice of state, which is written in one transaction, closes at the first slot boundary past either bound.
+ * A slice of state, which reaches the disk whole or not at all, closes at the first slot boundary past either bound.
  * Slices are large because a row that is overwritten before its slice closes is never written: with slices of
  * a thousand rows, random writes to ten thousand keys were measured to dirty twenty times the pages.
  */

@@ -55,6 +55,11 @@ export class Overlay implements AppliedState {
     return oldest === undefined || oldest === this.#open ? 0 : oldest.bytes;
   }
 
+  /** Whether a further sealed generation waits behind the oldest. */
+  get isPilingUp(): boolean {
+    return this.#generations.length > (this.#open === undefined ? 1 : 2);
+  }
+
   /** Applied and not yet flushed. */
   get slots(): number {
     return this.#next - this.#watermark;

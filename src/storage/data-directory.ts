@@ -10,6 +10,7 @@ import { DirectoryLock } from "./directory-lock.ts";
 import { emptyState, type FoundingState } from "./founding-state.ts";
 import type { StorageDeps } from "./group-directory.ts";
 import { GroupDirectory, removeOtherGroups } from "./group-directory.ts";
+import { commitOrFail } from "./guarded-commit.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { encodeIdentity, type FoundingIdentity } from "./identity-record.ts";
 import { JOURNAL_FILE, JournalFile } from "./journal-file.ts";
@@ -19,7 +20,6 @@ import { DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, LmdbEnvironment } from "./lmdb-environment.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
 import {
-  commitOrFail,
   countOperation,
   encodeFormat,
   metaOperation,

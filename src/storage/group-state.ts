@@ -3,13 +3,15 @@ import { GROUP_ZERO } from "../base/ids.ts";
 import { KEY_BYTES_MAX } from "../base/limits.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { releaseBlocks } from "../kv/spare-blocks.ts";
+import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
 import type { HangGuard } from "./hang-guard.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
-import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
+import { failStop, type LmdbEnvironment, PAGE_BYTES } from "./lmdb-environment.ts";
 import { packSlice, withOwnBlocks } from "./packed-slice.ts";
 import { type OnDamage, PinnedState } from "./pinned-state.ts";
 import { userKey } from "./schema.ts";
 import { SliceCommit } from "./slice-commit.ts";
+import { QUEUES } from "./slice-pieces.ts";
 import type { StateMark } from "./snapshot.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "./snapshot-chunks.ts";
 import {
@@ -19,7 +21,7 @@ import {
   type WalkStep,
   walkStep,
 } from "./snapshot-writer.ts";
-import { StateDamage } from "./state-jobs.ts";
+import { type FlushEnd, StateDamage } from "./state-jobs.ts";
 import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
 import { mapInTurns, type Turns } from "./turn-rows.ts";
 
@@ -29,7 +31,7 @@ export interface GroupStateDeps {
   /** Whether the process has had to read from the disk lately. */
   readonly hasReadDisk?: (() => boolean) | undefined;
   readonly crypto: Crypto;
-  readonly timers: Pick<Timers, "soon">;
+  readonly timers: Pick<Timers, "soon" | "after">;
   readonly guard: HangGuard;
   readonly fatal: Fatal;
   /** Marks the whole state as damaged, so that the next start rebuilds it, and ends the process. */
@@ -38,8 +40,6 @@ export interface GroupStateDeps {
 
 /** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
 export const SMALL_ROWS_MAX = 2048;
-/** The checksums of this much take about as long. */
-const SMALL_BYTES_MAX = 2 * 1024 * 1024;
 
 /** The applied state of one group in LMDB. Readers see a slice from the turn in which its flush is done. */
 export class GroupState extends PinnedState implements StateStorage, WalkedState {
@@ -47,7 +47,9 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   readonly fence = undefined;
   readonly recovered: RecoveredState;
   readonly #deps: GroupStateDeps;
+  readonly #pace = new DiskPace();
   #isFlushing = false;
+  #flushedPart = 0;
   /** Resolves when readers see the last commit. */
   #committed = Promise.resolve();
   /** Writes a snapshot of this state, while one is being made. */
@@ -75,6 +77,10 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     return this.#isFlushing;
   }
 
+  get flushedPart(): number {
+    return this.#flushedPart;
+  }
+
   prefetch(keys: () => readonly Uint8Array[]): void {
     const { environment, hasReadDisk } = this.#deps;
     // While all pages are in the cache, this would only look each key up twice.
@@ -86,7 +92,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     );
   }
 
-  flush(slice: Slice, done: () => void): void {
+  flush(slice: Slice, done: () => void, isBehind = (): boolean => false): void {
     const { watermark } = this.mark;
     assert(!this.#isFlushing, "one flush at a time");
     assert(slice.from === watermark, `I14: a slice from ${slice.from} cannot follow ${watermark}`);
@@ -95,9 +101,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     // Small commits of several groups overlap, while the thread would sync them one after the other.
     const opening = isLarge(slice) ? this.#deps.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
-      this.#inTurns(thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done));
+      this.#inTurns(
+        thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done, isBehind),
+      );
     if (opening === undefined) begin();
-    else void this.#guarded(opening, begin);
+    else void this.#guarded(opening).then(begin);
   }
 
   walk(start: WalkStart, done: (step: WalkStep) => void): void {
@@ -111,16 +119,13 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       opened?.run("walk", { mark: this.mark, start }),
     );
     // A failed step is repeated in the main thread, because a failure of the worker has harmed nothing.
-    this.walked = this.#guarded(
-      stepping.catch(() => undefined),
-      (step) => done(step ?? walkHere()),
-    );
+    this.walked = this.#guarded(stepping.catch(() => undefined)).then((step) => done(step ?? walkHere()));
   }
 
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
     const { thread, crypto } = this.#deps;
     if (thread.opened === undefined) done(cutChunks(crypto, parts));
-    else void this.#guarded(thread.opened.run("cut", parts, parts.streams), done);
+    else void this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done);
   }
 
   *#flushHere(slice: Slice, done: () => void): Turns<void> {
@@ -129,32 +134,46 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     while (commit.trim()) yield;
     const operations = (yield* mapInTurns(commit.operations(), (taken) => taken)).flat();
     this.#whenRedone(() =>
-      this.#guarded(environment.commit(operations), () => {
+      this.#guarded(environment.commit(operations)).then(() => {
         this.writer?.onFlushed(commit.wholeOperations());
         this.#onCommitted(commit.mark, done);
       }),
     );
   }
 
-  *#flushIn(thread: StateThread, slice: Slice, done: () => void): Turns<void> {
+  *#flushIn(thread: StateThread, slice: Slice, done: () => void, isBehind: () => boolean): Turns<void> {
     const packed = yield* withOwnBlocks(yield* packSlice(slice));
-    this.#whenRedone(() => {
-      // This writer's walk waits for the commit, and one that begins meanwhile has passed no row.
+    this.#whenRedone(async () => {
+      // This writer's walk waits for the last piece, and one that begins meanwhile has passed no row.
       const { writer, mark: before } = this;
       const job = { before, slice: packed, passed: writer?.passed };
-      return this.#guarded(
-        thread.run("flush", job, [...packed.rows, ...packed.changes.blocks]),
-        ({ mark, redo, blocks }) => {
-          releaseBlocks(blocks);
-          writer?.onFlushedStream(redo);
-          this.#onCommitted(mark, done);
-        },
-      );
+      await this.#guarded(thread.run("flush", job, [...packed.rows, ...packed.changes.blocks]));
+      const { mark, redo, blocks } = await this.#writePieces(thread, isBehind);
+      releaseBlocks(blocks);
+      writer?.onFlushedStream(redo);
+      this.#onCommitted(mark, done);
     });
+  }
+
+  async #writePieces(thread: StateThread, isBehind: () => boolean): Promise<FlushEnd> {
+    for (;;) {
+      const job = { pagesMax: this.#pace.pages(isBehind()) };
+      const { pages, tookMs, part, end } = await this.#guarded(thread.run("piece", job));
+      this.#pace.onPiece(pages, tookMs);
+      if (end !== undefined) {
+        this.#pace.onSliceEnd();
+        return end;
+      }
+      this.#flushedPart = part;
+      // A snapshot's walk stands still during a flush, so rests could keep it from ending.
+      if (!isBehind() && this.writer === undefined)
+        await new Promise<void>((resolve) => this.#deps.timers.after(REST_MS, resolve));
+    }
   }
 
   #onCommitted(mark: StateMark, done: () => void): void {
     this.advance(mark);
+    this.#flushedPart = 0;
     this.#isFlushing = false;
     done();
   }
@@ -172,24 +191,22 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   /** Ends the process when the work fails or hangs. */
-  #guarded<Result>(work: Promise<Result>, done: (result: Result) => void): Promise<void> {
+  async #guarded<Result>(work: Promise<Result>): Promise<Result> {
     const { guard, fatal, damaged } = this.#deps;
     guard.begin();
-    return work.then(
-      (result) => {
-        guard.end();
-        done(result);
-      },
-      (error: unknown) =>
-        error instanceof StateDamage ? damaged(error.message) : failStop("state", fatal, error),
-    );
+    try {
+      const result = await work;
+      guard.end();
+      return result;
+    } catch (error) {
+      return error instanceof StateDamage ? damaged(error.message) : failStop("state", fatal, error);
+    }
   }
 }
 
+/** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
 function isLarge({ rows, changes }: Slice): boolean {
-  const count = rows.length + changes.rows.revisions.length + changes.keys.length;
-  return (
-    count > SMALL_ROWS_MAX ||
-    changes.blocks.reduce((bytes, { length }) => bytes + length, 0) > SMALL_BYTES_MAX
-  );
+  const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
+  const bytes = changes.blocks.reduce((sum, { length }) => sum + length, 0);
+  return rows.length > SMALL_ROWS_MAX || scattered + bytes / PAGE_BYTES > PIECE_PAGES_MIN;
 }

@@ -1,9 +1,9 @@
 import type { Crypto, Fatal, Timer, Timers } from "../base/seams.ts";
+import { commitOrFail } from "./guarded-commit.ts";
 import { COMMIT_SECTORS_MAX, type JournalFile } from "./journal-file.ts";
 import { commitSectors, FIRST_POSITION, RING_SECTORS, SECTOR_BYTES } from "./journal-layout.ts";
 import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
 import { failStop, type LmdbEnvironment, type RowOperation } from "./lmdb-environment.ts";
-import { commitOrFail } from "./log-directory.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 import { TableEnd } from "./table-end.ts";
 

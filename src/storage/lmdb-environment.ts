@@ -22,7 +22,7 @@ import { GROUPS_DIRECTORY } from "./schema.ts";
  * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
  *   are opened, and never made by opening them.
  */
-const PAGE_BYTES = 4096;
+export const PAGE_BYTES = 4096;
 
 /**
  * Computed for the first environment. All later ones use it too, because they share the same address space.
@@ -237,8 +237,12 @@ export class LmdbEnvironment {
 
   /** Number of rows in the table, from LMDB's own statistics. */
   rows(table: string): number {
-    const stats = this.#table(table).getStats() as Readonly<Record<string, unknown>>;
-    return Number(stats["entryCount"]);
+    return this.#statistic(table, "entryCount");
+  }
+
+  /** Number of the pages that hold the table's rows, or lead to its large rows. */
+  leafPages(table: string): number {
+    return this.#statistic(table, "treeLeafPageCount");
   }
 
   /** Bytes of the pages in use by the tables. */
@@ -255,8 +259,7 @@ export class LmdbEnvironment {
 
   /** Bytes of the table's rows that have pages of their own. */
   largeRowBytes(table: string): number {
-    const stats = this.#table(table).getStats() as Readonly<Record<string, unknown>>;
-    return Number(stats["overflowPages"]) * PAGE_BYTES;
+    return this.#statistic(table, "overflowPages") * PAGE_BYTES;
   }
 
   async close(): Promise<void> {
@@ -280,6 +283,10 @@ export class LmdbEnvironment {
       else if (isLast === true) appends.push(this.#table(table).put(key, value, APPEND));
       else this.#table(table).put(key, value);
     }
+  }
+
+  #statistic(table: string, name: string): number {
+    return Number((this.#table(table).getStats() as Readonly<Record<string, unknown>>)[name]);
   }
 
   #table(name: string): Table {

@@ -1,15 +1,14 @@
 import { present } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
-import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import type { Crypto } from "../base/seams.ts";
 import { DataDirectoryError, REPLACE_NODE_ADVICE } from "./data-directory-error.ts";
 import { FIRST_STATE } from "./directory-contents.ts";
 import { Fingerprint } from "./fingerprint.ts";
-import { HangGuard } from "./hang-guard.ts";
 import { decodeCount, decodeIdentity, decodePeer, encodeCount } from "./identity-record.ts";
 import { journalChecksums, NO_JOURNAL, recoverJournal } from "./journal-recovery.ts";
 import { checkLmdbFile } from "./lmdb-check.ts";
-import { failStop, LmdbEnvironment, type RowOperation, STORAGE_OPTIONS } from "./lmdb-environment.ts";
+import { LmdbEnvironment, type RowOperation, STORAGE_OPTIONS } from "./lmdb-environment.ts";
 import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";
 import { LogSummary } from "./log-summary.ts";
 import { membershipOperation } from "./membership-record.ts";
@@ -220,26 +219,6 @@ export function logRemovalOperations(rows: RowReader, group: GroupId): readonly 
     { table: "groups", key: groupKey(group), value: undefined },
     ...Array.from(entries, (key) => ({ table: "entries", key, value: undefined })),
   ];
-}
-
-/**
- * Ends the process when the commit fails or hangs. It is never tried again, and the environment is not closed, which
- * could hang.
- */
-export async function commitOrFail(
-  { environment }: { readonly environment: Pick<LmdbEnvironment, "commit"> },
-  { fatal, timers }: { readonly fatal: Fatal; readonly timers: Timers },
-  operations: readonly RowOperation[],
-): Promise<void> {
-  const guard = new HangGuard(timers, fatal, "log");
-  guard.begin();
-  try {
-    await environment.commit(operations);
-  } catch (error) {
-    failStop("log", fatal, error);
-  } finally {
-    guard.stop();
-  }
 }
 
 /** A row of the log's `meta` table. */

@@ -6,11 +6,13 @@ import type { FoundingState } from "./founding-state.ts";
 import { checkLmdbFile } from "./lmdb-check.ts";
 import { LmdbEnvironment } from "./lmdb-environment.ts";
 import type { OfflineSnapshot } from "./offline-state.ts";
+import type { RowReader } from "./recent-rows.ts";
 import { groupKey, ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "./schema.ts";
 import type { SnapshotManifest, StateMark } from "./snapshot.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "./snapshot-chunks.ts";
 import { rowCounts } from "./state-rows.ts";
 import { isSoundRow } from "./stored-row.ts";
+import { asRolledBack } from "./undo-rows.ts";
 import { ValueReferences } from "./value-references.ts";
 
 /** How much of a state is read at a time. */
@@ -30,7 +32,10 @@ export class UnsoundBaseError extends Error {
 export function stateBase(path: string, mark: StateMark, crypto: Crypto): FoundingState {
   return {
     mark,
-    rows: () => reading(resolve(path), STATE_TABLES, (environment) => stateRows(environment, mark, crypto)),
+    rows: () =>
+      reading(resolve(path), STATE_TABLES, (environment) =>
+        stateRows(asRolledBack(environment, crypto), mark, crypto),
+      ),
   };
 }
 
@@ -89,7 +94,7 @@ function* snapshotRows(
 
 /** All rows of a state, verified, in pages. */
 export function* stateRows(
-  environment: LmdbEnvironment,
+  environment: RowReader,
   mark: StateMark,
   crypto: Crypto,
 ): Generator<readonly StoredRow[], void, undefined> {
@@ -116,7 +121,7 @@ export function* stateRows(
 }
 
 function pageOf(
-  environment: LmdbEnvironment,
+  environment: RowReader,
   references: ValueReferences,
   table: RowTable,
   after: Uint8Array | undefined,

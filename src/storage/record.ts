@@ -41,6 +41,7 @@ export const RECORD_TYPE = {
   membership: 19,
   keyReference: 20,
   journal: 21,
+  undo: 22,
 } as const;
 
 export type RecordType = (typeof RECORD_TYPE)[keyof typeof RECORD_TYPE];

@@ -4,10 +4,10 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../base/layout.ts";
 
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
- * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, and 16 the journal.
- * Older records are read as they are.
+ * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal, and
+ * 17 undo rows. Older records are read as they are.
  */
-export const FORMAT_VERSION = 16;
+export const FORMAT_VERSION = 17;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
 /** The oldest version that this kvd opens. Opening a directory gives it the present version. */
@@ -94,6 +94,17 @@ export function membershipKey(group: GroupId): Uint8Array {
 
 /** The range [start, end) of the peers' keys. */
 export const PEER_KEYS = { start: textKey(PEER_PREFIX), end: textKey("peer.") };
+
+/** The range [start, end) of the keys of undo rows, which are the highest in a state's `meta` table. */
+export const UNDO_KEYS = { start: textKey("undo-"), end: textKey("undo.") };
+
+/** Byte order is the order of the numbers. */
+export function undoKey(index: number): Uint8Array {
+  const key = new Uint8Array(UNDO_KEYS.start.length + 4);
+  key.set(UNDO_KEYS.start);
+  putU32(key, UNDO_KEYS.start.length, index);
+  return key;
+}
 
 export function groupKey(group: GroupId): Uint8Array {
   const key = new Uint8Array(GROUP_BYTES);

@@ -50,13 +50,12 @@ export class SliceCommit {
     return this.#trim.step();
   }
 
-  /** Encodes lazily, so that a large commit does not keep all of its records. Consume it once. */
+  /** Encodes lazily, so that the main thread can spread the work over turns. Consume it once, before any is written. */
   *operations(): Generator<RowOperation> {
     const crypto = this.#crypto;
     const { changes, mark } = this.#slice;
     for (const operation of this.#trim.operations) yield withChecksum(crypto, operation);
     for (const operation of this.#rows) {
-      // Within a commit lmdb reads its own writes, so a row is counted before it is written.
       this.#trim.count(operation);
       yield withChecksum(crypto, operation);
     }

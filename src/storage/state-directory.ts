@@ -16,6 +16,7 @@ import type { RecoveredLog } from "../paxos/log-reader.ts";
 import { removeInBackground, syncInBackground } from "./background-files.ts";
 import type { FoundingState } from "./founding-state.ts";
 import { GroupState, type GroupStateDeps } from "./group-state.ts";
+import { commitOrFail } from "./guarded-commit.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
@@ -26,6 +27,7 @@ import { IDENTITY_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName
 import type { StateMark } from "./snapshot.ts";
 import { SnapshotFileError } from "./snapshot-file.ts";
 import { decodeStateMark, encodeStateMark, rowCounts } from "./state-rows.ts";
+import { rollBack } from "./undo-rows.ts";
 
 /** A file that marks a state directory as found damaged while it was in use. */
 export const CONDEMNED_FILE = "condemned";
@@ -82,8 +84,8 @@ export class StateDirectory {
   }
 
   /**
-   * Opens the state and checks it against the log of its group. Rejects with an Error that says why it is not
-   * usable.
+   * Opens the state, takes back a slice that a crash has cut short, and checks the state against the log of its group.
+   * Rejects with an Error that says why it is not usable.
    */
   static async open(number: number, deps: StateDirectoryDeps, log: RecoveredLog): Promise<StateDirectory> {
     const path = statePath(deps, number);
@@ -96,7 +98,11 @@ export class StateDirectory {
     const unsafe = deps.unsafeNoSync === true ? { unsafeNoSync: true } : {};
     const environment = new LmdbEnvironment({ path, tables: STATE_TABLES, mode: "write", ...unsafe });
     try {
-      return new StateDirectory(number, deps, environment, readChecked(environment, deps, log));
+      const mark = readMark(environment, deps);
+      for (const operations of rollBack(environment, deps.crypto))
+        await commitOrFail({ environment }, deps, operations, "state");
+      checkState(environment, mark, log);
+      return new StateDirectory(number, deps, environment, mark);
     } catch (error) {
       await environment.close();
       throw error;
@@ -139,9 +145,8 @@ function readMark(environment: LmdbEnvironment, deps: StateDirectoryDeps): State
   return decodeStateMark(body);
 }
 
-/** The state's mark. Throws when the state cannot be trusted. */
-function readChecked(environment: LmdbEnvironment, deps: StateDirectoryDeps, log: RecoveredLog): StateMark {
-  const meta = readMark(environment, deps);
+/** Throws when the state cannot be trusted. */
+function checkState(environment: LmdbEnvironment, meta: StateMark, log: RecoveredLog): void {
   if (meta.watermark < log.firstKept || meta.watermark > log.learned) {
     throw new Error(
       `its watermark ${meta.watermark} is outside of the log's ${log.firstKept} to ${log.learned}`,
@@ -158,7 +163,6 @@ function readChecked(environment: LmdbEnvironment, deps: StateDirectoryDeps, log
       environment.count(table, { end: ALL_ROWS.start });
     if (rows !== expected) throw new Error(`it holds ${rows} ${table} instead of ${expected}`);
   }
-  return meta;
 }
 
 /**

@@ -73,10 +73,13 @@ export interface StateStorage extends AppliedState {
   readonly fence: string | undefined;
   readonly recovered: RecoveredState;
   /**
-   * Writes one slice in one durable transaction, one at a time. `slice.from` must continue the last slice.
-   * `done` runs in a turn of its own. From then on, and not earlier, reads of this object see the slice.
+   * Writes one slice at a time, durably and atomically. `slice.from` must continue the last slice. `done` runs in a turn
+   * of its own. From then on, and not earlier, reads of this object see the slice. The writing leaves most of the disk's
+   * time to the log, unless `isBehind` says that the next slice is waiting.
    */
-  flush(slice: Slice, done: () => void): void;
+  flush(slice: Slice, done: () => void, isBehind?: () => boolean): void;
+  /** How much of the slice that is being flushed is on disk, from 0 to 1, if the storage can tell. */
+  readonly flushedPart?: number;
   /**
    * A hint that these keys are about to be read, in this order. A state that has left the page cache then fetches
    * several of their pages at once. Any other state does not call `keys`.

@@ -1,12 +1,10 @@
 import { writeSync } from "node:fs";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
-import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
 import { openStorage } from "../../src/storage/data-directory.ts";
 import { SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
 import {
   bytesOf,
-  deps,
   entryWrite,
   flush,
   group,
@@ -18,11 +16,12 @@ import {
   sliceOf,
   write,
 } from "../contract/storage-fixture.ts";
+import { afterEachPiece, threadDeps } from "./disk-machine.ts";
 
 /**
  * A process of its own that commits one slot after another and prints each number once it is durable:
- * `commit-child.js DIRECTORY COUNT [nosync] [large|slices]`. With `large` its commits are too large for the journal. With
- * `slices` it writes large slices of the state instead. It is there to be killed and traced.
+ * `commit-child.js DIRECTORY COUNT [nosync] [large|slices [pieces]]`. With `large` its commits are too large for the journal. With
+ * `slices` it writes large slices of the state instead, each in one commit or in `pieces`. It is there to be killed and traced.
  */
 const [directory = "", count = "1", ...modes] = process.argv.slice(2);
 const fatal: Fatal = (reason) => {
@@ -30,7 +29,8 @@ const fatal: Fatal = (reason) => {
   process.exit(1);
 };
 const options = modes.includes("nosync") ? { unsafeNoSync: true } : {};
-const storage = await openStorage(directory, { ...deps, fatal, openStateThread }, options);
+const thread = afterEachPiece(() => undefined, modes.includes("pieces") ? 8 : Number.POSITIVE_INFINITY);
+const storage = await openStorage(directory, { ...threadDeps(thread), fatal }, options);
 const entryBytes = modes.includes("large") ? 140_000 : 3000;
 const { end } = storage.recoverLog(GROUP_ZERO);
 

@@ -3,14 +3,26 @@ import type { Test } from "tap";
 import { present } from "../../src/base/assert.ts";
 import { EMPTY_BYTES } from "../../src/base/bytes.ts";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
+import type { Timers } from "../../src/base/seams.ts";
 import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Overlay } from "../../src/kv/overlay.ts";
 import type { AppliedState } from "../../src/kv/state.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
+import { REST_MS } from "../../src/storage/disk-pace.ts";
+import type { WrittenPiece } from "../../src/storage/piece-writer.ts";
 import { learn } from "../contract/snapshot-contract.ts";
-import { crypto, deps, flush, IDENTITY, pattern, plain, sliceOf } from "../contract/storage-fixture.ts";
+import {
+  crypto,
+  deps,
+  flush,
+  IDENTITY,
+  pattern,
+  plain,
+  sliceOf,
+  stillTimers,
+} from "../contract/storage-fixture.ts";
 import { batch, command, TestState, text } from "../kv/test-state.ts";
 import { scratch } from "./scratch.ts";
 
@@ -18,10 +30,37 @@ export function put(key: number, bytes: number, seed = key): Operation {
   return { kind: "put", key: text(`k${key}`), value: pattern(bytes, seed), previous: false };
 }
 
+/** For a storage with a thread. Its rests between pieces end at once, and no other timer fires. */
+export function threadDeps(open = openStateThread) {
+  const after: Timers["after"] = (delayMs, action) => {
+    if (delayMs === REST_MS) setImmediate(action);
+    return stillTimers.after(delayMs, action);
+  };
+  return { ...deps, timers: { ...stillTimers, after }, openStateThread: open };
+}
+
+/** Opens the real thread, and calls `observe` before it gets the next piece. `pagesMax` overrides the disk's pace. */
+export function afterEachPiece(
+  observe: (piece: WrittenPiece) => unknown,
+  pagesMax?: number,
+): typeof openStateThread {
+  return async (options) => {
+    const thread = present(await openStateThread(options), "it starts");
+    return {
+      close: () => thread.close(),
+      async run(kind, input, moved) {
+        const output = await thread.run(kind, pagesMax === undefined ? input : { ...input, pagesMax }, moved);
+        if (kind === "piece") observe(output as WrittenPiece);
+        return output;
+      },
+    };
+  };
+}
+
 export async function newStorage(t: Test, open = openStateThread) {
   const path = join(scratch(t), "data");
   await initDataDirectory(path, IDENTITY, crypto);
-  return { path, storage: await openDataDirectory(path, { ...deps, openStateThread: open }) };
+  return { path, storage: await openDataDirectory(path, threadDeps(open)) };
 }
 
 /** A machine on a real disk, and a second one on plain tables. Each call of `write` is a slot and a slice. */

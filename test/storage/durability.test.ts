@@ -2,7 +2,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import t from "tap";
+import t, { type Test } from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
 import { SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
@@ -50,16 +50,24 @@ t.test("after kill -9 every acknowledged commit is there, and nothing half-writt
   }
 });
 
-t.test("after kill -9 a large slice of the state is there whole or not at all", async (t) => {
-  const directory = await initialised(t);
-  const acknowledged = await commitAndKill(directory, 3, ["30", "slices"]);
-  const storage = await openDataDirectory(directory, deps);
+/** Checks that all keys are those of one slice, and returns its number. */
+async function wholeSlice(t: Test, directory: string): Promise<number> {
+  const storage = await openDataDirectory(directory, {
+    ...deps,
+    onStateLost: (reason) => void t.fail(reason),
+  });
   const state = storage.state(GROUP_ZERO);
   const { watermark } = state.recovered;
-  t.ok(acknowledged >= 3 && watermark > acknowledged);
   const revisions = [...state.range(new Uint8Array(0), undefined)].map(([, record]) => record.modRevision);
   t.same([revisions.length, ...new Set(revisions)], [SMALL_ROWS_MAX + 1, watermark]);
   await storage.close();
+  return watermark - 1;
+}
+
+t.test("after kill -9 a large slice of the state is there whole or not at all", async (t) => {
+  const directory = await initialised(t);
+  const acknowledged = await commitAndKill(directory, 3, ["30", "slices", "pieces"]);
+  t.ok(acknowledged >= 3 && (await wholeSlice(t, directory)) >= acknowledged);
 });
 
 const CALLS = "trace=fdatasync,fsync,pwrite64,pwritev,write,writev,openat,msync";
@@ -168,12 +176,16 @@ t.test(
   { skip: hasStrace ? false : "strace is not installed" },
   async (t) => {
     t.ok(isSynced(traceCommits(await initialised(t), ["slices"], "state-1/data.mdb")));
-    const directory = await initialised(t);
-    const only = ["-P", join(directory, "state-1", "data.mdb"), "-e", "trace=fdatasync"];
-    const args = ["-f", "-o", "/dev/null", ...only, "-e", "inject=fdatasync:error=EIO:when=3+"];
-    const child = [process.execPath, CHILD, directory, "9", "slices"];
-    const run = spawnSync("strace", [...args, ...child], { encoding: "utf8", timeout: 60_000 });
-    t.same([run.status, run.stdout], [1, "ready\n1\n2\n"], "one thread makes all of these commits");
-    t.match(run.stderr, /state: a commit failed: Input\/output error/);
+    const failFrom = async (sync: number, ...modes: string[]) => {
+      const directory = await initialised(t);
+      const only = ["-P", join(directory, "state-1", "data.mdb"), "-e", "trace=fdatasync"];
+      const args = ["-f", "-o", "/dev/null", ...only, "-e", `inject=fdatasync:error=EIO:when=${sync}+`];
+      const child = [process.execPath, CHILD, directory, "9", "slices", ...modes];
+      const run = spawnSync("strace", [...args, ...child], { encoding: "utf8", timeout: 60_000 });
+      t.match(run.stderr, /state: a commit failed: Input\/output error/);
+      return [run.status, run.stdout, await wholeSlice(t, directory)];
+    };
+    t.same(await failFrom(3), [1, "ready\n1\n2\n", 2], "one thread makes all of these commits");
+    t.same(await failFrom(8, "pieces"), [1, "ready\n1\n", 1], "also in the middle of a slice");
   },
 );

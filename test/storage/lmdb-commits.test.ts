@@ -1,7 +1,7 @@
 import t from "tap";
 import { STORAGE_HANG_MS } from "../../src/base/limits.ts";
+import { commitOrFail } from "../../src/storage/guarded-commit.ts";
 import { createEnvironment } from "../../src/storage/lmdb-environment.ts";
-import { commitOrFail } from "../../src/storage/log-directory.ts";
 import { TableEnd } from "../../src/storage/table-end.ts";
 import { fatal, stillTimers } from "../contract/storage-fixture.ts";
 import { scratch } from "./scratch.ts";

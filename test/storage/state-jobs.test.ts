@@ -4,20 +4,22 @@ import { join } from "node:path";
 import t from "tap";
 import { present } from "../../src/base/assert.ts";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
+import type { Timers } from "../../src/base/seams.ts";
 import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
 import { NO_CHANGES } from "../../src/kv/packed-rows.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import { REST_MS } from "../../src/storage/disk-pace.ts";
 import { type GroupState, SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
 import { checkLmdbFile } from "../../src/storage/lmdb-check.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
 import { eventKey, STATE_TABLES } from "../../src/storage/schema.ts";
 import { streamOf } from "../../src/storage/snapshot-chunks.ts";
 import { installFrom, snapshotOf } from "../contract/snapshot-contract.ts";
-import { crypto, deps } from "../contract/storage-fixture.ts";
+import { crypto, deps, keyRow, pattern, record, sliceOf } from "../contract/storage-fixture.ts";
 import { del, text } from "../kv/test-state.ts";
-import { contentOf, newStorage, put, setUp } from "./disk-machine.ts";
-import { scratch } from "./scratch.ts";
+import { afterEachPiece, contentOf, newStorage, put, setUp, threadDeps } from "./disk-machine.ts";
+import { initialised, scratch } from "./scratch.ts";
 
 const large = (seed = 0) => Array.from({ length: SMALL_ROWS_MAX + 1 }, (_, key) => put(key, 100, seed));
 
@@ -51,6 +53,42 @@ t.test(
   },
 );
 
+t.test(
+  "the disk rests between the pieces of a slice, unless the next slice or a snapshot waits",
+  async (t) => {
+    const [path, parts, rests] = [await initialised(t), [] as number[], [] as number[]];
+    const base = threadDeps(afterEachPiece(() => parts.push(state.flushedPart)));
+    const after: Timers["after"] = (delayMs, action) => {
+      if (delayMs === REST_MS) rests.push(delayMs);
+      return base.timers.after(delayMs, action);
+    };
+    const storage = await openDataDirectory(path, { ...base, timers: { ...base.timers, after } });
+    const state = storage.state(GROUP_ZERO) as GroupState;
+    const rows = Array.from({ length: 3000 }, (_, key) => keyRow(text(`k${key}`), record(pattern(1800))));
+    const write = async (at: number, isBehind: boolean) => {
+      await new Promise<void>((done) =>
+        state.flush(sliceOf(at, at + 1, rows, rows.length), done, () => isBehind),
+      );
+      return { seen: parts.splice(0), rests: rests.splice(0).length };
+    };
+    const calm = await write(1, false);
+    t.ok(calm.seen.length > 10);
+    t.equal(calm.rests, calm.seen.length - 1);
+    t.ok(
+      calm.seen.every((part, at) => part < 1 && part > (calm.seen[at - 1] ?? -1)),
+      "the progress rises",
+    );
+    t.equal(state.flushedPart, 0);
+    const hurried = await write(2, true);
+    t.ok(hurried.seen.length > 1 && hurried.seen.length < calm.seen.length / 2);
+    t.equal(hurried.rests, 0);
+    const snapshot = snapshotOf(storage);
+    t.equal((await write(3, false)).rests, 0);
+    await snapshot;
+    await storage.close();
+  },
+);
+
 t.test("a commit that fails late leaves nothing, and damage is told from other failures", async (t) => {
   const { path, storage, state, write } = await setUp(t);
   await write(put(1, 9));
@@ -68,9 +106,10 @@ t.test("a commit that fails late leaves nothing, and damage is told from other f
       [9, 3000].map((length) => ({ table: "keys", key: new Uint8Array(length), value: new Uint8Array(50) })),
     ),
   ];
-  const flush = (compacted: number) => {
+  const flush = async (compacted: number) => {
     const slice = { mark: { ...mark, machine: { ...mark.machine, compacted } }, rows, changes: NO_CHANGES };
-    return thread.run("flush", { before: mark, slice, passed: undefined });
+    await thread.run("flush", { before: mark, slice, passed: undefined });
+    await thread.run("piece", { pagesMax: 100 });
   };
   await t.rejects(flush(0), { name: "Error", message: /key size/ });
   await t.rejects(flush(1), { name: "StateDamage", message: /fails its checks/ });
@@ -131,8 +170,9 @@ t.test("a process can exit in the middle of a large commit", async (t) => {
     const thread = await openStateThread((await createEnvironment(process.argv[1], ["meta", "keys"])).options);
     const { mark } = emptyState(IDENTITY.genesis);
     const rows = [streamOf(Array.from({ length: 50_000 }, (_, at) => ({ table: "keys", key: Buffer.from(String(at)), value: Buffer.alloc(10) })))];
-    thread.run("flush", { before: mark, slice: { mark, rows, changes: NO_CHANGES } });
-    setTimeout(() => process.exit(3), 60);`;
+    await thread.run("flush", { before: mark, slice: { mark, rows, changes: NO_CHANGES } });
+    thread.run("piece", { pagesMax: Infinity });
+    setTimeout(() => process.exit(3), 20);`;
   const options = { cwd: import.meta.dirname, timeout: 60_000 };
   t.equal(spawnSync(process.execPath, ["--input-type=module", "-e", script, scratch(t)], options).status, 3);
 });

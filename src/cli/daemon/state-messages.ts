@@ -8,7 +8,7 @@ structuredClone(undefined, { transfer: [new ArrayBuffer(1)] });
 /** One piece of work for the state's thread. */
 export type StateOrder<Kind extends JobKind = JobKind> = {
   readonly options: EnvironmentOptions;
-  /** These move to the thread and back, because the thread collects garbage too rarely to free them. */
+  /** These move to the thread. */
   readonly buffers: ArrayBuffer[];
 } & (
   | { readonly job: "open" | "close" }

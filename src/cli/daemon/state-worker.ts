@@ -3,7 +3,7 @@ import { present } from "../../base/assert.ts";
 import { watchDiskReads } from "../../io/disk-reads.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { LmdbEnvironment } from "../../storage/lmdb-environment.ts";
-import { type JobKind, STATE_JOBS, StateDamage } from "../../storage/state-jobs.ts";
+import { type JobFiles, type JobKind, STATE_JOBS, StateDamage } from "../../storage/state-jobs.ts";
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 // The thread that `openStateThread` starts. It gets one job at a time, and answers when that is done and durable.
@@ -12,8 +12,9 @@ const port = present(parentPort ?? undefined, "this module runs in a worker thre
 const crypto = new SystemCrypto();
 const busy = workerData as Int32Array;
 /** By path. lmdb shares one environment between all threads that open the same file. */
-const environments = new Map<string, LmdbEnvironment>();
+const states = new Map<string, JobFiles>();
 const hasReadDisk = watchDiskReads();
+const clock = { nowMs: () => performance.now() };
 
 port.on("message", async (order: StateOrder) => {
   const answer = await perform(order).catch((error: unknown): StateAnswer => {
@@ -27,18 +28,15 @@ port.on("message", async (order: StateOrder) => {
   port.postMessage(answer, "error" in answer ? [] : answer.buffers);
 });
 
-async function perform<Kind extends JobKind>({
-  job,
-  options,
-  buffers,
-}: StateOrder<Kind>): Promise<StateAnswer> {
-  if (job === "open") environments.set(options.path, new LmdbEnvironment(options));
-  const environment = present(environments.get(options.path), "an environment is opened before it is used");
+async function perform<Kind extends JobKind>({ job, options }: StateOrder<Kind>): Promise<StateAnswer> {
+  if (job === "open")
+    states.set(options.path, { environment: new LmdbEnvironment(options), crypto, clock, hasReadDisk });
+  const files = present(states.get(options.path), "an environment is opened before it is used");
   if (job === "close") {
-    environments.delete(options.path);
-    await environment.close();
+    states.delete(options.path);
+    await files.environment.close();
   }
-  if (typeof job === "string") return { output: undefined, buffers };
-  const { output, moved } = await STATE_JOBS[job.kind]({ crypto, environment, hasReadDisk }, job.input);
-  return { output, buffers: [...buffers, ...ownBuffers(moved)] };
+  if (typeof job === "string") return { output: undefined, buffers: [] };
+  const { output, moved } = await STATE_JOBS[job.kind](files, job.input);
+  return { output, buffers: ownBuffers(moved) };
 }

@@ -47,7 +47,8 @@ export class Flusher {
       return undefined;
     }
     this.#dirtySinceMs ??= nowMs;
-    if (nowMs - this.#dirtySinceMs >= FLUSH_AGE_MS) {
+    // Behind a slow flush the next slice keeps growing, so that more of its rows share a page.
+    if (nowMs - this.#dirtySinceMs >= FLUSH_AGE_MS && !this.#isFlushing) {
       this.#dirtySinceMs = nowMs;
       this.#overlay.seal();
     }

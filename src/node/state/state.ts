@@ -133,7 +133,9 @@ export class State {
 
   /** Whether memory has room for the effects of more slots; a leader without it admits nothing. */
   get hasRoom(): boolean {
-    return this.#loaded.overlay.bytes < OVERLAY_BYTES_MAX;
+    const { overlay, disk } = this.#loaded;
+    // A slice frees its memory only at its end. Counting its progress turns a stop of seconds into many short ones.
+    return overlay.bytes - (disk.flushedPart ?? 0) * overlay.sealedBytes < OVERLAY_BYTES_MAX;
   }
 
   /** Whether more could be applied at once. */
@@ -180,18 +182,19 @@ export class State {
   /** Begins to write the next slice, if one is due. `done` gets its watermark once it is durable. */
   flush(nowMs: number, done: (watermark: Slot) => void, turn = 0): void {
     if (this.#isReplaced || this.#isHeld) return;
-    const { disk, flusher, marks } = this.#loaded;
+    const { disk, flusher, marks, overlay } = this.#loaded;
     const slice = flusher.next(nowMs, this.#learnedDurable, turn);
     if (slice === undefined) return;
     const { watermark } = slice;
     const stateHash = present(this.hashes.at(watermark), "I18: the hash at the end of a slice is known").hash;
-    disk.flush({ ...slice, ...marks.at(watermark), stateHash }, () => {
+    const onFlushed = (): void => {
       flusher.flushed(watermark);
       this.#durable = watermark;
       marks.drop(watermark);
       this.hashes.drop(watermark);
       done(watermark);
-    });
+    };
+    disk.flush({ ...slice, ...marks.at(watermark), stateHash }, onFlushed, () => overlay.isPilingUp);
   }
 
   get isFlushing(): boolean {

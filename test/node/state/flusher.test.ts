@@ -111,6 +111,24 @@ t.test("one slice is under way at a time", async (t) => {
   t.equal(slices[1]?.watermark, 3);
 });
 
+t.test("effects that come during a slow flush form one slice, whatever their age", async (t) => {
+  const { poll, finish, slices, apply, overlay } = harness();
+  for (const at of [1, 2, 3, 4]) {
+    apply(at);
+    poll(at * 10_000 - 5000, slot(9));
+    poll(at * 10_000, slot(9));
+  }
+  t.equal(overlay.isPilingUp, false);
+  put(overlay, 5, SLICE_BYTES_MAX);
+  t.equal(overlay.isPilingUp, true);
+  finish();
+  poll(40_010, slot(9));
+  t.same(
+    slices.map(({ watermark }) => watermark),
+    [2, 6],
+  );
+});
+
 t.test("after a flush the next effects wait as long again", async (t) => {
   const { poll, finish, slices, apply } = harness();
   apply(1);

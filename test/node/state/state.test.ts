@@ -67,7 +67,7 @@ function harness(applied: number, chosen: number) {
     accept(at, stored);
     state.onLearned(slot(at + 1));
   };
-  return { state, run, order, values, log, accept, store };
+  return { state, disk, run, order, values, log, accept, store };
 }
 
 t.test("slots learned on disk are applied before newly chosen ones", async (t) => {
@@ -167,7 +167,7 @@ t.test("slots chosen during a replay are applied from memory, right after it", a
 });
 
 t.test("nothing is applied while memory is full of what is not on disk", async (t) => {
-  const { state, run, order } = harness(1, 1);
+  const { state, disk, run, order } = harness(1, 1);
   const slots = 2 * Math.ceil(OVERLAY_BYTES_MAX / VALUE_BYTES_MAX);
   for (let at = 1; at <= slots; at++) {
     state.add([{ slot: slot(at), value: value() }]);
@@ -177,4 +177,9 @@ t.test("nothing is applied while memory is full of what is not on disk", async (
   t.equal(state.hasRoom, false);
   t.equal(run(), false);
   t.ok(order.length > slots / 4 && order.length <= slots / 2, `${order.length} of ${slots}`);
+
+  const applied = order.length;
+  Object.assign(disk, { flushedPart: 0.5 });
+  run({ ...BATCH, commands: [command(put("more", "x".repeat(VALUE_BYTES_MAX)), { sequence: slots + 1 })] });
+  t.ok(order.length > applied, "a slice that is half written makes room");
 });

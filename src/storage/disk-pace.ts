@@ -1,0 +1,37 @@
+/** A commit of the log waits about this long behind a piece of a slice. */
+const PIECE_MS = 20;
+/** The log has the disk to itself for this long after each piece. A disk with a quota of writes saves some up meanwhile. */
+export const REST_MS = 30;
+/** What a common cloud disk writes in PIECE_MS. A commit has some ten pages of its own, so fewer would waste the disk. */
+export const PIECE_PAGES_MIN = 64;
+/** Beyond this, LMDB's sorted list of dirty pages costs more than another commit. */
+export const PIECE_PAGES_MAX = 2048;
+/** A state that falls behind writes larger pieces, with which a disk gets more done. */
+const HURRY = 4;
+
+/**
+ * Learns how many pages a piece of a slice may have. The number falls at once but rises only between slices, because a
+ * disk seems fast while the pages lie side by side, or until it has used up a burst.
+ */
+export class DiskPace {
+  #pages = PIECE_PAGES_MIN;
+  /** What the slowest piece of this slice would have written in PIECE_MS. */
+  #slowest: number | undefined;
+
+  pages(isBehind: boolean): number {
+    return Math.min(this.#pages * (isBehind ? HURRY : 1), PIECE_PAGES_MAX);
+  }
+
+  onPiece(pages: number, tookMs: number): void {
+    // The time of a small commit is mostly that of its syncs.
+    if (pages < this.#pages / 2) return;
+    this.#slowest = Math.min(this.#slowest ?? PIECE_PAGES_MAX, (pages * PIECE_MS) / tookMs);
+    this.#pages = Math.max(PIECE_PAGES_MIN, Math.min(this.#pages, this.#slowest));
+  }
+
+  onSliceEnd(): void {
+    if (this.#slowest !== undefined && this.#slowest > this.#pages)
+      this.#pages = Math.min(2 * this.#pages, this.#slowest);
+    this.#slowest = undefined;
+  }
+}

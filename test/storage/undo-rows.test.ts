@@ -1,0 +1,126 @@
+import { deepStrictEqual } from "node:assert/strict";
+import { cpSync } from "node:fs";
+import { basename, join } from "node:path";
+import t, { type Test } from "tap";
+import { GROUP_ZERO } from "../../src/base/ids.ts";
+import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import type { GroupState } from "../../src/storage/group-state.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
+import { stateBase } from "../../src/storage/offline-base.ts";
+import { STATE_TABLES, undoKey } from "../../src/storage/schema.ts";
+import { rollBack } from "../../src/storage/undo-rows.ts";
+import { crypto, deps, plain } from "../contract/storage-fixture.ts";
+import { del } from "../kv/test-state.ts";
+import { afterEachPiece, put, setUp } from "./disk-machine.ts";
+import { scratch } from "./scratch.ts";
+
+const EVERYTHING = { start: Uint8Array.of(0), end: Uint8Array.of(255) };
+
+async function withState<Result>(
+  directory: string,
+  use: (state: LmdbEnvironment) => Result,
+): Promise<Result> {
+  const state = new LmdbEnvironment({
+    path: join(directory, "state-1"),
+    tables: STATE_TABLES,
+    mode: "write",
+  });
+  try {
+    return use(state);
+  } finally {
+    await state.close();
+  }
+}
+
+const storedRows = (directory: string) =>
+  withState(directory, (state) => plain(STATE_TABLES.map((table) => [...state.range(table, EVERYTHING)])));
+
+/** Starts and stops a node's storage, and returns why it gave up its state, if it did. */
+async function restart(directory: string): Promise<string | undefined> {
+  let loss: string | undefined;
+  const onStateLost = (reason: string) => {
+    loss = reason;
+  };
+  await (await openDataDirectory(directory, { ...deps, onStateLost })).close();
+  return loss;
+}
+
+/**
+ * Copies of a data directory before a slice, and after each of its pieces but the last. The slice overwrites, adds and
+ * deletes keys, revives deleted ones, and compacts changes that hold large values.
+ */
+async function crashes(t: Test) {
+  const copy = () => {
+    const target = scratch(t);
+    cpSync(path, target, { recursive: true, filter: (file) => !basename(file).includes("lock") });
+    return target;
+  };
+  let halves: string[] | undefined;
+  const { path, storage, state, model, write } = await setUp(
+    t,
+    afterEachPiece(({ part }) => part < 1 && halves?.push(copy()), 64),
+  );
+  const random = new SeededRandom(7);
+  const draw = () =>
+    random.isLucky(0.3)
+      ? del(`k${random.below(1500)}`)
+      : put(random.below(1500), random.isLucky(0.05) ? 5000 : 900, random.below(99));
+  await write(...Array.from({ length: 2000 }, draw));
+  const [whole, { mark }] = [copy(), state as GroupState];
+  halves = [];
+  await write({ kind: "compact", revision: model.meta.revision }, ...Array.from({ length: 1500 }, draw));
+  await storage.close();
+  t.ok(halves.length >= 5, `${halves.length} pieces`);
+  return { path, whole, halves, mark, latest: halves.at(-1) as string };
+}
+
+t.test("a start after a crash between any two pieces finds exactly the state before the slice", async (t) => {
+  const { path, whole, halves } = await crashes(t);
+  const before = await storedRows(whole);
+  for (const half of halves) {
+    t.notSame(await withState(half, (state) => state.rows("meta")), 2, "it has undo rows");
+    t.equal(await restart(half), undefined);
+    deepStrictEqual(await storedRows(half), before);
+  }
+  t.equal(await withState(path, (state) => state.rows("meta")), 2, "the last piece leaves no undo row");
+});
+
+t.test("so does one after a second crash, while the slice was taken back", async (t) => {
+  const { whole, latest } = await crashes(t);
+  await withState(latest, (state) => {
+    const commits = [...rollBack(state, crypto)];
+    t.ok(commits.length > 2);
+    for (const operations of commits.slice(0, -2)) state.commitNow(operations);
+  });
+  t.equal(await restart(latest), undefined);
+  deepStrictEqual(await storedRows(latest), await storedRows(whole));
+});
+
+t.test("a recovery reads the state before the slice, and leaves the files as they are", async (t) => {
+  const { whole, halves, mark, latest } = await crashes(t);
+  const read = async (directory: string) => {
+    const rows = [];
+    for await (const page of stateBase(join(directory, "state-1"), mark, crypto).rows()) rows.push(...page);
+    return plain(rows);
+  };
+  const [before, stored] = [await read(whole), await storedRows(latest)];
+  for (const half of halves) deepStrictEqual(await read(half), before);
+  deepStrictEqual(await storedRows(latest), stored);
+});
+
+t.test("a state whose undo rows are damaged or missing is not used", async (t) => {
+  const { halves } = await crashes(t);
+  const key = undoKey(1);
+  const flip = (record: Uint8Array | undefined) => record?.map((byte, at) => (at === 20 ? ~byte : byte));
+  for (const damage of [flip, () => undefined]) {
+    const half = halves.pop() as string;
+    await withState(half, (state) =>
+      state.commitNow([{ table: "meta", key, value: damage(state.get("meta", key)) }]),
+    );
+    t.match(await restart(half), /the rows that undo it are damaged/);
+    const storage = await openDataDirectory(half, deps);
+    t.equal(storage.state(GROUP_ZERO).recovered.watermark, 1, "it is rebuilt from the log");
+    await storage.close();
+  }
+});
