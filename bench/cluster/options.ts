@@ -34,6 +34,18 @@ export function scheduleOf(options: InferredOptionTypes<typeof SCHEDULE_OPTIONS>
   return { seconds, rounds: whole("rounds", options.rounds, 1000), retries, warmUpSeconds };
 }
 
+export const DISK_OPTIONS = {
+  "disk-writes": {
+    type: "number",
+    describe: "limit each server to this many writes and 125 MiB a second, like a cloud disk (needs root)",
+  },
+} as const;
+
+export function diskWritesOf(options: InferredOptionTypes<typeof DISK_OPTIONS>): number | undefined {
+  const writes = options["disk-writes"];
+  return writes === undefined ? undefined : whole("disk-writes", writes, RATE_MAX);
+}
+
 /** Each of these takes a list with commas. */
 export const LOAD_OPTIONS = {
   ops: { type: "string", default: "put,get,sget", describe: `any of ${OPS.join(",")}` },

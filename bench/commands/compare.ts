@@ -1,10 +1,19 @@
 import { measureFloor } from "../cluster/floor.ts";
-import { LOAD_OPTIONS, loadsOf, NODES_MAX, SCHEDULE_OPTIONS, scheduleOf } from "../cluster/options.ts";
+import {
+  DISK_OPTIONS,
+  diskWritesOf,
+  LOAD_OPTIONS,
+  loadsOf,
+  NODES_MAX,
+  SCHEDULE_OPTIONS,
+  scheduleOf,
+} from "../cluster/options.ts";
 import { measureRounds } from "../cluster/rounds.ts";
 import { commandLine, runCommand, whole } from "../command-line.ts";
 import { cellTable, floorTable, ratioTable } from "../report/cell-tables.ts";
 import { Report } from "../report/report.ts";
 import { builtCheckout } from "../systems/checkout.ts";
+import { limitDisks } from "../systems/disk-limit.ts";
 import { startKvd } from "../systems/kvd.ts";
 
 const TWO_SIDES = "name two commits or directories, such as: npm run bench:compare HEAD~1 .";
@@ -14,7 +23,7 @@ await runCommand(async () => {
     "bench:compare",
     "Two versions of kvd in turns. Each is a commit or a built checkout.\n\n$0 A B [options]",
   )
-    .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
+    .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS, ...DISK_OPTIONS })
     .default({ ops: "put,get", seconds: 2, "warm-up": 8 })
     .option("nodes", { type: "number", default: 3, describe: "the size of both clusters" })
     .option("encrypted", {
@@ -26,7 +35,7 @@ await runCommand(async () => {
     .example("$0 HEAD . --ops put", "the effect of uncommitted changes on puts")
     .example("$0 . .", "the noise of this machine")
     .parseSync();
-  const [loads, schedule] = [loadsOf(options), scheduleOf(options)];
+  const [loads, schedule, diskWrites] = [loadsOf(options), scheduleOf(options), diskWritesOf(options)];
   const shape = { nodes: whole("nodes", options.nodes, NODES_MAX), isEncrypted: options.encrypted };
   const [a, b] = options._ as [string, string];
   const [checkoutA, checkoutB] = [await builtCheckout(a), await builtCheckout(b)];
@@ -36,6 +45,7 @@ await runCommand(async () => {
     await startKvd({ name: "A", checkout: checkoutA, ...shape }),
     await startKvd({ name: "B", checkout: checkoutB, ...shape }),
   ];
+  if (diskWrites !== undefined) for (const cluster of clusters) await limitDisks(cluster, diskWrites);
   const cells = await measureRounds(
     loads.flatMap((load) => clusters.map((cluster) => ({ cluster, load }))),
     schedule,

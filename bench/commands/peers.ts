@@ -3,6 +3,8 @@ import { type Cell, median, type Ratios, ratiosOf } from "../cluster/cell.ts";
 import { measureFloor } from "../cluster/floor.ts";
 import {
   CONNECTIONS_MAX,
+  DISK_OPTIONS,
+  diskWritesOf,
   LOAD_OPTIONS,
   OUTSTANDING_MAX,
   SCHEDULE_OPTIONS,
@@ -16,6 +18,7 @@ import { DEFAULT_LOAD, keysFor, type Load, type Op } from "../load/load.ts";
 import { cellTable, floorTable, warningsOf } from "../report/cell-tables.ts";
 import { Report } from "../report/report.ts";
 import type { Cluster } from "../systems/cluster.ts";
+import { limitDisks } from "../systems/disk-limit.ts";
 import { ETCD } from "../systems/etcd.ts";
 import { startKvd } from "../systems/kvd.ts";
 import type { Peer } from "../systems/peer.ts";
@@ -37,7 +40,7 @@ await runCommand(async () => {
     "bench:peers",
     "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
   )
-    .options(SCHEDULE_OPTIONS)
+    .options({ ...SCHEDULE_OPTIONS, ...DISK_OPTIONS })
     // kvd writes its state at least every five seconds. A shorter window would miss that work, or get too much of it.
     .default({ seconds: 5, "warm-up": 50 })
     .option("only", { type: "string", default: PARTS.join(","), describe: "the parts to measure" })
@@ -79,9 +82,10 @@ await runCommand(async () => {
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
     .example("$0 --html peers.html", "everything, with plots")
     .example("$0 --only put --outstanding 64 --value-bytes 65536", "large values")
+    .example("$0 --only put --keys 200000 --disk-writes 3000", "many keys on slow disks")
     .example("$0 --peers etcd --only failover", "the time without service")
     .parseSync();
-  const schedule = scheduleOf(options);
+  const [schedule, diskWrites] = [scheduleOf(options), diskWritesOf(options)];
   const parts = choices("only", options.only, PARTS);
   const counts = wholes("outstanding", options.outstanding, OUTSTANDING_MAX);
   const valueBytes = whole("value-bytes", options.valueBytes, VALUE_BYTES_MAX);
@@ -106,6 +110,7 @@ await runCommand(async () => {
     const clusters: Cluster[] = [];
     for (const start of starts) clusters.push(await start());
     if (options.skeleton) clusters.push(await startSkeleton());
+    if (diskWrites !== undefined) for (const cluster of clusters) await limitDisks(cluster, diskWrites);
     const cells: Cell[] = [];
     for (const op of ops) {
       const leased = op === "get" && options.lease ? [await startLeased()] : [];
