@@ -82,9 +82,10 @@ t.test(
     const hurried = await write(2, true);
     t.ok(hurried.seen.length > 1 && hurried.seen.length < calm.seen.length / 2);
     t.equal(hurried.rests, 0);
-    const snapshot = snapshotOf(storage);
+    // A real snapshot could end before the flush begins.
+    const writer = { whenRedone: (action: () => void) => action(), onFlushedStream: () => undefined };
+    Object.assign(state, { writer });
     t.equal((await write(3, false)).rests, 0);
-    await snapshot;
     await storage.close();
   },
 );
