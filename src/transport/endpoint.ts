@@ -110,8 +110,7 @@ export class Endpoint implements TransportService {
       handler: deps.handler,
       drops: this.#drops,
       sealing: this.#sealing,
-      hasRoom: ({ replaces, isReserved }) =>
-        isReserved === true || this.#byId.size - replaces.length < options.linksMax,
+      hasRoom: ({ replaces, isReserved }) => this.#hasRoom(isReserved === true, replaces.length),
       newConnection: () => this.#newConnection(),
       greeting: (connection, body) => this.#greeting(connection, body, deps.keyring !== undefined),
       peer: (greeting, from, proven) =>
@@ -298,7 +297,7 @@ export class Endpoint implements TransportService {
       const replaced = this.#byId.get(id);
       if (replaced !== undefined) this.#bringDown(replaced, "replaced");
     }
-    if (!halfOpen.isReserved && this.#byId.size >= this.#options.linksMax) {
+    if (!this.#hasRoom(halfOpen.isReserved === true, 0)) {
       this.#drops.count("links_full");
       return undefined;
     }
@@ -409,6 +408,11 @@ export class Endpoint implements TransportService {
     const datagramBytes = datagramBytesFor({ isSameHost, windowBytes, datagramBytesMax });
     const sizes = { windowBytes, datagramBytes, datagramBytesMax, messageBytesMax };
     return { address, connection: sender, ...sizes, remote, protection, mayMove };
+  }
+
+  /** Whether the table takes one more link, once `leaving` links have left it. */
+  #hasRoom(isReserved: boolean, leaving: number): boolean {
+    return isReserved || this.#byId.size - leaving < this.#options.linksMax;
   }
 
   #newLinkId(): LinkId {

@@ -19,13 +19,13 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
   const open = (): Promise<Client> => openClient({ ...cluster.access, timeoutMs: TIMEOUT_MS });
   const observer = await open();
   const clients = await Promise.all(Array.from({ length: count }, open));
-  const ballots = async (): Promise<string> =>
-    (await Promise.all(cluster.addresses().map((address) => observer.status(address))))
-      .map(({ ballot }) => ballot)
-      .join();
+  const leaderBallot = async (): Promise<string | undefined> =>
+    (await Promise.all(cluster.addresses().map((address) => observer.status(address)))).find(
+      ({ role }) => role === "leader",
+    )?.ballot;
   try {
     await observer.put("crowd", "");
-    const before = await ballots();
+    const before = await leaderBallot();
     const startMs = performance.now();
     let connectedMs = 0;
     const isServed = async (client: Client, index: number): Promise<boolean> => {
@@ -38,7 +38,12 @@ export async function sendCrowd(cluster: DevCluster, count: number): Promise<Cro
     };
     const unserved = (await Promise.all(clients.map(isServed))).filter((served) => !served).length;
     const doneMs = performance.now() - startMs;
-    return { connectedMs, doneMs, unserved, hasKeptLeader: (await ballots()) === before };
+    return {
+      connectedMs,
+      doneMs,
+      unserved,
+      hasKeptLeader: before !== undefined && (await leaderBallot()) === before,
+    };
   } finally {
     for (const client of [observer, ...clients]) client.close();
   }

@@ -21,6 +21,12 @@ export interface MeasuresDeps {
   readonly settings: ReadonlyMap<string, string>;
 }
 
+interface Phase {
+  /** Whether the cluster has been founded. */
+  readonly isFounded: boolean;
+  readonly isSnapshotPaused?: boolean;
+}
+
 /** A node's measurements: latencies, figures, and how often the leader changed. */
 export class Measures {
   readonly #deps: MeasuresDeps;
@@ -53,15 +59,15 @@ export class Measures {
     this.#leadersMs = [...this.#recentLeaders(nowMs), nowMs].slice(-LEADERS_MAX);
   }
 
-  /** The measurements for the status. `isFounded`: whether the cluster has been founded. */
-  report(isFounded: boolean, isSnapshotPaused = false): NodeMeasures {
+  /** The measurements for the status. */
+  report(phase: Phase): NodeMeasures {
     const { clock, settings } = this.#deps;
     const timings = new Map(this.#timings.all);
     timings.set("log_commit_lately", this.#commits.counts(clock.nowMs()));
-    return { wallMs: clock.wallMs(), figures: this.#figures(isFounded, isSnapshotPaused), settings, timings };
+    return { wallMs: clock.wallMs(), figures: this.#figures(phase), settings, timings };
   }
 
-  #figures(isFounded: boolean, isSnapshotPaused: boolean): ReadonlyMap<string, number> {
+  #figures({ isFounded, isSnapshotPaused }: Phase): ReadonlyMap<string, number> {
     const { clock, space, snapshots, machine } = this.#deps;
     const nowMs = clock.nowMs();
     const { watermark, bytes } = snapshots.latest ?? { watermark: 0, bytes: 0 };

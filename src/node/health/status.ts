@@ -74,7 +74,10 @@ export class Status {
   /** The same with all that is measured. */
   measured(group: Group): NodeStatus {
     const { founding, health, groups } = this.#deps;
-    const measures = health.measures.report(founding.reason === undefined, groups.home.snapshots.isPaused);
+    const measures = health.measures.report({
+      isFounded: founding.reason === undefined,
+      isSnapshotPaused: groups.home.snapshots.isPaused,
+    });
     const status = { ...this.of(group), measures };
     return groups.map.groups.length === 0 ? status : { ...status, groups: groups.statuses };
   }
