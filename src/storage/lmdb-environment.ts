@@ -18,6 +18,8 @@ import { GROUPS_DIRECTORY } from "./schema.ts";
  * - A read without a transaction starts a timer, which wakes the process a millisecond later.
  * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
  * - While a prefetch of any environment is under way, `close` may resolve before it has closed.
+ * - lmdb keeps its list of free pages in memory, and a later commit saves only the parts that have changed. When no newer
+ *   pages became free meanwhile, as under a pinned reader, it can save them in the wrong place. So it must keep nothing.
  * - A failed commit may leave the environment unusable, so nothing is ever tried again.
  * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
  *   are opened, and never made by opening them.
@@ -31,6 +33,7 @@ let mapSize: number | undefined;
 const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
 const TABLES_MAX = 16;
 const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
+const RELOAD_FREE_PAGES = { maxFreeSpaceToRetain: 0 };
 
 /** Of the four threads in Node's pool, a prefetch leaves one to the log. */
 const PREFETCH_THREADS = 3;
@@ -121,6 +124,7 @@ export class LmdbEnvironment {
       noSubdir: false,
       overlappingSync: false,
       ...START_AT_ONCE,
+      ...RELOAD_FREE_PAGES,
       encoding: "binary",
       keyEncoding: "binary",
       pageSize: PAGE_BYTES,
