@@ -1,8 +1,13 @@
+import { newCopy } from "../base/new-bytes.ts";
 import type { Clock } from "../base/seams.ts";
-import type { RowOperation } from "./lmdb-environment.ts";
+import { keyText } from "../kv/key-text.ts";
+import { PAGE_BYTES, type RowOperation } from "./lmdb-environment.ts";
 import type { StateFiles } from "./pinned-state.ts";
 import { SlicePieces } from "./slice-pieces.ts";
 import { undoOperations, undoRemovals } from "./undo-rows.ts";
+
+/** The copies of large rows may take this many times the pages of their piece. */
+const LARGE_UNDO_FACTOR = 2;
 
 export interface WrittenPiece {
   readonly pages: number;
@@ -17,6 +22,8 @@ export class PieceWriter {
   readonly #files: StateFiles;
   readonly #clock: Pick<Clock, "nowMs">;
   readonly #pieces: SlicePieces;
+  /** The last operation on each row that waits for the last piece. */
+  readonly #deferred = new Map<string, RowOperation>();
   #undoRows = 0;
 
   /** Consumes the operations, of which the one in the `meta` table is the mark. */
@@ -28,10 +35,38 @@ export class PieceWriter {
 
   write(pagesMax: number): WrittenPiece {
     const { operations, pages, part } = this.#pieces.take(pagesMax);
-    const undo =
-      part === 1 ? undoRemovals(this.#undoRows) : undoOperations(this.#files, operations, this.#undoRows);
+    const commit =
+      part < 1
+        ? this.#withUndo(operations, pages)
+        : [...this.#deferred.values(), ...operations, ...undoRemovals(this.#undoRows)];
+    return { pages, part, tookMs: this.#timedCommit(commit) };
+  }
+
+  /**
+   * The operations that can be undone at a fair price, and their undo rows. The others wait for the last piece. Otherwise
+   * deleting large values would first need as much disk space and memory as it frees.
+   */
+  #withUndo(operations: readonly RowOperation[], pages: number): RowOperation[] {
+    const { environment, crypto } = this.#files;
+    const [written, replaced]: [RowOperation[], RowOperation[]] = [[], []];
+    let allowedBytes = LARGE_UNDO_FACTOR * pages * PAGE_BYTES;
+    for (const operation of operations) {
+      const { table, key, isLast } = operation;
+      const old = isLast === true ? undefined : environment.peek(table, key);
+      if (old !== undefined && old.length > PAGE_BYTES / 2) {
+        const row = `${table} ${keyText(key)}`;
+        if (old.length > allowedBytes || this.#deferred.has(row)) {
+          this.#deferred.set(row, operation);
+          continue;
+        }
+        allowedBytes -= old.length;
+      }
+      written.push(operation);
+      replaced.push({ table, key, value: old && newCopy(old) });
+    }
+    const undo = undoOperations(crypto, replaced, this.#undoRows);
     this.#undoRows += undo.length;
-    return { pages, part, tookMs: this.#timedCommit(operations.concat(undo)) };
+    return written.concat(undo);
   }
 
   #timedCommit(operations: readonly RowOperation[]): number {

@@ -2,32 +2,24 @@ import { concatBytes, equalBytes } from "../base/bytes.ts";
 import { LOG_ROW_BYTES_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { LmdbEnvironment, RowOperation } from "./lmdb-environment.ts";
-import type { StateFiles } from "./pinned-state.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 import { makeRecord, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE } from "./record.ts";
 import { UNDO_KEYS, undoKey } from "./schema.ts";
 import { RowJoiner, type StoredRow, streamOf } from "./snapshot-chunks.ts";
+import { takeForTurn } from "./turn-rows.ts";
 
 // Each piece of a slice, except the last, stores the rows that it replaces: as a stream of `streamOf`, cut into undo rows.
 // The last piece moves the mark and removes those. So undo rows always lead back to the state that the mark describes.
 
 const BODY_BYTES_MAX = LOG_ROW_BYTES_MAX - RECORD_HEADER_BYTES;
-/** A slow disk commits this many rows long before it counts as hung. */
-const RESTORED_ROWS_MAX = 512;
 
-/** The undo rows for these operations, numbered from `first`. Call before any of the operations is written. */
+/** The undo rows that hold these rows as they were, numbered from `first`. */
 export function undoOperations(
-  { environment, crypto }: StateFiles,
-  operations: readonly RowOperation[],
+  crypto: Crypto,
+  replaced: readonly RowOperation[],
   first: number,
 ): RowOperation[] {
-  const stream = streamOf(
-    operations.map(({ table, key, isLast }) => ({
-      table,
-      key,
-      value: isLast === true ? undefined : environment.get(table, key),
-    })),
-  );
+  const stream = streamOf(replaced);
   return Array.from({ length: Math.ceil(stream.length / BODY_BYTES_MAX) }, (_, index) => {
     const key = undoKey(first + index);
     const body = stream.subarray(index * BODY_BYTES_MAX, (index + 1) * BODY_BYTES_MAX);
@@ -50,7 +42,9 @@ export function undoRemovals(count: number): RowOperation[] {
  */
 export function* rollBack(environment: LmdbEnvironment, crypto: Crypto): Generator<readonly RowOperation[]> {
   const { rows, count } = readUndo(environment, crypto);
-  for (let at = 0; at < rows.length; at += RESTORED_ROWS_MAX) yield rows.slice(at, at + RESTORED_ROWS_MAX);
+  // In small commits, so that a slow disk does not count as hung.
+  const rest = rows.values();
+  for (let { taken } = takeForTurn(rest); taken.length > 0; { taken } = takeForTurn(rest)) yield taken;
   if (count > 0) yield undoRemovals(count);
 }
 
