@@ -147,10 +147,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       // This writer's walk waits for the last piece, and one that begins meanwhile has passed no row.
       const { writer, mark: before } = this;
       const job = { before, slice: packed, passed: writer?.passed };
-      await this.#guarded(thread.run("flush", job, [...packed.rows, ...packed.changes.blocks]));
+      const parts = [...packed.rows, ...packed.changes.blocks];
+      const flushedBytes = bytesOf(parts);
+      await this.#guarded(thread.run("flush", job, parts));
       const { mark, redo, blocks } = await this.#writePieces(thread, isBehind);
       releaseBlocks(blocks);
-      writer?.onFlushedStream(redo);
+      writer?.onFlushedStream(redo, flushedBytes);
       this.#onCommitted(mark, done);
     });
   }
@@ -204,9 +206,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 }
 
+function bytesOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}
+
 /** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
 function isLarge({ rows, changes }: Slice): boolean {
   const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
-  const bytes = changes.blocks.reduce((sum, { length }) => sum + length, 0);
-  return rows.length > SMALL_ROWS_MAX || scattered + bytes / PAGE_BYTES > PIECE_PAGES_MIN;
+  return rows.length > SMALL_ROWS_MAX || scattered + bytesOf(changes.blocks) / PAGE_BYTES > PIECE_PAGES_MIN;
 }

@@ -19,6 +19,9 @@ import { takeForTurn } from "./turn-rows.ts";
 /** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
 const CHUNKS_WAITING_MAX = 4;
 
+/** After a large flush the walk takes this many times its bytes, so that it overtakes even flushes without a gap. */
+const WALKED_PER_FLUSHED = 2;
+
 /** The rows of a table above a key; without a key, all of them. */
 export interface WalkStart {
   readonly table: RowTable;
@@ -92,6 +95,8 @@ export class SnapshotWriter {
   /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
   #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
   #onRedone: (() => void) | undefined;
+  /** What the walk still has to take before the next flush. */
+  #owedBytes = 0;
   #isStepping = false;
   #isSinkBusy = false;
   #isTurnDue = false;
@@ -107,10 +112,10 @@ export class SnapshotWriter {
     return this.#position.kind === "ended" || this.#isDropped ? undefined : this.#position;
   }
 
-  /** Runs `action` once the rows of the last flush and of the last step are in the stream, which may be at once. */
+  /** Runs `action` once the last flush is in the stream and the walk has had its share, which may be at once. */
   whenRedone(action: () => void): void {
     assert(this.#onRedone === undefined, "one flush at a time");
-    if ((this.#redo === undefined && !this.#isStepping) || this.#isDropped) action();
+    if ((this.#mayFlush() && !this.#isStepping) || this.#isDropped) action();
     else this.#onRedone = action;
   }
 
@@ -130,9 +135,11 @@ export class SnapshotWriter {
   }
 
   /** Like `onFlushed`, with the `redoStream` of all rows. The walk must not have moved since it was made. */
-  onFlushedStream(stream: Uint8Array): void {
+  onFlushedStream(stream: Uint8Array, flushedBytes: number): void {
     assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
-    if (this.passed !== undefined) this.#redo = () => ({ stream, hasEnded: true });
+    if (this.passed === undefined) return;
+    this.#redo = () => ({ stream, hasEnded: true });
+    this.#owedBytes = WALKED_PER_FLUSHED * flushedBytes;
   }
 
   /** Stops the writer for good. */
@@ -159,7 +166,7 @@ export class SnapshotWriter {
   }
 
   #endTurn(): void {
-    if (this.#redo === undefined) this.#releaseFlush();
+    if (this.#mayFlush()) this.#releaseFlush();
     this.#write();
     if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * CHUNK_BYTES)
       this.#continue();
@@ -175,6 +182,10 @@ export class SnapshotWriter {
   #add(stream: Uint8Array): void {
     this.#streams.push(stream);
     this.#uncutBytes += stream.length;
+  }
+
+  #mayFlush(): boolean {
+    return this.#redo === undefined && (this.#owedBytes <= 0 || this.#position.kind === "ended");
   }
 
   #releaseFlush(): void {
@@ -196,6 +207,7 @@ export class SnapshotWriter {
       this.#isStepping = false;
       if (this.#isDropped) return;
       this.#add(stream);
+      this.#owedBytes -= stream.length;
       this.#position = { kind: "walking", table: position.table + (last === undefined ? 1 : 0), after: last };
       this.#endTurn();
     });
