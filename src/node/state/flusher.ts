@@ -5,7 +5,7 @@ import type { StateSlice } from "../../kv/slice.ts";
 
 /** Applied effects stay in memory this long, unless a slice is full before. */
 const FLUSH_AGE_MS = 5000;
-/** The sync of a larger slice holds up the commits of the log on the same disk. */
+/** A larger slice competes with the log for the disk and the processors. */
 const SMALL_SLICE_BYTES_MAX = 1024 * 1024;
 /** The last member delays a large slice for this long, or until newer effects reach this part of its size. */
 const DELAY_MS_MAX = 800;
