@@ -57,7 +57,13 @@ t.test(
   "the disk rests between the pieces of a slice, unless the next slice or a snapshot waits",
   async (t) => {
     const [path, parts, rests] = [await initialised(t), [] as number[], [] as number[]];
-    const base = threadDeps(afterEachPiece(() => parts.push(state.flushedPart)));
+    const sizes: number[] = [];
+    const base = threadDeps(
+      afterEachPiece(({ pages }) => {
+        parts.push(state.flushedPart);
+        sizes.push(pages);
+      }),
+    );
     const after: Timers["after"] = (delayMs, action) => {
       if (delayMs === REST_MS) rests.push(delayMs);
       return base.timers.after(delayMs, action);
@@ -69,7 +75,11 @@ t.test(
       await new Promise<void>((done) =>
         state.flush(sliceOf(at, at + 1, rows, rows.length), done, () => isBehind),
       );
-      return { seen: parts.splice(0), rests: rests.splice(0).length };
+      return {
+        seen: parts.splice(0),
+        firstPages: sizes.splice(0)[0] as number,
+        rests: rests.splice(0).length,
+      };
     };
     const calm = await write(1, false);
     t.ok(calm.seen.length > 10);
@@ -80,7 +90,7 @@ t.test(
     );
     t.equal(state.flushedPart, 0);
     const hurried = await write(2, true);
-    t.ok(hurried.seen.length > 1 && hurried.seen.length < calm.seen.length / 2);
+    t.ok(hurried.seen.length > 1 && hurried.firstPages > 3 * calm.firstPages);
     t.equal(hurried.rests, 0);
     // A real snapshot could end before the flush begins.
     const writer = { whenRedone: (action: () => void) => action(), onFlushedStream: () => undefined };
