@@ -73,7 +73,7 @@ security: auto
 
 # How much is written between local snapshots, up to either limit. A large state also waits until half its
 # size has been written. Unless the log reaches back to the last snapshot, as that of a lone node does,
-# the next one waits a second for each MiB that it may need: the state and history, with large values twice.
+# the next one waits a second for each MiB that it may need: the state and history, with recent values twice.
 # snapshot:
   # A whole number from 1 to 1000000000; by default 100000.
   # slots: 100000

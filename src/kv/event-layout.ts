@@ -1,4 +1,4 @@
-import { FieldReader, FieldWriter, getU32, putSafeInteger } from "../base/layout.ts";
+import { FieldReader, FieldWriter, putSafeInteger } from "../base/layout.ts";
 import type { KeyEvent } from "./event.ts";
 import type { KeyRecord } from "./key-record.ts";
 import type { PlainChange, PlainPut } from "./plain-puts.ts";
@@ -98,18 +98,6 @@ export function decodeEvents(body: Uint8Array): KeyEvent[] {
   for (let index = 0; index < count; index++) events.push(readEvent(reader));
   reader.finish();
   return events;
-}
-
-/** The number of deletes in the body of a row, read without decoding the changes. */
-export function countDeletes(body: Uint8Array): number {
-  const reader = new FieldReader(body);
-  reader.u32();
-  return reader.u32();
-}
-
-/** The value in a whole row that consists of one put. */
-export function soleValue(row: Uint8Array): Uint8Array {
-  return row.subarray(EMPTY_ROW_BYTES + CHANGE_BYTES + getU32(row, EMPTY_ROW_BYTES + 1) + RECORD_BYTES);
 }
 
 /** Reads only the key of a change. */

@@ -64,15 +64,22 @@ export function* packedKeyRows({ blocks, keys }: ChangeBlocks): Generator<Packed
   for (const position of keys) yield new PackedKeyRow(readers, position);
 }
 
-/** The row that holds the change at this position; undefined for a key that came with its shard. */
-export function rowHolding(
+/** A row of changes, and the offset of one change in it. */
+export interface ChangePlace extends Pick<EventRow, "revision" | "part"> {
+  readonly offset: number;
+}
+
+/** The place of the change at this position; undefined for a key that came with its shard. */
+export function placeOf(
   { revisions, parts, positions, lengths }: RowPlaces,
   position: Position,
-): Pick<EventRow, "revision" | "part"> | undefined {
+): ChangePlace | undefined {
   const index = firstAtLeast(positions, position, Number) - 1;
   if (index < 0) return undefined;
-  const end = (positions[index] as Position) + Math.min(lengths[index] as number, BLOCK_BYTES_MAX);
-  return position < end ? { revision: revisions[index] as number, part: parts[index] as number } : undefined;
+  const offset = position - (positions[index] as Position);
+  return offset < Math.min(lengths[index] as number, BLOCK_BYTES_MAX)
+    ? { revision: revisions[index] as number, part: parts[index] as number, offset }
+    : undefined;
 }
 
 export function blockAt<Block>(blocks: readonly Block[], position: Position): Block {

@@ -1,14 +1,17 @@
 import { broken } from "../base/assert.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
-import { countDeletes, decodeEvents } from "../kv/event-layout.ts";
+import type { KeyEvent } from "../kv/event.ts";
+import { changeBytes, decodeEvents, EMPTY_ROW_BYTES } from "../kv/event-layout.ts";
 import { keyText } from "../kv/key-text.ts";
-import type { RowOperation } from "./lmdb-environment.ts";
+import type { ChangePlace } from "../kv/packed-rows.ts";
+import type { RangeBounds, RowOperation } from "./lmdb-environment.ts";
 import type { FirstRows } from "./lmdb-trees.ts";
 import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import { eventKey, readChunk, readRevision, readUserKey, userKey } from "./schema.ts";
 import type { ChangeCounts } from "./snapshot.ts";
 import { unsealedOperation } from "./state-operation.ts";
 import { TrimAllowance } from "./trim-allowance.ts";
+import { isReferred } from "./value-references.ts";
 
 /** Reading much more in one turn would hold up everything else. */
 const ROWS_PER_STEP_MAX = 256;
@@ -27,8 +30,8 @@ export interface TrimmingSlice {
 }
 
 /**
- * Removes some of the forgotten changes from disk as part of a slice, with the tombstones that belong to
- * them, and counts the rows that are there afterwards.
+ * Removes some of the forgotten changes from disk as part of a slice, with the tombstones that belong to them. Moves
+ * the values that keys still refer to into their rows, and counts the rows that are there afterwards.
  */
 export class EventTrim {
   readonly #stored: PinnedState;
@@ -62,7 +65,7 @@ export class EventTrim {
 
   /** The rows that the steps will read, roughly. */
   get wanted(): FirstRows {
-    const end = eventKey(GROUP_ZERO, this.#slice.compacted + 1, 0);
+    const { end } = forgottenRows(undefined, this.#slice.compacted);
     return { table: "events", end, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
   }
 
@@ -70,10 +73,9 @@ export class EventTrim {
   step(): boolean {
     const { compacted } = this.#slice;
     if (this.#eventRows === 0 || compacted === 0) return false;
-    const bounds = { ...rowsAfter(this.#last), end: eventKey(GROUP_ZERO, compacted + 1, 0) };
     let rows = 0;
     let bytes = 0;
-    for (const { key, body } of this.#stored.eventBodies(bounds)) {
+    for (const { key, body } of this.#stored.eventBodies(forgottenRows(this.#last, compacted))) {
       if (this.#allowance.isSpent) return false;
       if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
       this.#take(key, body);
@@ -109,17 +111,42 @@ export class EventTrim {
     this.#allowance.take(body.length);
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
-    const rescued = this.#stored.references.dissolve(key, body);
-    // If the same commit overwrote the rescued value, LMDB would keep its pages.
-    if (rescued !== undefined && !this.#slice.writes(rescued.key))
-      this.operations.push(unsealedOperation(GROUP_ZERO, rescued));
-    if (countDeletes(body) === 0) return;
+    const row = { revision: readRevision(key), part: readChunk(key) };
+    let offset = EMPTY_ROW_BYTES;
     for (const event of decodeEvents(body)) {
-      // If the key was made and deleted again since, its tombstone is younger and stays.
-      if (event.record !== undefined || this.#stored.tombstone(event.key) !== event.revision) continue;
-      this.operations.push({ table: "tombstones", key: userKey(GROUP_ZERO, event.key), value: undefined });
-      this.#removed.add(keyText(event.key));
-      this.#tombstones--;
+      const { record } = event;
+      if (record === undefined) this.#removeTombstone(event);
+      // If the same commit overwrote the rescued value, LMDB would keep its pages.
+      else if (isReferred(record) && !this.#slice.writes(event.key))
+        this.#rescue(event, { revision: row.revision, part: row.part, offset });
+      offset += changeBytes(event);
     }
   }
+
+  #rescue({ key, record }: KeyEvent, place: ChangePlace): void {
+    if (this.#stored.references.refers(userKey(GROUP_ZERO, key), place))
+      this.operations.push(unsealedOperation(GROUP_ZERO, { table: "keys", key, record }));
+  }
+
+  #removeTombstone({ key, revision }: KeyEvent): void {
+    // If the key was made and deleted again since, its tombstone is younger and stays.
+    if (this.#stored.tombstone(key) !== revision) return;
+    this.operations.push({ table: "tombstones", key: userKey(GROUP_ZERO, key), value: undefined });
+    this.#removed.add(keyText(key));
+    this.#tombstones--;
+  }
+}
+
+/** Whether a trim would find more than this many changes, each of which may dirty the page of its key. */
+export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax: number): boolean {
+  let changes = 0;
+  for (const { body } of stored.eventBodies(forgottenRows(undefined, compacted))) {
+    changes += decodeEvents(body).length;
+    if (changes > changesMax) return true;
+  }
+  return false;
+}
+
+function forgottenRows(after: Uint8Array | undefined, compacted: number): RangeBounds {
+  return { ...rowsAfter(after), end: eventKey(GROUP_ZERO, compacted + 1, 0) };
 }

@@ -4,6 +4,7 @@ import { KEY_BYTES_MAX } from "../base/limits.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { releaseBlocks } from "../kv/spare-blocks.ts";
 import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
+import { trimsMoreThan } from "./event-trim.ts";
 import type { HangGuard } from "./hang-guard.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { failStop, type LmdbEnvironment, PAGE_BYTES } from "./lmdb-environment.ts";
@@ -99,7 +100,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
     this.#isFlushing = true;
     // Small commits of several groups overlap, while the thread would sync them one after the other.
-    const opening = isLarge(slice) ? this.#deps.thread.open(true) : undefined;
+    const opening = this.#isLarge(slice) ? this.#deps.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
       this.#inTurns(
         thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done, isBehind),
@@ -126,6 +127,13 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const { thread, crypto } = this.#deps;
     if (thread.opened === undefined) done(cutChunks(crypto, parts));
     else void this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done);
+  }
+
+  /** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
+  #isLarge({ rows, changes, meta }: Slice): boolean {
+    const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
+    const spare = PIECE_PAGES_MIN - scattered - bytesOf(changes.blocks) / PAGE_BYTES;
+    return rows.length > SMALL_ROWS_MAX || spare < 0 || trimsMoreThan(this, meta.compacted, spare);
   }
 
   *#flushHere(slice: Slice, done: () => void): Turns<void> {
@@ -208,10 +216,4 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
 function bytesOf(parts: readonly Uint8Array[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
-}
-
-/** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
-function isLarge({ rows, changes }: Slice): boolean {
-  const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
-  return rows.length > SMALL_ROWS_MAX || scattered + bytesOf(changes.blocks) / PAGE_BYTES > PIECE_PAGES_MIN;
 }

@@ -95,6 +95,19 @@ export interface RangeBounds {
   readonly end: Uint8Array;
 }
 
+export interface TableBytes {
+  readonly branches: number;
+  /** Of the pages that hold the rows, or lead to the large ones. */
+  readonly leaves: number;
+  /** Of the rows that have pages of their own. */
+  readonly large: number;
+}
+
+/** The types of lmdb leave out these fields. */
+type Statistics = Readonly<
+  Record<"entryCount" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages", number>
+>;
+
 type Table = Database<Uint8Array, Uint8Array>;
 export type ReadTransaction = ReturnType<Table["useReadTransaction"]>;
 
@@ -241,29 +254,27 @@ export class LmdbEnvironment {
 
   /** Number of rows in the table, from LMDB's own statistics. */
   rows(table: string): number {
-    return this.#statistic(table, "entryCount");
+    return this.#statistics(table).entryCount;
   }
 
-  /** Number of the pages that hold the table's rows, or lead to its large rows. */
-  leafPages(table: string): number {
-    return this.#statistic(table, "treeLeafPageCount");
+  /** The bytes of a table's pages, by their kind. */
+  tableBytes(table: string): TableBytes {
+    const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
+    return {
+      branches: treeBranchPageCount * PAGE_BYTES,
+      leaves: treeLeafPageCount * PAGE_BYTES,
+      large: overflowPages * PAGE_BYTES,
+    };
   }
 
   /** Bytes of the pages in use by the tables. */
   bytes(): number {
-    let pages = 0;
-    for (const table of this.#tables.values()) {
-      const stats = table.getStats() as Readonly<Record<string, unknown>>;
-      for (const name of ["treeBranchPageCount", "treeLeafPageCount", "overflowPages"]) {
-        pages += Number(stats[name]);
-      }
+    let bytes = 0;
+    for (const table of this.#tables.keys()) {
+      const { branches, leaves, large } = this.tableBytes(table);
+      bytes += branches + leaves + large;
     }
-    return pages * PAGE_BYTES;
-  }
-
-  /** Bytes of the table's rows that have pages of their own. */
-  largeRowBytes(table: string): number {
-    return this.#statistic(table, "overflowPages") * PAGE_BYTES;
+    return bytes;
   }
 
   async close(): Promise<void> {
@@ -289,8 +300,8 @@ export class LmdbEnvironment {
     }
   }
 
-  #statistic(table: string, name: string): number {
-    return Number((this.#table(table).getStats() as Readonly<Record<string, unknown>>)[name]);
+  #statistics(table: string): Statistics {
+    return this.#table(table).getStats() as Statistics;
   }
 
   #table(name: string): Table {

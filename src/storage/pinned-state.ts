@@ -8,7 +8,12 @@ import type { Principal } from "../kv/principal.ts";
 import type { ExecutedRecord } from "../kv/slot-effects.ts";
 import type { AppliedState, EventRow, Expiry, Lease } from "../kv/state.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
-import type { LmdbEnvironment, RangeBounds, ReadTransaction } from "./lmdb-environment.ts";
+import {
+  type LmdbEnvironment,
+  PAGE_BYTES,
+  type RangeBounds,
+  type ReadTransaction,
+} from "./lmdb-environment.ts";
 import { decodePrincipal } from "./principal-rows.ts";
 import { openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
@@ -86,8 +91,9 @@ export class PinnedState implements AppliedState {
   }
 
   snapshotBytesMax(): number {
-    // A snapshot has each referenced value twice.
-    return this.bytes() + this.#reading(() => this.#environment.largeRowBytes("events"));
+    // A snapshot has each referenced value twice. A key refers to one change, which is in a leaf page or large.
+    const { leaves, large } = this.#reading(() => this.#environment.tableBytes("events"));
+    return this.bytes() + large + Math.min(leaves, (this.#mark.machine.keyCount * PAGE_BYTES) / 2);
   }
 
   /** The rows as a snapshot has them. */
@@ -107,7 +113,7 @@ export class PinnedState implements AppliedState {
   head(key: Uint8Array): KeyHead | undefined {
     const rowKey = userKey(GROUP_ZERO, key);
     const record = this.#read("keys", rowKey);
-    return record && this.references.open(rowKey, record);
+    return record && this.references.head(rowKey, record);
   }
 
   *range(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {

@@ -39,9 +39,10 @@ export const RECORD_TYPE = {
   snapshotChunk: 17,
   snapshotManifest: 18,
   membership: 19,
-  keyReference: 20,
+  largeKeyReference: 20,
   journal: 21,
   undo: 22,
+  keyReference: 23,
 } as const;
 
 export type RecordType = (typeof RECORD_TYPE)[keyof typeof RECORD_TYPE];

@@ -63,7 +63,7 @@ export class SlicePieces {
   readonly #last: RowOperation[] = [];
   #takenPages = 0;
 
-  constructor(operations: Iterable<RowOperation>, environment: Pick<LmdbEnvironment, "leafPages">) {
+  constructor(operations: Iterable<RowOperation>, environment: Pick<LmdbEnvironment, "tableBytes">) {
     const byTable = new Map<string, RowOperation[]>();
     for (const operation of operations) {
       const { table, value } = operation;
@@ -72,7 +72,10 @@ export class SlicePieces {
     }
     for (const [table, rows] of byTable) {
       if (QUEUES.has(table)) this.#tables.unshift(new TableRest(rows, 0));
-      else this.#tables.push(new TableRest(rows, Math.max(1, environment.leafPages(table))));
+      else
+        this.#tables.push(
+          new TableRest(rows, Math.max(1, environment.tableBytes(table).leaves / PAGE_BYTES)),
+        );
     }
   }
 

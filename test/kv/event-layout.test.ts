@@ -1,6 +1,6 @@
 import t from "tap";
 import { LayoutError } from "../../src/base/layout.ts";
-import { countDeletes, decodeEvents, encodeEvents } from "../../src/kv/event-layout.ts";
+import { decodeEvents, encodeEvents } from "../../src/kv/event-layout.ts";
 import { decodeTombstone } from "../../src/storage/tombstone-rows.ts";
 
 const EVENTS = [
@@ -19,16 +19,13 @@ const EVENTS = [
   { key: Uint8Array.of(0xff, 0), revision: 2 ** 40 + 1, record: undefined, previousRevision: 0 },
 ];
 
-t.test(
-  "changes are read as they were written, and their deletes are counted without reading them",
-  async (t) => {
-    const row = encodeEvents(EVENTS);
-    t.same(row.subarray(0, 9), new Uint8Array(9));
-    const body = row.subarray(9);
-    t.same(decodeEvents(body), EVENTS);
-    t.equal(countDeletes(body), 1);
-  },
-);
+t.test("changes are read as they were written", async (t) => {
+  const row = encodeEvents(EVENTS);
+  t.same(row.subarray(0, 9), new Uint8Array(9));
+  const body = row.subarray(9);
+  t.same(decodeEvents(body), EVENTS);
+  t.same([...body.subarray(0, 8)], [0, 0, 0, EVENTS.length, 0, 0, 0, 1], "changes and deletes are counted");
+});
 
 t.test("a body that ends early, or late, is refused", async (t) => {
   const body = encodeEvents(EVENTS).subarray(9);

@@ -8,7 +8,9 @@ import { MapRows } from "./map-rows.ts";
 const MARK: RowOperation = { table: "meta", key: Uint8Array.of(0), value: Uint8Array.of(1) };
 
 function cut(operations: readonly RowOperation[], pagesMax: number, leafPages = 1e6): Piece[] {
-  const rest = new SlicePieces([...operations, MARK], { leafPages: () => leafPages });
+  const rest = new SlicePieces([...operations, MARK], {
+    tableBytes: () => ({ branches: 0, leaves: leafPages * 4096, large: 0 }),
+  });
   const pieces = [rest.take(pagesMax)];
   while (pieces.at(-1)?.part !== 1) pieces.push(rest.take(pagesMax));
   return pieces;

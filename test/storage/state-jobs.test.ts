@@ -36,7 +36,9 @@ t.test(
         ? del(`k${random.below(4000)}`)
         : put(random.below(4000), random.isLucky(0.05) ? 5000 : 200, random.below(99));
     for (const [round, length] of [10, 5000, 10, 5000, 10].entries()) {
-      const compact = { kind: "compact", revision: model.meta.revision >> 1 } as const;
+      // A small slice that trims many changes would go to the thread too.
+      const revision = length > 10 ? model.meta.revision >> 1 : model.meta.compacted + 5;
+      const compact = { kind: "compact", revision } as const;
       const before = state.get(text("k-1"));
       ranges();
       const written = write(compact, ...Array.from({ length }, draw), put(-1, 9, round));

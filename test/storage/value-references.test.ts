@@ -1,18 +1,21 @@
 import { deepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import t from "tap";
+import { present } from "../../src/base/assert.ts";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
+import { encodeKeyRecord } from "../../src/storage/key-rows.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
 import { stateBase } from "../../src/storage/offline-base.ts";
-import { eventKey, STATE_TABLES } from "../../src/storage/schema.ts";
+import { makeRecord, RECORD_TYPE } from "../../src/storage/record.ts";
+import { eventKey, STATE_TABLES, userKey } from "../../src/storage/schema.ts";
 import { decodeStoredRow } from "../../src/storage/stored-row.ts";
 import { installFrom, snapshotOf } from "../contract/snapshot-contract.ts";
-import { crypto, deps } from "../contract/storage-fixture.ts";
+import { crypto, deps, flush, sliceOf } from "../contract/storage-fixture.ts";
 import { del, TestState, text } from "../kv/test-state.ts";
-import { contentOf, newStorage, put, setUp } from "./disk-machine.ts";
+import { afterEachPiece, contentOf, newStorage, put, setUp } from "./disk-machine.ts";
 
 t.test("a large value takes its room once: when written, installed, and compacted", async (t) => {
   const { storage, state, model, write } = await setUp(t);
@@ -31,6 +34,60 @@ t.test("a large value takes its room once: when written, installed, and compacte
   await Promise.all([storage.close(), other.close()]);
 });
 
+t.test("a small value takes its room once too, and a snapshot has room for it twice", async (t) => {
+  const { storage, state, model, write } = await setUp(t);
+  await write(...Array.from({ length: 1000 }, (_, key) => put(key, 800)));
+  t.ok(state.bytes() < 2 * 800_000, `${state.bytes()} bytes`);
+  const manifest = await snapshotOf(storage);
+  t.ok(manifest.bytes > 2 * 800_000 && manifest.bytes <= state.snapshotBytesMax());
+  await write({ kind: "compact", revision: 1000 });
+  t.same([...state.eventRows(0)], []);
+  deepStrictEqual(contentOf(state), contentOf(model, 1000));
+  await storage.close();
+});
+
+t.test("a small slice that moves many values into their keys is written in pieces", async (t) => {
+  let pieces = 0;
+  const { storage, state, model, write } = await setUp(
+    t,
+    afterEachPiece(() => pieces++, 4),
+  );
+  await write(...Array.from({ length: 1000 }, (_, key) => put(key, 100)));
+  pieces = 0;
+  await write({ kind: "compact", revision: 10 });
+  t.equal(pieces, 0);
+  await write({ kind: "compact", revision: 1000 });
+  t.ok(pieces > 1);
+  deepStrictEqual(contentOf(state), contentOf(model, 1000));
+  await storage.close();
+});
+
+t.test("the references of formats 15 to 17 are followed, and a compaction dissolves them", async (t) => {
+  const { path, storage, model, write } = await setUp(t);
+  await write(put(1, 5000));
+  await storage.close();
+  const environment = new LmdbEnvironment({
+    path: join(path, "state-1"),
+    tables: STATE_TABLES,
+    mode: "write",
+  });
+  const key = userKey(GROUP_ZERO, text("k1"));
+  const body = encodeKeyRecord({
+    ...present(model.get(text("k1")), "written"),
+    value: eventKey(GROUP_ZERO, 1, 0),
+  });
+  const value = makeRecord(crypto, RECORD_TYPE.largeKeyReference, key, body);
+  await environment.commit([{ table: "keys", key, value }]);
+  await environment.close();
+  const again = await openDataDirectory(path, deps);
+  const state = again.state(GROUP_ZERO);
+  deepStrictEqual(contentOf(state), contentOf(model));
+  await flush(state, { ...sliceOf(2, 3, [], 0), meta: { ...model.meta, compacted: 1 } });
+  t.same([...state.eventRows(0)], []);
+  deepStrictEqual(contentOf(state), contentOf(model, 1));
+  await again.close();
+});
+
 t.test(
   "keys and changes are right through overwrites, deletes, compactions and a snapshot among them",
   async (t) => {
@@ -40,7 +97,9 @@ t.test(
       const [kind, key] = [random.below(20), random.below(40)];
       if (kind === 0)
         return { kind: "compact", revision: Math.max(0, model.meta.revision + 20 - random.below(80)) };
-      return kind < 4 ? del(`k${key}`) : put(key, [9, 2047, 2048, 30_000][kind % 4] ?? 0, random.below(1000));
+      return kind < 4
+        ? del(`k${key}`)
+        : put(key, [9, 63, 64, 300, 1840, 2048, 30_000][kind % 7] ?? 0, random.below(1000));
     };
     const expected = new Map<number, unknown>();
     const rounds = async (count: number) => {
