@@ -4,8 +4,8 @@ const PIECE_MS = 20;
 export const REST_MS = 30;
 /** What a common cloud disk writes in PIECE_MS. A commit has some ten pages of its own, so fewer would waste the disk. */
 export const PIECE_PAGES_MIN = 64;
-/** Beyond this, LMDB's sorted list of dirty pages costs more than another commit. */
-export const PIECE_PAGES_MAX = 2048;
+/** On a fast disk, four times this made the slowest puts a third slower, and saved no processor time. */
+export const PIECE_PAGES_MAX = 512;
 /** A state that falls behind writes larger pieces, with which a disk gets more done. */
 const HURRY = 4;
 
@@ -19,7 +19,7 @@ export class DiskPace {
   #slowest: number | undefined;
 
   pages(isBehind: boolean): number {
-    return Math.min(this.#pages * (isBehind ? HURRY : 1), PIECE_PAGES_MAX);
+    return this.#pages * (isBehind ? HURRY : 1);
   }
 
   onPiece(pages: number, tookMs: number): void {

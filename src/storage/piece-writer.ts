@@ -3,18 +3,15 @@ import type { Clock } from "../base/seams.ts";
 import { keyText } from "../kv/key-text.ts";
 import { PAGE_BYTES, type RowOperation } from "./lmdb-environment.ts";
 import type { StateFiles } from "./pinned-state.ts";
-import { SlicePieces } from "./slice-pieces.ts";
+import { type Piece, SlicePieces } from "./slice-pieces.ts";
 import { undoOperations, undoRemovals } from "./undo-rows.ts";
 
 /** The copies of large rows may take this many times the pages of their piece. */
 const LARGE_UNDO_FACTOR = 2;
 
-export interface WrittenPiece {
-  readonly pages: number;
+export interface WrittenPiece extends Omit<Piece, "operations"> {
   /** How long the disk took, without the time in which LMDB placed the rows. */
   readonly tookMs: number;
-  /** The part of the slice that is on disk now. Only the last piece has 1. */
-  readonly part: number;
 }
 
 /** Writes a slice in several commits, each of which blocks the thread. A start takes back all but a whole slice. */
@@ -34,12 +31,11 @@ export class PieceWriter {
   }
 
   write(pagesMax: number): WrittenPiece {
-    const { operations, pages, part } = this.#pieces.take(pagesMax);
-    const commit =
-      part < 1
-        ? this.#withUndo(operations, pages)
-        : [...this.#deferred.values(), ...operations, ...undoRemovals(this.#undoRows)];
-    return { pages, part, tookMs: this.#timedCommit(commit) };
+    const { operations, ...piece } = this.#pieces.take(pagesMax);
+    const commit = piece.isLast
+      ? [...this.#deferred.values(), ...operations, ...undoRemovals(this.#undoRows)]
+      : this.#withUndo(operations, piece.pages);
+    return { ...piece, tookMs: this.#timedCommit(commit) };
   }
 
   /**

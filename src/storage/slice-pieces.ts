@@ -9,8 +9,9 @@ export const QUEUES: ReadonlySet<string> = new Set(["events", "executed"]);
 export interface Piece {
   readonly operations: readonly RowOperation[];
   readonly pages: number;
-  /** The part of the slice that this piece and the earlier ones have. Only the last piece has 1. */
+  /** The part of the slice that this piece and the earlier ones have. */
   readonly part: number;
+  readonly isLast: boolean;
 }
 
 /** The operations on one table that are not in a piece yet. */
@@ -21,11 +22,10 @@ class TableRest {
   #isSorted: boolean;
   pages = 0;
 
-  /** `leafPages`: those of the table; 0 for a queue. */
-  constructor(operations: RowOperation[], leafPages: number) {
+  constructor(operations: RowOperation[], table: { readonly leafPages: number } | "queue") {
     this.#operations = operations;
-    this.#share = Math.min(1, leafPages / operations.length);
-    this.#isSorted = leafPages === 0;
+    this.#share = table === "queue" ? 0 : Math.min(1, Math.max(1, table.leafPages) / operations.length);
+    this.#isSorted = table === "queue";
     for (const operation of operations) this.pages += this.#pagesOf(operation);
   }
 
@@ -34,7 +34,7 @@ class TableRest {
   }
 
   /** Takes at least one operation. */
-  take(pagesMax: number): Omit<Piece, "part"> {
+  take(pagesMax: number): Pick<Piece, "operations" | "pages"> {
     // Rows of one page must share a piece, or each piece would write that page. Operations on one row keep their order.
     if (!this.#isSorted && this.pages > pagesMax) {
       this.#operations.sort((left, right) => compareBytes(left.key, right.key));
@@ -71,10 +71,10 @@ export class SlicePieces {
       else append(byTable, table, operation);
     }
     for (const [table, rows] of byTable) {
-      if (QUEUES.has(table)) this.#tables.unshift(new TableRest(rows, 0));
+      if (QUEUES.has(table)) this.#tables.unshift(new TableRest(rows, "queue"));
       else
         this.#tables.push(
-          new TableRest(rows, Math.max(1, environment.tableBytes(table).leaves / PAGE_BYTES)),
+          new TableRest(rows, { leafPages: environment.tableBytes(table).leaves / PAGE_BYTES }),
         );
     }
   }
@@ -89,11 +89,12 @@ export class SlicePieces {
         operations: tables.flatMap(({ operations }) => operations).concat(this.#last),
         pages,
         part: 1,
+        isLast: true,
       };
     // The page of the mark is still to come.
     const allPages = this.#takenPages + pages + 1;
     const piece = first.take(pagesMax);
     this.#takenPages += piece.pages;
-    return { ...piece, part: this.#takenPages / allPages };
+    return { ...piece, part: this.#takenPages / allPages, isLast: false };
   }
 }

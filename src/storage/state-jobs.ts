@@ -95,7 +95,7 @@ export const STATE_JOBS: { readonly [Kind in JobKind]: Job<Kind> } = {
       "a slice is prepared before its pieces",
     );
     const piece = writer.write(pagesMax);
-    if (piece.part < 1) return { output: { ...piece, end: undefined }, moved: [] };
+    if (!piece.isLast) return { output: { ...piece, end: undefined }, moved: [] };
     files.flushing = undefined;
     const redo = passed === undefined ? EMPTY_BYTES : redoStream([...commit.wholeOperations()], passed);
     const { blocks } = slice.changes;

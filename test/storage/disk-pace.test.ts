@@ -34,7 +34,7 @@ t.test(
   "one slow piece shrinks the next at once, and fast ones of the same slice do not undo that",
   async (t) => {
     const pace = learned(500);
-    t.same(writeSlice(pace, 500, 5, 500, 500), [2048, 2048, 100, 100]);
+    t.same(writeSlice(pace, 500, 5, 500, 500), [512, 512, 100, 100]);
     t.equal(pace.pages(false), 100);
   },
 );
@@ -48,7 +48,7 @@ t.test("a small commit says nothing about the disk", async (t) => {
   }
 });
 
-t.test("a state that is behind writes larger pieces, within the same bound", async (t) => {
+t.test("a state that is behind writes four times larger pieces", async (t) => {
   t.equal(learned(10).pages(true), 800);
-  t.equal(learned(500).pages(true), PIECE_PAGES_MAX);
+  t.equal(learned(500).pages(true), 4 * PIECE_PAGES_MAX);
 });

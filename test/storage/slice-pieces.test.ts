@@ -12,7 +12,7 @@ function cut(operations: readonly RowOperation[], pagesMax: number, leafPages = 
     tableBytes: () => ({ branches: 0, leaves: leafPages * 4096, large: 0 }),
   });
   const pieces = [rest.take(pagesMax)];
-  while (pieces.at(-1)?.part !== 1) pieces.push(rest.take(pagesMax));
+  while (pieces.at(-1)?.isLast !== true) pieces.push(rest.take(pagesMax));
   return pieces;
 }
 
@@ -39,10 +39,10 @@ t.test("the pieces give the rows that one commit gives, and only the last has th
       const [whole, pieced] = [new MapRows(), new MapRows()];
       whole.apply(operations);
       let before = 0;
-      for (const { operations, pages, part } of pieces) {
+      for (const { operations, pages, part, isLast } of pieces) {
         pieced.apply(operations);
         ok(pages < pagesMax + 1 && part > before);
-        deepStrictEqual(operations.includes(MARK), part === 1);
+        deepStrictEqual([operations.includes(MARK), part === 1], [isLast, isLast]);
         before = part;
       }
       const all = { start: Uint8Array.of(0), end: Uint8Array.of(9) };
