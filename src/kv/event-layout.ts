@@ -100,6 +100,16 @@ export function decodeEvents(body: Uint8Array): KeyEvent[] {
   return events;
 }
 
+/** Like `decodeEvents`, with the offset of each change in the whole row. */
+export function placedEvents(body: Uint8Array): (readonly [number, KeyEvent])[] {
+  let end = EMPTY_ROW_BYTES;
+  return decodeEvents(body).map((event) => {
+    const offset = end;
+    end += changeBytes(event);
+    return [offset, event];
+  });
+}
+
 /** Reads only the key of a change. */
 export function readEventKey(reader: FieldReader): Uint8Array {
   return reader.skip(1).bytes();

@@ -219,6 +219,7 @@ export class Group {
     this.#keepLog(nowMs);
     const turn = flushTurn(this.#members.members, this.#self, this.consensus.view.leader);
     this.state.flush(nowMs, this.#onFlushed, turn);
+    this.state.trim();
   }
 
   /** Gives leadership up, to `to` or to the best follower. */

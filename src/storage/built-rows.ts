@@ -1,11 +1,16 @@
-import { broken } from "../base/assert.ts";
+import { ChangeSearch } from "./change-search.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { MARK_KEY, type StateFiles } from "./pinned-state.ts";
-import { ROW_TABLES, readRevision } from "./schema.ts";
+import { ROW_TABLES, type RowTable } from "./schema.ts";
 import type { StoredRow, StreamProgress } from "./snapshot-chunks.ts";
 import { type BuildStep, joinChunks } from "./state-build.ts";
 import { TableEnd } from "./table-end.ts";
-import { ValueReferences } from "./value-references.ts";
+
+/** Keys come last, so that they can refer to changes from the start. LMDB would keep the pages of rows that shrink later. */
+export const BUILD_PASSES: readonly (readonly RowTable[])[] = [
+  ROW_TABLES.filter((table) => table !== "keys"),
+  ["keys"],
+];
 
 /** Writes the rows of a snapshot's chunks into a new state. Undefined when a chunk is damaged. */
 export async function writeChunks(
@@ -15,15 +20,8 @@ export async function writeChunks(
 ): Promise<StreamProgress | undefined> {
   const joined = joinChunks(files.crypto, step);
   if (joined === undefined) return undefined;
-  const { rows, progress } = joined;
-  // A change can only replace a record that is committed, so the rows before it go first.
-  const firstChange = Math.max(
-    0,
-    rows.findIndex((row) => isLastingChange(row, step.compacted)),
-  );
-  for (const part of [rows.slice(0, firstChange), rows.slice(firstChange)])
-    if (part.length > 0) await commit(operationsOf(files, part, step.compacted));
-  return progress;
+  if (joined.rows.length > 0) await commit(operationsOf(files, joined.rows, step.compacted));
+  return joined.progress;
 }
 
 function operationsOf(
@@ -32,20 +30,14 @@ function operationsOf(
   compacted: number,
 ): RowOperation[] {
   const latest = environment.pin("meta", MARK_KEY);
-  const references = new ValueReferences(crypto, (table, key) => environment.get(table, key, latest), broken);
-  // References come first, because these rows may hold a newer record of the same key.
-  const operations = rows.flatMap((row) =>
-    isLastingChange(row, compacted) ? (references.replace(row.key, row.value) ?? []) : [],
-  );
+  const search = new ChangeSearch(crypto, (bounds) => environment.range("events", bounds, latest), compacted);
   const ends = new Map(ROW_TABLES.map((table) => [table, new TableEnd(environment, table)]));
-  for (const row of rows) operations.push((row.value && ends.get(row.table)?.put(row.key, row.value)) ?? row);
+  const operations = rows.map((row) => {
+    const { table, key, value } = row;
+    if (value === undefined) return row;
+    const reference = table === "keys" ? search.referenceFor(key, value) : undefined;
+    return ends.get(table)?.put(key, reference ?? value) ?? row;
+  });
   environment.unpin(latest);
   return operations;
-}
-
-function isLastingChange(
-  row: StoredRow,
-  compacted: number,
-): row is StoredRow & { readonly value: Uint8Array } {
-  return row.table === "events" && row.value !== undefined && readRevision(row.key) > compacted;
 }

@@ -1,7 +1,7 @@
 import { broken } from "../base/assert.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import type { KeyEvent } from "../kv/event.ts";
-import { changeBytes, decodeEvents, EMPTY_ROW_BYTES } from "../kv/event-layout.ts";
+import { decodeEvents, placedEvents } from "../kv/event-layout.ts";
 import { keyText } from "../kv/key-text.ts";
 import type { ChangePlace } from "../kv/packed-rows.ts";
 import type { RangeBounds, RowOperation } from "./lmdb-environment.ts";
@@ -111,19 +111,16 @@ export class EventTrim {
     this.#allowance.take(body.length);
     this.operations.push({ table: "events", key, value: undefined });
     this.#eventRows--;
-    const row = { revision: readRevision(key), part: readChunk(key) };
-    let offset = EMPTY_ROW_BYTES;
-    for (const event of decodeEvents(body)) {
-      const { record } = event;
-      if (record === undefined) this.#removeTombstone(event);
-      // If the same commit overwrote the rescued value, LMDB would keep its pages.
-      else if (isReferred(record) && !this.#slice.writes(event.key))
-        this.#rescue(event, { revision: row.revision, part: row.part, offset });
-      offset += changeBytes(event);
+    const [revision, part] = [readRevision(key), readChunk(key)];
+    for (const [offset, event] of placedEvents(body)) {
+      if (event.record === undefined) this.#removeTombstone(event);
+      else if (isReferred(event.record)) this.#rescue(event, { revision, part, offset });
     }
   }
 
   #rescue({ key, record }: KeyEvent, place: ChangePlace): void {
+    // If the same commit overwrote the rescued value, LMDB would keep its pages.
+    if (this.#slice.writes(key)) return;
     if (this.#stored.references.refers(userKey(GROUP_ZERO, key), place))
       this.operations.push(unsealedOperation(GROUP_ZERO, { table: "keys", key, record }));
   }

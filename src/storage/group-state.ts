@@ -2,6 +2,7 @@ import { assert } from "../base/assert.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import { KEY_BYTES_MAX } from "../base/limits.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import { NO_CHANGES } from "../kv/packed-rows.ts";
 import { releaseBlocks } from "../kv/spare-blocks.ts";
 import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
 import { trimsMoreThan } from "./event-trim.ts";
@@ -51,6 +52,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   readonly #pace = new DiskPace();
   #isFlushing = false;
   #flushedPart = 0;
+  /** No forgotten change was found since the last commit. */
+  #isTrimmed = false;
   /** Resolves when readers see the last commit. */
   #committed = Promise.resolve();
   /** Writes a snapshot of this state, while one is being made. */
@@ -95,9 +98,22 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   flush(slice: Slice, done: () => void, isBehind = (): boolean => false): void {
     const { watermark } = this.mark;
-    assert(!this.#isFlushing, "one flush at a time");
     assert(slice.from === watermark, `I14: a slice from ${slice.from} cannot follow ${watermark}`);
     assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
+    this.#write(slice, done, isBehind);
+  }
+
+  trim(done: () => void): boolean {
+    const { machine: meta, watermark, digest, stateHash, membership } = this.mark;
+    this.#isTrimmed ||= !trimsMoreThan(this, meta.compacted, 0);
+    if (this.#isTrimmed) return false;
+    const nothing = { from: watermark, watermark, rows: [], changes: NO_CHANGES };
+    this.#write({ ...nothing, meta, digest, stateHash, membership }, done, () => false);
+    return true;
+  }
+
+  #write(slice: Slice, done: () => void, isBehind: () => boolean): void {
+    assert(!this.#isFlushing, "one flush at a time");
     this.#isFlushing = true;
     // Small commits of several groups overlap, while the thread would sync them one after the other.
     const opening = this.#isLarge(slice) ? this.#deps.thread.open(true) : undefined;
@@ -184,6 +200,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #onCommitted(mark: StateMark, done: () => void): void {
     this.advance(mark);
     this.#flushedPart = 0;
+    this.#isTrimmed = false;
     this.#isFlushing = false;
     done();
   }

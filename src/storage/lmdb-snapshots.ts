@@ -191,6 +191,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.#newState = made;
     return {
       number: made.number,
+      passes: made.passes,
       stepChunks: () => made.stepChunks(),
       write: (step, done) => made.write(step, done),
       finish: (manifest, done) => made.finish(manifest, done),

@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Crypto, Fatal } from "../base/seams.ts";
 import { removeInBackground, syncInBackground } from "./background-files.ts";
-import { writeChunks } from "./built-rows.ts";
+import { BUILD_PASSES, writeChunks } from "./built-rows.ts";
 import type { HangGuard } from "./hang-guard.ts";
 import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
 import { createEnvironment, failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
@@ -28,6 +28,7 @@ const THREAD_STEP_CHUNKS = 8;
 
 /** A `state-N` that is being built from a snapshot. The log's pointer does not name it yet. */
 export class NewStateDirectory implements NewState {
+  readonly passes = BUILD_PASSES;
   readonly number: number;
   readonly path: string;
   readonly #dataDirectory: string;

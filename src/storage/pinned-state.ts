@@ -91,7 +91,7 @@ export class PinnedState implements AppliedState {
   }
 
   snapshotBytesMax(): number {
-    // A snapshot has each referenced value twice. A key refers to one change, which is in a leaf page or large.
+    // A snapshot has each referenced value twice. A key refers to one change, which is large or takes at most half a leaf.
     const { leaves, large } = this.#reading(() => this.#environment.tableBytes("events"));
     return this.bytes() + large + Math.min(leaves, (this.#mark.machine.keyCount * PAGE_BYTES) / 2);
   }

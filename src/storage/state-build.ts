@@ -1,6 +1,8 @@
+import { present } from "../base/assert.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { LayoutError } from "../base/layout.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
+import { ROW_TABLES, type RowTable } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import {
   ChunkChain,
@@ -17,6 +19,8 @@ export interface BuildStep {
   readonly progress: StreamProgress;
   /** Sealed chunks. They may move to another thread, so the caller must not use them again. */
   readonly chunks: readonly Uint8Array[];
+  /** The rows of other tables are left out. */
+  readonly tables: readonly RowTable[];
   /** No row of the snapshot removes a change above this revision. */
   readonly compacted: number;
 }
@@ -24,7 +28,7 @@ export interface BuildStep {
 /** Verifies the chunks and the rows that end in them. Undefined when any is damaged. */
 export function joinChunks(
   crypto: Crypto,
-  { progress, chunks }: BuildStep,
+  { progress, chunks, tables }: BuildStep,
 ): { readonly progress: StreamProgress; readonly rows: readonly StoredRow[] } | undefined {
   const chain = new ChunkChain(crypto, progress.chain);
   const contents = chunks.flatMap((chunk, at) => openChunk(crypto, progress.chunks + at, chunk) ?? []);
@@ -32,7 +36,8 @@ export function joinChunks(
   for (const content of contents) chain.add(content);
   const bytes = contents.reduce((sum, { length }) => sum + length, progress.bytes);
   try {
-    const { rows, rest } = splitRows(concatBytes([progress.rest, ...contents]));
+    const { rows: all, rest } = splitRows(concatBytes([progress.rest, ...contents]));
+    const rows = all.filter(({ table }) => tables.includes(table));
     if (!rows.every((row) => isSoundRow(crypto, row))) return undefined;
     return { rows, progress: { chunks: progress.chunks + chunks.length, bytes, chain: chain.hash, rest } };
   } catch (error) {
@@ -43,6 +48,8 @@ export function joinChunks(
 
 /** The state that is being built. */
 export interface NewState {
+  /** The tables that each pass over the chunks writes; by default, one pass writes all. */
+  readonly passes?: readonly (readonly RowTable[])[];
   /** The number of chunks that the next step should have. */
   stepChunks(): number;
   /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */
@@ -70,10 +77,13 @@ export interface StateBuildDeps {
 /** Builds a state from a snapshot's chunks, step by step, and compares the result with the manifest. */
 export class StateBuild {
   readonly #deps: StateBuildDeps;
+  /** Those that have not ended. */
+  readonly #passes: (readonly RowTable[])[];
   #isDropped = false;
 
   constructor(deps: StateBuildDeps) {
     this.#deps = deps;
+    this.#passes = [...(deps.state.passes ?? [ROW_TABLES])];
     deps.timers.soon(() => this.#step(STREAM_START));
   }
 
@@ -87,15 +97,20 @@ export class StateBuild {
     const { manifest, state, readChunk, onEnd } = this.#deps;
     if (progress === undefined) return onEnd(false);
     const length = Math.min(state.stepChunks(), manifest.chunks - progress.chunks);
-    if (length === 0) return this.#finish(progress);
+    if (length === 0) return this.#endPass(progress);
     const chunks = Array.from({ length }, (_, at) => readChunk(progress.chunks + at) ?? EMPTY_BYTES);
-    state.write({ progress, chunks, compacted: manifest.machine.compacted }, (next) => this.#step(next));
+    const tables = present(this.#passes[0], "a step belongs to a pass");
+    state.write({ progress, chunks, tables, compacted: manifest.machine.compacted }, (next) =>
+      this.#step(next),
+    );
   }
 
-  #finish({ rest, chain, bytes }: StreamProgress): void {
+  #endPass({ rest, chain, bytes }: StreamProgress): void {
     const { manifest, state, onEnd } = this.#deps;
     if (rest.length > 0 || !equalBytes(chain, manifest.chain) || bytes !== manifest.bytes)
       return onEnd(false);
+    this.#passes.shift();
+    if (this.#passes.length > 0) return this.#step(STREAM_START);
     state.finish(manifest, (isSound) => {
       if (!this.#isDropped) onEnd(isSound);
     });

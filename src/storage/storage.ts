@@ -78,6 +78,11 @@ export interface StateStorage extends AppliedState {
    * time to the log, unless `isBehind` says that the next slice is waiting.
    */
   flush(slice: Slice, done: () => void, isBehind?: () => boolean): void;
+  /**
+   * A slice removes only some of the forgotten changes. This removes more of them, and counts as a flush until `done`.
+   * False, and `done` never runs, when none are left.
+   */
+  trim?(done: () => void): boolean;
   /** How much of the slice that is being flushed is on disk, from 0 to 1, if the storage can tell. */
   readonly flushedPart?: number;
   /**

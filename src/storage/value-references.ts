@@ -1,18 +1,17 @@
 import { GROUP_ZERO } from "../base/ids.ts";
 import { FieldReader } from "../base/layout.ts";
-import { EVENT_ROW_BYTES_MAX } from "../base/limits.ts";
 import { newCopy } from "../base/new-bytes.ts";
 import type { Crypto } from "../base/seams.ts";
-import { decodeEvents, EMPTY_ROW_BYTES, ROW_HEADER_BYTES, readEventRecord } from "../kv/event-layout.ts";
+import { ROW_HEADER_BYTES, readEventRecord } from "../kv/event-layout.ts";
 import type { KeyHead, KeyRecord } from "../kv/key-record.ts";
 import { type ChangePlace, type PackedKeyRow, placeOf, type RowPlaces } from "../kv/packed-rows.ts";
-import { decodeKeyRecord, encodeKeyRecord } from "./key-rows.ts";
+import { decodeKeyRecord } from "./key-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
 import { isSoundRecord, RECORD_TYPE, type RecordType, typeOf } from "./record.ts";
 import { decodeReference, encodeReference, isReference, type Reference } from "./reference-rows.ts";
-import { eventKey, type RowTable, readChunk, readRevision, readUserKey, userKey } from "./schema.ts";
+import { eventKey, type RowTable, readUserKey, userKey } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
-import { stateOperation, unsealedOperation, withChecksum } from "./state-operation.ts";
+import { stateOperation, unsealedOperation } from "./state-operation.ts";
 
 /**
  * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The commit that
@@ -71,25 +70,6 @@ export class ValueReferences {
     if (sealed === undefined || !isReference(sealed)) return false;
     const { revision, part, offset } = this.#reference(key, sealed);
     return revision === place.revision && part === place.part && offset === place.offset;
-  }
-
-  /**
-   * The reference that may replace a stored record, once this verified row of changes is written. Only a large value
-   * gets one, because LMDB keeps the pages of rows that shrink.
-   */
-  replace(changeKey: Uint8Array, change: Uint8Array): RowOperation | undefined {
-    if (change.length <= EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX) return undefined;
-    const [put] = decodeEvents(change.subarray(ROW_HEADER_BYTES));
-    if (!isReferred(put?.record)) return undefined;
-    const key = userKey(GROUP_ZERO, put.key);
-    const sealed = this.#read("keys", key);
-    if (
-      sealed === undefined ||
-      Buffer.compare(sealed.subarray(ROW_HEADER_BYTES), encodeKeyRecord(put.record)) !== 0
-    )
-      return undefined;
-    const place = { revision: readRevision(changeKey), part: readChunk(changeKey), offset: EMPTY_ROW_BYTES };
-    return withChecksum(this.#crypto, { table: "keys", key, value: encodeReference(put.record, place) });
   }
 
   /** The next read may overwrite its value. */

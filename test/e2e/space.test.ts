@@ -1,8 +1,10 @@
 import { join } from "node:path";
 import t from "tap";
+import { present } from "../../src/base/assert.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
+import { until } from "../until.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -72,3 +74,21 @@ t.test(
     });
   },
 );
+
+t.test("deletes and a compaction give their room back, although no write follows", async () => {
+  await withDirectory(async (directory) => {
+    await withNode(join(directory, "nodes"), [], async (client, cluster) => {
+      const stateBytes = async () =>
+        (await client.status(present(cluster.addresses()[0], "runs"))).stateBytes;
+      // One slice trims only the oldest changes, and their keys stay.
+      for (let batch = 0; batch < 100; batch++) {
+        const prefix = `${batch < 40 ? "kept" : "gone"}/${batch}`;
+        await client.putAll(Array.from({ length: 100 }, (_, key) => [`${prefix}/${key}`, "v".repeat(1000)]));
+      }
+      await until("the values are on disk", async () => (await stateBytes()) > 12_000_000);
+      const { revision } = await client.deleteRange({ prefix: "gone/" });
+      await client.compact(revision);
+      await until("the deleted values are gone", async () => (await stateBytes()) < 9_000_000);
+    });
+  });
+});

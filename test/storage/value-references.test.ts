@@ -13,8 +13,8 @@ import { makeRecord, RECORD_TYPE } from "../../src/storage/record.ts";
 import { eventKey, STATE_TABLES, userKey } from "../../src/storage/schema.ts";
 import { decodeStoredRow } from "../../src/storage/stored-row.ts";
 import { installFrom, snapshotOf } from "../contract/snapshot-contract.ts";
-import { crypto, deps, flush, sliceOf } from "../contract/storage-fixture.ts";
-import { del, TestState, text } from "../kv/test-state.ts";
+import { crypto, deps, flush, pattern, sliceOf } from "../contract/storage-fixture.ts";
+import { del, TestState, text, txn } from "../kv/test-state.ts";
 import { afterEachPiece, contentOf, newStorage, put, setUp } from "./disk-machine.ts";
 
 t.test("a large value takes its room once: when written, installed, and compacted", async (t) => {
@@ -43,6 +43,37 @@ t.test("a small value takes its room once too, and a snapshot has room for it tw
   await write({ kind: "compact", revision: 1000 });
   t.same([...state.eventRows(0)], []);
   deepStrictEqual(contentOf(state), contentOf(model, 1000));
+  await storage.close();
+});
+
+t.test("a state that is built from a snapshot is no larger than its source", async (t) => {
+  const { storage, state, model, write } = await setUp(t);
+  const step = (key: number) =>
+    ({ kind: "put", key: text(`k${key}`), value: pattern(800, key), previous: false }) as const;
+  const putAll = (keys: number[]) => txn({ steps: keys.map(step) });
+  const from = (first: number, step: number) => Array.from({ length: 20 }, (_, at) => first + at * step);
+  await write(...from(1000, 20).map((first) => putAll(from(first, 1))));
+  await write(...from(2000, 1).map((first) => putAll(from(first, 20).reverse())));
+  await write(...Array.from({ length: 400 }, (_, key) => put((key * 7) % 400, 800)));
+  const other = (await newStorage(t)).storage;
+  await installFrom(storage, other, await snapshotOf(storage));
+  const built = other.state(GROUP_ZERO);
+  t.ok(built.bytes() <= state.bytes(), `${built.bytes()} beside ${state.bytes()} bytes`);
+  deepStrictEqual(contentOf(built), contentOf(model));
+  await Promise.all([storage.close(), other.close()]);
+});
+
+t.test("without a further slice, trims remove what a compaction has left", async (t) => {
+  const { storage, state, model, write } = await setUp(t);
+  await write(...Array.from({ length: 4000 }, (_, key) => put(key, 1000)));
+  await write(...Array.from({ length: 2000 }, (_, key) => del(`k${2000 + key}`)));
+  await write({ kind: "compact", revision: 6000 });
+  const before = state.bytes();
+  const trim = () => new Promise((end) => state.trim?.(() => end(true)) || end(false));
+  while (await trim());
+  t.same([...state.eventRows(0)], []);
+  t.ok(state.bytes() < before - 1_500_000, `${state.bytes()} after ${before} bytes`);
+  deepStrictEqual(contentOf(state), contentOf(model, 6000));
   await storage.close();
 });
 

@@ -1,6 +1,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../../base/assert.ts";
 import { watchDiskReads } from "../../io/disk-reads.ts";
+import { SystemClock } from "../../io/system-clock.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { LmdbEnvironment } from "../../storage/lmdb-environment.ts";
 import { type JobFiles, type JobKind, STATE_JOBS, StateDamage } from "../../storage/state-jobs.ts";
@@ -14,7 +15,7 @@ const busy = workerData as Int32Array;
 /** By path. lmdb shares one environment between all threads that open the same file. */
 const states = new Map<string, JobFiles>();
 const hasReadDisk = watchDiskReads();
-const clock = { nowMs: () => performance.now() };
+const clock = new SystemClock();
 
 port.on("message", async (order: StateOrder) => {
   const answer = await perform(order).catch((error: unknown): StateAnswer => {

@@ -65,6 +65,14 @@ export class Flusher {
     this.#overlay.flushed(watermark);
   }
 
+  /** Runs `trim` in place of a flush, unless one is under way or a large slice will soon do that work. */
+  trimWith(trim: (done: () => void) => boolean): void {
+    if (this.#isFlushing || this.#overlay.bytes > SMALL_SLICE_BYTES_MAX) return;
+    this.#isFlushing = trim(() => {
+      this.#isFlushing = false;
+    });
+  }
+
   #isEarly(nowMs: number, turn: number): boolean {
     const { bytes, sealedBytes } = this.#overlay;
     // Waiting must not use up the memory that new writes need.

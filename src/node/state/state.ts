@@ -197,6 +197,12 @@ export class State {
     disk.flush({ ...slice, ...marks.at(watermark), stateHash }, onFlushed, () => overlay.isPilingUp);
   }
 
+  /** Begins to remove forgotten changes that slices have left. A store that is full gets no slices, but needs their room. */
+  trim(): void {
+    const { disk, flusher } = this.#loaded;
+    if (!this.#isReplaced && !this.#isHeld) flusher.trimWith((done) => disk.trim?.(done) ?? false);
+  }
+
   get isFlushing(): boolean {
     return this.#loaded.flusher.isFlushing;
   }

@@ -142,3 +142,24 @@ t.test("after a flush the next effects wait as long again", async (t) => {
   poll(10_010, slot(9));
   t.equal(slices[1]?.watermark, 3);
 });
+
+t.test("a trim and a slice wait for each other", async (t) => {
+  const { flusher, poll, slices, apply, finish } = harness();
+  const trims: (() => void)[] = [];
+  const trim = () => flusher.trimWith((done) => trims.push(done) > 0);
+  flusher.trimWith(() => false);
+  t.equal(flusher.isFlushing, false, "there was nothing to trim");
+  apply(1);
+  poll(0, slot(2));
+  trim();
+  trim();
+  poll(5000, slot(2));
+  t.same([trims.length, slices.length], [1, 0]);
+  trims[0]?.();
+  poll(5001, slot(2));
+  trim();
+  t.same([trims.length, slices.length], [1, 1]);
+  finish();
+  trim();
+  t.equal(trims.length, 2);
+});
