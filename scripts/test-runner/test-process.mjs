@@ -9,6 +9,17 @@ const REPORT_LINES_MAX = 400;
 /** Lines of TAP that do not help to understand a failure. */
 const NOISE = /^\s*(?:ok \d|1\.\.\d|$)/;
 
+/**
+ * Tests keep all cores busy, so helper threads and long compilations only cost them time. These flags save a quarter of
+ * the processor time of the lab's tests. The programs that tests start do not get them.
+ */
+const ENGINE_FLAGS = [
+  "--max-inlined-bytecode-size-cumulative=200",
+  "--min-semi-space-size=32",
+  "--max-semi-space-size=32",
+  "--no-parallel-scavenge",
+];
+
 /** A process that runs test files one after the other. It starts on demand, also after `end`. */
 export class TestProcess {
   #child;
@@ -50,6 +61,7 @@ export class TestProcess {
     delete env.NODE_EXTRA_CA_CERTS;
     const child = fork(new URL("host.mjs", import.meta.url), {
       env,
+      execArgv: [...process.execArgv, ...ENGINE_FLAGS],
       stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
     this.#child = child;
