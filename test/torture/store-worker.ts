@@ -19,6 +19,12 @@ const DRAW = { lifetime: 0, previous: 1 } as const;
 
 type Level = "linearizable" | "sequential";
 
+interface Insisted {
+  readonly reply: { readonly revision: number } | KvdError;
+  /** Whether the worker's own client got it. */
+  readonly isOwn: boolean;
+}
+
 export interface StoreWorkerDeps {
   readonly name: string;
   readonly client: Client;
@@ -81,7 +87,7 @@ export class StoreWorker {
     const { name, logOf } = this.#deps;
     const log = logOf(hot);
     const call = log.invoke(name, drawn.operation);
-    const reply = await this.#insist(drawn);
+    const { reply, isOwn } = await this.#insist(drawn);
     if (reply instanceof KvdError) {
       const refusal = refusalOf(reply.failure);
       if (refusal !== undefined) log.finish(call, refusal, undefined);
@@ -89,27 +95,29 @@ export class StoreWorker {
       return call;
     }
     const result = resultOf(drawn.operation, reply);
-    log.finish(call, { kind: "result", result }, result.revision);
+    log.finish(call, { kind: "result", result }, result.revision, isOwn);
     hot.onResult(drawn.operation, result);
     return call;
   }
 
   /** Mostly repeats a change of unknown outcome under its request id, at times as another process would. */
-  async #insist({ ask }: DrawnChange): Promise<{ readonly revision: number } | KvdError> {
+  async #insist({ ask }: DrawnChange): Promise<Insisted> {
     const { client, clients, random } = this.#deps;
     const timeoutMs = random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS;
     const first = await ask(client, { timeoutMs }).catch(asKvdError);
-    if (!(first instanceof KvdError) || first.failure.outcome !== "unknown") return first;
+    const unrepeated = { reply: first, isOwn: true };
+    if (!(first instanceof KvdError) || first.failure.outcome !== "unknown") return unrepeated;
     const requestId = parseRequestId(first.requestId ?? "");
-    if (requestId === undefined || !random.isLucky(CHANCE.repeat)) return first;
+    if (requestId === undefined || !random.isLucky(CHANCE.repeat)) return unrepeated;
     for (let repeat = 0; repeat < REPEATS_MAX; repeat++) {
       const repeater = random.isLucky(CHANCE.elsewhere) ? random.pick(clients) : client;
       const again = await ask(repeater, { timeoutMs: TIMEOUT_MS, requestId }).catch(asKvdError);
-      if (!(again instanceof KvdError) || refusalOf(again.failure) !== undefined) return again;
+      const repeated = { reply: again, isOwn: repeater === client };
+      if (!(again instanceof KvdError) || refusalOf(again.failure) !== undefined) return repeated;
       // Any other refusal concerns only this repeat, unless the state machine found the request expired.
-      if (again.failure.code === "expired" && again.failure.outcome === "not_applied") return again;
+      if (again.failure.code === "expired" && again.failure.outcome === "not_applied") return repeated;
     }
-    return first;
+    return unrepeated;
   }
 }
 

@@ -97,8 +97,11 @@ export class CallLog {
     return call;
   }
 
-  /** `revision` is undefined when the answer names none. */
-  finish(call: StoreCall, answer: StoreAnswer, revision: number | undefined): void {
+  /**
+   * `revision` is undefined when the answer names none. `isOwn` is false when another client repeated the request and got
+   * the answer, which the caller's session then has not seen.
+   */
+  finish(call: StoreCall, answer: StoreAnswer, revision: number | undefined, isOwn = true): void {
     if (revision !== undefined) {
       demand(
         revision >= call.revisionFloor,
@@ -107,7 +110,7 @@ export class CallLog {
           `${call.client} was answered at revision ${revision}, after a client had seen revision ${call.revisionFloor}`,
       );
       if (answer.kind === "result" && tookRevision(answer.result)) this.#take(call, revision);
-      this.#toldTo.set(call.client, Math.max(this.#toldTo.get(call.client) ?? 0, revision));
+      if (isOwn) this.#toldTo.set(call.client, Math.max(this.#toldTo.get(call.client) ?? 0, revision));
       this.onRevision(revision);
     }
     call.returned = this.#next();

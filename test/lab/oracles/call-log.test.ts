@@ -59,3 +59,10 @@ t.test("a sequential read is at least as new as the earlier answers of its own c
     /^revisions follow real-time order/,
   );
 });
+
+t.test("an answer that another client got for a repeat binds only linearizable reads", async (t) => {
+  const log = new CallLog();
+  log.finish(log.invoke("c1", GET), NOTHING, 5, false);
+  t.doesNotThrow(() => log.finish(log.invoke("c1", GET, "sequential"), NOTHING, 4));
+  t.throws(() => log.finish(log.invoke("c1", GET), NOTHING, 4), /^revisions follow real-time order/);
+});
