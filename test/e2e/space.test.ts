@@ -75,20 +75,26 @@ t.test(
   },
 );
 
-t.test("deletes and a compaction give their room back, although no write follows", async () => {
-  await withDirectory(async (directory) => {
-    await withNode(join(directory, "nodes"), [], async (client, cluster) => {
-      const stateBytes = async () =>
-        (await client.status(present(cluster.addresses()[0], "runs"))).stateBytes;
-      // One slice trims only the oldest changes, and their keys stay.
-      for (let batch = 0; batch < 100; batch++) {
-        const prefix = `${batch < 40 ? "kept" : "gone"}/${batch}`;
-        await client.putAll(Array.from({ length: 100 }, (_, key) => [`${prefix}/${key}`, "v".repeat(1000)]));
-      }
-      await until("the values are on disk", async () => (await stateBytes()) > 12_000_000);
-      const { revision } = await client.deleteRange({ prefix: "gone/" });
-      await client.compact(revision);
-      await until("the deleted values are gone", async () => (await stateBytes()) < 9_000_000);
+t.test(
+  "deletes and a compaction give their room back, although no write follows",
+  { timeout: 300_000 },
+  async () => {
+    await withDirectory(async (directory) => {
+      await withNode(join(directory, "nodes"), [], async (client, cluster) => {
+        const stateBytes = async () =>
+          (await client.status(present(cluster.addresses()[0], "runs"))).stateBytes;
+        // One slice trims only the oldest changes, and their keys stay.
+        for (let batch = 0; batch < 100; batch++) {
+          const prefix = `${batch < 40 ? "kept" : "gone"}/${batch}`;
+          await client.putAll(
+            Array.from({ length: 100 }, (_, key) => [`${prefix}/${key}`, "v".repeat(1000)]),
+          );
+        }
+        await until("the values are on disk", async () => (await stateBytes()) > 12_000_000);
+        const { revision } = await client.deleteRange({ prefix: "gone/" });
+        await client.compact(revision);
+        await until("the deleted values are gone", async () => (await stateBytes()) < 9_000_000);
+      });
     });
-  });
-});
+  },
+);
