@@ -19,13 +19,18 @@ import { isReferred } from "./value-references.ts";
 const BYTES_MIN = 8 * 1024 * 1024;
 const BYTES_PER_KEY = 32 * 1024;
 
+interface ChangeRow extends Omit<ChangePlace, "offset"> {
+  readonly changes: ReturnType<typeof placedEvents>;
+}
+
 /** Finds the changes that wrote the records of a snapshot's step, among the verified rows of a new state. */
 export class ChangeSearch {
   readonly #crypto: Crypto;
   readonly #changeRows: (bounds: RangeBounds) => Iterable<Row>;
   readonly #compacted: number;
   #bytesLeft = BYTES_MIN;
-  #last: { readonly modRevision: number; readonly place: ChangePlace } | undefined;
+  /** The row in which the last search ended. */
+  #last: ChangeRow | undefined;
 
   constructor(crypto: Crypto, changeRows: (bounds: RangeBounds) => Iterable<Row>, compacted: number) {
     this.#crypto = crypto;
@@ -40,31 +45,48 @@ export class ChangeSearch {
     if (!isReferred(record) || modRevision <= this.#compacted) return undefined;
     this.#bytesLeft += BYTES_PER_KEY + record.value.length;
     const key = readUserKey(rowKey);
-    // An import writes neighbouring keys in one revision, and in their order.
-    const near = this.#last?.modRevision === modRevision ? this.#last.place : undefined;
-    const place =
-      (near && this.#find(key, record, near)) ?? this.#find(key, record, { revision: modRevision, part: 0 });
+    const place = this.#findNear(key, record) ?? this.#find(key, record, { revision: modRevision, part: 0 });
     if (place === undefined) return undefined;
-    this.#last = { modRevision, place };
     const reference = encodeReference(record, place);
     addChecksum(this.#crypto, rowKey, reference);
     return reference;
   }
 
+  /** An import writes neighbouring keys together, and in their order. */
+  #findNear(key: Uint8Array, record: KeyRecord): ChangePlace | undefined {
+    const last = this.#last;
+    if (last === undefined) return undefined;
+    const next = { revision: last.revision, part: last.part + 1 };
+    const isInRevision = last.revision === record.modRevision;
+    return placeIn(last, key, record) ?? (isInRevision ? this.#find(key, record, next) : undefined);
+  }
+
   #find(key: Uint8Array, record: KeyRecord, from: Omit<ChangePlace, "offset">): ChangePlace | undefined {
     const start = eventKey(GROUP_ZERO, from.revision, from.part);
-    for (const row of this.#changeRows({ start, end: ALL_ROWS.end })) {
+    for (const { key: rowKey, value } of this.#changeRows({ start, end: ALL_ROWS.end })) {
       if (this.#bytesLeft <= 0) break;
-      this.#bytesLeft -= row.value.length;
-      const revision = readRevision(row.key);
-      for (const [offset, change] of placedEvents(row.value.subarray(ROW_HEADER_BYTES)))
-        if (equalBytes(change.key, key) && isSame(change.record, record))
-          return { revision, part: readChunk(row.key), offset };
+      this.#bytesLeft -= value.length;
+      const changes = placedEvents(value.subarray(ROW_HEADER_BYTES));
+      const row = { revision: readRevision(rowKey), part: readChunk(rowKey), changes };
+      const place = placeIn(row, key, record);
+      if (place !== undefined) {
+        this.#last = row;
+        return place;
+      }
       // A row has the revision of its last change.
-      if (revision > record.modRevision) break;
+      if (row.revision > record.modRevision) break;
     }
     return undefined;
   }
+}
+
+function placeIn(
+  { revision, part, changes }: ChangeRow,
+  key: Uint8Array,
+  record: KeyRecord,
+): ChangePlace | undefined {
+  const found = changes.find(([, change]) => equalBytes(change.key, key) && isSame(change.record, record));
+  return found && { revision, part, offset: found[0] };
 }
 
 /** A key that came with its shard has no change here, and its revision may be that of another one. */

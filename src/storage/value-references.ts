@@ -1,8 +1,9 @@
 import { GROUP_ZERO } from "../base/ids.ts";
 import { FieldReader } from "../base/layout.ts";
+import { EVENT_ROW_BYTES_MAX } from "../base/limits.ts";
 import { newCopy } from "../base/new-bytes.ts";
 import type { Crypto } from "../base/seams.ts";
-import { ROW_HEADER_BYTES, readEventRecord } from "../kv/event-layout.ts";
+import { EMPTY_ROW_BYTES, ROW_HEADER_BYTES, readEventRecord } from "../kv/event-layout.ts";
 import type { KeyHead, KeyRecord } from "../kv/key-record.ts";
 import { type ChangePlace, type PackedKeyRow, placeOf, type RowPlaces } from "../kv/packed-rows.ts";
 import { decodeKeyRecord } from "./key-rows.ts";
@@ -35,6 +36,8 @@ export class ValueReferences {
   readonly #crypto: Crypto;
   readonly #read: ReadRecord;
   readonly #damaged: (reason: string) => never;
+  /** Keys that were written together are often read together. A row of changes is never rewritten. */
+  #lastRow: { readonly revision: number; readonly part: number; readonly reader: FieldReader } | undefined;
 
   constructor(crypto: Crypto, read: ReadRecord, damaged: (reason: string) => never) {
     this.#crypto = crypto;
@@ -76,14 +79,24 @@ export class ValueReferences {
   #record(key: Uint8Array, sealed: Uint8Array): KeyRecord {
     if (!isReference(sealed))
       return decodeKeyRecord(this.#sound(RECORD_TYPE.key, key, sealed), ROW_HEADER_BYTES);
-    const { modRevision, revision, part, offset } = this.#reference(key, sealed);
-    const changeKey = eventKey(GROUP_ZERO, revision, part);
-    const row = this.#read("events", changeKey);
-    const isSound = row !== undefined && isSoundRecord(this.#crypto, RECORD_TYPE.events, changeKey, row);
-    const record = isSound ? readEventRecord(new FieldReader(row).seek(offset)) : undefined;
-    return record?.modRevision === modRevision
+    const reference = this.#reference(key, sealed);
+    const row = this.#changeRow(reference);
+    const record = row && readEventRecord(row.seek(reference.offset));
+    return record?.modRevision === reference.modRevision
       ? record
       : this.#damaged("the change that holds a value is missing or damaged");
+  }
+
+  /** Undefined when the row is missing or damaged. */
+  #changeRow({ revision, part }: ChangePlace): FieldReader | undefined {
+    const last = this.#lastRow;
+    if (last?.revision === revision && last.part === part) return last.reader;
+    const key = eventKey(GROUP_ZERO, revision, part);
+    const row = this.#read("events", key);
+    if (row === undefined || !isSoundRecord(this.#crypto, RECORD_TYPE.events, key, row)) return undefined;
+    if (row.length > EMPTY_ROW_BYTES + EVENT_ROW_BYTES_MAX) return new FieldReader(row);
+    this.#lastRow = { revision, part, reader: new FieldReader(newCopy(row)) };
+    return this.#lastRow.reader;
   }
 
   #reference(key: Uint8Array, sealed: Uint8Array): Reference {

@@ -50,10 +50,10 @@ function searchOf(compacted = 0) {
   return { finds, read };
 }
 
-t.test("keys in the order of their changes are all found, with a row or two for each", async (t) => {
+t.test("keys in the order of their changes are all found, and each row is read once", async (t) => {
   const { finds, read } = searchOf();
   t.ok(Array.from({ length: 2000 }, (_, key) => finds(key)).every(Boolean));
-  t.ok(read.rows <= 2 * 2000, `${read.rows} rows`);
+  t.ok(read.rows <= 2000, `${read.rows} rows`);
 });
 
 t.test("keys in another order are found until the search has read its share", async (t) => {
