@@ -38,7 +38,10 @@ export class ChangeSearch {
     this.#compacted = compacted;
   }
 
-  /** The sealed reference that can replace this row of a key; undefined if there is none, or it is too hard to find. */
+  /**
+   * Returns a sealed reference to the change that wrote this key's record. Returns undefined when the value is short, no
+   * retained change has it, or the search has read all that it may.
+   */
   referenceFor(rowKey: Uint8Array, sealed: Uint8Array): Uint8Array | undefined {
     const record = decodeKeyRecord(sealed, ROW_HEADER_BYTES);
     const { modRevision } = record;

@@ -74,7 +74,7 @@ export function makeRecord(crypto: Crypto, type: RecordType, key: Uint8Array, bo
 }
 
 /** The same without its checksum. */
-export function unsealedRecord(type: RecordType, body: Uint8Array): Uint8Array {
+export function unsealedRecord(type: RecordType, body: ArrayLike<number>): Uint8Array {
   const record = newBytes(RECORD_HEADER_BYTES + body.length);
   record.set(body, RECORD_HEADER_BYTES);
   return labelRecord(type, record);

@@ -1,10 +1,9 @@
 import { LayoutError } from "../base/layout.ts";
-import { newBytes } from "../base/new-bytes.ts";
 import { EMPTY_ROW_BYTES } from "../kv/event-layout.ts";
 import type { KeyHead } from "../kv/key-record.ts";
 import type { ChangePlace } from "../kv/packed-rows.ts";
 import { decodeKeyRecord } from "./key-rows.ts";
-import { labelRecord, RECORD_HEADER_BYTES, RECORD_TYPE, typeOf } from "./record.ts";
+import { RECORD_HEADER_BYTES, RECORD_TYPE, typeOf, unsealedRecord } from "./record.ts";
 import { readChunk, readRevision } from "./schema.ts";
 
 // A reference is six varints, because the more rows share a page, the fewer pages a slice dirties:
@@ -29,9 +28,7 @@ export function encodeReference(head: KeyHead, { revision, part, offset }: Chang
     for (; rest >= MORE; rest = Math.floor(rest / MORE)) body.push(MORE + (rest % MORE));
     body.push(rest);
   }
-  const record = newBytes(RECORD_HEADER_BYTES + body.length);
-  record.set(body, RECORD_HEADER_BYTES);
-  return labelRecord(RECORD_TYPE.keyReference, record);
+  return unsealedRecord(RECORD_TYPE.keyReference, body);
 }
 
 /** Throws LayoutError. */

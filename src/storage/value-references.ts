@@ -6,13 +6,13 @@ import type { Crypto } from "../base/seams.ts";
 import { EMPTY_ROW_BYTES, ROW_HEADER_BYTES, readEventRecord } from "../kv/event-layout.ts";
 import type { KeyHead, KeyRecord } from "../kv/key-record.ts";
 import { type ChangePlace, type PackedKeyRow, placeOf, type RowPlaces } from "../kv/packed-rows.ts";
-import { decodeKeyRecord } from "./key-rows.ts";
+import { decodeKeyRecord, encodeKeyRecord } from "./key-rows.ts";
 import type { RowOperation } from "./lmdb-environment.ts";
-import { isSoundRecord, RECORD_TYPE, type RecordType, typeOf } from "./record.ts";
+import { isSoundRecord, makeRecord, RECORD_TYPE, type RecordType, typeOf } from "./record.ts";
 import { decodeReference, encodeReference, isReference, type Reference } from "./reference-rows.ts";
-import { eventKey, type RowTable, readUserKey, userKey } from "./schema.ts";
+import { eventKey, type RowTable, userKey } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
-import { stateOperation, unsealedOperation } from "./state-operation.ts";
+import { unsealedOperation } from "./state-operation.ts";
 
 /**
  * A value is stored once, in the change that wrote it. Its key's row is then a reference to that change. The commit that
@@ -60,11 +60,8 @@ export class ValueReferences {
   whole(row: StoredRow): StoredRow {
     const { table, key, value } = row;
     if (table !== "keys" || value === undefined || !isReference(value)) return row;
-    const record = this.#record(key, value);
-    return {
-      ...row,
-      value: stateOperation(this.#crypto, GROUP_ZERO, { table, key: readUserKey(key), record }).value,
-    };
+    const body = encodeKeyRecord(this.#record(key, value));
+    return { table, key, value: makeRecord(this.#crypto, RECORD_TYPE.key, key, body) };
   }
 
   /** Whether the key's row refers to the change at this place. */
