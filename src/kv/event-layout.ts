@@ -100,6 +100,11 @@ export function decodeEvents(body: Uint8Array): KeyEvent[] {
   return events;
 }
 
+/** Like the length of `decodeEvents`, without reading a change. */
+export function eventCount(body: Uint8Array): number {
+  return new FieldReader(body).u32();
+}
+
 /** Like `decodeEvents`, with the offset of each change in the whole row. */
 export function placedEvents(body: Uint8Array): (readonly [number, KeyEvent])[] {
   let end = EMPTY_ROW_BYTES;

@@ -1,7 +1,7 @@
 import { broken } from "../base/assert.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import type { KeyEvent } from "../kv/event.ts";
-import { decodeEvents, placedEvents } from "../kv/event-layout.ts";
+import { eventCount, placedEvents } from "../kv/event-layout.ts";
 import { keyText } from "../kv/key-text.ts";
 import type { ChangePlace } from "../kv/packed-rows.ts";
 import type { RangeBounds, RowOperation } from "./lmdb-environment.ts";
@@ -138,7 +138,7 @@ export class EventTrim {
 export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax: number): boolean {
   let changes = 0;
   for (const { body } of stored.eventBodies(forgottenRows(undefined, compacted))) {
-    changes += decodeEvents(body).length;
+    changes += eventCount(body);
     if (changes > changesMax) return true;
   }
   return false;

@@ -5,6 +5,7 @@ import type { Crypto, Timers } from "../base/seams.ts";
 import type { MemoryDisk, MemorySnapshot } from "./memory-disk.ts";
 import { MemoryStateBuild } from "./memory-state-build.ts";
 import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./received-snapshot.ts";
+import { ROW_TABLES } from "./schema.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "./snapshot.ts";
 import { openChunk } from "./snapshot-chunks.ts";
 import { manifestOf } from "./snapshot-manifest.ts";
@@ -178,6 +179,7 @@ export class MemorySnapshots implements SnapshotStorage {
     const name = `build ${number}`;
     return {
       number,
+      passes: [ROW_TABLES],
       stepChunks: () => 1,
       write: (step, done) => {
         const progress = build.write(step);

@@ -1,7 +1,7 @@
 import { LayoutError } from "../base/layout.ts";
 import type { Crypto } from "../base/seams.ts";
 import { type MemorySnapshot, MemoryState } from "./memory-disk.ts";
-import { readChunk, readRevision } from "./schema.ts";
+import { ROW_TABLES, readChunk, readRevision } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import type { StreamProgress } from "./snapshot-chunks.ts";
 import { type BuildStep, joinChunks, type NewState, StateBuild } from "./state-build.ts";
@@ -55,6 +55,7 @@ export function restoreState(crypto: Crypto, { manifest, chunks }: MemorySnapsho
   const build = new MemoryStateBuild(crypto);
   let built: MemoryState | undefined;
   const state: NewState = {
+    passes: [ROW_TABLES],
     stepChunks: () => manifest.chunks,
     write: (step, done) => done(build.write(step)),
     finish: (_manifest, done) => {

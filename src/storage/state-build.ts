@@ -2,7 +2,7 @@ import { present } from "../base/assert.ts";
 import { concatBytes, EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { LayoutError } from "../base/layout.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
-import { ROW_TABLES, type RowTable } from "./schema.ts";
+import type { RowTable } from "./schema.ts";
 import type { SnapshotManifest } from "./snapshot.ts";
 import {
   ChunkChain,
@@ -48,8 +48,8 @@ export function joinChunks(
 
 /** The state that is being built. */
 export interface NewState {
-  /** The tables that each pass over the chunks writes; by default, one pass writes all. */
-  readonly passes?: readonly (readonly RowTable[])[];
+  /** The tables that each pass over the chunks writes. */
+  readonly passes: readonly (readonly RowTable[])[];
   /** The number of chunks that the next step should have. */
   stepChunks(): number;
   /** Writes the rows of `joinChunks`, and gives its progress to `done`, in a turn of its own. */
@@ -83,7 +83,7 @@ export class StateBuild {
 
   constructor(deps: StateBuildDeps) {
     this.#deps = deps;
-    this.#passes = [...(deps.state.passes ?? [ROW_TABLES])];
+    this.#passes = [...deps.state.passes];
     deps.timers.soon(() => this.#step(STREAM_START));
   }
 
