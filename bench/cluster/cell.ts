@@ -21,6 +21,8 @@ export interface Figures {
   readonly otherCpus: number;
   readonly otherProgramCpus: number;
   readonly stolenCpus: number;
+  /** Cores that nothing used, because all processes waited for each other or for the disk. */
+  readonly idleCpus: number;
   /** The sum of all windows. */
   readonly errors: number;
   readonly rounds: number;
@@ -59,6 +61,7 @@ export function figuresOf(windows: readonly Window[]): Figures {
     otherCpus: over(({ otherCpuUs, secs }) => otherCpuUs / 1e6 / secs, windows),
     otherProgramCpus: over(({ otherProgramsCpuUs, secs }) => otherProgramsCpuUs / 1e6 / secs, windows),
     stolenCpus: over(stolenCpus, windows),
+    idleCpus: over(({ idleCpuUs, secs }) => idleCpuUs / 1e6 / secs, windows),
     errors: windows.reduce((sum, { errors }) => sum + errors, 0),
     rounds: windows.length,
     spread:

@@ -9,7 +9,9 @@ export const OUTSTANDING_MAX = 65_536;
 export const CONNECTIONS_MAX = 1024;
 export const NODES_MAX = 9;
 const RATE_MAX = 10_000_000;
-const WARM_UP_SECONDS_MAX = 4;
+/** A warm-up ends by itself once the code is compiled. This bound lets it, unless the windows ask for a quick look. */
+const WARM_UP_SECONDS_MAX = 30;
+const QUICK_SECONDS = 1;
 
 export const SCHEDULE_OPTIONS = {
   seconds: { type: "number", default: 4, describe: "the length of a measured window" },
@@ -20,7 +22,8 @@ export const SCHEDULE_OPTIONS = {
   },
   "warm-up": {
     type: "number",
-    describe: "the most unrecorded seconds of each op at the start",
+    describe:
+      "the most unrecorded seconds of each op at the start: 30, or one window if that is below a second",
   },
 } as const;
 
@@ -29,7 +32,7 @@ export function scheduleOf(options: InferredOptionTypes<typeof SCHEDULE_OPTIONS>
   const warmUpSeconds =
     options["warm-up"] === 0
       ? 0
-      : positive("warm-up", options["warm-up"] ?? Math.min(WARM_UP_SECONDS_MAX, seconds));
+      : positive("warm-up", options["warm-up"] ?? (seconds < QUICK_SECONDS ? seconds : WARM_UP_SECONDS_MAX));
   const retries = whole("retries", options.retries ?? 0, 100, 0);
   return { seconds, rounds: whole("rounds", options.rounds, 1000), retries, warmUpSeconds };
 }

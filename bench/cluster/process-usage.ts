@@ -4,8 +4,8 @@ import { readdirSync, readFileSync } from "node:fs";
 const CPU_TICK_US = 10_000;
 /** PF_KTHREAD, in field 9 of /proc/PID/stat. */
 const KERNEL_THREAD_FLAG = 0x0020_0000;
-/** The place of the stolen time among the numbers of /proc/stat. */
-const STEAL = 7;
+/** Places among the numbers of /proc/stat. */
+const [IDLE, IO_WAIT, STEAL] = [3, 4, 7];
 
 /** The usage of all threads of a process since it started. */
 export interface ProcessUsage {
@@ -70,6 +70,12 @@ export function machineCpuUs(): number {
 /** The part of that time in which the hypervisor ran other machines. */
 export function stolenCpuUs(): number {
   return (machineTicks(readFileSync("/proc/stat", "latin1"))[STEAL] ?? 0) * CPU_TICK_US;
+}
+
+/** The time in which cores had nothing to run, whether or not a process waited for the disk. */
+export function idleCpuUs(): number {
+  const ticks = machineTicks(readFileSync("/proc/stat", "latin1"));
+  return ((ticks[IDLE] ?? 0) + (ticks[IO_WAIT] ?? 0)) * CPU_TICK_US;
 }
 
 /** CPU time of all visible processes but the kernel's threads. */

@@ -34,16 +34,17 @@ export interface Trial {
  */
 export async function measureRounds(trials: readonly Trial[], schedule: Schedule): Promise<readonly Cell[]> {
   const cold = await warmUp(trials, schedule.warmUpSeconds);
-  const runs = trials.map((trial) => ({ ...trial, windows: [] as Window[] }));
+  const runs = trials.map((trial, index) => ({ ...trial, cell: index + 1, windows: [] as Window[] }));
   for (let round = 1; round <= schedule.rounds; round++) {
-    for (const { cluster, load, windows } of round % 2 === 1 ? runs : runs.toReversed()) {
+    for (const { cluster, load, cell, windows } of round % 2 === 1 ? runs : runs.toReversed()) {
       const window = await calmestOf(schedule.retries, async () => {
         const tried = await measureWindow(cluster, load, timingOf(schedule.seconds));
         await settle(cluster);
         return tried;
       });
       windows.push(window);
-      const what = `${cluster.system.name}, ${load.op} at ${load.rate === 0 ? load.outstanding : `${load.rate}/s`}`;
+      const pace = load.rate === 0 ? load.outstanding : `${load.rate}/s`;
+      const what = `cell ${cell} of ${runs.length}, ${cluster.system.name}, ${load.op} at ${pace}`;
       console.error(
         `round ${round} of ${schedule.rounds}: ${what}: ${Math.round(window.ops / window.secs)} ops/s`,
       );

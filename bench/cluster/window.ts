@@ -1,6 +1,13 @@
 import type { Load, LoadResult, Timing } from "../load/load.ts";
 import type { Cluster } from "../systems/cluster.ts";
-import { machineCpuUs, programsCpuUs, stolenCpuUs, threadCpuUs, usageOf } from "./process-usage.ts";
+import {
+  idleCpuUs,
+  machineCpuUs,
+  programsCpuUs,
+  stolenCpuUs,
+  threadCpuUs,
+  usageOf,
+} from "./process-usage.ts";
 
 const WARM_UP_MS_MAX = 1000;
 
@@ -14,6 +21,7 @@ export interface Cost {
   readonly otherProgramsCpuUs: number;
   /** The part of it that the hypervisor took. */
   readonly stolenCpuUs: number;
+  readonly idleCpuUs: number;
   readonly leaderCpuUs: number;
   readonly leaderMainUs: number;
   readonly bytesWritten: number;
@@ -57,6 +65,7 @@ function costSoFar(cluster: Cluster, leader: number): Record<keyof Cost, number>
     otherCpuUs: machineCpuUs() - serverCpuUs - clientCpuUs,
     otherProgramsCpuUs: programsCpuUs() - serverCpuUs - clientCpuUs,
     stolenCpuUs: stolenCpuUs(),
+    idleCpuUs: idleCpuUs(),
     leaderCpuUs: usageOf([cluster.pid(leader)]).cpuUs,
     leaderMainUs: threadCpuUs(cluster.pid(leader)),
     bytesWritten,

@@ -24,7 +24,7 @@ await runCommand(async () => {
     "Two versions of kvd in turns. Each is a commit or a built checkout.\n\n$0 A B [options]",
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS, ...DISK_OPTIONS })
-    .default({ ops: "put,get", seconds: 2, "warm-up": 8 })
+    .default({ ops: "put,get", seconds: 2 })
     .option("nodes", { type: "number", default: 3, describe: "the size of both clusters" })
     .option("encrypted", {
       type: "boolean",
@@ -53,7 +53,8 @@ await runCommand(async () => {
   const sides = clusters.map(
     ({ system }) => `${system.name} is ${system.keyFile === undefined ? "plain" : "encrypted"}.`,
   );
-  report.add({ ...ratioTable(cells, "B", "A"), notes: [sides.join(" ")] });
+  const ratios = ratioTable(cells, "B", "A");
+  report.add({ ...ratios, notes: [sides.join(" "), ...(ratios.notes ?? [])] });
   report.add(cellTable(cells, schedule));
   report.add(floorTable(floor));
 });

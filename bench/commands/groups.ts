@@ -20,7 +20,7 @@ await runCommand(async () => {
     "The cost of groups besides home in three encrypted nodes: idle, and under puts.",
   )
     .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 2, "warm-up": 8 })
+    .default({ seconds: 2 })
     .option("parts", { type: "string", default: "idle,puts", describe: "what to measure" })
     .option("idle-groups", {
       type: "string",

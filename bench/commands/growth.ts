@@ -14,7 +14,7 @@ await runCommand(async () => {
     "Puts, memory and restart time of an encrypted cluster as one dimension grows.",
   )
     .options(SCHEDULE_OPTIONS)
-    .default({ seconds: 2, "warm-up": 8 })
+    .default({ seconds: 2 })
     .option("only", { type: "string", default: DIMENSIONS.join(","), describe: "the dimensions to measure" })
     .option("points", { type: "string", describe: "the values of the one curve that --only names" })
     .option("budget", {

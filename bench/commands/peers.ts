@@ -12,7 +12,7 @@ import {
 } from "../cluster/options.ts";
 import { measureOutage } from "../cluster/outage.ts";
 import { measureRounds, type Trial } from "../cluster/rounds.ts";
-import { choices, commandLine, runCommand, whole, wholes } from "../command-line.ts";
+import { choices, commandLine, PlanError, runCommand, whole, wholes } from "../command-line.ts";
 import { KEYS_MAX } from "../load/keys.ts";
 import { DEFAULT_LOAD, keysFor, type Load, type Op } from "../load/load.ts";
 import { cellTable, floorTable, warningsOf } from "../report/cell-tables.ts";
@@ -55,9 +55,9 @@ await runCommand(async () => {
       describe: "numbers of requests in flight",
     })
     .option("value-bytes", {
-      type: "number",
-      default: DEFAULT_LOAD.valueBytes,
-      describe: "the size of a value",
+      type: "string",
+      default: String(DEFAULT_LOAD.valueBytes),
+      describe: "the size of a value, such as 64KiB",
     })
     .option("keys", { type: "number", describe: LOAD_OPTIONS.keys.describe })
     .option("connections", {
@@ -81,14 +81,15 @@ await runCommand(async () => {
     })
     .option("kills", { type: "number", default: 20, describe: "how often each system loses its leader" })
     .example("$0 --html peers.html", "everything, with plots")
-    .example("$0 --only put --outstanding 64 --value-bytes 65536", "large values")
+    .example("$0 --only put --outstanding 64 --value-bytes 64KiB", "large values")
     .example("$0 --only put --keys 200000 --disk-writes 3000", "many keys on slow disks")
     .example("$0 --peers etcd --only failover", "the time without service")
     .parseSync();
   const [schedule, diskWrites] = [scheduleOf(options), diskWritesOf(options)];
   const parts = choices("only", options.only, PARTS);
   const counts = wholes("outstanding", options.outstanding, OUTSTANDING_MAX);
-  const valueBytes = whole("value-bytes", options.valueBytes, VALUE_BYTES_MAX);
+  const [valueBytes, ...further] = wholes("value-bytes", options.valueBytes, VALUE_BYTES_MAX);
+  if (valueBytes === undefined || further.length > 0) throw new PlanError("--value-bytes: name one size");
   const load: Load = {
     ...DEFAULT_LOAD,
     valueBytes,

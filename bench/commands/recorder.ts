@@ -8,7 +8,7 @@ import { startKvd } from "../systems/kvd.ts";
 await runCommand(async () => {
   const options = commandLine("bench:recorder", "A cluster with the recorder and one without, in turns.")
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS })
-    .default({ ops: "put", outstanding: "64,256", seconds: 1, rounds: 20, "warm-up": 8 })
+    .default({ ops: "put", outstanding: "64,256", seconds: 1, rounds: 20 })
     .example("$0 --ops put,get --outstanding 1", "its price for single requests")
     .parseSync();
   const [loads, schedule] = [loadsOf(options), scheduleOf(options)];

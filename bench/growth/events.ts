@@ -24,7 +24,7 @@ export async function measureEvents(chosen: readonly string[], growth: Growth): 
   const cluster = await startKvd();
   const { client, addresses } = cluster.system;
   const load = { ...growth.load, keys: await cluster.fill(growth.load, budgetMs) };
-  await warmUp([{ cluster, load }], growth.warmUpSeconds);
+  const cold = await warmUp([{ cluster, load }], growth.warmUpSeconds);
   const rows: Phase[] = [];
   const measure = async (name: string, finishes: () => Promise<boolean>): Promise<void> => {
     console.error(`measuring: ${name}`);
@@ -37,6 +37,7 @@ export async function measureEvents(chosen: readonly string[], growth: Growth): 
       during,
       seconds: window.secs,
       ...figuresOf([window]),
+      isCold: cold.length > 0,
       ...memoryOf(cluster.pid(await cluster.leader())),
     });
   };
@@ -49,7 +50,7 @@ export async function measureEvents(chosen: readonly string[], growth: Growth): 
   if (chosen.includes("compaction")) {
     const { revision } = await client.put("compaction", "");
     // The nodes delete the history in the background, after the answer.
-    await measure("compaction", () => client.compact(revision).then(oneWindow));
+    await measure("the start of a compaction", () => client.compact(revision).then(oneWindow));
   }
   if (chosen.includes("catch-up")) {
     const follower = await cluster.follower();

@@ -90,6 +90,7 @@ public final class ZooKeeperGenerator {
     final ZooKeeper session;
     final String[] paths;
     long sentNanos;
+    int ops;
     int errors;
 
     Lane(ZooKeeper session, String[] paths) {
@@ -111,12 +112,13 @@ public final class ZooKeeperGenerator {
     }
 
     void onAnswer(boolean isGood) {
+      if (hasBegun && isGood) nanos.add(System.nanoTime() - sentNanos);
+      if (hasBegun && !isGood) errors++;
       if (isOver) {
         ended.countDown();
         return;
       }
-      if (hasBegun && isGood) nanos.add(System.nanoTime() - sentNanos);
-      if (hasBegun && !isGood) errors++;
+      if (hasBegun && isGood) ops++;
       send();
     }
   }
@@ -142,7 +144,8 @@ public final class ZooKeeperGenerator {
     System.out.printf(
         Locale.ROOT,
         "{\"secs\":%f,\"ops\":%d,\"errors\":%d,\"p50\":%f,\"p99\":%f,\"p999\":%f,\"max\":%f}%n",
-        seconds, nanos.length, lanes.stream().mapToInt(lane -> lane.errors).sum(),
+        seconds, lanes.stream().mapToInt(lane -> lane.ops).sum(),
+        lanes.stream().mapToInt(lane -> lane.errors).sum(),
         ms.applyAsDouble(500), ms.applyAsDouble(990), ms.applyAsDouble(999), ms.applyAsDouble(1000));
   }
 

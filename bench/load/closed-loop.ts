@@ -2,15 +2,16 @@ import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promi
 import { Latencies, type Loop, type LoopResult } from "./loop.ts";
 
 /**
- * Sends a new request for each answer, and counts the answers that arrive within the window. A slow answer
- * holds back the next request, so the percentiles understate what independent callers would wait.
+ * Sends a new request for each answer, and counts the answers that arrive within the window. Latencies and errors also
+ * cover the requests that outlast it, or a stall at its end would go unseen. A slow answer holds back the next request,
+ * so the percentiles understate what independent callers would wait.
  * `signal` ends the window early.
  */
 export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<LoopResult> {
   const { clock, request } = loop;
   const latencies = new Latencies();
   let phase: "warm-up" | "window" | "over" = "warm-up";
-  let errors = 0;
+  let [ops, errors] = [0, 0];
   let firstError: unknown;
   const ask = async (): Promise<void> => {
     let sentMs = clock.nowMs();
@@ -18,11 +19,12 @@ export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<L
       try {
         await request();
         const nowMs = clock.nowMs();
-        if (phase === "window") latencies.record(nowMs - sentMs);
+        if (phase !== "warm-up") latencies.record(nowMs - sentMs);
+        if (phase === "window") ops += 1;
         sentMs = nowMs;
       } catch (error) {
         firstError ??= error;
-        if (phase === "window") errors += 1;
+        if (phase !== "warm-up") errors += 1;
         // A request that is refused at once must not keep the timers from running.
         await nextTurn();
         sentMs = clock.nowMs();
@@ -39,5 +41,5 @@ export async function runClosedLoop(loop: Loop, signal?: AbortSignal): Promise<L
   const secs = (clock.nowMs() - startMs) / 1000;
   loop.onEnd();
   await Promise.all(askers);
-  return { secs, ops: latencies.count, errors, ...latencies.percentiles(), firstError };
+  return { secs, ops, errors, ...latencies.percentiles(), firstError };
 }

@@ -96,20 +96,24 @@ func window(c command) {
 		return err == nil && len(reply.Kvs) == 1 && len(reply.Kvs[0].Value) == len(value)
 	}
 	var hasBegun, isOver atomic.Bool
-	var errors atomic.Int64
+	var ops, errors atomic.Int64
 	laneMs := make([][]float64, c.number("outstanding"))
 	lanes := startLanes(len(laneMs), func(lane int) {
 		for {
 			sent := time.Now()
 			isGood := succeeds(stubs[lane%len(stubs)], keys[rand.Intn(len(keys))])
 			switch {
-			case isOver.Load():
-				return
 			case !hasBegun.Load():
 			case isGood:
 				laneMs[lane] = append(laneMs[lane], time.Since(sent).Seconds()*1000)
 			default:
 				errors.Add(1)
+			}
+			if isOver.Load() {
+				return
+			}
+			if isGood && hasBegun.Load() {
+				ops.Add(1)
 			}
 		}
 	})
@@ -122,10 +126,10 @@ func window(c command) {
 	seconds := time.Since(start).Seconds()
 	fmt.Println("END")
 	lanes.Wait()
-	printResult(seconds, errors.Load(), laneMs)
+	printResult(seconds, ops.Load(), errors.Load(), laneMs)
 }
 
-func printResult(seconds float64, errors int64, laneMs [][]float64) {
+func printResult(seconds float64, ops, errors int64, laneMs [][]float64) {
 	var ms []float64
 	for _, lane := range laneMs {
 		ms = append(ms, lane...)
@@ -138,7 +142,7 @@ func printResult(seconds float64, errors int64, laneMs [][]float64) {
 		return ms[(len(ms)*permille-1)/1000]
 	}
 	fmt.Printf(`{"secs":%f,"ops":%d,"errors":%d,"p50":%f,"p99":%f,"p999":%f,"max":%f}`+"\n",
-		seconds, len(ms), errors, at(500), at(990), at(999), at(1000))
+		seconds, ops, errors, at(500), at(990), at(999), at(1000))
 }
 
 func probe(c command) {

@@ -30,10 +30,6 @@ export class Latencies {
     bitBucketSize: 32,
   });
 
-  get count(): number {
-    return this.#us.totalCount;
-  }
-
   record(ms: number): void {
     this.#us.recordValue(Math.min(LATENCY_US_MAX, Math.max(1, Math.round(ms * 1000))));
   }

@@ -34,6 +34,7 @@ export const FIGURE_COLUMNS = {
   otherCpus: "other CPUs",
   otherProgramCpus: "other programs",
   stolenCpus: "hypervisor",
+  idleCpus: "idle CPUs",
   spread: "spread",
   errors: "errors",
 } as const;
@@ -48,7 +49,7 @@ export function warningsOf(cells: readonly Figures[]): readonly string[] {
     count === 0 ? [] : [`Warning: ${what} in ${count} of ${cells.length} cells.`];
   return [
     ...warning(noisy, `other work used more than ${OTHER_CPUS_MAX} CPUs`),
-    ...warning(failing, "requests failed"),
+    ...warning(failing, "requests failed, so the latencies are too low,"),
     ...warning(silent, "no request was answered"),
     ...warning(cold, "--warm-up was too short for the compilers"),
   ];
@@ -78,6 +79,7 @@ export function ratioTable(cells: readonly Cell[], system: string, base: string)
   const bases = cells.filter((cell) => cell.system === base);
   return {
     title: `Ratios of ${system} to ${base}`,
+    notes: warningsOf([...own, ...bases]),
     columns: {
       ...settingColumns(own),
       opsPerSecond: "ops/s",

@@ -26,6 +26,7 @@ function windowOf(rate: number): Window {
     leaderMainUs: ops * 8,
     otherProgramsCpuUs: 0,
     stolenCpuUs: 0,
+    idleCpuUs: 5e5,
     otherCpuUs: 1e6,
     bytesWritten: ops * 900,
   };
@@ -60,6 +61,7 @@ t.test("a cell shows medians of its windows, costs per operation, and how far th
     spread: 1.5,
     otherProgramCpus: 0,
     stolenCpus: 0,
+    idleCpus: 0.25,
     watchEventsPerOp: 0,
   });
 });

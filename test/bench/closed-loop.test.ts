@@ -71,6 +71,31 @@ t.test("failures are counted apart, the first is kept, and they do not hold the 
   t.equal(result.firstError, refusal);
 });
 
+t.test("a stall that outlasts the window counts, whether it ends in an answer or a failure", async (t) => {
+  let nowMs = 0;
+  let isStalled = false;
+  const stalled: { resolve(): void; reject(error: Error): void }[] = [];
+  const result = await runClosedLoop({
+    outstanding: 2,
+    warmUpMs: 1,
+    windowMs: 20,
+    clock: { nowMs: () => nowMs, wallMs: () => 0 },
+    onStart: () => {
+      isStalled = true;
+    },
+    onEnd: async () => {
+      while (stalled.length < 2) await nextTurn();
+      nowMs += 3000;
+      stalled[0]?.resolve();
+      stalled[1]?.reject(new Error("no answer"));
+    },
+    request: () =>
+      isStalled ? new Promise<void>((resolve, reject) => stalled.push({ resolve, reject })) : nextTurn(),
+  });
+  t.equal(result.errors, 1);
+  t.ok(Math.abs(result.max - 3000) < 5, `${result.max} is 3,000 ms but for the histogram's grain`);
+});
+
 t.test("percentiles are of the time from sending to the answer", async (t) => {
   let nowMs = 0;
   const result = await runClosedLoop({

@@ -12,7 +12,7 @@ t.test("without options every op runs at every count", async (t) => {
     nodes: [3],
     seconds: 4,
     retries: 0,
-    warmUpSeconds: 4,
+    warmUpSeconds: 30,
     rounds: 3,
     json: false,
     html: undefined,
