@@ -9,7 +9,7 @@ import type { Reply } from "../wire/reply-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../wire/request-rights.ts";
 import type { CallOptions } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
-import { type AskOptions, Change, type ExchangeDeps, expectBody, Question } from "./exchange.ts";
+import { type AskOptions, Change, type ExchangeDeps, expectBody, Get, Question } from "./exchange.ts";
 import { objectOf } from "./misuse.ts";
 import { refuseUnfitChangeOptions } from "./option-names.ts";
 import type { ChangeOptions, ClientOptions } from "./options.ts";
@@ -62,11 +62,12 @@ export class Caller {
 
   /** Asks for something that changes nothing. */
   ask(target: Target, request: CallOptions["request"], options: AskOptions): Promise<Reply> {
-    const { rights } = this.#deps;
-    const forbidden = rights && forbiddenRequest(rights, request(1, 1));
-    if (forbidden !== undefined) return Promise.reject(new KvdError(forbidden));
-    const question = new Question(this.#exchangeDeps, this.#inGroup(target), options, request);
-    return question.run(this.#deps.clock.nowMs());
+    return this.#ask(new Question(this.#exchangeDeps, this.#inGroup(target), options, request));
+  }
+
+  /** Like `ask`, for a linearizable get of the present. */
+  get(target: Target, key: Uint8Array, options: AskOptions): Promise<Reply> {
+    return this.#ask(new Get(this.#exchangeDeps, this.#inGroup(target), options, key));
   }
 
   /** Asks the cluster to execute an operation. Rejects when `make` throws. */
@@ -81,6 +82,12 @@ export class Caller {
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  #ask(question: Question | Get): Promise<Reply> {
+    const { rights, clock } = this.#deps;
+    const forbidden = rights && forbiddenRequest(rights, question.request(1, 1));
+    return forbidden === undefined ? question.run(clock.nowMs()) : Promise.reject(new KvdError(forbidden));
   }
 
   /** Throws for an invalid or forbidden operation. */

@@ -5,6 +5,7 @@ import type { Operation, Result } from "../kv/command.ts";
 import type { Rights } from "../kv/rights.ts";
 import type { RangeItem, Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
+import { LINEARIZABLE } from "../wire/shard-codec.ts";
 import type { LeaderHint, NodeStatus } from "../wire/status-messages.ts";
 import type { CallOptions } from "./call.ts";
 import { Caller } from "./caller.ts";
@@ -322,7 +323,11 @@ export class Client {
       } as const;
       return past.revision === undefined ? current : { ...current, ...past };
     };
-    const reply = await this.#ask(atKey(readTarget(options), keyBytes), request, options);
+    const target = atKey(readTarget(options), keyBytes);
+    const isPlain = past.revision === undefined && consistency(this.#dispatcher.token) === LINEARIZABLE;
+    const reply = await (isPlain
+      ? this.#caller.get(target, keyBytes, options)
+      : this.#ask(target, request, options));
     const { record, timeLeftMs } = expectBody(reply, "record");
     const { revision, servedBy, level, stalenessMs } = answeredAs(reply, options);
     return { record, timeLeftMs, revision, servedBy, level, stalenessMs };

@@ -26,6 +26,8 @@ export type NodePhase =
 export interface KnownNode {
   readonly endpoint: string;
   readonly address: Address;
+  /** As its last welcome said. */
+  name: string | undefined;
   phase: NodePhase;
   /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
   outstanding: number;
@@ -89,6 +91,7 @@ export class Directory {
     const node: KnownNode = {
       endpoint,
       address: { host: address.host, port: address.port },
+      name: undefined,
       phase: { kind: "closed", notBeforeMs: this.#onlySeeds ? Number.POSITIVE_INFINITY : 0 },
       outstanding: 0,
       longPolls: 0,
@@ -99,6 +102,13 @@ export class Directory {
     };
     this.#nodes.set(endpoint, node);
     return node;
+  }
+
+  /** The node that a hint names. A link to it counts more than the hint's address, which may be out of this client's reach. */
+  named(hint: LeaderHint): KnownNode {
+    for (const node of this.#nodes.values())
+      if (node.name === hint.name && node.phase.kind === "up") return node;
+    return this.add(hint);
   }
 
   /**

@@ -18,6 +18,7 @@ import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
 import type { LinksDeps, LinksHandler } from "./links.ts";
 import { Links } from "./links.ts";
+import { QuorumReads } from "./quorum-reads.ts";
 import { MOVED_RETRY_MS } from "./spread/sections.ts";
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
@@ -44,6 +45,7 @@ export class Dispatcher implements LinksHandler {
   readonly directory: Directory;
   readonly time = new ClusterTime();
   readonly links: Links;
+  readonly quorumReads: QuorumReads;
   readonly #deps: LinksDeps;
   readonly #random: Random;
   readonly #ticker: Ticker;
@@ -69,6 +71,8 @@ export class Dispatcher implements LinksHandler {
     this.#deps = deps;
     this.#random = deps.random;
     this.links = new Links({ directory: this.directory, time: this.time, handler: this }, deps);
+    const { directory } = this;
+    this.quorumReads = new QuorumReads({ clock: deps.clock, directory, start: (call) => this.start(call) });
     this.#lastSweepMs = deps.clock.nowMs();
     this.#ticker = new Ticker(deps, (lateMs) => this.#tick(lateMs));
     this.#ticker.start();
@@ -126,6 +130,10 @@ export class Dispatcher implements LinksHandler {
       leave(node, call);
       this.#onFailure(call, reply.body.failure, node);
     }
+  }
+
+  onFlush(): void {
+    this.quorumReads.ask();
   }
 
   onOpen(): void {
@@ -317,7 +325,7 @@ export class Dispatcher implements LinksHandler {
       // Keep the address from which the leader answered, even if the membership has another.
       this.directory.setLeader(group, node);
     } else if (known?.address.port !== leader.port || known.address.host !== leader.host) {
-      this.directory.setLeader(group, this.directory.add(leader));
+      this.directory.setLeader(group, this.directory.named(leader));
     }
   }
 
@@ -345,6 +353,7 @@ export class Dispatcher implements LinksHandler {
       this.#lastSweepMs = nowMs;
     }
     this.#wakeBackedOff(nowMs);
+    this.quorumReads.tick(nowMs);
     if (nowMs - this.#lastSweepMs >= SWEEP_MS) {
       this.#lastSweepMs = nowMs;
       this.#sweep(nowMs);

@@ -2,9 +2,11 @@ import { type ErrorCode, type Failure, failure, KvdError } from "../base/errors.
 import type { Result } from "../kv/command.ts";
 import type { Reply, ReplyBody } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
+import { LINEARIZABLE, STALE } from "../wire/shard-codec.ts";
 import type { Call, CallOptions } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import type { RequestOptions } from "./options.ts";
+import type { Round } from "./quorum-reads.ts";
 import type { Answered } from "./replies.ts";
 import type { Target } from "./target.ts";
 import type { Mutation, Writer } from "./writer.ts";
@@ -96,6 +98,40 @@ export class Question extends Exchange<Reply> {
 
   settle(reply: Reply): void {
     this.end(reply);
+  }
+
+  fail(final: Failure): void {
+    this.end(new KvdError(final));
+  }
+}
+
+/** A linearizable get of the present. With a round it first tries a stale one, which that round may confirm. */
+export class Get extends Exchange<Reply> {
+  readonly changes = false;
+  readonly #key: Uint8Array;
+  #round: Round | undefined;
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, key: Uint8Array) {
+    super(deps, target, options);
+    this.#key = key;
+    this.#round = deps.dispatcher.quorumReads.join();
+  }
+
+  request(id: number, timeoutMs: number): Request {
+    const consistency = this.#round === undefined ? LINEARIZABLE : STALE;
+    return { kind: "get", id, timeoutMs, key: this.#key, consistency };
+  }
+
+  settle(reply: Reply): void {
+    const round = this.#round;
+    if (round === undefined) return this.end(reply);
+    if (!round.hasEnded) return round.onEnd(() => this.settle(reply));
+    const { id, body, applied, revision, leader, servedBy } = reply;
+    if (round.confirms(applied))
+      return this.end({ id, body, applied, revision, leader, servedBy, freshness: LINEARIZABLE });
+    this.deps.dispatcher.quorumReads.pause();
+    this.#round = undefined;
+    this.start();
   }
 
   fail(final: Failure): void {

@@ -66,6 +66,8 @@ export interface LinksDeps {
 /** Receives the events of the links. */
 export interface LinksHandler {
   onReply(reply: Reply, node: KnownNode): void;
+  /** The requests of this turn are about to leave. */
+  onFlush(): void;
   /** A link came up: requests that waited for one may leave. */
   onOpen(): void;
   /** The link to `node` is gone, and with it the answers to what was sent on it. */
@@ -158,6 +160,7 @@ export class Links implements LinkHandler {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
     this.#deps.timers.soon(() => {
+      this.#handler.onFlush();
       this.#isFlushDue = false;
       this.#requestsOfTurn = 0;
       this.#transport.flush(this.#deps.clock.nowMs());
@@ -282,6 +285,7 @@ export class Links implements LinkHandler {
 
   #learn(welcome: Welcome, node: KnownNode, nowMs: number): void {
     this.clusterId = welcome.clusterId;
+    node.name = welcome.node;
     // The address that a node answers from counts more than the one in the membership.
     const placed = (hint: LeaderHint): LeaderHint =>
       hint.name === welcome.node ? { name: hint.name, ...node.address } : hint;
@@ -289,7 +293,8 @@ export class Links implements LinkHandler {
     for (const member of this.#directory.members) this.#directory.add(member);
     const { leader } = welcome;
     this.#time.learn(welcome.timeMs, nowMs, leader?.name === welcome.node);
-    if (leader !== undefined) this.#directory.leader = this.#directory.add(placed(leader));
+    if (leader !== undefined)
+      this.#directory.leader = leader.name === node.name ? node : this.#directory.named(leader);
     else if (this.#directory.leader === node) this.#directory.leader = undefined;
   }
 

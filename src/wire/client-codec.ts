@@ -27,6 +27,8 @@ import {
   failureField,
   itemBody,
   itemField,
+  pongBody,
+  pongField,
   type ReplyHead,
   recordAnswerField,
   recordBody,
@@ -130,7 +132,7 @@ export function encodeAnyReply(reply: Reply): Uint8Array {
     case "shards":
       return encodePayload(MESSAGE_TYPE.shardsReply, kvd.ShardsReply, { ...head, content: body.content });
     case "pong":
-      return encodePayload(MESSAGE_TYPE.pongReply, kvd.PongReply, head);
+      return encodePayload(MESSAGE_TYPE.pongReply, kvd.PongReply, pongBody(head, body));
     case "handed-over":
       return encodePayload(MESSAGE_TYPE.handedOverReply, kvd.HandedOverReply, { ...head, to: body.to });
     case "shortening":
@@ -195,8 +197,10 @@ function readReply(reader: protobuf.Reader): Reply {
       const body = kvd.StatusReply.decode(reader);
       return withHead(body, { kind: "status", status: statusField(body) });
     }
-    case MESSAGE_TYPE.pongReply:
-      return withHead(kvd.PongReply.decode(reader), { kind: "pong" });
+    case MESSAGE_TYPE.pongReply: {
+      const body = kvd.PongReply.decode(reader);
+      return withHead(body, pongField(body));
+    }
     case MESSAGE_TYPE.handedOverReply: {
       const body = kvd.HandedOverReply.decode(reader);
       return withHead(body, { kind: "handed-over", to: textField(body.to, NAME_CHARACTERS_MAX, "name") });

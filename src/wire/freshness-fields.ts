@@ -4,6 +4,7 @@ import type { ReadLevel } from "./request-messages.ts";
 
 export const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
 export const LINEARIZABLE_LEVEL = wordNumber(READ_LEVELS, "linearizable");
+export const STALE_LEVEL = wordNumber(READ_LEVELS, "stale");
 
 /** The fields of every answer to a read. */
 export interface FreshnessBody {

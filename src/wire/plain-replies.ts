@@ -1,15 +1,15 @@
 import { copyBytes, EMPTY_BYTES, hasBytesAt } from "../base/bytes.ts";
 import type { Slot } from "../base/ids.ts";
 import { put } from "../kv/operations/put.ts";
-import { LINEARIZABLE_LEVEL } from "./freshness-fields.ts";
+import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "./freshness-fields.ts";
 import { decodeBytes, encodeBody, MESSAGE_TYPE } from "./payload.ts";
 import { PlainReader } from "./plain-reader.ts";
 import { PLAIN_WRITER } from "./plain-writer.ts";
 import { withHead } from "./reply-fields.ts";
-import type { Reply, ReplyBody } from "./reply-messages.ts";
+import type { Freshness, Reply, ReplyBody } from "./reply-messages.ts";
 import { kvd } from "./schema.generated.js";
 
-// The usual answers to a put and to a linearizable get. Both directions return undefined for anything else.
+// The usual answers to a put and to a linearizable or stale get. Both directions return undefined for anything else.
 
 /** Numbers and wire types of the fields in kvd.proto. */
 const HEAD = { id: 9, applied: 17, revision: 25, servedBy: 34, leader: 42 } as const;
@@ -22,7 +22,10 @@ const RECORD = {
   leaseId: 81,
   value: 90,
   level: 112,
+  aged: 120,
 } as const;
+/** The tag of the age has two bytes. */
+const AGE = [0x81, 0x01] as const;
 
 /** The texts in a reply's head with their fields' bytes. They seldom change, so each direction keeps its last ones. */
 interface Names extends Pick<Reply, "servedBy" | "leader"> {
@@ -47,9 +50,10 @@ export function writePlainReply(reply: Reply): Uint8Array | undefined {
       .finish();
   }
   if (body.kind !== "record" || body.record === undefined || body.timeLeftMs !== undefined) return undefined;
-  if (freshness?.level !== "linearizable" || freshness.ageMs !== undefined) return undefined;
+  if (freshness === undefined || freshness.level === "sequential") return undefined;
+  const { level, ageMs } = freshness;
   const { value, createRevision, modRevision, version, leaseId } = body.record;
-  return writeHead(MESSAGE_TYPE.recordReply, reply, value.length)
+  const writer = writeHead(MESSAGE_TYPE.recordReply, reply, value.length)
     .byte(RECORD.found)
     .byte(1)
     .double(RECORD.createRevision, createRevision)
@@ -58,8 +62,10 @@ export function writePlainReply(reply: Reply): Uint8Array | undefined {
     .double(RECORD.leaseId, leaseId)
     .bytes(RECORD.value, value)
     .byte(RECORD.level)
-    .byte(LINEARIZABLE_LEVEL)
-    .finish();
+    .byte(level === "stale" ? STALE_LEVEL : LINEARIZABLE_LEVEL);
+  if (ageMs !== undefined) writer.byte(RECORD.aged).byte(1);
+  if (ageMs) writer.byte(AGE[0]).double(AGE[1], ageMs);
+  return writer.finish();
 }
 
 function writeHead(
@@ -86,11 +92,11 @@ export function readPlainReply(payload: Uint8Array): Reply | undefined {
   const revision = reader.count(HEAD.revision);
   const names = readNames(reader);
   const body = isResult ? readPutResult(reader) : readRecord(reader);
+  const freshness = isResult ? undefined : readFreshness(reader);
   if (names === undefined || body === undefined || !reader.isWhole) return undefined;
   const { leader, servedBy } = names;
-  return isResult
-    ? { id, body, applied, revision, leader, servedBy }
-    : { id, body, applied, revision, leader, servedBy, freshness: { level: "linearizable" } };
+  if (isResult) return { id, body, applied, revision, leader, servedBy };
+  return freshness && { id, body, applied, revision, leader, servedBy, freshness };
 }
 
 function readNames(reader: PlainReader): Names | undefined {
@@ -122,6 +128,17 @@ function readRecord(reader: PlainReader): ReplyBody | undefined {
   const leaseId = reader.count(RECORD.leaseId);
   const value = reader.view(RECORD.value);
   const isValid = createRevision > 0 && modRevision >= createRevision && version > 0;
-  if (!isValid || !reader.has(RECORD.level, LINEARIZABLE_LEVEL)) return undefined;
+  if (!isValid) return undefined;
   return { kind: "record", record: { value, createRevision, modRevision, version, leaseId } };
+}
+
+function readFreshness(reader: PlainReader): Freshness | undefined {
+  const isStale = reader.has(RECORD.level, STALE_LEVEL);
+  if (!isStale && !reader.has(RECORD.level, LINEARIZABLE_LEVEL)) return undefined;
+  const level = isStale ? "stale" : "linearizable";
+  if (!reader.has(RECORD.aged, 1)) return { level };
+  if (reader.bytes[reader.at] !== AGE[0]) return { level, ageMs: 0 };
+  reader.at++;
+  const ageMs = reader.count(AGE[1]);
+  return ageMs === 0 ? undefined : { level, ageMs };
 }

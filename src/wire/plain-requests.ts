@@ -1,11 +1,11 @@
-import { LINEARIZABLE_LEVEL } from "./freshness-fields.ts";
+import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "./freshness-fields.ts";
 import { MESSAGE_TYPE } from "./payload.ts";
 import { PlainReader } from "./plain-reader.ts";
 import { PLAIN_WRITER } from "./plain-writer.ts";
 import type { Request } from "./request-messages.ts";
-import { LINEARIZABLE } from "./shard-codec.ts";
+import { LINEARIZABLE, STALE } from "./shard-codec.ts";
 
-// A client's own change, and a linearizable get without options. Both functions return undefined for anything else.
+// A client's own change, and a linearizable or stale get without options. Both functions return undefined for anything else.
 
 /** Numbers and wire types of the fields in kvd.proto. */
 const FIELD = { id: 9, timeoutMs: 17, level: 24, command: 34, key: 42 } as const;
@@ -17,10 +17,12 @@ export function writePlainRequest(request: Request): Uint8Array | undefined {
       .finish();
   if (request.kind !== "get" || request.revision !== undefined) return undefined;
   const { key, consistency } = request;
-  if (consistency.level !== "linearizable" || consistency.minRevision !== undefined) return undefined;
+  const isStale = consistency.level === "stale" && consistency.maxStalenessMs === undefined;
+  if ((consistency.level !== "linearizable" && !isStale) || consistency.minRevision !== undefined)
+    return undefined;
   return begin(MESSAGE_TYPE.getRequest, request, key.length)
     .byte(FIELD.level)
-    .byte(LINEARIZABLE_LEVEL)
+    .byte(isStale ? STALE_LEVEL : LINEARIZABLE_LEVEL)
     .bytes(FIELD.key, key)
     .finish();
 }
@@ -43,8 +45,10 @@ export function readPlainRequest(payload: Uint8Array): Request | undefined {
       ? { kind: "mutate", id, timeoutMs, command, forwarded: false }
       : undefined;
   }
-  if (payload[0] !== MESSAGE_TYPE.getRequest || !reader.has(FIELD.level, LINEARIZABLE_LEVEL))
-    return undefined;
+  if (payload[0] !== MESSAGE_TYPE.getRequest) return undefined;
+  const isStale = reader.has(FIELD.level, STALE_LEVEL);
+  if (!isStale && !reader.has(FIELD.level, LINEARIZABLE_LEVEL)) return undefined;
+  const consistency = isStale ? STALE : LINEARIZABLE;
   const key = reader.view(FIELD.key);
-  return reader.isWhole ? { kind: "get", id, timeoutMs, key, consistency: LINEARIZABLE } : undefined;
+  return reader.isWhole ? { kind: "get", id, timeoutMs, key, consistency } : undefined;
 }

@@ -7,6 +7,7 @@ import {
   positiveField,
   slotField,
   textField,
+  usedBallotField,
   wordField,
   wordNumber,
 } from "./fields.ts";
@@ -18,6 +19,7 @@ import type { kvd } from "./schema.generated.js";
 import type { LeaderHint } from "./status-messages.ts";
 
 type RecordAnswer = Extract<ReplyBody, { kind: "record" }>;
+type Pong = Extract<ReplyBody, { kind: "pong" }>;
 
 const CONFLICTS: readonly Conflict["kind"][] = ["revision", "count"];
 const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];
@@ -88,6 +90,20 @@ export function recordAnswerField(body: kvd.RecordReply): RecordAnswer {
   const record = presentRecord(body);
   if (!body.ends) return { kind: "record", record };
   return { kind: "record", record, timeLeftMs: countField(body.timeLeftMs, "time left") };
+}
+
+export function pongBody(head: ReplyHead, { standing }: Pong): kvd.PongReply.$Properties {
+  if (standing === undefined) return head;
+  const { id, applied, revision, servedBy, leader } = head;
+  const { ballot, epoch, index = 0 } = standing;
+  return { id, applied, revision, servedBy, leader, ballot, epoch, index };
+}
+
+export function pongField(body: kvd.PongReply): Pong {
+  if (body.ballot === 0) return { kind: "pong" };
+  const ballot = usedBallotField(body.ballot, "ballot");
+  const index = body.index === 0 ? undefined : slotField(body.index, "index");
+  return { kind: "pong", standing: { ballot, epoch: countField(body.epoch, "epoch"), index } };
 }
 
 export function itemField(body: kvd.RangeItem.$Properties): RangeItem {

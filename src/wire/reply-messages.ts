@@ -16,6 +16,14 @@ export interface Freshness {
   readonly ageMs?: number;
 }
 
+/** A voter's word that it has promised no ballot above its leader's, in a membership where two voters are a quorum. */
+export interface Standing {
+  readonly ballot: Ballot;
+  readonly epoch: number;
+  /** The leader's chosen watermark. A follower gives none. */
+  readonly index: Slot | undefined;
+}
+
 export interface RangeItem {
   readonly key: Uint8Array;
   readonly record: KeyRecord;
@@ -80,7 +88,7 @@ export type ReplyBody =
   /** Newest first. */
   | { readonly kind: "history"; readonly events: readonly EventItem[]; readonly more: boolean }
   | { readonly kind: "status"; readonly status: NodeStatus }
-  | { readonly kind: "pong" }
+  | { readonly kind: "pong"; readonly standing?: Standing }
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }

@@ -23,11 +23,17 @@ import type { ChangeKeysRequest, Consistency, KeyChange, Request, WatchRequest }
 import { kvd } from "./schema.generated.js";
 
 /** Reads a request that has only an id. */
-export function readAsked<Kind extends "status" | "ping" | "cancel" | "measure">(
+export function readAsked<Kind extends "status" | "cancel" | "measure">(
   kind: Kind,
 ): (reader: protobuf.Reader) => Request {
   // These requests have the same fields, so one decoder reads them all.
-  return (reader) => ({ kind, id: countField(kvd.PingRequest.decode(reader).id, "id") });
+  return (reader) => ({ kind, id: countField(kvd.StatusRequest.decode(reader).id, "id") });
+}
+
+export function readPing(reader: protobuf.Reader): Request {
+  const body = kvd.PingRequest.decode(reader);
+  const id = countField(body.id, "id");
+  return body.wantsStanding ? { kind: "ping", id, wantsStanding: true } : { kind: "ping", id };
 }
 
 /** Reads a request that has only an id and a time-out. */

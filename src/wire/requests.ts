@@ -18,6 +18,7 @@ import {
   readLeases,
   readLogRequest,
   readMutate,
+  readPing,
   readPrincipals,
   readRangeRequest,
   readRecording,
@@ -97,7 +98,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     readCopyPageRequest,
     adminRefusal,
   ),
-  ping: plain(TYPE.pingRequest, kvd.PingRequest, readAsked("ping"), allowed),
+  ping: plain(TYPE.pingRequest, kvd.PingRequest, readPing, allowed),
   cancel: plain(TYPE.cancelRequest, kvd.CancelRequest, readAsked("cancel"), allowed),
   principals: made(
     TYPE.principalsRequest,

@@ -51,6 +51,7 @@ export interface RestMessage {
 }
 
 export const LINEARIZABLE = { level: "linearizable" } as const;
+export const STALE = { level: "stale" } as const;
 
 export function encodeRest(message: RestMessage): Uint8Array {
   return encodePayload(MESSAGE_TYPE.rest, kvd.Rest, message);

@@ -154,6 +154,18 @@ t.test("a node that answers elsewhere than the members say is where it answers",
   client.close();
 });
 
+t.test("a follower's word does not lead away from a link that reaches the leader", async (t) => {
+  const { world, nodes } = threeNodes();
+  nodes[0].knownAt = { host: "127.0.0.1", port: 7499 };
+  const client = world.client();
+  await world.resolve(client.put("a", "1"));
+  await world.resolve(client.ping(nodes[1].address));
+  const before = world.nowMs();
+  t.equal((await world.resolve(client.put("a", "2"))).servedBy, "n1");
+  t.ok(world.nowMs() - before < 100, "nobody is looked for at the other address");
+  client.close();
+});
+
 t.test("of others a node tells what the members say", async (t) => {
   const { world, nodes } = threeNodes();
   nodes[2].knownAt = { host: "127.0.0.1", port: 7499 };

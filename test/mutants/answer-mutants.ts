@@ -1,5 +1,6 @@
 import { slot } from "../../src/base/ids.ts";
 import * as call from "../../src/client/call.ts";
+import { Round } from "../../src/client/quorum-reads.ts";
 import { PastRecord } from "../../src/kv/past-record.ts";
 import { Replies } from "../../src/node/replies.ts";
 import { Reads } from "../../src/node/requests/reads.ts";
@@ -17,6 +18,15 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM, testFile("node/requests/reads")],
     apply() {
       override(Reads.prototype, "onOutcome", (onOutcome) => (id, index) => onOutcome(id, index && slot(1)));
+    },
+  },
+  {
+    name: "quorum-read-unconfirmed",
+    breaks: "a client takes a stale value for linearizable, whatever its quorum says",
+    invariants: [28],
+    detectors: [testFile("client/quorum-reads")],
+    apply() {
+      override(Round.prototype, "confirms", () => () => true);
     },
   },
   {

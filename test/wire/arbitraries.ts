@@ -214,6 +214,7 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
   shape({ kind: fc.constant("status" as const), id: count }),
   shape({ kind: fc.constant("measure" as const), id: count }),
   shape({ kind: fc.constantFrom("ping" as const, "cancel" as const), id: count }),
+  shape({ kind: fc.constant("ping" as const), id: count, wantsStanding: fc.constant(true as const) }),
   shape({ kind: fc.constant("hand-over" as const), id: count, timeoutMs: amount, to: name }),
   shape({ kind: fc.constantFrom("stand" as const, "members" as const), id: count, timeoutMs: amount }),
   shape({
@@ -450,6 +451,17 @@ const body: fc.Arbitrary<ReplyBody> = fc.oneof(
   }),
   shape({ kind: fc.constant("status" as const), status }),
   fc.constant<ReplyBody>({ kind: "pong" }),
+  shape({
+    kind: fc.constant("pong" as const),
+    standing: shape({
+      ballot: usedBallot,
+      epoch: count,
+      index: fc.option(
+        positive.map((index) => index as Slot),
+        { nil: undefined },
+      ),
+    }),
+  }),
   shape({ kind: fc.constant("handed-over" as const), to: name }),
   shape({ kind: fc.constant("shortening" as const), below: slot }),
   shape({ kind: fc.constant("age" as const), last: count }),

@@ -23,7 +23,7 @@ import { readPlainRequest, writePlainRequest } from "../../src/wire/plain-reques
 import type { Reply } from "../../src/wire/reply-messages.ts";
 import type { Request } from "../../src/wire/request-messages.ts";
 import { declarationOf } from "../../src/wire/requests.ts";
-import { LINEARIZABLE, routedPayload } from "../../src/wire/shard-codec.ts";
+import { LINEARIZABLE, routedPayload, STALE } from "../../src/wire/shard-codec.ts";
 import { bal } from "../contract/storage-fixture.ts";
 import { del, put } from "../kv/test-state.ts";
 import { count, hint, identity, name, positive, record, reply, request, shape, slot } from "./arbitraries.ts";
@@ -70,25 +70,29 @@ const head = {
   servedBy: name,
   leader: fc.option(hint, { nil: undefined }),
 };
-const usualReply = fc.tuple(shape(head), record, fc.boolean()).map(([head, record, isPut]): Reply => {
-  const { modRevision: revision, createRevision, version } = record;
-  return isPut
-    ? {
-        ...head,
-        body: {
-          kind: "result",
-          result: { kind: "put", revision, createRevision, version, previous: undefined },
-        },
-      }
-    : { ...head, body: { kind: "record", record }, freshness: { level: "linearizable" } };
-});
+const level = fc.constantFrom(LINEARIZABLE, STALE);
+const freshness = fc.oneof(level, shape({ level: fc.constant("stale" as const), ageMs: count }));
+const usualReply = fc
+  .tuple(shape(head), record, freshness, fc.boolean())
+  .map(([head, record, freshness, isPut]): Reply => {
+    const { modRevision: revision, createRevision, version } = record;
+    return isPut
+      ? {
+          ...head,
+          body: {
+            kind: "result",
+            result: { kind: "put", revision, createRevision, version, previous: undefined },
+          },
+        }
+      : { ...head, body: { kind: "record", record }, freshness };
+  });
 const usualRequest = fc
-  .tuple(count, positive, fc.uint8Array({ minLength: 1 }), fc.boolean())
+  .tuple(count, positive, fc.uint8Array({ minLength: 1 }), level, fc.boolean())
   .map(
-    ([id, timeoutMs, bytes, isPut]): Request =>
+    ([id, timeoutMs, bytes, consistency, isPut]): Request =>
       isPut
         ? { kind: "mutate", id, timeoutMs, command: bytes, forwarded: false }
-        : { kind: "get", id, timeoutMs, key: bytes, consistency: LINEARIZABLE },
+        : { kind: "get", id, timeoutMs, key: bytes, consistency },
   );
 
 t.test(

@@ -1,3 +1,4 @@
+import { GETS_MIN } from "../../client/quorum-reads.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import type { SeenRecord } from "../oracles/history.ts";
 import { TIMEOUT_MS } from "./insistence.ts";
@@ -6,6 +7,8 @@ import { PastReads } from "./past-reads.ts";
 import type { Program } from "./program.ts";
 import { decodeTagged } from "./stored-value.ts";
 
+const BURST_CHANCE = 0.2;
+const BURST_GETS = 3 * GETS_MIN;
 const NODE_TIMEOUT_MS = 1000;
 
 const encoder = new TextEncoder();
@@ -30,7 +33,9 @@ export class Reads {
     const { random, members, hot } = this.#program.deps;
     switch (random.below(6)) {
       case 0:
-        return this.linearizable(worker, key, TIMEOUT_MS);
+        return random.isLucky(BURST_CHANCE)
+          ? this.#burst(worker, key)
+          : this.linearizable(worker, key, TIMEOUT_MS);
       case 1: {
         const address = random.pick(members);
         return this.#linearizable(worker, key, (bytes) =>
@@ -49,6 +54,14 @@ export class Reads {
 
   linearizable(worker: string, key: string, timeoutMs: number): Promise<void> {
     return this.#linearizable(worker, key, (bytes) => this.#program.client.get(bytes, { timeoutMs }));
+  }
+
+  /** So many gets in a row that the client begins to ask a quorum itself. It goes on with that afterwards. */
+  async #burst(worker: string, key: string): Promise<void> {
+    const { host } = this.#program.deps;
+    const endMs = host.nowMs() + TIMEOUT_MS;
+    for (let left = BURST_GETS; left > 0 && host.nowMs() < endMs; left--)
+      await this.linearizable(worker, key, TIMEOUT_MS);
   }
 
   async #linearizable(worker: string, key: string, get: Get): Promise<void> {

@@ -6,6 +6,7 @@ import { groupOf } from "../../kv/shards/map.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
+import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request, Routing } from "../../wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
 import type { Group } from "../group.ts";
@@ -17,6 +18,7 @@ import { type EncodedCommand, encodedCommand } from "./encoded-command.ts";
 import { Forwards, type MutateRequest } from "./forwards.ts";
 import { OperatorRequests, type OperatorRequestsDeps } from "./operator-requests.ts";
 import type { Relay } from "./relay.ts";
+import { Standings } from "./standings.ts";
 
 export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
   readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake">;
@@ -39,6 +41,7 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 export class Router {
   readonly #deps: RouterDeps;
   readonly #forwards: Forwards;
+  readonly #standings: Standings;
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
 
@@ -47,6 +50,7 @@ export class Router {
     const { consensus, replies } = groups.home;
     this.#deps = deps;
     this.#forwards = new Forwards({ clock, transport, peers, consensus, replies });
+    this.#standings = new Standings(deps.identity.node, consensus);
   }
 
   arrivalAt(link: LinkId): Arrival {
@@ -120,10 +124,15 @@ export class Router {
       case "cancel":
         return group.queries.cancelWatch(origin);
       case "ping":
-        return group.replies.answer(origin, { kind: "pong" });
+        return group.replies.answer(origin, this.#pong(origin, request));
       default:
         return this.#operatorOf(group).begin(origin, request);
     }
+  }
+
+  #pong({ link }: Origin, { wantsStanding }: Extract<Request, { kind: "ping" }>): ReplyBody {
+    const standing = wantsStanding && this.#standings.askedAt(link, this.#deps.clock.nowMs());
+    return standing === undefined ? { kind: "pong" } : { kind: "pong", standing };
   }
 
   /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */
