@@ -184,7 +184,9 @@ export class Client {
     if (leader === undefined) return undefined;
     const { host, port } = leader.address;
     return (
-      this.members.find((member) => member.host === host && member.port === port)?.name ?? leader.endpoint
+      leader.name ??
+      this.members.find((member) => member.host === host && member.port === port)?.name ??
+      leader.endpoint
     );
   }
 

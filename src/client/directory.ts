@@ -73,6 +73,13 @@ export class Directory {
     return this.#nodes.values();
   }
 
+  /** The nodes besides home's leader that this client may contact. */
+  get others(): readonly KnownNode[] {
+    const isBarred = ({ phase }: KnownNode): boolean =>
+      phase.kind === "closed" && phase.notBeforeMs === Number.POSITIVE_INFINITY;
+    return [...this.#nodes.values()].filter((node) => node !== this.leader && !isBarred(node));
+  }
+
   /** The node at this IP address and port. */
   at(place: Address): KnownNode | undefined {
     return this.#places.get(formatEndpoint(place));

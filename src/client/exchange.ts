@@ -72,6 +72,10 @@ abstract class Exchange<Answer> implements CallOptions {
     else this.#call = this.deps.dispatcher.start(this);
   }
 
+  protected abort(): void {
+    if (this.#call !== undefined) this.deps.dispatcher.abandon(this.#call, ABORTED);
+  }
+
   protected end(outcome: Answer | KvdError): void {
     if (this.#onAbort !== undefined) this.#signal?.removeEventListener("abort", this.#onAbort);
     if (outcome instanceof KvdError) this.#promise?.reject(outcome);
@@ -79,9 +83,7 @@ abstract class Exchange<Answer> implements CallOptions {
   }
 
   #listen(signal: AbortSignal): void {
-    this.#onAbort = () => {
-      if (this.#call !== undefined) this.deps.dispatcher.abandon(this.#call, ABORTED);
-    };
+    this.#onAbort = () => this.abort();
     signal.addEventListener("abort", this.#onAbort, { once: true });
   }
 }
@@ -125,13 +127,20 @@ export class Get extends Exchange<Reply> {
   settle(reply: Reply): void {
     const round = this.#round;
     if (round === undefined) return this.end(reply);
-    if (!round.hasEnded) return round.onEnd(() => this.settle(reply));
+    const { quorumReads } = this.deps.dispatcher;
+    if (!round.hasEnded) return quorumReads.waitFor(round, this.giveUpMs, () => this.settle(reply));
     const { id, body, applied, revision, leader, servedBy } = reply;
     if (round.confirms(applied))
       return this.end({ id, body, applied, revision, leader, servedBy, freshness: LINEARIZABLE });
-    this.deps.dispatcher.quorumReads.pause();
+    quorumReads.pause();
     this.#round = undefined;
     this.start();
+  }
+
+  /** While its value waits for the round, it has no call to abandon. Only its first end counts. */
+  protected override abort(): void {
+    super.abort();
+    this.fail(failure("timeout", "not_applied", ABORTED));
   }
 
   fail(final: Failure): void {

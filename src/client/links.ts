@@ -17,7 +17,6 @@ import { decodeReply, encodeRequest } from "../wire/client-codec.ts";
 import { decodeHelloReply, encodeHello } from "../wire/hello-codec.ts";
 import type { HelloReply } from "../wire/hello-messages.ts";
 import type { Reply } from "../wire/reply-messages.ts";
-import type { LeaderHint } from "../wire/status-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
 import { Patience } from "./patience.ts";
@@ -286,15 +285,13 @@ export class Links implements LinkHandler {
   #learn(welcome: Welcome, node: KnownNode, nowMs: number): void {
     this.clusterId = welcome.clusterId;
     node.name = welcome.node;
-    // The address that a node answers from counts more than the one in the membership.
-    const placed = (hint: LeaderHint): LeaderHint =>
-      hint.name === welcome.node ? { name: hint.name, ...node.address } : hint;
-    this.#directory.members = welcome.members.map(placed);
-    for (const member of this.#directory.members) this.#directory.add(member);
+    this.#directory.members = welcome.members.map((hint) => ({
+      name: hint.name,
+      ...this.#directory.named(hint).address,
+    }));
     const { leader } = welcome;
     this.#time.learn(welcome.timeMs, nowMs, leader?.name === welcome.node);
-    if (leader !== undefined)
-      this.#directory.leader = leader.name === node.name ? node : this.#directory.named(leader);
+    if (leader !== undefined) this.#directory.leader = this.#directory.named(leader);
     else if (this.#directory.leader === node) this.#directory.leader = undefined;
   }
 

@@ -1,6 +1,6 @@
 import type { Slot } from "../base/ids.ts";
 import { TICK_MS } from "../base/limits.ts";
-import type { Address, Clock } from "../base/seams.ts";
+import type { Clock } from "../base/seams.ts";
 import type { Standing } from "../wire/reply-messages.ts";
 import type { CallOptions } from "./call.ts";
 import type { Directory } from "./directory.ts";
@@ -9,23 +9,31 @@ import type { Target } from "./target.ts";
 /** A link to a follower pays for a client that makes this many gets within `OFTEN_MS`. */
 export const GETS_MIN = 16;
 const OFTEN_MS = 2_000;
-/** After a refusal or a failed round, gets are left to the leader for this long. */
+/** After a failed round or trial, gets are left to the leader for this long. Each further failed trial doubles it. */
 export const PAUSE_MS = 1_000;
+export const PAUSE_MS_MAX = 16_000;
 /** About the time after which a silent leader's reads go elsewhere. */
 const PING_MS = 400;
 const LEADER: Target = { kind: "leader" };
 
 export interface QuorumReadsDeps {
   readonly clock: Pick<Clock, "nowMs">;
-  readonly directory: Pick<Directory, "leader" | "nodes" | "shards">;
+  readonly directory: Pick<Directory, "others" | "shards">;
   readonly start: (call: CallOptions) => void;
 }
 
 /** One question to the leader and a follower, for the gets that began before it. */
 export class Round {
+  readonly openedMs: number;
+  /** When it ends without a quorum. */
+  giveUpMs = Number.POSITIVE_INFINITY;
   /** Undefined once the round has ended. */
   #waiting: (() => void)[] | undefined = [];
   #index: Slot | undefined;
+
+  constructor(nowMs: number) {
+    this.openedMs = nowMs;
+  }
 
   get hasEnded(): boolean {
     return this.#waiting === undefined;
@@ -60,10 +68,11 @@ export class QuorumReads {
   #follower: Target | undefined;
   /** Its question has not left yet. */
   #open: Round | undefined;
-  /** When to give up on the follower, for each round that the leader has answered. */
-  readonly #deadlines = new Map<Round, number>();
+  /** The rounds for which a value waits. */
+  readonly #awaited = new Set<Round>();
   #gets = 0;
   #countedMs = Number.NEGATIVE_INFINITY;
+  #pauseMs = PAUSE_MS;
   #pausedUntilMs = 0;
   #trials = 0;
 
@@ -73,15 +82,25 @@ export class QuorumReads {
 
   /** Call when a linearizable get begins. Undefined when it has to ask the leader in the ordinary way. */
   join(): Round | undefined {
-    if (this.#follower === undefined) return void this.#count();
-    this.#open ??= new Round();
+    if (++this.#gets === GETS_MIN) this.#review();
+    if (this.#follower === undefined) return undefined;
+    this.#open ??= new Round(this.#deps.clock.nowMs());
     return this.#open;
+  }
+
+  /** Call when a value has come before the end of its round. `onEnd` runs by `giveUpMs` at the latest. */
+  waitFor(round: Round, giveUpMs: number, onEnd: () => void): void {
+    // A stalled node must not cost much more than the second round trip that it saves.
+    const patientMs = 2 * this.#deps.clock.nowMs() - round.openedMs + TICK_MS;
+    round.giveUpMs = Math.min(round.giveUpMs, patientMs, giveUpMs);
+    round.onEnd(onEnd);
+    this.#awaited.add(round);
   }
 
   /** Call when the index did not come, or the value was older. */
   pause(): void {
     this.#follower = undefined;
-    this.#pausedUntilMs = this.#deps.clock.nowMs() + PAUSE_MS;
+    this.#pausedUntilMs = this.#deps.clock.nowMs() + this.#pauseMs;
   }
 
   /** Call before the requests of a turn leave. A get that begins later must not share this question. */
@@ -89,58 +108,52 @@ export class QuorumReads {
     const [round, follower] = [this.#open, this.#follower];
     if (round === undefined) return;
     this.#open = undefined;
-    if (follower === undefined) return round.end(undefined);
-    const { clock } = this.#deps;
-    const askedMs = clock.nowMs();
+    if (follower === undefined) return this.#end(round, undefined);
     const answers: { leader?: Standing; follower?: Standing } = {};
     const note = (role: keyof typeof answers, standing: Standing | undefined): void => {
       if (standing === undefined) return this.#end(round, undefined);
       answers[role] = standing;
-      if (answers.leader === undefined || round.hasEnded) return;
-      if (answers.follower !== undefined) return this.#end(round, indexOf(answers.leader, answers.follower));
-      // A stalled follower must not cost much more than the second round trip that it saves.
-      this.#deadlines.set(round, 2 * clock.nowMs() - askedMs + TICK_MS);
+      if (answers.leader && answers.follower) this.#end(round, indexOf(answers.leader, answers.follower));
     };
     this.#ping(LEADER, (standing) => note("leader", standing));
     this.#ping(follower, (standing) => note("follower", standing));
   }
 
   tick(nowMs: number): void {
-    for (const [round, deadlineMs] of this.#deadlines) if (nowMs >= deadlineMs) this.#end(round, undefined);
+    for (const round of this.#awaited) if (nowMs >= round.giveUpMs) this.#end(round, undefined);
   }
 
   #end(round: Round, index: Slot | undefined): void {
-    this.#deadlines.delete(round);
+    this.#awaited.delete(round);
     round.end(index);
   }
 
-  #count(): void {
-    if (++this.#gets < GETS_MIN) return;
-    const nowMs = this.#deps.clock.nowMs();
+  /** Begins or ends quorum reads, by how long the last gets have taken to come. */
+  #review(): void {
+    const { clock, directory } = this.#deps;
+    const nowMs = clock.nowMs();
     const isOften = nowMs - this.#countedMs < OFTEN_MS;
     [this.#gets, this.#countedMs] = [0, nowMs];
     // Only home's replies say how far they have applied.
-    const isSharded = this.#deps.directory.shards.map.prefixes.length > 0;
-    if (isOften && !isSharded && nowMs >= this.#pausedUntilMs) this.#try();
+    if (!isOften || directory.shards.map.prefixes.length > 0) this.#follower = undefined;
+    else if (this.#follower === undefined && nowMs >= this.#pausedUntilMs) this.#try();
   }
 
   /** No get waits for a trial. The leader comes first, so that a refused client opens no further link. */
   #try(): void {
+    const others = this.#deps.directory.others;
+    const address = others[this.#trials++ % others.length]?.address;
+    if (address === undefined) return;
     this.pause();
+    this.#pauseMs = Math.min(2 * this.#pauseMs, PAUSE_MS_MAX);
     this.#ping(LEADER, (leader) => {
-      const address = this.#nextFollower();
-      if (leader?.index === undefined || address === undefined) return;
+      if (leader?.index === undefined) return;
       const target: Target = { kind: "node", address };
       this.#ping(target, (follower) => {
-        if (follower !== undefined && indexOf(leader, follower) !== undefined) this.#follower = target;
+        if (follower === undefined || indexOf(leader, follower) === undefined) return;
+        [this.#follower, this.#pauseMs] = [target, PAUSE_MS];
       });
     });
-  }
-
-  #nextFollower(): Address | undefined {
-    const { directory } = this.#deps;
-    const others = [...directory.nodes()].filter((node) => node !== directory.leader);
-    return others[this.#trials++ % others.length]?.address;
   }
 
   #ping(target: Target, done: (standing: Standing | undefined) => void): void {

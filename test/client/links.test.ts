@@ -163,6 +163,7 @@ t.test("a follower's word does not lead away from a link that reaches the leader
   const before = world.nowMs();
   t.equal((await world.resolve(client.put("a", "2"))).servedBy, "n1");
   t.ok(world.nowMs() - before < 100, "nobody is looked for at the other address");
+  t.same([client.leader, client.members[0]?.port], ["n1", nodes[0].address.port]);
   client.close();
 });
 

@@ -4,7 +4,8 @@ import { slot } from "../../src/base/ids.ts";
 import type { CallOptions } from "../../src/client/call.ts";
 import { Client } from "../../src/client/client.ts";
 import { Directory } from "../../src/client/directory.ts";
-import { GETS_MIN, PAUSE_MS, QuorumReads } from "../../src/client/quorum-reads.ts";
+import type { ClientOptions } from "../../src/client/options.ts";
+import { GETS_MIN, PAUSE_MS, PAUSE_MS_MAX, QuorumReads } from "../../src/client/quorum-reads.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../src/lab/world/simulated-network.ts";
 import { PLACE_MS, READERS_MAX } from "../../src/node/requests/standings.ts";
@@ -74,10 +75,13 @@ async function readingCluster(members = 3, seed = 1) {
   const { cluster, client, ended } = world;
   await cluster.runFor(3000);
   await ended(client.put("key", "0"));
-  function newClient(name: string) {
+  function newClient(name: string, options: Partial<ClientOptions> = {}) {
     const host = cluster.newHost(name);
     host.start(() => undefined);
-    return new Client({ endpoints: cluster.members.map(({ address }) => address) }, cluster.seams(host));
+    return new Client(
+      { endpoints: cluster.members.map(({ address }) => address), ...options },
+      cluster.seams(host),
+    );
   }
   /** Makes gets one after the other, and returns the round trips of each. */
   async function tripsOf(gets: number, reader = client) {
@@ -121,10 +125,53 @@ t.test("only a few readers ask a quorum at a time, and one that stops leaves its
   const readers = Array.from({ length: READERS_MAX + 2 }, (_, index) => newClient(`r${index}`));
   const trips = await ended(Promise.all(readers.map((reader) => busyTrips(reader))));
   t.equal(trips.filter((count) => count === 1).length, READERS_MAX);
-  await cluster.runFor(PLACE_MS);
+  await cluster.runFor(Math.max(PLACE_MS, PAUSE_MS_MAX));
   const refused = present(readers[trips.indexOf(2)], "one was refused");
   await ended(tripsOf(GETS_MIN, refused));
   t.equal(await ended(busyTrips(refused)), 1);
+});
+
+t.test("clients that may not ask a follower take no place", async (t) => {
+  const { ended, leader, newClient, busyTrips } = await readingCluster();
+  const options = { endpoints: [leader().address], onlyEndpoints: true };
+  const bound = Array.from({ length: READERS_MAX }, (_, index) => newClient(`r${index}`, options));
+  await ended(Promise.all(bound.map((reader) => busyTrips(reader))));
+  t.same(await ended(Promise.all([...bound, undefined].map((reader) => busyTrips(reader)))), [2, 2, 2, 2, 1]);
+});
+
+t.test("a reader that is no longer busy leaves its gets to the leader again", async (t) => {
+  const { cluster, ended, busyTrips, tripsOf } = await readingCluster();
+  await ended(busyTrips());
+  const trips = [];
+  while (trips.length <= GETS_MIN) {
+    await cluster.runFor(400);
+    trips.push(...(await ended(tripsOf(1))));
+  }
+  t.same([trips[0], trips.at(-1)], [1, 2]);
+});
+
+t.test("a get whose value waits for its round can be aborted", async (t) => {
+  const { cluster, client, ended, busyTrips, followers } = await readingCluster();
+  await ended(busyTrips());
+  for (const { name } of followers()) cluster.network.slowDown(name, "c1", 2 * HOP_MS);
+  const [controller, startMs] = [new AbortController(), cluster.scheduler.nowMs];
+  const get = client.get("key", { signal: controller.signal }).catch((error: Error) => {
+    t.match(error.message, /aborted/);
+    return cluster.scheduler.nowMs - startMs;
+  });
+  present(cluster.members[0], "it exists").host.after(3 * HOP_MS, () => controller.abort());
+  t.ok(Number(await ended(get)) < 4 * HOP_MS);
+});
+
+t.test("a round that no node answers ends with the time-out of a get that waits for it", async (t) => {
+  const { reads, join } = tried();
+  const round = join();
+  reads.ask();
+  reads.waitFor(round, 3, () => undefined);
+  reads.tick(2);
+  t.notOk(round.hasEnded);
+  reads.tick(3);
+  t.ok(round.hasEnded);
 });
 
 t.test("a silent follower delays one get, and the other follower takes its place", async (t) => {
