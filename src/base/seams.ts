@@ -58,8 +58,9 @@ export type Cipher = (typeof CIPHERS)[number];
 export const KEY_BYTES = 32;
 /** The length of a cipher's tag. */
 export const TAG_BYTES = 16;
+export const NONCE_BYTES = 12;
 
-/** A cipher under one key. A nonce has 12 bytes and must never be used to seal twice. */
+/** A cipher under one key. A nonce must never be used to seal twice. */
 export interface Aead {
   /**
    * Fills `sealed` with the ciphertext, which is as long as `plaintext`, and then the tag. `sealed` and

@@ -89,10 +89,21 @@ export class Endpoint implements TransportService {
     this.#deps = deps;
     this.#checksum = new ChecksumProtection(deps.crypto);
     this.#sealing = { keyLifetime: KEY_LIFETIME, ...deps, checksum: this.#checksum };
+    const { sealer } = deps;
+    const mayLeave = (to: Address, { length }: Uint8Array): boolean => {
+      if (this.#unproven.allows(to, length)) return true;
+      this.#drops.count("address_unproven");
+      return false;
+    };
     this.#context = {
       transmit: (to, datagram) => {
-        if (this.#unproven.allows(to, datagram.length)) deps.transmit(to, datagram);
-        else this.#drops.count("address_unproven");
+        if (mayLeave(to, datagram)) deps.transmit(to, datagram);
+      },
+      sealer: sealer && {
+        takes: (to, isBackground) => sealer.takes(to, isBackground),
+        send: (to, unsealed) => {
+          if (mayLeave(to, unsealed.packet)) sealer.send(to, unsealed);
+        },
       },
       handler: deps.handler,
       drops: this.#drops,

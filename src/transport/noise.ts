@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { concatBytes, copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
-import { type Aead, type Crypto, KEY_BYTES, type KeyPair, TAG_BYTES } from "../base/seams.ts";
+import { type Aead, type Crypto, KEY_BYTES, type KeyPair, NONCE_BYTES, TAG_BYTES } from "../base/seams.ts";
 import { writeU32 } from "./octets.ts";
 
 /**
@@ -35,8 +35,6 @@ export const NN_PSK0: Pattern = {
     ["e", "ee"],
   ],
 };
-
-const NONCE_BYTES = 12;
 
 export interface NoiseKeys {
   readonly role: "initiator" | "responder";

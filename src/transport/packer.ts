@@ -19,7 +19,7 @@ import { DATAGRAM_BYTES_SAFE, PACKET_OFFSET, PACKET_TYPE, writeHeader } from "./
 import { chargeOf } from "./path.ts";
 import type { PathSize } from "./path-size.ts";
 import type { PathTally } from "./path-tally.ts";
-import type { Protection } from "./protection.ts";
+import type { Protection, Sealer } from "./protection.ts";
 import { SentPacket, type SentPackets } from "./retransmit.ts";
 import type { Urgency } from "./service.ts";
 import type { Windows } from "./windows.ts";
@@ -34,6 +34,7 @@ const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SI
 /** What the packers of all links of an endpoint share. */
 export interface PackerContext {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
+  readonly sealer?: Sealer | undefined;
   readonly drops: Drops;
   /** Where packets are put together, one at a time. */
   readonly buffer: Uint8Array;
@@ -162,7 +163,8 @@ export class Packer {
     // Heartbeats and acknowledgements are never retransmitted, and a few lost in a row depose a leader.
     // The peer's replay window drops the second copy when both arrive.
     const isDoubled = tally.isLossy && (hasDatagrams || !isEliciting);
-    this.#transmit(room.offset, record, isEliciting, isDoubled);
+    this.#number(room.offset, record, isEliciting);
+    this.#transmit(room.offset, isDoubled, isBackground);
     return true;
   }
 
@@ -192,7 +194,8 @@ export class Packer {
     record.triesPath = true;
     let offset = this.#writeAcks(record);
     while (offset < bytes - TAG_BYTES) offset = writePing(buffer, offset);
-    this.#transmit(offset, record, true);
+    this.#number(offset, record, true);
+    this.#transmit(offset, false, false);
   }
 
   #writeAcks(record: SentPacket): number {
@@ -211,10 +214,11 @@ export class Packer {
     }
   }
 
-  #transmit(length: number, record: SentPacket, isEliciting: boolean, isDoubled = false): void {
-    const { buffer, transmit } = this.#context;
+  /** Gives the packet in the buffer its header, and keeps its record if it is to be acknowledged. */
+  #number(length: number, record: SentPacket, isEliciting: boolean): void {
+    const { buffer } = this.#context;
     const { sent, size } = this.#parts;
-    const { address, connection, protection } = this.#peer;
+    const { connection } = this.#peer;
     const number = sent.next;
     assert(number < U48_LIMIT, "packet numbers never run out");
     assert(length + TAG_BYTES <= size.bytes || record.triesPath, "a packet fits its path");
@@ -228,6 +232,17 @@ export class Packer {
     } else {
       sent.add(undefined);
       this.recycle(record);
+    }
+  }
+
+  #transmit(length: number, isDoubled: boolean, isBackground: boolean): void {
+    const { buffer, transmit, sealer } = this.#context;
+    const { address, protection } = this.#peer;
+    const unsealed = sealer?.takes(address, isBackground) ? protection.unsealed(buffer, length) : undefined;
+    if (unsealed !== undefined) {
+      sealer?.send(address, unsealed);
+      if (isDoubled) sealer?.send(address, unsealed);
+      return;
     }
     const datagram = protection.seal(buffer, length);
     transmit(address, datagram);

@@ -1,6 +1,7 @@
 import type { Address, Crypto, Random } from "../base/seams.ts";
 import type { KeyLifetime } from "./cipher-protection.ts";
 import type { Credentials, Keyring, Remote } from "./keyring.ts";
+import type { Sealer } from "./protection.ts";
 
 declare const brand: unique symbol;
 /** One connection to one remote process, numbered by this endpoint; never used again within a process. */
@@ -81,6 +82,8 @@ export interface EndpointDeps {
   readonly crypto: Crypto;
   /** Hands one datagram to the network; the buffer is reused after the call. */
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
+  /** Absent, all packets are encrypted in this thread. */
+  readonly sealer?: Sealer | undefined;
   readonly handler: LinkHandler;
   /** With a keyring, only encrypted links are accepted; without, only plain ones. */
   readonly keyring?: Keyring | undefined;

@@ -39,6 +39,7 @@ import { openLog } from "../../daemon/log-lines.ts";
 import { LogOutput } from "../../daemon/log-output.ts";
 import { machineFigures } from "../../daemon/machine-figures.ts";
 import { NodeRecords } from "../../daemon/node-records.ts";
+import { SealingThread } from "../../daemon/sealing-thread.ts";
 import { ServiceReport } from "../../daemon/service-report.ts";
 import { openStateThread } from "../../daemon/state-thread.ts";
 import type { Command, Run } from "../../program/command.ts";
@@ -124,13 +125,14 @@ async function start(run: Run): Promise<ExitCode> {
   const key = keys && insider.key;
   const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
   const onSecret = config.keyLog === undefined ? undefined : keyLogger(config.keyLog);
+  const sealer = keys && new SealingThread(network, timers);
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
     {
       storage,
       network,
       lookup: systemLookup(network.families),
-      openTransport: (options, deps) => new Endpoint(options, { ...deps, onSecret }),
+      openTransport: (options, deps) => new Endpoint(options, { ...deps, onSecret, sealer }),
       clock,
       timers: optimisingWhenBusy(loop),
       random,
@@ -158,6 +160,7 @@ async function start(run: Run): Promise<ExitCode> {
   report?.stopping();
   await http?.close();
   await node.stop();
+  sealer?.close();
   await records.close();
   log("info", "stopped", {});
   lastWords.output.handOver();
