@@ -132,7 +132,7 @@ export class Get extends Exchange<Reply> {
     const { id, body, applied, revision, leader, servedBy } = reply;
     if (round.confirms(applied))
       return this.end({ id, body, applied, revision, leader, servedBy, freshness: LINEARIZABLE });
-    quorumReads.pause();
+    if (round.hasIndex) quorumReads.pause();
     this.#round = undefined;
     this.start();
   }

@@ -1,5 +1,4 @@
 import type { Slot } from "../base/ids.ts";
-import { TICK_MS } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Standing } from "../wire/reply-messages.ts";
 import type { CallOptions } from "./call.ts";
@@ -12,13 +11,15 @@ const OFTEN_MS = 2_000;
 /** After a failed round or trial, gets are left to the leader for this long. Each further failed trial doubles it. */
 export const PAUSE_MS = 1_000;
 export const PAUSE_MS_MAX = 16_000;
+/** With more requests under way, the leader's rounds overlap with the client's work, while a question waits for the turn's end. */
+export const UNDER_WAY_MAX = 96;
 /** About the time after which a silent leader's reads go elsewhere. */
 const PING_MS = 400;
 const LEADER: Target = { kind: "leader" };
 
 export interface QuorumReadsDeps {
   readonly clock: Pick<Clock, "nowMs">;
-  readonly directory: Pick<Directory, "others" | "shards">;
+  readonly directory: Pick<Directory, "leader" | "others" | "shards">;
   readonly start: (call: CallOptions) => void;
 }
 
@@ -37,6 +38,10 @@ export class Round {
 
   get hasEnded(): boolean {
     return this.#waiting === undefined;
+  }
+
+  get hasIndex(): boolean {
+    return this.#index !== undefined;
   }
 
   /** Whether the round has shown that a state with this watermark is fresh. */
@@ -70,6 +75,8 @@ export class QuorumReads {
   #open: Round | undefined;
   /** The rounds for which a value waits. */
   readonly #awaited = new Set<Round>();
+  /** A round that was given up, and whose answers are still due. Gets do not wait for those nodes meanwhile. */
+  #late: Round | undefined;
   #gets = 0;
   #countedMs = Number.NEGATIVE_INFINITY;
   #pauseMs = PAUSE_MS;
@@ -83,7 +90,7 @@ export class QuorumReads {
   /** Call when a linearizable get begins. Undefined when it has to ask the leader in the ordinary way. */
   join(): Round | undefined {
     if (++this.#gets === GETS_MIN) this.#review();
-    if (this.#follower === undefined) return undefined;
+    if (this.#follower === undefined || this.#late !== undefined) return undefined;
     this.#open ??= new Round(this.#deps.clock.nowMs());
     return this.#open;
   }
@@ -91,13 +98,13 @@ export class QuorumReads {
   /** Call when a value has come before the end of its round. `onEnd` runs by `giveUpMs` at the latest. */
   waitFor(round: Round, giveUpMs: number, onEnd: () => void): void {
     // A stalled node must not cost much more than the second round trip that it saves.
-    const patientMs = 2 * this.#deps.clock.nowMs() - round.openedMs + TICK_MS;
+    const patientMs = 2 * this.#deps.clock.nowMs() - round.openedMs;
     round.giveUpMs = Math.min(round.giveUpMs, patientMs, giveUpMs);
     round.onEnd(onEnd);
     this.#awaited.add(round);
   }
 
-  /** Call when the index did not come, or the value was older. */
+  /** Call when a value was older than the index of its round. */
   pause(): void {
     this.#follower = undefined;
     this.#pausedUntilMs = this.#deps.clock.nowMs() + this.#pauseMs;
@@ -120,22 +127,31 @@ export class QuorumReads {
   }
 
   tick(nowMs: number): void {
-    for (const round of this.#awaited) if (nowMs >= round.giveUpMs) this.#end(round, undefined);
+    for (const round of this.#awaited) {
+      if (nowMs < round.giveUpMs) continue;
+      this.#awaited.delete(round);
+      this.#late = round;
+      round.end(undefined);
+    }
   }
 
   #end(round: Round, index: Slot | undefined): void {
     this.#awaited.delete(round);
+    if (this.#late === round) this.#late = undefined;
+    if (index === undefined) this.pause();
     round.end(index);
   }
 
-  /** Begins or ends quorum reads, by how long the last gets have taken to come. */
+  /** Begins or ends quorum reads, by how busy the client is. */
   #review(): void {
     const { clock, directory } = this.#deps;
     const nowMs = clock.nowMs();
     const isOften = nowMs - this.#countedMs < OFTEN_MS;
     [this.#gets, this.#countedMs] = [0, nowMs];
+    const { leader, shards } = directory;
+    if (leader !== undefined && leader.outstanding - leader.longPolls > UNDER_WAY_MAX) this.pause();
     // Only home's replies say how far they have applied.
-    if (!isOften || directory.shards.map.prefixes.length > 0) this.#follower = undefined;
+    else if (!isOften || shards.map.prefixes.length > 0) this.#follower = undefined;
     else if (this.#follower === undefined && nowMs >= this.#pausedUntilMs) this.#try();
   }
 

@@ -5,7 +5,13 @@ import type { CallOptions } from "../../src/client/call.ts";
 import { Client } from "../../src/client/client.ts";
 import { Directory } from "../../src/client/directory.ts";
 import type { ClientOptions } from "../../src/client/options.ts";
-import { GETS_MIN, PAUSE_MS, PAUSE_MS_MAX, QuorumReads } from "../../src/client/quorum-reads.ts";
+import {
+  GETS_MIN,
+  PAUSE_MS,
+  PAUSE_MS_MAX,
+  QuorumReads,
+  UNDER_WAY_MAX,
+} from "../../src/client/quorum-reads.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../src/lab/world/simulated-network.ts";
 import { PLACE_MS, READERS_MAX } from "../../src/node/requests/standings.ts";
@@ -22,13 +28,14 @@ const FOLLOWER = { ...LEADER, index: undefined };
 function tried() {
   const directory = new Directory([1, 2, 3].map((port) => ({ host: "h", port })));
   const pings: CallOptions[] = [];
-  const reads = new QuorumReads({ clock: { nowMs: () => 0 }, directory, start: (ping) => pings.push(ping) });
+  const clock = { ms: 0, nowMs: () => clock.ms };
+  const reads = new QuorumReads({ clock, directory, start: (ping) => pings.push(ping) });
   const answer = (standing: Standing | undefined) =>
     present(pings.shift(), "a ping waits").settle({ body: { kind: "pong", standing } } as Reply);
   for (let gets = 0; gets < 2 * GETS_MIN; gets++) reads.join();
   answer(LEADER);
   answer(FOLLOWER);
-  return { reads, answer, join: () => present(reads.join(), "the client asks a quorum") };
+  return { reads, answer, clock, join: () => present(reads.join(), "the client asks a quorum") };
 }
 
 t.test("a round confirms only states that have reached the leader's index", async (t) => {
@@ -150,6 +157,13 @@ t.test("a reader that is no longer busy leaves its gets to the leader again", as
   t.same([trips[0], trips.at(-1)], [1, 2]);
 });
 
+t.test("a client with very many requests under way leaves its gets to the leader", async (t) => {
+  const { client, ended, busyTrips, tripsOf } = await readingCluster();
+  await ended(busyTrips());
+  await ended(Promise.all(Array.from({ length: 2 * UNDER_WAY_MAX }, () => client.get("key"))));
+  t.same(await ended(tripsOf(1)), [2]);
+});
+
 t.test("a get whose value waits for its round can be aborted", async (t) => {
   const { cluster, client, ended, busyTrips, followers } = await readingCluster();
   await ended(busyTrips());
@@ -164,14 +178,28 @@ t.test("a get whose value waits for its round can be aborted", async (t) => {
 });
 
 t.test("a round that no node answers ends with the time-out of a get that waits for it", async (t) => {
-  const { reads, join } = tried();
+  const { reads, join, clock } = tried();
   const round = join();
   reads.ask();
-  reads.waitFor(round, 3, () => undefined);
-  reads.tick(2);
+  clock.ms = 100;
+  reads.waitFor(round, 103, () => undefined);
+  reads.tick(102);
   t.notOk(round.hasEnded);
-  reads.tick(3);
+  reads.tick(103);
   t.ok(round.hasEnded);
+});
+
+t.test("a late follower is asked again once it has answered", async (t) => {
+  const { reads, answer, join } = tried();
+  const round = join();
+  reads.ask();
+  answer(LEADER);
+  reads.waitFor(round, 1000, () => undefined);
+  reads.tick(10);
+  t.same([round.hasEnded, reads.join()], [true, undefined]);
+  answer(FOLLOWER);
+  t.notOk(round.confirms(slot(100)), "its gets have gone to the leader");
+  t.ok(reads.join());
 });
 
 t.test("a silent follower delays one get, and the other follower takes its place", async (t) => {

@@ -85,6 +85,7 @@ class Bench {
         const role = bench.isLeading ? "leader" : "follower";
         return { role, leader: LEADER, chosen: 1, firstKept: 1, ballot: 0 };
       },
+      membership: membershipOf(3),
       changeRefusal: () => "busy",
     };
     const group = {
