@@ -104,7 +104,7 @@ export class QuorumReads {
     this.#awaited.add(round);
   }
 
-  /** Call when a value was older than the index of its round. */
+  /** Leaves gets to the leader for a while. Call when a value was older than the index of its round. */
   pause(): void {
     this.#follower = undefined;
     this.#pausedUntilMs = this.#deps.clock.nowMs() + this.#pauseMs;

@@ -29,8 +29,6 @@ export class SealingThread implements Sealer {
   #wasUsed = false;
   /** Oldest first. The thread has the first one while it is sealing. */
   readonly #parcels: Parcel[] = [];
-  /** The number of packets that wait for each address. A link keeps the object of its address. */
-  readonly #waiting = new Map<Address, number>();
   readonly #spare: SealingBatch["bytes"][] = [];
 
   constructor(network: Pick<Network, "send">, timers: Pick<Timers, "every">, script = WORKER) {
@@ -40,7 +38,8 @@ export class SealingThread implements Sealer {
   }
 
   takes(to: Address, isBackground: boolean): boolean {
-    if (!isBackground) return this.#waiting.has(to);
+    // A link keeps the object of its address.
+    if (!isBackground) return this.#parcels.some(({ addresses }) => addresses.includes(to));
     if (this.#phase === "absent") this.#start();
     return this.#phase === "idle" || this.#phase === "sealing";
   }
@@ -55,7 +54,6 @@ export class SealingThread implements Sealer {
       parcels.push(parcel);
     }
     parcel.addresses.push(to);
-    this.#waiting.set(to, (this.#waiting.get(to) ?? 0) + 1);
   }
 
   /** Waiting packets are lost. */
@@ -92,12 +90,7 @@ export class SealingThread implements Sealer {
 
   #transmit(batch: SealingBatch): void {
     const { addresses } = present(this.#parcels.shift(), "the thread answers what it was given");
-    for (const [index, to] of addresses.entries()) {
-      this.#network.send(to, packetAt(batch, index));
-      const left = (this.#waiting.get(to) ?? 0) - 1;
-      if (left > 0) this.#waiting.set(to, left);
-      else this.#waiting.delete(to);
-    }
+    for (const [index, to] of addresses.entries()) this.#network.send(to, packetAt(batch, index));
     this.#spare.push(batch.bytes);
   }
 
@@ -114,6 +107,5 @@ export class SealingThread implements Sealer {
     this.#worker = undefined;
     this.#parcels.length = 0;
     this.#spare.length = 0;
-    this.#waiting.clear();
   }
 }
