@@ -1,2 +1,2 @@
 /** The version that `--version` and `status` report. */
-export const VERSION = "0.2.0";
+export const VERSION = "0.3.0";

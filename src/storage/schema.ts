@@ -5,9 +5,9 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../base/layout.ts";
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
- * 17 undo rows, and 18 references to small values. Older records are read as they are.
+ * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal. Older records are read as they are.
  */
-export const FORMAT_VERSION = 18;
+export const FORMAT_VERSION = 19;
 /** From this version on the log has a row for its journal. */
 export const FORMAT_VERSION_JOURNAL = 16;
 /** The oldest version that this kvd opens. Opening a directory gives it the present version. */
