@@ -32,38 +32,31 @@ import { txnCommand } from "./verbs/kvcli/txn.ts";
 import { waitCommand } from "./verbs/kvcli/wait.ts";
 import { watchCommand } from "./verbs/kvcli/watch.ts";
 
-/** The command-line client. */
-export const KVCLI: Program = {
-  name: "kvcli",
-  describe: "read and change the data of a kvd cluster",
-  commands: [
-    getCommand,
+const TASKS = {
+  Read: [getCommand, mgetCommand, lsCommand, rangeCommand, countCommand, historyCommand],
+  Write: [
     putCommand,
     delCommand,
-    mgetCommand,
     mputCommand,
-    lsCommand,
-    rangeCommand,
-    countCommand,
     incrCommand,
     appendCommand,
     casCommand,
     rmwCommand,
     txnCommand,
-    watchCommand,
-    historyCommand,
-    ttlCommand,
-    touchCommand,
-    leaseCommand,
-    lockCommand,
-    electCommand,
-    waitCommand,
-    assertCommand,
-    exportCommand,
-    importCommand,
-    pingCommand,
-    latencyCommand,
   ],
+  "Follow and test keys": [watchCommand, waitCommand, assertCommand],
+  "Let keys expire": [ttlCommand, touchCommand, leaseCommand],
+  "Coordinate programs": [lockCommand, electCommand],
+  "Copy data": [exportCommand, importCommand],
+  "Test the connection": [pingCommand, latencyCommand],
+};
+
+/** The command-line client. */
+export const KVCLI: Program = {
+  name: "kvcli",
+  describe: "read and change the data of a kvd cluster",
+  commands: Object.values(TASKS).flat(),
+  tasks: TASKS,
   options: GLOBAL_OPTIONS,
   examples: [
     ["$0 put greeting hello", "store a value"],

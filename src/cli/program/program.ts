@@ -24,6 +24,8 @@ export interface Program {
   readonly name: string;
   readonly describe: string;
   readonly commands: readonly Command[];
+  /** The same commands in the same order, under the headings that the help gives them. */
+  readonly tasks?: Readonly<Record<string, readonly Command[]>>;
   readonly options: NonNullable<Command["options"]>;
   readonly examples: NonNullable<Command["examples"]>;
   readonly exitTable: string;
@@ -114,8 +116,18 @@ async function parseAndRun(
     if (arguable.size === 0) throw error;
     return parseAndRun(program, argv, { ...around, literal: arguable });
   }
-  if (output !== "") around.terminal.out(`${output}\n`);
+  if (output !== "") around.terminal.out(`${withHeadings(program, output)}\n`);
   return EXIT_CODES.done;
+}
+
+/** Divides the overview's list of commands by task. yargs has groups only for options. */
+function withHeadings({ name, tasks, commands }: Program, help: string): string {
+  if (tasks === undefined || !help.startsWith(`${name}: `)) return help;
+  let text = help.replace(/\n\n.*:\n/, "\n");
+  for (const [task, [first]] of Object.entries({ ...tasks, "Set up your shell": commands.slice(-1) }))
+    if (first !== undefined)
+      text = text.replace(new RegExp(`\n(?=  ${name} ${nameOf(first)} )`), `\n\n${task}:\n`);
+  return text;
 }
 
 /** Lowercases command names, so that GET works too. */

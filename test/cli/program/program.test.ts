@@ -281,3 +281,16 @@ t.test("commands of other stores get the matching verb as a hint", async (t) => 
   );
   t.same(seen, ["Key"], "a verb is known in any case, and only that is changed");
 });
+
+t.test("the help of kvadm and kvcli lists every verb under a task", async (t) => {
+  for (const program of [KVADM, KVCLI]) {
+    const { stdout } = await run(program, "--help");
+    const lists = stdout.split("\n\n").filter((list) => !/^(?:Examples|.*ptions):/.test(list));
+    const verbs = lists.map((list) => list.match(new RegExp(`^  ${program.name} \\S+`, "gm")) ?? []);
+    t.equal(verbs.flat().length, program.commands.length + 1);
+    t.ok(verbs.every(({ length }) => length <= 8));
+    t.notMatch(stdout, "Commands:");
+  }
+  t.match((await run(KVADM, "--help")).stdout, /\n\nRepair it:\n {2}kvadm refetch /);
+  t.match((await run(KVADM, "dev", "--help")).stdout, /\n\nCommands:\n {2}kvadm dev /);
+});

@@ -47,7 +47,7 @@ function status(run: Run): Promise<ExitCode> {
     if (!run.args.flag("watch")) {
       const seen = await look(run, client);
       printResult(run, resultOf(run, seen));
-      return verdictOn(run, seen);
+      return exitCodeOf(run, seen);
     }
     const isTable = formatOf(run, "table") === "table" && !run.args.flag("quiet");
     if (isTable && canShowLive(run.terminal)) return showLive(run.terminal, tableOf(run, client));
@@ -69,8 +69,32 @@ async function look(run: Run, client: Client): Promise<Seen> {
   return { members, groups: id === GROUP_ZERO ? await surveyGroups(client, members) : undefined };
 }
 
-function textOf({ members, groups }: Seen, columns: number): string {
-  return statusTable(members, columns) + (groups === undefined ? "" : `\n${groupTable(groups, columns)}`);
+function textOf(seen: Seen, columns: number): string {
+  const { members, groups } = seen;
+  const tables = [
+    statusTable(members, columns),
+    ...(groups === undefined ? [] : [groupTable(groups, columns)]),
+  ];
+  const { verdict, reason } = verdictOn(seen);
+  return [...tables, `${verdict}: ${reason}\n`].join("\n");
+}
+
+/** How the cluster is. It is degraded while it serves although a member is silent or has an alarm. */
+function verdictOn({ members, groups }: Seen): {
+  readonly verdict: "healthy" | "degraded" | "unavailable";
+  readonly reason: string;
+} {
+  const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
+  const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
+  if (outage !== undefined) return { verdict: "unavailable", reason: outage };
+  const leader = leaderOf(members);
+  const leading = `${leader?.name} leads at revision ${leader?.status?.revision}`;
+  const troubles = members.flatMap(({ name, status }) => {
+    if (status === undefined) return [`${name} does not answer`];
+    return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
+  });
+  if (troubles.length === 0) return { verdict: "healthy", reason: `${leading}, and every member answers` };
+  return { verdict: "degraded", reason: `${leading}, but ${troubles.join(", ")}; see kvadm doctor` };
 }
 
 function tableOf(run: Run, client: Client): LiveSubject {
@@ -86,12 +110,11 @@ function tableOf(run: Run, client: Client): LiveSubject {
   };
 }
 
-function verdictOn(run: Run, { members, groups }: Seen): ExitCode {
-  const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
-  const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
-  if (outage === undefined) return EXIT_CODES.done;
+function exitCodeOf(run: Run, seen: Seen): ExitCode {
+  const { verdict, reason } = verdictOn(seen);
+  if (verdict !== "unavailable") return EXIT_CODES.done;
   if (run.args.flag("quiet")) return EXIT_CODES.negative;
-  throw new ProgramError(outage, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+  throw new ProgramError(reason, { exitCode: EXIT_CODES.negative, code: "no_leader" });
 }
 
 function resultOf(run: Run, seen: Seen): Result {
@@ -100,7 +123,9 @@ function resultOf(run: Run, seen: Seen): Result {
   return {
     kind: "status",
     json: {
+      verdict: verdictOn(seen).verdict,
       leader: leader?.name ?? null,
+      revision: leader?.status?.revision ?? null,
       nodes: members.map(jsonMember),
       ...(groups && { groups: jsonGroups(groups) }),
     },

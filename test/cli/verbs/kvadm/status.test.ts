@@ -16,14 +16,20 @@ t.teardown(async () => {
 const kvadm = (...argv: string[]) => runAt(cluster, KVADM, argv, "20s");
 
 t.test("the status of a cluster that does not serve is shown, and is a negative answer", async (t) => {
-  t.match(await kvadm("status"), { status: 0, stderr: "" });
+  const healthy = /\n\nhealthy: n[12] leads at revision 0, and every member answers\n$/;
+  t.match(await kvadm("status"), { status: 0, stdout: healthy, stderr: "" });
+  t.match(JSON.parse((await kvadm("status", "-o", "json")).stdout), { verdict: "healthy", revision: 0 });
   t.match(await kvadm("status", "-q"), { status: 0, stdout: "" });
   await cluster.kill("n2");
   const outage = "kvadm: no majority: 1 of 2 voters answer, and 2 are needed\n";
   t.match(await kvadm("status"), { status: 1, stdout: /^NODE.*\nn1 .*\nn2 .* no answer/, stderr: outage });
   t.match(await kvadm("status", "-q"), { status: 1, stdout: "", stderr: "" });
   const json = await kvadm("status", "-o", "json");
-  t.match(JSON.parse(json.stdout), { kind: "status", nodes: [{ answered: true }, { answered: false }] });
+  t.match(JSON.parse(json.stdout), {
+    kind: "status",
+    verdict: "unavailable",
+    nodes: [{ answered: true }, { answered: false }],
+  });
   t.match(JSON.parse(json.stderr), { error: { code: "no_leader" } });
   t.match(await kvadm("member", "ls"), {
     status: 1,
