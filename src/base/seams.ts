@@ -18,6 +18,8 @@ export interface Timers {
    * are already waiting.
    */
   soon(action: () => void): void;
+  /** Whether another thread of this process is computing right now, or waits for a processor. */
+  isOtherThreadBusy?(): boolean;
 }
 
 export interface Random {

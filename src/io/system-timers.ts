@@ -1,3 +1,4 @@
+import { readdirSync, readFileSync } from "node:fs";
 import type { Timer, Timers } from "../base/seams.ts";
 
 /** The longest delay of a timer in Node. It runs a timer with a longer one at once. */
@@ -24,6 +25,18 @@ export class SystemTimers implements Timers {
 
   soon(action: () => void): void {
     setImmediate(action);
+  }
+
+  isOtherThreadBusy(): boolean {
+    try {
+      return readdirSync("/proc/self/task").some(
+        (id) =>
+          Number(id) !== process.pid && readFileSync(`/proc/self/task/${id}/stat`, "latin1").includes(") R "),
+      );
+    } catch {
+      // A thread has just ended, or the system has no /proc.
+      return false;
+    }
   }
 }
 

@@ -122,7 +122,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done, isBehind),
       );
     if (opening === undefined) begin();
-    else void this.#guarded(opening).then(begin);
+    // The start of a thread is work for the processor, so the guard does not count it.
+    else void opening.then(begin);
   }
 
   walk(start: WalkStart, done: (step: WalkStep) => void): void {
@@ -132,11 +133,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     const walkHere = (): WalkStep => walkStep(this.snapshotRows(start));
     if (opening === undefined) return done(walkHere());
     // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
-    const stepping = Promise.all([opening, this.#committed]).then(([opened]) =>
-      opened?.run("walk", { mark: this.mark, start }),
+    const stepping = Promise.all([opening, this.#committed]).then(
+      ([opened]) =>
+        opened && this.#guarded(opened.run("walk", { mark: this.mark, start }).catch(() => undefined)),
     );
     // A failed step is repeated in the main thread, because a failure of the worker has harmed nothing.
-    this.walked = this.#guarded(stepping.catch(() => undefined)).then((step) => done(step ?? walkHere()));
+    this.walked = stepping.then((step) => done(step ?? walkHere()));
   }
 
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void {

@@ -1,5 +1,8 @@
+import { once } from "node:events";
+import { Worker } from "node:worker_threads";
 import t from "tap";
 import type { Timers } from "../../src/base/seams.ts";
+import { SystemTimers } from "../../src/io/system-timers.ts";
 import { HangGuard } from "../../src/storage/hang-guard.ts";
 import { fatal } from "../contract/storage-fixture.ts";
 
@@ -33,3 +36,26 @@ t.test("a commit older than ten seconds ends the process, a younger one does not
   guard.stop();
   t.ok(cancelled);
 });
+
+t.test(
+  "a thread that lacks processor time is not taken for a disk that hangs, but not for ever",
+  async (t) => {
+    const worker = new Worker("require('node:worker_threads').parentPort.postMessage(0); for (;;);", {
+      eval: true,
+    });
+    t.teardown(() => worker.terminate());
+    await once(worker, "message");
+    let tick = (): void => undefined;
+    const timers = new SystemTimers();
+    timers.every = (_periodMs, action) => {
+      tick = action;
+      return { cancel: () => undefined };
+    };
+    new HangGuard(timers, fatal, "state").begin();
+    const seconds = (count: number): void => {
+      for (let second = 0; second < count; second++) tick();
+    };
+    t.doesNotThrow(() => seconds(30));
+    t.throws(() => seconds(200), { message: /the disk hangs/ });
+  },
+);
