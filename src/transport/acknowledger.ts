@@ -15,15 +15,24 @@ export class Acknowledger {
   #sinceMs = 0;
   #largestMs = 0;
   #isGapSeen = false;
+  #isGapUnreported = false;
 
   /** `datagramBytes` is the size of a full packet. */
   constructor(datagramBytes: number) {
     this.#bytesMax = FULL_PACKETS_MAX * datagramBytes;
   }
 
-  /** Whether anything waits to be acknowledged: the next packet takes it along. */
+  /** Whether a packet waits for its acknowledgement. */
   get isPending(): boolean {
     return this.#packets > 0;
+  }
+
+  /**
+   * Whether the next packet takes an ack block along. A gap is reported even if no packet asked for that: a node of
+   * version 0.2 holds back large packets for a client's new address until the client acknowledges any other.
+   */
+  get hasNews(): boolean {
+    return this.#packets > 0 || this.#isGapUnreported;
   }
 
   /** The newest number received; -1 when none. */
@@ -36,6 +45,7 @@ export class Acknowledger {
     const expected = this.#ranges.largest + 1;
     this.#ranges.add(number);
     if (number >= expected) this.#largestMs = nowMs;
+    if (number > expected) this.#isGapUnreported = true;
     if (!packet.isEliciting) return;
     if (number !== expected) this.#isGapSeen = true;
     if (this.#packets === 0) this.#sinceMs = nowMs;
@@ -55,6 +65,7 @@ export class Acknowledger {
     this.#packets = 0;
     this.#bytes = 0;
     this.#isGapSeen = false;
+    this.#isGapUnreported = false;
     return this.#ranges.write(bytes, offset, Math.max(0, nowMs - this.#largestMs));
   }
 

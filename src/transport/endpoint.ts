@@ -39,7 +39,6 @@ import type {
   Urgency,
   Withdrawable,
 } from "./service.ts";
-import { UnprovenAddresses } from "./unproven-addresses.ts";
 
 /**
  * A tick this late means that this process was paused. Answers may wait in the socket, so time-outs are
@@ -73,7 +72,6 @@ export class Endpoint implements TransportService {
   /** By the connection id that this side chose. */
   readonly #attempts = new Map<number, Attempt<Opening>>();
   readonly #reception: Reception;
-  readonly #unproven = new UnprovenAddresses();
   /** Links with something to send; a link is on it once. */
   readonly #flushable = new Fifo<Link>();
   /** The links that get every tick. */
@@ -89,22 +87,10 @@ export class Endpoint implements TransportService {
     this.#deps = deps;
     this.#checksum = new ChecksumProtection(deps.crypto);
     this.#sealing = { keyLifetime: KEY_LIFETIME, ...deps, checksum: this.#checksum };
-    const { sealer } = deps;
-    const mayLeave = (to: Address, { length }: Uint8Array): boolean => {
-      if (this.#unproven.allows(to, length)) return true;
-      this.#drops.count("address_unproven");
-      return false;
-    };
     this.#context = {
-      transmit: (to, datagram) => {
-        if (mayLeave(to, datagram)) deps.transmit(to, datagram);
-      },
-      sealer: sealer && {
-        takes: (to, isBackground) => sealer.takes(to, isBackground),
-        send: (to, unsealed) => {
-          if (mayLeave(to, unsealed.packet)) sealer.send(to, unsealed);
-        },
-      },
+      transmit: deps.transmit,
+      sealer: deps.sealer,
+      random: deps.random,
       handler: deps.handler,
       drops: this.#drops,
       buffer: new Uint8Array(DATAGRAM_BYTES_MAX),
@@ -287,17 +273,11 @@ export class Endpoint implements TransportService {
     const { ackBlock } = this.#context;
     const acknowledged = ackBlock.count > 0 ? (ackBlock.highs[0] as number) : -1;
     peer.protection.onAcknowledged(acknowledged);
-    if (isElsewhere) this.#move(link, from);
-    this.#unproven.onReceived(peer.address, datagram.length, acknowledged);
-  }
-
-  #move(link: Link, to: Address): void {
-    const { peer } = link;
-    this.#reception.forget(peer);
-    this.#unproven.delete(peer.address);
-    // Copied, because budgets are keyed by object and other links may have the same address.
-    peer.address = { ...to };
-    this.#unproven.add(peer.address, peer.protection.newestSealed + 1);
+    if (isElsewhere) {
+      this.#reception.forget(peer);
+      link.moveTo(from);
+    }
+    link.challenge(datagram.length);
   }
 
   /** The first valid packet with the connection id from our reply brings the responder's side up. */
@@ -376,7 +356,6 @@ export class Endpoint implements TransportService {
     this.#busy.delete(link);
     this.#byConnection.delete(link.connection);
     this.#reception.forget(link.peer);
-    this.#unproven.delete(link.peer.address);
   }
 
   #reportEndings(): void {

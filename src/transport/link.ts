@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import type { Address } from "../base/seams.ts";
+import type { Address, Random } from "../base/seams.ts";
 import type { AckBlock } from "./ack-ranges.ts";
 import { Acknowledger } from "./acknowledger.ts";
 import {
@@ -14,9 +14,9 @@ import {
 } from "./frame.ts";
 import { Inbox } from "./inbox.ts";
 import type { Remote } from "./keyring.ts";
-import { readU48 } from "./octets.ts";
+import { readU32, readU48, U48_LIMIT } from "./octets.ts";
 import { Outbox } from "./outbox.ts";
-import { type Addressee, cutFor, Packer, type PackerContext } from "./packer.ts";
+import { type Addressee, CHALLENGE_BYTES, cutFor, Packer, type PackerContext } from "./packer.ts";
 import { DATAGRAM_BYTES_SAFE, numberOf } from "./packet.ts";
 import { datagramBytesWithin } from "./path.ts";
 import { PathSize } from "./path-size.ts";
@@ -44,12 +44,18 @@ const IDLE_PROBE_MS = 250;
 const IDLE_PROBE_WEIGHT = 2;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 
+/** A link that moves skips a random count of packet numbers, up to this many. */
+const SKIP_MAX = 2 ** 24;
+/** A link ends if its new address has not answered a challenge after this long. */
+const UNPROVEN_MS_MAX = 3000;
+
 /** On a path that reorders packets, loss detection waits this much longer. */
 const REORDERING_FACTOR = 1.5;
 
 /** State shared by all links of an endpoint. */
 export interface LinkContext extends PackerContext {
   readonly handler: LinkHandler;
+  readonly random: Random;
   readonly ackBlock: AckBlock;
   /** The budget for unacknowledged messages. */
   readonly memory: SendMemory;
@@ -98,6 +104,9 @@ export class Link {
   #probes = 0;
   #probeMs = 0;
   #probingSinceMs = 0;
+  /** When the link left its last proven address. */
+  #movedMs = 0;
+  #isChallengeDue = false;
   readonly #tally: PathTally;
   #nowMs: number;
 
@@ -171,6 +180,29 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
+  /**
+   * Follows the peer to the source of its newest packet. That source may be forged, to direct the link's traffic at a third
+   * party. So the link sends only challenges until one is acknowledged: pings whose numbers cannot be guessed.
+   */
+  moveTo(address: Address): void {
+    if (this.#state !== "up") return;
+    if (this.isProven) this.#movedMs = this.#nowMs;
+    this.peer.address = address;
+    this.#sent.skip(1 + (readU32(this.#context.random.bytes(4), 0) % SKIP_MAX), this.#onGivenUp);
+  }
+
+  /** Whether the peer has shown that it receives at its present address. */
+  get isProven(): boolean {
+    return !this.#sent.isSkipUnanswered;
+  }
+
+  /** Call with the size of each new packet from the peer's address. An unproven one gets a challenge that is no longer. */
+  challenge(receivedBytes: number): void {
+    if (this.isProven || receivedBytes < CHALLENGE_BYTES) return;
+    this.#isChallengeDue = true;
+    this.#context.wantsFlush(this);
+  }
+
   /** Uses the handshake's round trip as the first sample. */
   onHandshakeRoundTrip(roundTripMs: number): void {
     this.#rtt.sample(roundTripMs, 0, this.#nowMs);
@@ -222,6 +254,10 @@ export class Link {
     const { idleTimeoutMs } = this.#context;
     const silenceMs = nowMs - this.#heardMs;
     if (silenceMs >= idleTimeoutMs || this.#size.isBlackHole) return "silent";
+    // Millions of moves would use up the packet numbers.
+    if (this.#sent.next > U48_LIMIT / 2) return "silent";
+    if (!this.isProven) return nowMs - this.#movedMs >= UNPROVEN_MS_MAX ? "silent" : undefined;
+    if (this.#tally.stuckMs >= idleTimeoutMs) return "stuck";
     const keepAliveMs = idleTimeoutMs / KEEP_ALIVES_PER_TIMEOUT;
     if (silenceMs >= keepAliveMs && nowMs - this.#pingedMs >= keepAliveMs) {
       this.#pingedMs = nowMs;
@@ -238,12 +274,19 @@ export class Link {
   flush(nowMs: number): void {
     if (this.#state === "ended") return;
     this.#nowMs = nowMs;
+    if (!this.isProven) return this.#flushUnproven(nowMs);
     this.#windows.onFlush(nowMs);
     this.#packer.flush(nowMs);
     this.#windows.onFlushed(this.#hasWork);
     if (this.#state !== "closing") return;
     this.#packer.close();
     this.end();
+  }
+
+  #flushUnproven(nowMs: number): void {
+    if (this.#state === "closing") return this.end();
+    if (this.#isChallengeDue) this.#packer.challenge(nowMs);
+    this.#isChallengeDue = false;
   }
 
   readonly #hasWork = (urgency: Urgency): boolean => this.#outbox.hasWork(urgency);
@@ -259,6 +302,7 @@ export class Link {
     this.#windows.onAcked(packet, this.#nowMs);
     if (packet.acknowledges >= 0) this.#acknowledger.onHeard(packet.acknowledges);
     this.#outbox.onAcked(packet);
+    if (this.#outbox.heldBytes === 0) this.#tally.onAllDelivered();
     this.#packer.recycle(packet);
   };
 
@@ -267,9 +311,21 @@ export class Link {
     if (packet.triesPath) return this.#packer.recycle(packet);
     this.#tally.onLost(packet);
     this.#windows.onLost(packet, this.#nowMs);
+    this.#retransmit(packet);
+    this.#packer.recycle(packet);
+  };
+
+  /** The packet went to the peer's former address, so its loss says nothing about congestion. */
+  readonly #onGivenUp = (packet: SentPacket): void => {
+    if (packet.triesPath) this.#size.onLost(packet, this.#nowMs);
     this.#outbox.onLost(packet);
     this.#packer.recycle(packet);
   };
+
+  #retransmit(packet: SentPacket): void {
+    if (packet.messages.length > 0) this.#tally.onRetransmit(packet, this.#nowMs);
+    this.#outbox.onLost(packet);
+  }
 
   #onAckBlock(block: AckBlock, nowMs: number): void {
     this.#sent.acknowledge(block, this.#onAcked);
@@ -313,7 +369,7 @@ export class Link {
       const packet = this.#sent.oldestCarrier();
       if (packet === undefined) break;
       // The packet stays in flight, so that a late acknowledgement still gives a round-trip sample.
-      this.#outbox.onLost(packet);
+      this.#retransmit(packet);
       packet.carryNothing();
     }
     this.#packer.probe(PROBE_PACKETS);

@@ -30,6 +30,8 @@ const MEASURING_PACKETS_MAX = 64;
 /** Every packet reserves room for a ping or close frame. */
 const SIGNAL_BYTES = 1;
 const FIXED_BYTES = PACKET_OFFSET.payload + TAG_BYTES + ACK_BLOCK_BYTES_MAX + SIGNAL_BYTES;
+/** A header, an empty ack block, a ping and the tag. No packet with a frame is shorter. */
+export const CHALLENGE_BYTES = PACKET_OFFSET.payload + 1 + SIGNAL_BYTES + TAG_BYTES;
 
 /** What the packers of all links of an endpoint share. */
 export interface PackerContext {
@@ -120,6 +122,17 @@ export class Packer {
     this.#probePackets = 0;
   }
 
+  /** Transmits a packet of CHALLENGE_BYTES that only asks for an acknowledgement. */
+  challenge(nowMs: number): void {
+    const { buffer, spare } = this.#context;
+    const record = spare.pop() ?? new SentPacket();
+    const length = writePing(buffer, writeEmptyAckBlock(buffer, PACKET_OFFSET.payload));
+    record.isProbe = true;
+    this.#nowMs = nowMs;
+    this.#number(length, record, true);
+    this.#transmit(length, false, false);
+  }
+
   /** Transmits the last packet. Call right after `flush`. */
   close(): void {
     this.#emit(true);
@@ -201,7 +214,7 @@ export class Packer {
   #writeAcks(record: SentPacket): number {
     const { buffer } = this.#context;
     const { acknowledger } = this.#parts;
-    if (!acknowledger.isPending) return writeEmptyAckBlock(buffer, PACKET_OFFSET.payload);
+    if (!acknowledger.hasNews) return writeEmptyAckBlock(buffer, PACKET_OFFSET.payload);
     record.acknowledges = acknowledger.largest;
     return acknowledger.write(buffer, PACKET_OFFSET.payload, this.#nowMs);
   }

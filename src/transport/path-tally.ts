@@ -9,6 +9,8 @@ const LOSSY_SHARE = 0.025;
 const LOSSY_PACKETS = 512;
 /** Packets of at least this size reveal a path with too small an MTU. */
 const LARGE_BYTES = (DATAGRAM_BYTES_SAFE * 3) / 4;
+/** A longer pause between two retransmissions shows that the messages got through, or were withdrawn. */
+const RETRANSMISSION_GAP_MS_MAX = 2000;
 
 /** Loss statistics of one link. */
 export class PathTally {
@@ -21,6 +23,10 @@ export class PathTally {
   #acked = 0;
   #lost = 0;
   #largeLost = 0;
+  /** The size of the packet whose messages were last sent again; 0 once one as large has arrived. */
+  #stuckBytes = 0;
+  #stuckSinceMs = 0;
+  #stuckUntilMs = 0;
 
   constructor(sureBytes: number) {
     this.#sureBytes = sureBytes;
@@ -36,6 +42,11 @@ export class PathTally {
     return this.#lossyPackets > 0;
   }
 
+  /** For how long messages have been sent again and again, while at most smaller packets arrived. */
+  get stuckMs(): number {
+    return this.#stuckBytes === 0 ? 0 : this.#stuckUntilMs - this.#stuckSinceMs;
+  }
+
   get figures(): Pick<LinkStats, "loss" | "acked" | "lost" | "largeLost"> {
     return { loss: this.#loss, acked: this.#acked, lost: this.#lost, largeLost: this.#largeLost };
   }
@@ -49,6 +60,7 @@ export class PathTally {
   onAcked(packet: SentPacket): void {
     this.#loss -= this.#loss * LOSS_SMOOTHING;
     this.#acked++;
+    if (packet.bytes >= this.#stuckBytes) this.#stuckBytes = 0;
     if (this.#isLarge(packet)) this.#largeLost = 0;
   }
 
@@ -56,6 +68,19 @@ export class PathTally {
     this.#loss += (1 - this.#loss) * LOSS_SMOOTHING;
     this.#lost++;
     if (this.#isLarge(packet)) this.#largeLost++;
+  }
+
+  /** Call when the messages of a packet have to be sent again. */
+  onRetransmit({ bytes }: SentPacket, nowMs: number): void {
+    const isNew = this.#stuckBytes === 0 || nowMs - this.#stuckUntilMs > RETRANSMISSION_GAP_MS_MAX;
+    if (isNew) this.#stuckSinceMs = nowMs;
+    this.#stuckUntilMs = nowMs;
+    this.#stuckBytes = bytes;
+  }
+
+  /** Call when no message waits for an acknowledgement any more. */
+  onAllDelivered(): void {
+    this.#stuckBytes = 0;
   }
 
   #isLarge({ bytes }: SentPacket): boolean {

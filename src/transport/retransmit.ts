@@ -63,6 +63,9 @@ export class SentPackets {
   #isReordering = false;
   #bytes = 0;
   #charge = 0;
+  /** The numbers that were skipped last, without the upper bound. */
+  #skippedFrom = -1;
+  #skippedTo = -1;
 
   get bytes(): number {
     return this.#bytes;
@@ -90,6 +93,23 @@ export class SentPackets {
     return this.#largestAcked;
   }
 
+  /** Whether the peer has yet to acknowledge a packet that left after the last `skip`. */
+  get isSkipUnanswered(): boolean {
+    return this.#largestAcked < this.#skippedTo;
+  }
+
+  /** Gives up all packets in flight, and leaves out the next `count` numbers. */
+  skip(count: number, onGivenUp: (packet: SentPacket) => void): void {
+    this.#skippedFrom = this.next;
+    for (let number = this.#base; number < this.#skippedFrom; number++) {
+      const packet = this.#take(number, undefined);
+      if (packet !== undefined) onGivenUp(packet);
+    }
+    this.#advance();
+    this.#base += count;
+    this.#skippedTo = this.#base;
+  }
+
   /** `packet` is undefined for a packet that asks for no acknowledgement. */
   add(packet: SentPacket | undefined): void {
     if (packet === undefined) {
@@ -103,9 +123,14 @@ export class SentPackets {
     this.#charge += packet.charge;
   }
 
-  /** Whether the block acknowledges packets that were never sent. */
+  /**
+   * Whether the block's newest packet was never sent. A guess below a skip fails like one above it, or a peer could find
+   * the number by bisection.
+   */
   isImpossible(block: AckBlock): boolean {
-    return block.count > 0 && (block.highs[0] as number) >= this.next;
+    if (block.count === 0) return false;
+    const newest = block.highs[0] as number;
+    return newest >= this.next || (newest >= this.#skippedFrom && newest < this.#skippedTo);
   }
 
   /** Removes the packets that the block acknowledges, newest first. */

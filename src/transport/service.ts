@@ -26,6 +26,7 @@ export type DownReason =
   | "closed" // by this side
   | "closed_by_peer"
   | "silent" // nothing heard for the idle time-out, or probes unanswered
+  | "stuck" // the peer is heard, but for the idle time-out a message has not reached it
   | "no_answer" // the handshake got no reply in time
   | "refused" // the peer said no; `detail` is its reply body
   /**

@@ -7,8 +7,8 @@ import { Roster } from "../../src/node/members/roster.ts";
 import { Inbox } from "../../src/transport/inbox.ts";
 import { Link } from "../../src/transport/link.ts";
 import { Outbox } from "../../src/transport/outbox.ts";
+import { SentPackets } from "../../src/transport/retransmit.ts";
 import { SlidingWindow } from "../../src/transport/sliding-window.ts";
-import { UnprovenAddresses } from "../../src/transport/unproven-addresses.ts";
 import * as requestRights from "../../src/wire/request-rights.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
@@ -84,7 +84,19 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     invariants: [41],
     detectors: [testFile("transport/roaming")],
     apply() {
-      override(UnprovenAddresses.prototype, "allows", () => () => true);
+      override(SentPackets.prototype, "skip", () => () => undefined);
+    },
+  },
+  {
+    name: "moved-link-stalls",
+    breaks: "a link that has followed its client acknowledges its packets, but delivers nothing any more",
+    invariants: [42],
+    detectors: [testFile("transport/roaming")],
+    apply() {
+      override(Link.prototype, "moveTo", (_, link) => (address) => {
+        link.peer.address = address;
+        link.sendMessage = () => true;
+      });
     },
   },
   {

@@ -1,5 +1,9 @@
 import t from "tap";
 import type { Address } from "../../src/base/seams.ts";
+import { AckBlock } from "../../src/transport/ack-ranges.ts";
+import { Acknowledger } from "../../src/transport/acknowledger.ts";
+import { numberOf } from "../../src/transport/packet.ts";
+import { SentPackets } from "../../src/transport/retransmit.ts";
 import { encrypted, MEMBER, PRINCIPAL } from "./encrypted-endpoint.ts";
 import { LossyWorld, numbered } from "./lossy-world.ts";
 
@@ -45,7 +49,79 @@ t.test("an address that has not answered is sent no more than came from it", asy
   const bytes = sent.reduce((sum, { to, bytes }) => sum + (to.port === ELSEWHERE.port ? bytes : 0), 0);
   t.equal(b.payloads.length, 1);
   t.ok(bytes > 0 && bytes <= received.bytes, `${bytes} bytes`);
-  t.ok((b.endpoint.drops().get("address_unproven") ?? 0) > 0);
+  world.runUntil(() => {
+    a.endpoint.sendDatagram(a.link, numbered(1, 10));
+    return b.downs.length > 0;
+  }, 5000);
+  t.equal(b.downs[0]?.reason, "silent", "and the link ends, although packets still come from there");
+});
+
+for (const bytes of [500, 1100, 300_000]) {
+  t.test(
+    `a reply of ${bytes} bytes reaches a client that has moved and sends only small probes`,
+    async (t) => {
+      const { world, a, b, move } = roamingWorld();
+      move();
+      b.onMessage = (link) => b.endpoint.sendMessage(link, numbered(1, 4));
+      b.endpoint.sendMessage(b.link, numbered(0, bytes));
+      world.run(500);
+      a.endpoint.sendMessage(a.link, numbered(0, 4));
+      t.ok(world.runUntil(() => a.payloads.some(({ length }) => length === bytes), 500));
+      t.same([a.downs, b.downs], [[], []]);
+    },
+  );
+}
+
+t.test("a challenge has a number that cannot be guessed, nor found by bisection", async (t) => {
+  const { world, a, b } = roamingWorld();
+  const numbers: number[] = [];
+  let port = 1;
+  world.filter = (from, _to, datagram) => {
+    if (from.port === b.address.port) numbers.push(numberOf(datagram));
+    else b.endpoint.receive(datagram.slice(), { ...ELSEWHERE, port: port++ }, world.nowMs);
+    return false;
+  };
+  for (let move = 0; move < 3; move++) {
+    a.endpoint.sendDatagram(a.link, numbered(0, 4));
+    world.run(2);
+  }
+  const steps = numbers.map((number, index) => number - (numbers[index - 1] ?? 0));
+  t.equal(new Set(steps.filter((step) => step > 10_000)).size, 3);
+
+  const sent = new SentPackets();
+  sent.skip(1000, () => undefined);
+  sent.add(undefined);
+  const guess = new AckBlock();
+  guess.count = 1;
+  const taken = [0, 999, 1000, 1001].filter((number) => {
+    guess.highs[0] = number;
+    return !sent.isImpossible(guess);
+  });
+  t.same(taken, [1000]);
+});
+
+t.test(
+  "a gap among bare acknowledgements is reported, which proves a new address to a node of 0.2",
+  async (t) => {
+    const acknowledger = new Acknowledger(1200);
+    acknowledger.onReceived(0, { bytes: 39, isEliciting: false }, 0);
+    t.notOk(acknowledger.hasNews);
+    acknowledger.onReceived(5, { bytes: 39, isEliciting: false }, 0);
+    t.same([acknowledger.hasNews, acknowledger.isDue(1000)], [true, false]);
+  },
+);
+
+t.test("a link ends if it hears its peer, which gets only the small packets", async (t) => {
+  const { world, a, b } = roamingWorld();
+  world.filter = (from, _to, { length }) => from.port === a.address.port || length <= 600;
+  b.endpoint.sendMessage(b.link, numbered(0, 1000));
+  world.run(5);
+  for (let round = 1; round < 105 && b.downs.length === 0; round++) {
+    a.endpoint.sendDatagram(a.link, numbered(round, 4));
+    b.endpoint.sendMessage(b.link, numbered(round, 4));
+    world.run(100);
+  }
+  t.equal(b.downs[0]?.reason, "stuck");
 });
 
 t.test(
