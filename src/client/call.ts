@@ -6,6 +6,7 @@ import type { Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
 import type { KnownNode } from "./directory.ts";
 import type { Target } from "./target.ts";
+import type { Named } from "./writer.ts";
 
 export type CallPhase =
   /** Waits for a link to a suitable node. */
@@ -100,6 +101,23 @@ export function verdict(call: Call, refusal: Failure): Failure {
   if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
   if (ANSWERS_OF_THE_LOG.has(refusal.code) || !call.isDoubtful) return refusal;
   return { ...refusal, outcome: "unknown" };
+}
+
+/** These refusals follow from the request's content, so every attempt has met them. */
+const ANSWERS_TO_THE_CONTENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["bad_request", "too_large"]);
+
+/**
+ * The final failure of a change whose id came from the caller. An earlier call with that id may have been executed,
+ * whatever became of this one.
+ */
+export function verdictOnRepeat(final: Failure, { requestId, identity }: Named): Failure {
+  if (requestId === undefined && identity === undefined) return final;
+  // A chosen identity gets a new deadline in each call, so another call's may not have passed.
+  const isOfAllCalls =
+    final.code === "expired"
+      ? identity === undefined
+      : ANSWERS_OF_THE_LOG.has(final.code) || ANSWERS_TO_THE_CONTENT.has(final.code);
+  return isOfAllCalls ? final : { ...final, outcome: "unknown" };
 }
 
 /** The final failure of a call that has timed out. `reason` says why no answer came. */

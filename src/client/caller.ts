@@ -7,7 +7,7 @@ import { invalidReason } from "../kv/invalid-reason.ts";
 import { narrowed, type Rights } from "../kv/rights.ts";
 import type { Reply } from "../wire/reply-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../wire/request-rights.ts";
-import type { CallOptions } from "./call.ts";
+import { type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import { type AskOptions, Change, type ExchangeDeps, expectBody, Get, Question } from "./exchange.ts";
 import { objectOf } from "./misuse.ts";
@@ -60,7 +60,7 @@ export class Caller {
     return new Caller({ ...this.#deps, group });
   }
 
-  /** Asks for something that changes nothing. */
+  /** Asks for something that needs no request id. */
   ask(target: Target, request: CallOptions["request"], options: AskOptions): Promise<Reply> {
     return this.#ask(new Question(this.#exchangeDeps, this.#inGroup(target), options, request));
   }
@@ -96,7 +96,7 @@ export class Caller {
     refuseUnfitChangeOptions(options, wanted.kind);
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     const refused = invalidReason(operation) ?? (rights && forbiddenChange(rights, operation));
-    if (refused !== undefined) throw new KvdError(refused);
+    if (refused !== undefined) throw new KvdError(verdictOnRepeat(refused, options));
     const nowMs = clock.nowMs();
     const isTimeOld = dispatcher.time.isKnown && dispatcher.time.ageMs(nowMs) > TIME_AGE_MS_MAX;
     return isTimeOld ? this.#runWithNewTime(operation, options) : this.#run(operation, options, nowMs);

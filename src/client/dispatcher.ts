@@ -1,4 +1,4 @@
-import { unreachable } from "../base/assert.ts";
+import { assert, unreachable } from "../base/assert.ts";
 import type { Failure } from "../base/errors.ts";
 import { failure } from "../base/errors.ts";
 import type { GroupId, Slot } from "../base/ids.ts";
@@ -127,7 +127,7 @@ export class Dispatcher implements LinksHandler {
       call.options.settle(reply);
     } else if (isCurrent) {
       this.#attempts.delete(reply.id);
-      leave(node, call);
+      leave(call);
       this.#onFailure(call, reply.body.failure, node);
     }
   }
@@ -149,8 +149,6 @@ export class Dispatcher implements LinksHandler {
         unanswered.push(call);
     }
     for (const call of unanswered) this.#tryElsewhere(call, node, nowMs);
-    node.outstanding = 0;
-    node.longPolls = 0;
     if (this.directory.isClosed) this.#refuseAll();
     else this.#dispatchParked(nowMs);
   }
@@ -249,7 +247,7 @@ export class Dispatcher implements LinksHandler {
   #tryElsewhere(call: Call, node: KnownNode, nowMs: number): void {
     if (call.phase.kind !== "sent") return;
     call.abandoned = [...call.abandoned, call.phase.id];
-    leave(node, call);
+    leave(call);
     call.isDoubtful = true;
     call.retries += 1;
     call.avoid = node;
@@ -330,9 +328,10 @@ export class Dispatcher implements LinksHandler {
   }
 
   #finish(call: Call): void {
+    assert(call.phase.kind !== "settled", "a call ends once");
     if (call.phase.kind === "sent") {
       this.#attempts.delete(call.phase.id);
-      leave(call.phase.node, call);
+      leave(call);
     }
     for (const id of call.abandoned) this.#attempts.delete(id);
     call.phase = SETTLED;
@@ -340,6 +339,8 @@ export class Dispatcher implements LinksHandler {
   }
 
   #fail(call: Call, final: Failure): void {
+    // When calls fail in a row, the handler of one may already have ended another.
+    if (call.phase.kind === "settled") return;
     this.#finish(call);
     call.options.fail(final);
   }
@@ -417,8 +418,12 @@ export class Dispatcher implements LinksHandler {
   }
 }
 
-/** An attempt at the node has come to its end. */
-function leave(node: KnownNode, { options }: Call): void {
+/** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */
+function leave(call: Call): void {
+  assert(call.phase.kind === "sent", "only an attempt that was sent can end");
+  const { node } = call.phase;
+  call.phase = PARKED;
   node.outstanding -= 1;
-  if (options.waitMs) node.longPolls -= 1;
+  if (call.options.waitMs) node.longPolls -= 1;
+  assert(node.longPolls >= 0 && node.outstanding >= node.longPolls, "a node's attempts are counted exactly");
 }

@@ -3,19 +3,21 @@ import type { Result } from "../kv/command.ts";
 import type { Reply, ReplyBody } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
 import { LINEARIZABLE, STALE } from "../wire/shard-codec.ts";
-import type { Call, CallOptions } from "./call.ts";
+import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import type { RequestOptions } from "./options.ts";
 import type { Round } from "./quorum-reads.ts";
 import type { Answered } from "./replies.ts";
 import type { Target } from "./target.ts";
-import type { Mutation, Writer } from "./writer.ts";
+import type { Mutation, Named, Writer } from "./writer.ts";
 
 export interface AskOptions extends RequestOptions {
   /** For how long the node may wait before it answers; 0 by default. */
   readonly waitMs?: number;
   /** A retryable refusal that ends the request all the same. */
   readonly lastingCode?: ErrorCode;
+  /** The request changes something outside the store, so a lost attempt leaves its outcome unknown. */
+  readonly changes?: boolean;
 }
 
 /** The parts of a client that its exchanges use. */
@@ -88,13 +90,14 @@ abstract class Exchange<Answer> implements CallOptions {
   }
 }
 
-/** Asks for something that changes nothing. */
+/** Asks for something that needs no request id. */
 export class Question extends Exchange<Reply> {
-  readonly changes = false;
+  readonly changes: boolean;
   readonly request: CallOptions["request"];
 
   constructor(deps: ExchangeDeps, target: Target, options: AskOptions, request: CallOptions["request"]) {
     super(deps, target, options);
+    this.changes = options.changes ?? false;
     this.request = request;
   }
 
@@ -152,10 +155,12 @@ export class Get extends Exchange<Reply> {
 export class Change extends Exchange<Result & Answered> {
   readonly changes = true;
   readonly #mutation: Mutation;
+  readonly #named: Named;
 
-  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, mutation: Mutation) {
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions & Named, mutation: Mutation) {
     super(deps, target, options);
     this.#mutation = mutation;
+    this.#named = options;
   }
 
   request(id: number, timeoutMs: number): Request {
@@ -180,7 +185,7 @@ export class Change extends Exchange<Result & Answered> {
     writer.finish(this.#mutation, final.outcome);
     // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
     if (final.code === "expired") void refreshTime();
-    this.end(new KvdError(final, writer.requestIdText(this.#mutation)));
+    this.end(new KvdError(verdictOnRepeat(final, this.#named), writer.requestIdText(this.#mutation)));
   }
 }
 

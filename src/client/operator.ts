@@ -137,7 +137,8 @@ export class Operator {
       timeoutMs,
       change,
     });
-    return expectBody(await this.#caller.ask(target, request, options), "keys-changed").publicKey;
+    const reply = await this.#caller.ask(target, request, { ...options, changes: true });
+    return expectBody(reply, "keys-changed").publicKey;
   }
 
   /** The hash of a node's state at the watermark `at`, or at its current watermark if `at` is 0. */
@@ -191,7 +192,7 @@ export class Operator {
     const request = (id: number, timeoutMs: number): Request => {
       return { kind: "change-members", id, timeoutMs, epoch, step, dryRun };
     };
-    const timing = { ...options, waitMs: CHANGE_WAIT_MS };
+    const timing = { ...options, waitMs: CHANGE_WAIT_MS, changes: !dryRun };
     return expectBody(await this.#caller.ask({ kind: "leader" }, request, timing), "members").view;
   }
 }

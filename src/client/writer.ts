@@ -9,7 +9,8 @@ import type { RequestId } from "./request-id.ts";
 import { formatRequestId } from "./request-id.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 
-type Named = Pick<ChangeOptions, "requestId" | "identity">;
+/** The options with which a caller gives a change its id. */
+export type Named = Pick<ChangeOptions, "requestId" | "identity">;
 
 /** The state of a change across its attempts. The first attempt fixes its id and its bytes. */
 export interface Mutation {

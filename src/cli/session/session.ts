@@ -70,15 +70,15 @@ export async function endpointsOf(run: Run): Promise<readonly Address[]> {
     .filter((part) => part.trim() !== "")
     .map((part) => typedAddress(part, `${where}: '${part}'`));
   if (addresses.length === 0) throw usageError(`${where} names no endpoint; write HOST:PORT[,HOST:PORT...]`);
-  await refuseUnknownHosts(addresses);
+  await refuseUnknownHosts(addresses, run.args.has("request-id"));
   return addresses;
 }
 
 /**
  * Fails early if no host name resolves. The client does its own lookups, and repeats them when a host is
- * unreachable.
+ * unreachable. `isRepeat`: an earlier run of the command may have been applied.
  */
-async function refuseUnknownHosts(addresses: readonly Address[]): Promise<void> {
+async function refuseUnknownHosts(addresses: readonly Address[], isRepeat: boolean): Promise<void> {
   const hosts = addresses.map(({ host }) => host);
   if (hosts.some((host) => isIP(host) !== 0)) return;
   const found = await Promise.allSettled(hosts.map((host) => lookup(host)));
@@ -86,7 +86,11 @@ async function refuseUnknownHosts(addresses: readonly Address[]): Promise<void> 
   const named = hosts.map((host) => `'${host}'`).join(", ");
   const message =
     hosts.length === 1 ? `the host ${named} is not known` : `none of the hosts ${named} is known`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "unknown_host" });
+  const exitCode = isRepeat ? EXIT_CODES.unknown : EXIT_CODES.notApplied;
+  throw new ProgramError(isRepeat ? `outcome unknown: ${message}` : message, {
+    exitCode,
+    code: "unknown_host",
+  });
 }
 
 export function timeoutOf(run: Run): number {
