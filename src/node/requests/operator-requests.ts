@@ -148,10 +148,17 @@ export class OperatorRequests {
   }
 
   #changeKeys(origin: Origin, change: KeyChange): void {
-    const publicKey = this.#deps.keyring?.change(change);
-    if (publicKey === undefined)
+    const { keyring, group } = this.#deps;
+    if (keyring === undefined)
       return this.#refuse(origin, "this node has no keys to rotate: its links are plain");
-    this.#deps.group.replies.answer(origin, { kind: "keys-changed", publicKey });
+    try {
+      group.replies.answer(origin, { kind: "keys-changed", publicKey: keyring.change(change) });
+    } catch (error) {
+      // Only the errors of system calls name one. All others are faults of kvd.
+      if (!(error instanceof Error && "syscall" in error)) throw error;
+      const message = `this node cannot save its keys, and keeps the old ones: ${error.message}`;
+      this.#refuse(origin, `${message}; check its data directory, then run the command again`);
+    }
   }
 
   #tellHash(origin: Origin, at: Slot): void {

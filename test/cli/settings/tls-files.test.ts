@@ -1,4 +1,4 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -60,4 +60,50 @@ t.test("a new pair is loaded once it stops changing, and a bad one is reported o
   write(TEST_CERT, TEST_KEY);
   looks();
   t.same(pairs.at(-1), TEST_CERT);
+});
+
+t.test("files that cannot be read are reported, and loaded once they can", async (t) => {
+  write(TEST_CERT, TEST_KEY);
+  let look = (): void => undefined;
+  const every: Timers["every"] = (_ms, action) => {
+    look = action;
+    return { cancel: () => undefined };
+  };
+  const told: string[] = [];
+  watchTls(
+    paths,
+    { every, after: every, soon: () => undefined },
+    { onPair: () => told.push("loaded"), onProblem: (message) => told.push(message) },
+  );
+  const after = (change: () => void): string => {
+    change();
+    for (let count = 0; count < 4; count++) look();
+    return told.splice(0).join("\n");
+  };
+  const replaced = (make: () => void): string =>
+    after(() => {
+      rmSync(paths.key, { recursive: true });
+      make();
+    });
+  // Unlike a directory without rights, a loop of links also stops root.
+  t.match(
+    replaced(() => symlinkSync(paths.key, paths.key)),
+    /^cannot read '.*key\.pem': ELOOP$/,
+  );
+  t.match(
+    replaced(() => mkdirSync(paths.key)),
+    /^'.*' is not a regular file$/,
+  );
+  t.match(
+    replaced(() => writeFileSync(paths.key, TEST_KEY, { mode: 0o604 })),
+    /^'.*' is world-readable/,
+  );
+  t.equal(
+    after(() => chmodSync(paths.key, 0o600)),
+    "loaded",
+  );
+  t.match(
+    after(() => truncateSync(paths.key, 2 ** 21)),
+    /is larger than 1 MiB/,
+  );
 });

@@ -124,7 +124,7 @@ async function start(run: Run): Promise<ExitCode> {
   const insider = newInsider(random);
   const key = keys && insider.key;
   const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
-  const onSecret = config.keyLog === undefined ? undefined : keyLogger(config.keyLog);
+  const onSecret = secretLogger(config.keyLog, log);
   const sealer = keys && new SealingThread(network, timers);
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
@@ -139,8 +139,7 @@ async function start(run: Run): Promise<ExitCode> {
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
       ...PATHS,
-      disk: () => diskSpace(config.data_dir),
-      machine: machineFigures(network, loop),
+      ...gauges(config.data_dir, machineFigures(network, loop), log),
       keys,
       insider,
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
@@ -166,6 +165,45 @@ async function start(run: Run): Promise<ExitCode> {
   lastWords.output.handOver();
   // All work is done, and a native storage thread must not delay the exit.
   process.exit(EXIT_CODES.done);
+}
+
+/** The figures that the node keeps reading from files. While it cannot, it goes on with the last ones. */
+function gauges(
+  directory: string,
+  machine: () => ReadonlyMap<string, number>,
+  log: Log,
+): Pick<NodeDeps, "disk" | "machine"> {
+  const disk = () => diskSpace(directory);
+  return {
+    disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
+    machine: survivable(machine, new Map(), { log, event: "machine_not_measured" }),
+  };
+}
+
+function secretLogger(path: string | undefined, log: Log): ReturnType<typeof keyLogger> | undefined {
+  if (path === undefined) return undefined;
+  return survivable(keyLogger(path), undefined, { log, event: "key_log_not_written" });
+}
+
+/** While `act` throws, the returned function repeats the last result, or `first`. It logs once for each such period. */
+function survivable<Given extends readonly unknown[], Result>(
+  act: (...given: Given) => Result,
+  first: Result,
+  { log, event }: { readonly log: Log; readonly event: string },
+): (...given: Given) => Result {
+  let last = first;
+  let isFailing = false;
+  return (...given) => {
+    try {
+      last = act(...given);
+      isFailing = false;
+    } catch (error) {
+      if (!isFailing)
+        log("warning", event, { reason: error instanceof Error ? error.message : String(error) });
+      isFailing = true;
+    }
+    return last;
+  };
 }
 
 /** Other members repair such records. A node without any would otherwise stand still without a word. */
