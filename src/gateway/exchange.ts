@@ -8,6 +8,7 @@ import type { KeyAccess } from "../kv/key-access.ts";
 import { keyRefusal } from "../kv/rights.ts";
 import type { Principal } from "./access.ts";
 import { readOptionsOf, TIMEOUT_MS_MAX } from "./common-parameters.ts";
+import { refuseConditions } from "./entity-tags.ts";
 import { fenceOf } from "./fence-header.ts";
 import { HttpError } from "./http-error.ts";
 import { idempotencyIdentity } from "./idempotency.ts";
@@ -33,6 +34,9 @@ export async function exchange(found: Route, request: FastifyRequest, deps: Exch
   const route = isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
   const input = inputOf(route, request);
   const plan = route.plan(input);
+  // The sender relies on its condition, so a write must not ignore it.
+  if (route.access === "write" && plan.conditional !== true)
+    refuseConditions(input, "only PUT and DELETE of /v1/kv/KEY do, and /v1/txn has compares");
   for (const touch of plan.touches) refuseAccess(deps.principal, touch);
   const identity = idempotencyIdentity(input.headers["idempotency-key"], deps.principal.id, deps.crypto);
   const fence = fenceOf(route, input.headers["kvd-fence"]);

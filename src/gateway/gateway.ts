@@ -14,7 +14,7 @@ import { type ConsoleSource, consoleRoutes } from "./console-routes.ts";
 import { addDocsPage } from "./docs-page.ts";
 import { ConditionalError, clusterHeaders, exchange, send } from "./exchange.ts";
 import { refuseForeignHost } from "./foreign-host.ts";
-import { refuseForeignOrigin } from "./foreign-origin.ts";
+import { OWN_ORIGIN_ONLY, refuseForeignOrigin } from "./foreign-origin.ts";
 import type { HealthOptions } from "./health-routes.ts";
 import { HttpError, notFound } from "./http-error.ts";
 import { protectedUrl } from "./item-path.ts";
@@ -22,7 +22,7 @@ import { documentRoute } from "./openapi.ts";
 import { answerPlainHttp } from "./plain-on-tls.ts";
 import { PROBLEM_TYPE, type Problem, problemOf } from "./problem.ts";
 import { ProcessMetrics } from "./process-metrics.ts";
-import { refuseHead } from "./request-head.ts";
+import { refuseHead, refuseIndirectBody } from "./request-head.ts";
 import type { Route } from "./route.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
 import { boundedServer, type ServerOptions, type TlsPair } from "./server.ts";
@@ -83,10 +83,11 @@ export class Gateway {
     this.#app.removeAllContentTypeParsers();
     this.#app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
     this.#app.setErrorHandler((error, request, reply) => this.#refuse(error, request, reply));
-    this.#app.addHook("onRequest", async (request) => {
+    this.#app.addHook("onRequest", async (request, reply) => {
+      reply.headers(OWN_ORIGIN_ONLY);
       refuseHead(request.raw);
       refuseForeignHost(request.headers, options.openHost);
-      refuseForeignOrigin(request.headers);
+      refuseForeignOrigin(request.raw);
       if (request.is404) throw unknownRoute(routes, request);
     });
     this.#app.addHook(
@@ -146,13 +147,7 @@ export class Gateway {
   }
 
   async #admit(route: Route, request: FastifyRequest): Promise<void> {
-    const encoding = request.headers["content-encoding"];
-    if (encoding !== undefined && encoding !== "identity")
-      throw new HttpError(
-        415,
-        "unsupported_media_type",
-        `the body must not be encoded as ${encoding}; send it as it is`,
-      );
+    refuseIndirectBody(request.headers);
     // These routes expose no stored data. Probes have no token, and must work while authentication is
     // unavailable.
     if (route.access === "none") return void this.#principals.set(request, ANONYMOUS);

@@ -95,3 +95,50 @@ t.test("many requests at once cause no warning", async (t) => {
   await Promise.all(Array.from({ length: 20 }, () => ask("GET /kv/get?key=a")));
   t.equal(warnings().length, 0);
 });
+
+t.test("a page of another origin can load no value, but may link to the pages", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("PUT /v1/kv/env", { body: 'PASSWORD="x"' });
+  for (const site of ["cross-site", "same-site"]) {
+    const headers = { "sec-fetch-site": site };
+    for (const line of ["GET /v1/kv/env?raw", "HEAD /v1/kv/env", "GET /kv/keys", "GET /metrics"])
+      t.equal((await ask(line, { headers })).status, 403, `${site}: ${line}`);
+    t.equal((await ask("GET /docs/", { headers })).status, 200);
+  }
+  // For browsers that do not send that header.
+  const guards = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
+  for (const line of ["GET /v1/kv/env?raw", "GET /v1/kv/none", "GET /kv/keys"])
+    t.match((await ask(line)).headers, guards, line);
+});
+
+t.test("behind a proxy that rewrites Host, the node's own page works, or is told why not", async (t) => {
+  const { ask } = simulatedGateway(t);
+  const proxied = { host: "127.0.0.1:7480", origin: "https://kv.example" };
+  const headers = { ...proxied, "sec-fetch-site": "same-origin" };
+  t.match(await ask("POST /kv/set?key=a&value=1", { headers }), { status: 200 });
+  t.match(await ask("POST /kv/set?key=a&value=1", { headers: proxied }), {
+    status: 403,
+    json: { detail: /proxy .* pass on the Host header/ },
+  });
+});
+
+t.test("a header that changes what a write means is obeyed or refused, never ignored", async (t) => {
+  const { ask, world } = simulatedGateway(t);
+  const writes = [
+    ["PUT /v1/kv/a", "6789"],
+    ["POST /kv/set?key=a", "6789"],
+    ["POST /kv/set-multi", '{"a":"1"}'],
+    ["POST /v1/txn", '{"then":[{"op":"put","key":"a","value":"1"}]}'],
+  ] as const;
+  for (const [line, body] of writes) {
+    const status = async (headers: Record<string, string>) => (await ask(line, { body, headers })).status;
+    t.equal(await status({ "content-range": "bytes 6-9/10" }), 400, line);
+    t.equal(await status({ "content-encoding": "gzip" }), 415, line);
+    t.equal(await status({ "transfer-encoding": "gzip, chunked" }), 415, line);
+    t.equal(await status({ "content-transfer-encoding": "base64" }), 415, line);
+    t.equal(await status({ "content-type": "multipart/form-data; boundary=x" }), 415, line);
+    t.equal(await status({ "if-match": '"42"' }), line.startsWith("PUT") ? 412 : 400, line);
+  }
+  t.equal((await ask("DELETE /v1/kv?prefix=a&confirm=0", { headers: { "if-match": '"42"' } })).status, 400);
+  t.equal(world.revision, 0);
+});
