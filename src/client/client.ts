@@ -46,6 +46,7 @@ import type {
   LifetimeOptions,
   LockOptions,
   ModifyOptions,
+  ObserveOptions,
   PrincipalsOptions,
   PutOptions,
   RangeOptions,
@@ -427,9 +428,9 @@ export class Client {
   }
 
   /** Yields the current leader or lock holder, then every change; undefined while the lock is free. */
-  observe(name: Bytes, options: Pick<ReadOptions, "signal"> = {}): AsyncGenerator<Holder | undefined> {
+  observe(name: Bytes, options: ObserveOptions = {}): AsyncGenerator<Holder | undefined> {
     refuseUnfit("option", options, LOCK_NAMES.observe);
-    return observeHolder(lockName(name), options.signal, this.#lockRequests);
+    return observeHolder(lockName(name), options, this.#lockRequests);
   }
 
   /** Abandons outstanding requests, stops all keep-alives and closes the socket. Idempotent. */

@@ -4,9 +4,9 @@ import { nearestName } from "../base/nearest.ts";
 
 /**
  * The values that an option accepts. `flag`: a boolean; `timeout`: ms above 0; `wait`: ms from 0; `count`: a
- * positive integer; `signal`: an AbortSignal; `true`: checked where it is used.
+ * positive integer; `signal`: an AbortSignal; `function`: a callback; `true`: checked where it is used.
  */
-export type Rule = true | "flag" | "timeout" | "wait" | "count" | "signal";
+export type Rule = true | "flag" | "timeout" | "wait" | "count" | "signal" | "function";
 
 /** A rule for each option. The compiler checks that the list is complete. */
 export type Names<Options> = Readonly<Record<keyof Options, Rule>>;
@@ -47,6 +47,8 @@ function lackOf(value: unknown, rule: Exclude<Rule, true>): string | undefined {
       return Number.isSafeInteger(value) && Number(value) > 0 ? undefined : "a whole number from 1";
     case "signal":
       return isSignal(value) ? undefined : "an AbortSignal";
+    case "function":
+      return typeof value === "function" ? undefined : "a function";
     default:
       return unreachable(rule);
   }

@@ -2,7 +2,7 @@ import { equalBytes, toHex } from "../base/bytes.ts";
 import { KvdError } from "../base/errors.ts";
 import { type Contender, contenderInterval, contenderOf, inOrder } from "./contenders.ts";
 import type { LocksDeps } from "./locks.ts";
-import type { WatchOptions } from "./options.ts";
+import type { ObserveOptions, WatchOptions } from "./options.ts";
 import type { Holder, WatchEvent } from "./replies.ts";
 
 export interface ObserveDeps extends Pick<LocksDeps, "contenders"> {
@@ -11,13 +11,14 @@ export interface ObserveDeps extends Pick<LocksDeps, "contenders"> {
 
 /**
  * Yields the current holder of a lock or election, then every change; undefined while it is free. Ends when
- * `signal` fires. Throws if the cluster is unreachable.
+ * `signal` fires. Throws if the cluster is unreachable at first.
  */
 export async function* observeHolder(
   name: Uint8Array,
-  signal: AbortSignal | undefined,
+  options: ObserveOptions,
   deps: ObserveDeps,
 ): AsyncGenerator<Holder | undefined, void, undefined> {
+  const { signal } = options;
   const until = signal === undefined ? {} : { signal };
   let told: Holder | undefined | "nothing" = "nothing";
   while (signal?.aborted !== true) {
@@ -29,7 +30,7 @@ export async function* observeHolder(
       yield first;
     }
     try {
-      for await (const event of deps.watch({ ...bounded(name), from: revision + 1, ...until })) {
+      for await (const event of deps.watch({ ...bounded(name), from: revision + 1, ...options })) {
         if (event.kind === "progress") continue;
         note(name, event, standing);
         if (!event.endsRevision) continue;

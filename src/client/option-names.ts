@@ -17,6 +17,7 @@ import type {
   LifetimeOptions,
   LockOptions,
   ModifyOptions,
+  ObserveOptions,
   PrincipalsOptions,
   PutOptions,
   RangeOptions,
@@ -68,7 +69,7 @@ const PRINCIPALS: Names<PrincipalsOptions> = { ...READ, endpoint: true };
 const LOCK: Names<LockOptions> = { ...REQUEST, ttlMs: true, value: true };
 const CAMPAIGN: Names<CampaignOptions> = { ...REQUEST, ttlMs: true };
 const CLAIM: Names<ClaimOptions> = { ...REQUEST, value: true, waitMs: "wait" };
-const OBSERVE: Names<Pick<ReadOptions, "signal">> = { signal: "signal" };
+const OBSERVE: Names<ObserveOptions> = { signal: "signal", onOutage: "function" };
 const WATCH: Names<WatchOptions> = {
   ...INTERVAL,
   key: true,
@@ -78,6 +79,7 @@ const WATCH: Names<WatchOptions> = {
   ...REQUEST,
   previous: "flag",
   progress: "flag",
+  onOutage: "function",
 };
 /** Options of `deleteRange`, whose steps are separate changes. */
 export const DELETE_RANGE_NAMES: Names<DeleteRangeOptions> = {

@@ -1,3 +1,4 @@
+import type { KvdError } from "../base/errors.ts";
 import type { Address } from "../base/seams.ts";
 import type { Role } from "../kv/principal.ts";
 import type { RequestId } from "./request-id.ts";
@@ -207,7 +208,14 @@ export interface WatchOptions extends IntervalOptions {
   readonly timeoutMs?: number;
   /** Ends the watch, and the iteration. */
   readonly signal?: AbortSignal;
+  /**
+   * Called when no node that is in touch with a leader has answered for five seconds plus `timeoutMs`, so that changes may
+   * be waiting. The watch goes on trying, unless this function throws: then the iteration throws the same.
+   */
+  readonly onOutage?: (error: KvdError) => void;
 }
+
+export type ObserveOptions = Pick<WatchOptions, "signal" | "onOutage">;
 
 export interface HistoryOptions extends ReadOptions {
   /** Returns at most this many changes, newest first. */

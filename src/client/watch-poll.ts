@@ -4,6 +4,7 @@ import type { KeyInterval } from "../kv/key-record.ts";
 import type { ShardMap } from "../kv/shards/map.ts";
 import type { EventItem, ReplyBody } from "../wire/reply-messages.ts";
 import type { Consistency, Request, Routing, WatchRequest } from "../wire/request-messages.ts";
+import type { WatchOptions } from "./options.ts";
 import type { KeyChange, WatchEvent } from "./replies.ts";
 import type { WatchPosition } from "./spread/watch-position.ts";
 
@@ -44,6 +45,7 @@ export interface WatchPlan extends KeyInterval {
   readonly progress: boolean;
   /** The timeout of the first reply. After that, the watch retries indefinitely. */
   readonly timeoutMs: number;
+  readonly onOutage?: WatchOptions["onOutage"];
 }
 
 /** Makes the attempts of one poll. `place` may narrow the plan's interval. */

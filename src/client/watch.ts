@@ -97,12 +97,13 @@ export class Watch implements AsyncIterable<WatchEvent> {
   async #nextPage(): Promise<readonly WatchEvent[] | undefined> {
     // Lets the first page be garbage-collected.
     this.#first = Promise.resolve([]);
-    while (!this.#hasEnded()) {
+    for (let failures = 0; !this.#hasEnded(); failures++) {
       try {
         return await (this.#spread?.next() ?? this.#ask(WAIT_MS, WAIT_MS + this.#plan.timeoutMs));
       } catch (error) {
         if (this.#hasEnded()) return undefined;
         if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
+        if (failures === 0) this.#plan.onOutage?.(error);
         await pause(this.#deps.timers, PAUSE_MS, this.#stop.signal);
       }
     }

@@ -41,6 +41,7 @@ export class Watches {
       previous: options.previous ?? false,
       progress: options.progress ?? false,
       timeoutMs: options.timeoutMs ?? this.#deps.timeoutMs,
+      onOutage: options.onOutage,
     };
     const { ask, timers, map } = this.#deps;
     const deps = { ask, timers, map, consistency: () => consistency(this.#deps.token()) };

@@ -8,6 +8,8 @@ const SCAN_PAGE_KEYS = 1_000;
 const HISTORY_PAGE_CHANGES = 20;
 /** Longer than the five seconds after which the node reports a time-out itself. */
 const REQUEST_MS = 15_000;
+/** A node sends an event every five seconds, and ends the stream after ten without a leader. */
+const SILENCE_MS = 20_000;
 const SURVEY_MS = 3_000;
 
 /** A list that is fetched as it is read, one request for each page. A page may be empty. */
@@ -289,7 +291,9 @@ function txnOf(write: Exclude<Write, { kind: "delete-folder" }>): object {
 async function* eventsOf({ body }: Response): Pages<Partial<Record<"event" | "id" | "data", string>>> {
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
-    const chunk = (await reader?.read())?.value;
+    // A connection that has died without a word would stay open for hours.
+    const silence = setTimeout(() => void reader?.cancel(), SILENCE_MS);
+    const chunk = (await reader?.read().finally(() => clearTimeout(silence)))?.value;
     if (chunk === undefined) return;
     const blocks = (rest + chunk).split("\n\n");
     rest = blocks.pop() ?? "";

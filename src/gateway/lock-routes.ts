@@ -1,3 +1,4 @@
+import { KvdError } from "../base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../base/limits.ts";
 import { contenderInterval, contenderKey } from "../client/contenders.ts";
 import type { Holder } from "../client/replies.ts";
@@ -14,6 +15,7 @@ import { problemOf } from "./problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "./route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "./schemas.ts";
 import { ENVELOPE_BYTES } from "./seed-writes.ts";
+import { endOnOutage } from "./watch-routes.ts";
 
 const EVENTS_TYPE = "text/event-stream";
 const NO_STORE = { "Cache-Control": "no-store" };
@@ -160,7 +162,7 @@ function planGet({ rest, headers }: Input): Plan {
   const name = lockNameOf(rest);
   const touches = touchesOf("read", name);
   if ((headers.accept ?? "").startsWith(EVENTS_TYPE))
-    return { touches, act: (context) => observed(context, name) };
+    return { touches, act: (context) => observed(context, name, headers["last-event-id"] !== undefined) };
   return {
     touches,
     act: async ({ client, read }) => {
@@ -272,20 +274,34 @@ function seen(holder: Holder | undefined): Readonly<Record<string, unknown>> {
   };
 }
 
-/** Waits for the first state, so that an error can still be reported by the status. */
-async function observed({ client, gone, stopping }: Context, name: Uint8Array): Promise<Answer> {
-  const holders = client.observe(name, { signal: AbortSignal.any([gone, stopping]) });
-  const first = await holders.next();
-  const chunks = holderEvents(first.done === true ? undefined : first.value, holders);
+/**
+ * Waits for the first state, so that an error can still be reported by the status. EventSource gives up at such a status,
+ * so a reader that has reconnected gets an outage as an event.
+ */
+async function observed(
+  { client, gone, stopping }: Context,
+  name: Uint8Array,
+  isResumed: boolean,
+): Promise<Answer> {
+  const holders = client.observe(name, { signal: AbortSignal.any([gone, stopping]), onOutage: endOnOutage });
+  const first = holders.next();
+  await first.catch((error: unknown) => {
+    if (!(isResumed && error instanceof KvdError && error.failure.retryable)) throw error;
+  });
+  const chunks = holderEvents(first, holders);
   return { status: 200, headers: NO_STORE, body: { kind: "stream", type: EVENTS_TYPE, chunks } };
 }
 
-async function* holderEvents(first: Holder | undefined, others: AsyncIterable<Holder | undefined>) {
+async function* holderEvents(
+  first: Promise<IteratorResult<Holder | undefined>>,
+  others: AsyncIterable<Holder | undefined>,
+) {
   try {
-    yield holderEvent(first);
+    yield holderEvent((await first).value);
     for await (const holder of others) yield holderEvent(holder);
   } catch (error) {
-    yield `event: reset\ndata: ${JSON.stringify(problemOf(error, "", false).body)}\n\n`;
+    // The id only marks the next request as a reconnection.
+    yield `event: reset\ndata: ${JSON.stringify(problemOf(error, "", false).body)}\nid: reset\n\n`;
   }
 }
 

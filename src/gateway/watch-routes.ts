@@ -1,9 +1,10 @@
+import type { KvdError } from "../base/errors.ts";
 import { keyAfter } from "../client/key-bytes.ts";
 import type { WatchOptions } from "../client/options.ts";
 import type { Watch } from "../client/watch.ts";
 import { CHANGE, type Change, watchedFields } from "./changes.ts";
 import { TIMEOUT } from "./common-parameters.ts";
-import { badRequest } from "./http-error.ts";
+import { badRequest, HttpError } from "./http-error.ts";
 import { checkedKey, intervalField } from "./keys.ts";
 import { problemOf } from "./problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "./route.ts";
@@ -17,6 +18,8 @@ const WAIT_MS_MAX = 60_000;
 const POLL_CHANGES_MAX = 1_000;
 /** After the first change a poll waits this long for others that follow at once. */
 const LINGER_MS = 20;
+/** With an error's code, the id of a last event. EventSource reconnects after every stream, until such an id is refused. */
+const ENDED = "ended:";
 const NO_STORE = { "Cache-Control": "no-store" };
 
 /** `GET /v1/watch`. */
@@ -106,6 +109,7 @@ function planWatch(input: Input): Plan {
         ...(context.change.timeoutMs === undefined ? {} : { timeoutMs: context.change.timeoutMs }),
         previous: withPrevious,
         progress: true,
+        onOutage: endOnOutage,
       };
       const wanted = { options, start, withPrevious };
       if (form === "poll") return polled(context, wanted, waitMs);
@@ -130,6 +134,10 @@ function startOf({ query, headers }: Input): Start {
   const from = query.integer("from", 1, Number.MAX_SAFE_INTEGER);
   const last = headers["last-event-id"];
   if (last === undefined) return { from, skip: 0, cursor: query.text("cursor") };
+  if (`${last}`.startsWith(ENDED)) {
+    const message = "this watch has ended; read the keys again, and begin a new one without Last-Event-ID";
+    throw new HttpError(410, `${last}`.slice(ENDED.length, 40), message);
+  }
   if (`${last}`.startsWith("c")) return { from: undefined, skip: 0, cursor: `${last}` };
   const parts = /^(\d{1,15})(?:\.(\d{1,6}))?$/.exec(`${last}`);
   if (parts === null) throw badRequest(`Last-Event-ID: ${last}: this is not the id of a watch event`);
@@ -142,6 +150,11 @@ function startOf({ query, headers }: Input): Start {
 function formOf(accept: string): Form {
   if (accept.startsWith(EVENTS_TYPE)) return "events";
   return accept.startsWith(LINES_TYPE) ? "lines" : "poll";
+}
+
+/** An HTTP reader cannot tell a node that is cut off from keys that do not change. An error sends it to another node. */
+export function endOnOutage(error: KvdError): never {
+  throw error;
 }
 
 /** A watch that ends with the request, or when the gateway stops. */
@@ -168,6 +181,7 @@ async function polled(
   let over = timers.after(waitMs, () => watch.close());
   let lingers = false;
   let whole = 0;
+  context.gone.addEventListener("abort", () => over.cancel(), { once: true });
   for await (const event of watch) {
     if (event.kind !== "progress" && skip > 0) skip -= 1;
     else if (event.kind !== "progress") changes.push(event);
@@ -228,7 +242,8 @@ async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
         yield `event: ${event.kind}\nid: ${id}\ndata: ${JSON.stringify(watchedFields(event, withPrevious))}\n\n`;
     }
   } catch (error) {
-    yield `event: reset\ndata: ${JSON.stringify(problemOf(error, "", false).body)}\n\n`;
+    const { body } = problemOf(error, "", false);
+    yield `event: reset\ndata: ${JSON.stringify(body)}\n${body["retryable"] === true ? "" : `id: ${ENDED}${body["code"]}\n`}\n`;
   }
 }
 

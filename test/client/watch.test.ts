@@ -199,3 +199,21 @@ t.test("retries during an outage leave no listeners behind", async (t) => {
   t.equal(asked[0] && getEventListeners(asked[0].poll.signal, "abort").length, asked.length);
   watch.close();
 });
+
+t.test("the caller hears once of each outage, and the watch goes on", async (t) => {
+  const outages: string[] = [];
+  const { watch, asked } = begin({ onOutage: ({ failure }) => outages.push(failure.code) });
+  asked[0]?.answer(4);
+  const next = watch[Symbol.asyncIterator]().next();
+  for (const code of ["no_leader", "timeout", undefined, "timeout"] as const) {
+    await settled();
+    await settled();
+    if (code === undefined) asked.at(-1)?.answer(4);
+    else asked.at(-1)?.refuse(refusal(code));
+  }
+  await settled();
+  await settled();
+  asked.at(-1)?.answer(5, ["a", 4]);
+  t.match(await next, { value: { revision: 4 } });
+  t.strictSame(outages, ["no_leader", "timeout"]);
+});

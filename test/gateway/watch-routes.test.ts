@@ -1,4 +1,5 @@
 import t from "tap";
+import { compacted } from "../../src/base/errors.ts";
 import { WATCH_ROUTE } from "../../src/gateway/watch-routes.ts";
 import type { Ask, Simulated } from "./simulated-gateway.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
@@ -114,4 +115,47 @@ t.test("a key's history comes newest first, in pages, and old records can be rea
   t.match((await ask("GET /v1/kv/a/b?revision=2")).json, { value: "2", revision: 2 });
   t.match((await ask("GET /kv/get?key=a/b&revision=1")).json, { value: "1" });
   t.match(await ask("PUT /v1/kv/a/history", { body: "x" }), { status: 400, json: { detail: /%2F/ } });
+});
+
+t.test("streams and polls end with an error when the node loses its leader", async (t) => {
+  const { ask, gateway, world } = simulatedGateway(t);
+  const open = (url: string, headers = {}) =>
+    gateway.app.inject({ url, headers }).then(
+      ({ statusCode, payload }) => `${statusCode} ${payload}`,
+      () => "cut",
+    );
+  const answers = [
+    open("/v1/watch?key=a", SSE),
+    open("/v1/locks/a", SSE),
+    open("/v1/watch?key=a", { accept: "application/x-ndjson" }),
+    open("/v1/watch?key=a&wait=60s"),
+  ];
+  await world.run(1_000);
+  world.leader = undefined;
+  const [events, holders, lines, poll] = await world.resolve(Promise.all(answers));
+  t.match(events, /\nevent: reset\ndata: .*"retryable":true.*\n\n$/);
+  t.match(holders, /\nevent: reset\ndata: .*"retryable":true.*\nid: reset\n\n$/);
+  t.equal(lines, "cut");
+  t.match(poll, /^503 /);
+  for (const node of world.nodes) node.intercept = () => "drop";
+  // EventSource would give up for good at any other status.
+  for (const [path, id] of [
+    ["/v1/watch?key=a", "0"],
+    ["/v1/locks/a", "reset"],
+  ] as const)
+    t.match(await ask(`GET ${path}`, { headers: { ...SSE, "last-event-id": id } }), {
+      status: 200,
+      text: /^event: reset\n/,
+    });
+});
+
+t.test("EventSource is told that its history is gone, and then stops reconnecting", async (t) => {
+  const { ask, nodes } = simulatedGateway(t);
+  for (const node of nodes)
+    node.intercept = ({ kind }) =>
+      kind === "watch" ? { kind: "failure", failure: compacted(2, 9) } : undefined;
+  const resumed = (id: string) => ask("GET /v1/watch?key=a", { headers: { ...SSE, "last-event-id": id } });
+  const { text } = await resumed("1");
+  t.match(text, /^event: reset\ndata: .*"oldest":9/);
+  t.match(await resumed(/^id: (.*)$/m.exec(text)?.[1] ?? "1"), { status: 410, json: { code: "compacted" } });
 });

@@ -7,6 +7,7 @@ import type { Request, WatchRequest } from "../../wire/request-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Consensus } from "../consensus.ts";
+import type { Space } from "../health/space.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
 import { PastReads } from "./past-reads.ts";
@@ -20,6 +21,7 @@ export interface QueriesDeps {
   readonly clock: Clock;
   readonly consensus: Pick<Consensus, "view">;
   readonly state: State;
+  readonly space: Pick<Space, "isExhausted">;
   readonly time: Pick<ClusterClock, "timeMs">;
   readonly replies: Pick<Replies, "answer" | "refuse">;
   readonly rights: Pick<LinkRights, "refusal">;
@@ -41,7 +43,11 @@ export class Queries {
     this.#deps = deps;
     this.#pastReads = new PastReads(replies);
     this.#reads = new Reads({ clock, state, time, replies, pastReads: this.#pastReads });
-    this.#watches = new Watches({ state, replies, consensus });
+    const isStalled = (): boolean => {
+      const { role, needed } = consensus.view;
+      return role === "follower" && (needed !== undefined || deps.space.isExhausted);
+    };
+    this.#watches = new Watches({ state, replies, consensus, isStalled });
   }
 
   /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */

@@ -31,6 +31,8 @@ export interface WatchesDeps {
   readonly state: Pick<State, "events"> & { readonly machine: Pick<Machine, "holdings"> };
   readonly replies: Pick<Replies, "answer" | "refuse">;
   readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
+  /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
+  readonly isStalled?: () => boolean;
 }
 
 interface Watch extends LateWatch {
@@ -312,7 +314,11 @@ export class Watches {
     const { compacted: forgotten } = state.events;
     if (!page.isEmpty) return replies.answer(origin, page.answer());
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
-    // A node that is cut off would answer for ever that nothing has changed.
+    // A node that is stalled or cut off would answer for ever that nothing has changed.
+    if (this.#deps.isStalled?.() === true) {
+      const stalled = "this node waits for disk space or a snapshot, and may miss changes; try another node";
+      return replies.refuse(origin, failure("behind", "not_applied", stalled));
+    }
     if (consensus.view.leader !== NOBODY) return replies.answer(origin, page.answer());
     const message = "no leader is known at this node, which may miss changes; try another node";
     replies.refuse(origin, failure("no_leader", "not_applied", message));

@@ -19,6 +19,7 @@ class Bench {
   readonly log = new EventLog();
   readonly answers = new Map<number, ReplyBody>();
   isLed = true;
+  isStalled = false;
   readonly hub: Watches;
   #lastId = 0;
 
@@ -31,6 +32,7 @@ class Bench {
         refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
       },
       consensus: this,
+      isStalled: () => this.isStalled,
     });
   }
 
@@ -260,6 +262,15 @@ t.test("a node that knows no leader does not claim that nothing happened", async
   bench.hub.run(0);
   bench.hub.expire(1000);
   t.equal(bench.told(late.id), "no_leader");
+});
+
+t.test("nor does a node that hears its leader, but cannot take its entries", async (t) => {
+  const bench = new Bench();
+  const { id } = bench.watch({});
+  bench.hub.run(0);
+  bench.isStalled = true;
+  bench.hub.expire(1000);
+  t.equal(bench.told(id), "behind");
 });
 
 t.test("their number is bounded", async (t) => {

@@ -13,6 +13,7 @@ import { interrupted, namedTimeoutOf, withClient } from "../../session/session.t
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { readValue } from "./data-options.ts";
 import { HOLD_OPTIONS, heldWordsOf, jsonHolder, lockNameOf, ttlOptionOf } from "./lock-options.ts";
+import { warnOfOutage } from "./watch.ts";
 
 /** `kvcli elect NAME VALUE [-- CMD...]`, `elect NAME`, `elect --observe NAME`. */
 export const electCommand: Command = {
@@ -82,7 +83,11 @@ async function observe(run: Run, name: string): Promise<ExitCode> {
   const signal = AbortSignal.any([interruption.signal, over.signal, ...line]);
   try {
     await withClient(run, async (client) => {
-      for await (const holder of client.observe(name, { signal })) printResult(run, resultOf(name, holder));
+      for await (const holder of client.observe(name, {
+        signal,
+        onOutage: (error) => warnOfOutage(run, error),
+      }))
+        printResult(run, resultOf(name, holder));
     });
     if (run.session?.interrupt.aborted === true) throw interrupted();
     return interruption.status ?? EXIT_CODES.done;

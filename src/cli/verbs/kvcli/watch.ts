@@ -107,7 +107,13 @@ function watchOptionsOf(run: Run): WatchOptions {
     previous: args.flag("prev"),
     progress: args.flag("progress"),
     timeoutMs: timeoutOf(run),
+    onOutage: (error) => warnOfOutage(run, error),
   };
+}
+
+/** Without this line, a watch that is cut off would look like one whose keys do not change. */
+export function warnOfOutage({ args, terminal }: Run, { message }: KvdError): void {
+  if (!args.flag("quiet")) terminal.err(`kvcli: changes are delayed: ${message}; still trying\n`);
 }
 
 /** `--write` needs the current value and cannot wait for the next change. */
