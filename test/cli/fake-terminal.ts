@@ -70,10 +70,6 @@ export class FakeTerminal implements Terminal {
     // Output in memory cannot fail.
   }
 
-  async readInput(): Promise<Uint8Array> {
-    return new Uint8Array(Buffer.from(this.stdin));
-  }
-
   async *input(): AsyncGenerator<Uint8Array, void, undefined> {
     yield new Uint8Array(Buffer.from(this.stdin));
   }

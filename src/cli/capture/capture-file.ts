@@ -1,7 +1,7 @@
 import { open, stat } from "node:fs/promises";
 import { crc32 } from "node:zlib";
 import { type ByTape, CAPTURE_VERSION, type Capture, type Part } from "../../node/trace/capture.ts";
-import { readBytes } from "../files/text-file.ts";
+import { filePieces, readBytes } from "../files/text-file.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 
@@ -33,7 +33,7 @@ export function encodeCapture(capture: Capture): Uint8Array {
 
 /** Rejects with a program error unless the file is a whole capture. */
 export async function readCapture(path: string): Promise<Capture> {
-  const { buffer, byteOffset, length } = await readBytes(path);
+  const { buffer, byteOffset, length } = await captureBytes(path);
   const file = Buffer.from(buffer, byteOffset, length);
   const flaw = flawOf(file);
   if (flaw !== undefined)
@@ -48,6 +48,17 @@ export async function readCapture(path: string): Promise<Capture> {
     ...contents,
     parts: contents.parts.map((part) => ({ ...part, blocks: mapBlocks(part.blocks, take) })),
   };
+}
+
+/** A file that begins like something else is not read on, since its first bytes decide the message. */
+async function captureBytes(path: string): Promise<Uint8Array> {
+  const isFile = (await stat(path).catch(() => undefined))?.isFile() === true;
+  if (isFile)
+    for await (const piece of filePieces(path)) {
+      if (Buffer.from(piece).toString("latin1", 0, FIRST_LINE.length) !== FIRST_LINE) return piece;
+      break;
+    }
+  return readBytes(path, { name: "a capture", bytesMax: 1024 ** 3 });
 }
 
 /**

@@ -7,7 +7,7 @@ import { SystemCrypto } from "../../io/system-crypto.ts";
 import { SystemRandom } from "../../io/system-random.ts";
 import type { NodeKeys } from "../../node/access/node-keys.ts";
 import type { FoundingIdentity } from "../../storage/identity-record.ts";
-import { readText, textIn } from "../files/text-file.ts";
+import { HAND_WRITTEN_BYTES_MAX, type InputKind, readText, readTextOrInput } from "../files/text-file.ts";
 import type { Run } from "../program/command.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
@@ -93,6 +93,12 @@ export function nodeOf(plan: NodePlan, directory: string): NewNode {
   return { directory, name: plannedMember(plan).name, identity: { ...identity, incarnation }, keys };
 }
 
+const PLAN: InputKind = {
+  name: "the file of a node or a cluster",
+  bytesMax: HAND_WRITTEN_BYTES_MAX,
+  advice: "make it with kvadm cluster new",
+};
+
 /** Reads a node file and adds the key pair from `--node-key`. */
 export async function plannedNodeOf(run: Run, path: string): Promise<NodePlan> {
   const { args } = run;
@@ -101,7 +107,7 @@ export async function plannedNodeOf(run: Run, path: string): Promise<NodePlan> {
     throw usageError(`a node file cannot be used with --${needless}: the file already defines the node`);
   const { text, isPublic } =
     path === "-"
-      ? { text: textIn(await run.terminal.readInput(), "standard input"), isPublic: false }
+      ? { text: await readTextOrInput(run.terminal, path, PLAN), isPublic: false }
       : nodeFileText(path);
   const plan = parsed(path, text, (content) => parseNodeFile(content, new SystemCrypto()));
   if (plan.keys !== undefined && isPublic) throw publicSecret(path);
@@ -154,7 +160,7 @@ export async function placeOf(run: Run): Promise<Place> {
 }
 
 async function readPlan(path: string, parse: (text: string) => ClusterPlan): Promise<ClusterPlan> {
-  return parsed(path, await readText(path, "make it with kvadm cluster new"), parse);
+  return parsed(path, await readText(path, PLAN), parse);
 }
 
 function parsed<Plan>(path: string, text: string, parse: (text: string) => Plan): Plan {

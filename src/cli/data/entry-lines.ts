@@ -4,14 +4,13 @@ import { withoutInvisibleEnds } from "../../base/saved-text.ts";
 import { type Json, parseJson } from "../../kv/json-text.ts";
 import type { ByteLine } from "../files/byte-lines.ts";
 import { lineText } from "../files/byte-lines.ts";
-import { type Origin, ownFields } from "../intake/foreign-fields.ts";
+import { ownFields, type RecordSource, type Warn } from "../intake/foreign-fields.ts";
 import { usageError } from "../program/program-error.ts";
 import type { Entry } from "./entry.ts";
 
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 /** A lone surrogate cannot be encoded as UTF-8. */
 const text = z.string().refine((words) => !/\p{Cs}/u.test(words));
-const base64 = z.string().regex(BASE64);
+const base64 = z.string().refine((signs) => signs.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(signs));
 
 const lifetime = {
   ttl_ms: z.int().min(0).max(TTL_MS_MAX).optional(),
@@ -37,25 +36,23 @@ const FIELDS = [
 const FIELD_NAMES = FIELDS.map(({ name }) => name).join(", ");
 
 /** The entry of one line, undefined for an empty one. Throws a usage error that names the line. */
-export function entryOfLine(line: ByteLine): Entry | undefined {
-  return entryOfText(lineText(line), line.number);
-}
-
-function entryOfText(line: string, number: number): Entry | undefined {
-  const text = withoutInvisibleEnds(line);
+export function entryOfLine(line: ByteLine, warn: Warn): Entry | undefined {
+  const { number } = line;
+  const text = withoutInvisibleEnds(lineText(line));
   if (text === "") return undefined;
-  // The fast path for kvd's own exports.
-  const read = ENTRY.safeParse(jsonOf(text));
-  if (read.success) return entryOfFields(read.data, `line ${number}`);
+  // The fast path for kvd's own exports. `JSON.parse` hides a field that stands twice, so the text is compared.
+  const fields = jsonOf(text);
+  const read = ENTRY.safeParse(fields);
+  if (read.success && JSON.stringify(fields) === text) return entryOfFields(read.data, `line ${number}`);
   const json = parseJson(Buffer.from(text, "utf8"), "refused");
   if (typeof json === "string") throw usageError(`line ${number} is not JSON: ${json}`);
-  return entryOfJson(json, `line ${number}`);
+  return entryOfJson(json, `line ${number}`, { origin: undefined, warn });
 }
 
 /** Reads a record of any supported program. Throws a usage error that starts with `where`. */
-export function entryOfJson(json: Json, where: string, origin?: Origin): Entry {
+export function entryOfJson(json: Json, where: string, source: RecordSource): Entry {
   if (json.kind !== "object") throw usageError(`${where} is not a JSON object`);
-  return entryOfFields(ownFields(json, where, origin), where);
+  return entryOfFields(ownFields(json, where, source), where);
 }
 
 /** Reads an entry from the fields that `export` writes. */

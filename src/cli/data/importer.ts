@@ -1,6 +1,9 @@
-import { KvdError } from "../../base/errors.ts";
+import { createHash } from "node:crypto";
+import { hasCode, KvdError } from "../../base/errors.ts";
 import type { Client } from "../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../client/options.ts";
+import { invalidKeyReason, invalidValueReason } from "../../kv/invalid-key-reason.ts";
+import type { Warn } from "../intake/foreign-fields.ts";
 import { EXIT_CODES, exitCodeOf } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 import { jsonBytes, showKey } from "../syntax/key-text.ts";
@@ -9,6 +12,8 @@ import type { Entry } from "./entry.ts";
 /** Outstanding puts: enough to fill the leader's batches, with bounded memory. */
 const IN_FLIGHT_MAX = 64;
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
+/** A dry run remembers this many keys, at about 100 bytes each, to find one that stands twice. */
+const REMEMBERED_KEYS_MAX = 1_000_000;
 
 /** How to treat an existing key: keep it, replace it, or require that it has the same value. */
 export type ImportMode = "if-absent" | "overwrite" | "same";
@@ -26,6 +31,7 @@ export interface ImporterOptions {
   readonly isDryRun: boolean;
   /** The fence for every put, if any. */
   readonly change: FencedOptions;
+  readonly warn: Warn;
 }
 
 type ImportClient = Pick<Client, "get" | "put">;
@@ -40,6 +46,9 @@ export class Importer {
   readonly #waiting = new Set<Promise<void>>();
   /** The latest outstanding entry for each key. A later entry waits for it, so the last one wins. */
   readonly #last = new Map<string, Promise<void>>();
+  /** The digests of the keys and values that a dry run would have put. */
+  readonly #pretended = new Map<string, string>();
+  #isRightChecked = false;
   #bytes = 0;
   #put = 0;
   #kept = 0;
@@ -56,6 +65,7 @@ export class Importer {
    * earlier entry that failed.
    */
   async add(entry: Entry, where: string): Promise<void> {
+    refuseInvalid(entry, where);
     const [key, value, { leaseId }] = entry;
     if (leaseId !== undefined) {
       this.#leased++;
@@ -102,39 +112,66 @@ export class Importer {
 
   async #take([key, value, lifetime]: Entry): Promise<void> {
     const { mode, isDryRun } = this.#options;
-    const isNew = isDryRun
-      ? mode === "overwrite" || (await this.#client.get(key)).record === undefined
+    const isPut = isDryRun
+      ? await this.#pretendPut(key, value)
       : await this.#putEntry(key, value, mode === "overwrite" ? lifetime : { ...lifetime, ifAbsent: true });
-    if (isNew) {
+    if (isPut) {
       this.#put++;
       return;
     }
-    if (mode === "same") await this.#demandSame(key, value);
+    if (mode === "same" && !(await this.#holds(key, value))) {
+      const advice = "--overwrite replaces it, --if-absent leaves it";
+      const exitCode = EXIT_CODES.negative;
+      throw new ProgramError(`already exists with another value; ${advice}`, { exitCode, code: "conflict" });
+    }
     this.#kept++;
   }
 
-  /** Returns false if the key already exists. */
+  /** Returns false if the condition does not hold. */
   async #putEntry(key: Uint8Array, value: Uint8Array, options: PutOptions): Promise<boolean> {
     try {
       await this.#client.put(key, value, { ...options, ...this.#options.change });
       return true;
     } catch (error) {
-      if (error instanceof KvdError && error.failure.code === "condition_failed") return false;
+      if (hasCode(error, "condition_failed")) return false;
       throw error;
     }
   }
 
-  async #demandSame(key: Uint8Array, value: Uint8Array): Promise<void> {
+  /** Whether the put would be made. Fails where it would fail. */
+  async #pretendPut(key: Uint8Array, value: Uint8Array): Promise<boolean> {
+    const { mode, change, warn } = this.#options;
+    // A put whose condition cannot hold changes nothing, and is refused like any other. The get checks the key's prefix.
+    if (!this.#isRightChecked || change.fence !== undefined) {
+      this.#isRightChecked = true;
+      await this.#putEntry(key, new Uint8Array(), { ifRevision: Number.MAX_SAFE_INTEGER });
+    }
     const { record } = await this.#client.get(key);
-    if (record !== undefined && Buffer.compare(record.value, value) === 0) return;
-    throw new ProgramError(
-      "already exists with another value; --overwrite replaces it, --if-absent leaves it",
-      {
-        exitCode: EXIT_CODES.negative,
-        code: "conflict",
-      },
-    );
+    if (mode === "overwrite") return true;
+    const name = digestOf(key);
+    if (record !== undefined || this.#pretended.has(name)) return false;
+    if (this.#pretended.size === REMEMBERED_KEYS_MAX) return true;
+    if (this.#pretended.set(name, digestOf(value)).size === REMEMBERED_KEYS_MAX)
+      warn(`a dry run notices a repeat only of the first ${REMEMBERED_KEYS_MAX} new keys`);
+    return true;
   }
+
+  async #holds(key: Uint8Array, value: Uint8Array): Promise<boolean> {
+    const pretended = this.#pretended.get(digestOf(key));
+    if (pretended !== undefined) return pretended === digestOf(value);
+    const { record } = await this.#client.get(key);
+    return record !== undefined && Buffer.compare(record.value, value) === 0;
+  }
+}
+
+/** Throws what the cluster would answer to a key or a value beyond its limits. */
+export function refuseInvalid([key, value, { leaseId }]: Entry, where: string): void {
+  const reason = invalidKeyReason(key) ?? invalidValueReason(value);
+  if (reason !== undefined && leaseId === undefined) throw placed(new KvdError(reason), key, where);
+}
+
+function digestOf(bytes: Uint8Array): string {
+  return createHash("sha256").update(bytes).digest().toString("latin1", 0, 12);
 }
 
 /** Adds the position and key to an error. The import can be rerun whatever the outcome. */

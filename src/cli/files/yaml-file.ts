@@ -1,5 +1,5 @@
-import type { Document, YAMLError } from "yaml";
-import { LineCounter, parseDocument } from "yaml";
+import type { Document, Scalar, YAMLError } from "yaml";
+import { isScalar, LineCounter, parseDocument, visit } from "yaml";
 import type { z } from "zod";
 import { usageError } from "../program/program-error.ts";
 
@@ -18,33 +18,57 @@ export interface YamlText {
 }
 
 /** No-break spaces from web pages and word processors, in the indentation or after a colon. */
-const FOREIGN_BLANK = /(?<=^\s*|:\s*)[\u00a0\u202f]/gm;
+const FOREIGN_BLANK = /[\u00a0\u202f]/g;
+const LEADING_BLANKS = /(?:^|:)[^\S\n]+/gm;
+/** More problems than this help no reader, and explaining one reads the text again. */
+const PROBLEMS_MAX = 20;
 
 /** Parses YAML, and explains syntax errors without the parser's jargon. */
 export function readYaml(saved: string): YamlText {
-  const text = saved.replaceAll(FOREIGN_BLANK, " ");
+  const text = saved.replaceAll(LEADING_BLANKS, (blanks) => blanks.replaceAll(FOREIGN_BLANK, " "));
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
+  // The parser's own search for repeated keys compares each with all others.
+  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
   const lineOf = (offset: number): number => lines.linePos(offset).line;
   // The parser often reports one mistake several times.
   const tabs = document.errors.filter(({ code }) => code === "TAB_AS_INDENT");
   const errors = tabs.length > 0 ? tabs : document.errors;
-  const lineNumbers = errors.map(({ pos }) => lineOf(pos[0]));
-  const first = errors.filter((_, index) => lineNumbers.indexOf(lineNumbers[index] ?? 0) === index);
-  const problems = first.map((error) => explain(error, text, lineOf));
-  return { document, lineOf, problems: problems.length > 0 ? problems : marksFor(text) };
+  const first = new Map(errors.toReversed().map((error) => [lineOf(error.pos[0]), error]));
+  const flaws = [...first.values()].reverse().slice(0, PROBLEMS_MAX);
+  if (flaws.length > 0)
+    return { document, lineOf, problems: flaws.map((flaw) => explain(flaw, text, lineOf)) };
+  const repeats = repeatedKeys(document).map((offset) => ({ line: lineOf(offset), reason: REPEATED }));
+  return { document, lineOf, problems: [...repeats, ...marksFor(text)].slice(0, PROBLEMS_MAX) };
+}
+
+/** The offsets of the keys that their map has already. */
+function repeatedKeys(document: Document.Parsed): readonly number[] {
+  const offsets: number[] = [];
+  visit(document, {
+    Map(_, { items }) {
+      const seen = new Set<unknown>();
+      for (const { key } of items.filter((item) => isScalar(item.key))) {
+        const { value, range } = key as Scalar;
+        if (seen.has(value)) offsets.push(range?.[0] ?? 0);
+        seen.add(value);
+      }
+    },
+  });
+  return offsets;
 }
 
 /** Finds values that YAML would silently read as a tag, an unused anchor or an unknown alias. */
 function marksFor(text: string): readonly LineProblem[] {
+  const marks = new Set(text.match(/[*&][^\s!,[\]{}]+/g));
   return text.split("\n").flatMap((line, index) => {
     const [, sign = "", rest = ""] = /^\s*[\w.-]+:\s+([*&]|!(?!!))([^\s!]*)/.exec(line) ?? [];
     const counterpart = { "*": `&${rest}`, "&": `*${rest}` }[sign];
-    const isMeant = sign === "" || (rest !== "" && counterpart !== undefined && text.includes(counterpart));
+    const isMeant = sign === "" || (rest !== "" && counterpart !== undefined && marks.has(counterpart));
     return isMeant ? [] : [{ line: index + 1, reason: badStart(sign) }];
   });
 }
 
+const REPEATED = "this setting appears twice: remove one";
 const NO_VALUE =
   "a setting lacks its colon, or the space after it: write NAME: VALUE; or the file is cut off here";
 const OUT_OF_LINE =
@@ -80,8 +104,6 @@ function explain(
       return { ...content, reason: OUT_OF_LINE };
     case "TAB_AS_INDENT":
       return { ...here, reason: "this line is indented with a tab: use spaces" };
-    case "DUPLICATE_KEY":
-      return { ...here, reason: "this setting appears twice: remove one" };
     case "BAD_DQ_ESCAPE":
       return { ...here, reason: "in double quotes a backslash begins an escape: use single quotes" };
     case "BAD_SCALAR_START":
@@ -96,7 +118,7 @@ function explain(
       return { ...here, reason: "--- begins a second document: remove it" };
     default: {
       // An error at the start of a line means that its indentation fits no section.
-      const isLineStart = /(?:^|\n)\s*$/.test(text.slice(0, at));
+      const isLineStart = text.slice(text.lastIndexOf("\n", at - 1) + 1, at).trim() === "";
       return isLineStart ? { ...content, reason: OUT_OF_LINE } : { ...here, reason: MISPLACED };
     }
   }

@@ -1,6 +1,7 @@
 import type { Entry } from "../data/entry.ts";
 import { entryOfFields } from "../data/entry-lines.ts";
 import { usageError } from "../program/program-error.ts";
+import type { Warn } from "./foreign-fields.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];
 /** Enough rows to detect the delimiter. */
@@ -21,7 +22,8 @@ type Row = readonly string[];
 const SEPARATOR_LINE = /^sep=(.)\n/i;
 const BLANKS_BEFORE_QUOTE = /([,;\t|]) +(?=")/g;
 /** Spaces, including those that come with text copied from a web page. */
-const PADDING = "[ \\u00a0\\u202f\\u200b\\ufeff]";
+const BLANKS = " \\u00a0\\u202f\\u200b\\ufeff";
+const PADDING = `[${BLANKS}]`;
 const SUM = /^(?:Grand total|Subtotal|Total|Sum)s?:?$/;
 
 interface NumberedRow {
@@ -31,14 +33,8 @@ interface NumberedRow {
   readonly line: number;
 }
 
-interface Table {
-  readonly entries: readonly Entry[];
-  /** Whether the table has a header. */
-  readonly isNamed: boolean;
-}
-
 /** Reads a table with a key column and a value column. The header is optional. */
-export async function entriesOfCsv(saved: string): Promise<Table> {
+export async function entriesOfCsv(saved: string, warn: Warn): Promise<readonly Entry[]> {
   const named = SEPARATOR_LINE.exec(saved);
   const text = named === null ? saved : saved.slice(named[0].length);
   const firstLine = named === null ? 1 : 2;
@@ -62,13 +58,15 @@ export async function entriesOfCsv(saved: string): Promise<Table> {
   if (header === undefined) {
     refuseTitle(rows);
     const entries = rows.map(({ cells, line }) => entryOfFields(pairOf(cells, line), `line ${line}`));
-    return { entries, isNamed: false };
+    warn("the table has no key,value header, so its first line is imported as data");
+    return entries;
   }
   const columns = header.cells.map(columnName);
   const body = rows.slice(rows.indexOf(header) + 1);
   refuseRepeats(header, body);
-  const entries = body.map((row) => entryOfFields(fieldsOf(columns, row), `line ${row.line}`));
-  return { entries, isNamed: true };
+  for (const { line } of rows.slice(0, rows.indexOf(header)))
+    warn(`line ${line} is above the header, and is left out as a title`);
+  return body.map((row) => entryOfFields(fieldsOf(columns, row), `line ${row.line}`));
 }
 
 /** Refuses two columns with the same meaning, and a second header, as in concatenated files. */
@@ -156,8 +154,9 @@ function numbered(rows: readonly Row[], firstLine: number): readonly NumberedRow
  */
 function withoutPadding(text: string, delimiter: string, firstLine: number): string {
   const mark = `\\u${delimiter.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  // A bare field is matched greedily up to its last visible character. A lazy match would take quadratic time.
   const field = new RegExp(
-    `(?<=^|${mark})(${PADDING}*)("(?:[^"]|"")*"|[^${mark}\\n]*?)(${PADDING}*)(${mark}|$)`,
+    `(?<=^|${mark})(${PADDING}*)("[^"]*(?:""[^"]*)*"|(?:[^${mark}\\n]*[^${mark}\\n${BLANKS}])?)(${PADDING}*)(${mark}|$)`,
     "gm",
   );
   if (!new RegExp(`(?:^|${mark})${PADDING}|${PADDING}(?:${mark}|$)`, "m").test(text)) return text;

@@ -3,18 +3,22 @@ import type { Entry } from "../data/entry.ts";
 import { entryOfLine } from "../data/entry-lines.ts";
 import { byteLines, utf8Pieces } from "../files/byte-lines.ts";
 import { textIn } from "../files/text-file.ts";
+import type { Run } from "../program/command.ts";
 import { usageError } from "../program/program-error.ts";
+import { printable } from "../syntax/key-text.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
 import { entriesOfDocument } from "./document-entries.ts";
-import { formatOf, type ImportFormat } from "./format.ts";
+import type { Warn } from "./foreign-fields.ts";
+import { formatOf, type Head, type ImportFormat, LINE_BYTES_MAX } from "./format.ts";
 import { entriesOfEnv, entriesOfRedis } from "./line-entries.ts";
 
-/** Fits the longest key and value with every byte escaped. */
-const LINE_BYTES_MAX = 8 * 1024 * 1024;
-/** The limit for formats that are read into memory whole: all except JSON lines. */
+/** The limits for formats that are read into memory whole: all except JSON lines. A field takes far more memory than text. */
 const DOCUMENT_BYTES_MAX = 64 * 1024 * 1024;
-/** Enough to detect the format. */
+const DOCUMENT_FIELDS_MAX = 4_000_000;
+const STREAM_ADVICE = "only JSON lines are streamed: split it, or convert a JSON array with jq -c '.[]'";
+/** Enough to detect the format, unless the first lines are longer. */
 const HEAD_BYTES = 64 * 1024;
+const WARNINGS_MAX = 20;
 
 /** An entry and its position in the input. */
 export interface FoundEntry {
@@ -25,45 +29,60 @@ export interface FoundEntry {
 
 export interface Intake {
   readonly format: ImportFormat;
-  readonly entries: AsyncIterable<FoundEntry> | Iterable<FoundEntry>;
-  /** A warning that the input may have been misunderstood. */
-  readonly doubt?: string;
+  readonly entries: AsyncIterable<FoundEntry> | FoundEntry[];
 }
 
-const UNNAMED = "the table has no key,value header, so its first line is imported as data";
+/** Prints the first warnings of an import on stderr. */
+export function warningsOf({ args, terminal }: Run): Warn {
+  let count = 0;
+  return (warning) => {
+    if (args.flag("quiet") || count++ > WARNINGS_MAX) return;
+    terminal.err(`kvcli: ${count > WARNINGS_MAX ? "further warnings are not shown" : printable(warning)}\n`);
+  };
+}
 
 /**
  * Reads entries in `format`, or in the detected format. JSON lines are streamed, so their number is
  * unlimited. Throws usage errors that name the line and the cause.
  */
-export async function entriesIn(pieces: AsyncIterable<Uint8Array>, format?: ImportFormat): Promise<Intake> {
+export async function entriesIn(
+  pieces: AsyncIterable<Uint8Array>,
+  warn: Warn,
+  format?: ImportFormat,
+): Promise<Intake> {
   const source = utf8Pieces(pieces);
-  const head: Uint8Array[] = [];
-  let headBytes = 0;
-  let isWhole = true;
-  for (;;) {
-    const next = await source.next();
-    if (next.done === true) break;
-    head.push(next.value);
-    headBytes += next.value.length;
-    if (headBytes < HEAD_BYTES) continue;
-    isWhole = false;
-    break;
-  }
-  const all = joined(head, source);
-  const found = format ?? formatOf({ text: beginningOf(head), isWhole });
-  if (found === "jsonl") return { format: found, entries: lineEntries(all) };
-  const { entries, isNamed = true } = await wholeEntries(found, await textOf(all));
-  return {
-    format: found,
-    entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })),
-    ...(isNamed ? {} : { doubt: UNNAMED }),
-  };
+  const taken: Uint8Array[] = [];
+  const found = format ?? formatOf(await headOf(source, taken));
+  const all = joined(taken, source);
+  if (found === "jsonl") return { format: found, entries: lineEntries(all, warn) };
+  const entries = await wholeEntries(found, await textOf(all), warn);
+  return { format: found, entries: entries.map((entry, index) => ({ entry, where: `entry ${index + 1}` })) };
 }
 
-/** Decodes leniently, because the head may end in the middle of a character. */
-function beginningOf(head: readonly Uint8Array[]): string {
-  return textIn(Buffer.from(Buffer.concat(head).toString()), "the text");
+/** Moves pieces to `taken` until they hold a whole line that is not blank, and text after it. */
+async function headOf(
+  source: AsyncGenerator<Uint8Array, void, undefined>,
+  taken: Uint8Array[],
+): Promise<Head> {
+  let bytes = 0;
+  for (let wanted = HEAD_BYTES; ; wanted *= 2) {
+    let isWhole = false;
+    while (bytes < wanted && !isWhole) {
+      const next = await source.next();
+      if (next.done === true) isWhole = true;
+      else taken.push(next.value);
+      bytes += next.value?.length ?? 0;
+    }
+    // Decoded leniently, because the head may end in the middle of a character.
+    const text = textIn(Buffer.from(Buffer.concat(taken).toString()), "the text");
+    if (isWhole) return { text, isWhole };
+    if (text.trim().includes("\n")) return { text: text.slice(0, text.lastIndexOf("\n")), isWhole };
+    if (bytes > DOCUMENT_BYTES_MAX) throw tooLarge(`${DOCUMENT_BYTES_MAX} bytes`);
+  }
+}
+
+function tooLarge(limit: string): Error {
+  return usageError(`the text has more than ${limit}, and ${STREAM_ADVICE}`);
 }
 
 async function* joined(
@@ -74,9 +93,12 @@ async function* joined(
   yield* rest;
 }
 
-async function* lineEntries(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<FoundEntry, void, undefined> {
+async function* lineEntries(
+  pieces: AsyncIterable<Uint8Array>,
+  warn: Warn,
+): AsyncGenerator<FoundEntry, void, undefined> {
   for await (const line of byteLines(pieces, LINE_BYTES_MAX)) {
-    const entry = entryOfLine(line);
+    const entry = entryOfLine(line, warn);
     if (entry !== undefined) yield { entry, where: `line ${line.number}` };
   }
 }
@@ -86,31 +108,44 @@ async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
   let bytes = 0;
   for await (const piece of pieces) {
     bytes += piece.length;
-    if (bytes > DOCUMENT_BYTES_MAX)
-      throw usageError(
-        `the text is larger than ${DOCUMENT_BYTES_MAX} bytes, and only JSON lines are streamed: convert a JSON array with jq -c '.[]'`,
-      );
+    if (bytes > DOCUMENT_BYTES_MAX) throw tooLarge(`${DOCUMENT_BYTES_MAX} bytes`);
     parts.push(piece);
   }
   return textIn(Buffer.concat(parts), "the text");
 }
 
+/** Counts the separators outside double quotes. */
+function fieldCount(text: string, separators: string): number {
+  let count = 0;
+  let isQuoted = false;
+  for (let at = 0; at < text.length; at++) {
+    const sign = text.charAt(at);
+    if (sign === "\\") at++;
+    else if (sign === '"') isQuoted = !isQuoted;
+    else if (!isQuoted && separators.includes(sign)) count++;
+  }
+  return count;
+}
+
 async function wholeEntries(
   format: Exclude<ImportFormat, "jsonl">,
   text: string,
-): Promise<{ readonly entries: readonly Entry[]; readonly isNamed?: boolean }> {
+  warn: Warn,
+): Promise<readonly Entry[]> {
+  if (fieldCount(text, format === "csv" || format === "env" ? ",;|\t\n" : ",") > DOCUMENT_FIELDS_MAX)
+    throw tooLarge(`${DOCUMENT_FIELDS_MAX} fields`);
   switch (format) {
     case "json":
-      return { entries: entriesOfDocument(text, undefined) };
+      return entriesOfDocument(text, { origin: undefined, warn });
     case "consul":
     case "etcd":
-      return { entries: entriesOfDocument(text, format) };
+      return entriesOfDocument(text, { origin: format, warn });
     case "csv":
-      return entriesOfCsv(text);
+      return entriesOfCsv(text, warn);
     case "redis":
-      return { entries: entriesOfRedis(text) };
+      return entriesOfRedis(text);
     case "env":
-      return { entries: entriesOfEnv(text) };
+      return entriesOfEnv(text, warn);
     default:
       return unreachable(format);
   }

@@ -26,21 +26,44 @@ const TOLD_BY_CONSUL = [
   "partition",
 ];
 
+/** What Consul keeps with a key and kvd does not, with the value that says nothing. */
+const LOST_FROM_CONSUL = [
+  ["flags", 0, "Consul's flags are not imported"],
+  ["session", "", "the key is held by a session of Consul, and becomes permanent"],
+  ["namespace", "default", "Consul's namespace is not imported"],
+  ["partition", "default", "Consul's partition is not imported"],
+] as const;
+
+/** Stands for any lease of etcd, whose ids mean nothing here. */
+export const FOREIGN_LEASE = Number.MAX_SAFE_INTEGER;
+
 export type Origin = "kvd" | "consul" | "etcd";
+
+/** Tells the user that something is dropped or may be misread. The import goes on. */
+export type Warn = (warning: string) => void;
+
+export interface RecordSource {
+  /** The program that wrote the record. If it is undefined, the fields decide. */
+  readonly origin: Origin | undefined;
+  readonly warn: Warn;
+}
 
 /**
  * Converts a record of any supported program to the fields of `kvcli export`. Numeric values keep their exact
- * digits. Without `origin`, the fields decide which program wrote the record.
+ * digits.
  */
 export function ownFields(
   { members }: Extract<Json, { kind: "object" }>,
   where: string,
-  origin: Origin | undefined,
+  { origin, warn }: RecordSource,
 ): Readonly<Record<string, unknown>> {
   const fields = new Map([...members].map(([name, { value }]) => [name, value]));
   const from = origin ?? originOf([...fields.keys()], where);
-  if (from === "consul") return consulFields(fields);
+  if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
   if (from === "etcd") return etcdFields(fields);
+  // kvd's own output always names a revision or a result. Without one, `version` or `kind` is the user's.
+  if (!["revision", "mod_revision", "found"].some((name) => fields.has(name)))
+    for (const name of TOLD) if (fields.has(name)) warn(`${where}: the field '${name}' is not imported`);
   const isLeased = isGiven(fields.get("lease"));
   const own = [...fields].filter(
     ([name, value]) =>
@@ -66,8 +89,10 @@ function originOf(names: readonly string[], where: string): Origin {
   );
 }
 
-function consulFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string, unknown>> {
+function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<Record<string, unknown>> {
   const own = [...fields].map(([name, value]) => [name.toLowerCase(), value] as const);
+  for (const [field, usual, loss] of LOST_FROM_CONSUL)
+    if (own.some(([name, value]) => name === field && (plain(value) || usual) !== usual)) warn(loss);
   return Object.fromEntries(
     own
       .filter(([name]) => !TOLD_BY_CONSUL.includes(name))
@@ -85,8 +110,7 @@ function etcdFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string, 
     ...Object.fromEntries(others.map(([name, value]) => [name, plain(value)])),
     key_b64: plain(fields.get("key")),
     value_b64: plain(fields.get("value")) ?? "",
-    // Only the presence of a lease matters, and etcd's ids may be too large for kvd.
-    ...(isGiven(lease) && plain(lease) !== 0 ? { lease: 1 } : {}),
+    ...(isGiven(lease) && Number(plain(lease)) !== 0 ? { lease: FOREIGN_LEASE } : {}),
   };
 }
 

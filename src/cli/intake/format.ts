@@ -5,17 +5,20 @@ import { usageError } from "../program/program-error.ts";
 export const IMPORT_FORMATS = ["jsonl", "json", "consul", "etcd", "csv", "redis", "env"] as const;
 export type ImportFormat = (typeof IMPORT_FORMATS)[number];
 
+/** The limit for a JSON line. It fits the longest key and value with every byte escaped. */
+export const LINE_BYTES_MAX = 8 * 1024 * 1024;
+
 /** Properties that hold a document's array of entries. */
 const LISTS = ["kvs", "items", "records"];
 const LIST_AHEAD = new RegExp(`^\\{\\s*"(?:header|${LISTS.join("|")})"|^\\{"kind":"records"`);
-const REDIS_FIELD = '(?:"(?:[^"\\\\]|\\\\.)*"|NULL|-?\\d+)';
+const REDIS_FIELD = '(?:"[^"\\\\]*(?:\\\\.[^"\\\\]*)*"|NULL|-?\\d+)';
 const REDIS_ROW = new RegExp(`^${REDIS_FIELD}(?:,${REDIS_FIELD})*$`);
 const REDIS_ESCAPE = /\\(?:[nrtab"\\]|x[0-9a-f]{2})/;
 
 /** The header of a table whose cells are all quoted. */
 const NAMED_COLUMNS = /^(?=.*"key)(?=.*"value)/i;
 
-/** The start of the input. `isWhole` is set if nothing follows. */
+/** The first lines of the input, none of them cut. `isWhole` is set if nothing follows. */
 export interface Head {
   readonly text: string;
   readonly isWhole: boolean;
@@ -28,15 +31,15 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
   const [first = ""] = filled;
   if (first.startsWith("[")) return "json";
   if (first.startsWith("{")) return isDocument(first, isWhole && filled.length === 1) ? "json" : "jsonl";
+  if (/^sep=.$/i.test(first)) return "csv";
+  const setting = filled.find((line) => !line.startsWith("#")) ?? "";
+  if (/^(?:export\s+)?[\w./:-]+\s*=/.test(setting)) return "env";
   const json = filled.findIndex((line) => /^[{[]/.test(line));
   // After an odd number of quotes, the line continues a quoted cell of a table.
   if (json !== -1 && filled.slice(0, json).join("").split('"').length % 2 === 1)
     throw usageError(
       `line ${lines.indexOf(first) + 1} is not JSON, but a later line is: remove everything except the export, or use --format`,
     );
-  if (/^sep=.$/i.test(first)) return "csv";
-  const setting = filled.find((line) => !line.startsWith("#")) ?? "";
-  if (/^(?:export\s+)?[\w./:-]+\s*=/.test(setting)) return "env";
   if (REDIS_ROW.test(first) && isRedis(first) && !(filled.length > 1 && NAMED_COLUMNS.test(first)))
     return "redis";
   if (filled.every((line) => REDIS_ROW.test(line)) && REDIS_ESCAPE.test(text) && !NAMED_COLUMNS.test(first))
@@ -55,6 +58,7 @@ export function formatOf({ text, isWhole }: Head): ImportFormat {
 /** Whether the first line belongs to one JSON document, rather than being the first of many JSON lines. */
 function isDocument(line: string, isOnly: boolean): boolean {
   if (LIST_AHEAD.test(line)) return true;
+  if (line.length > LINE_BYTES_MAX) return true;
   const json = parseJson(new TextEncoder().encode(line));
   if (typeof json === "string") return /[{[,]$/.test(line);
   if (json.kind !== "object") return false;

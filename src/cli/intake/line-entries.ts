@@ -1,33 +1,71 @@
-import { parseEnv } from "node:util";
 import type { Entry } from "../data/entry.ts";
 import { entryOfFields } from "../data/entry-lines.ts";
 import { usageError } from "../program/program-error.ts";
+import type { Warn } from "./foreign-fields.ts";
 
-const SETTING = /^\s*(?:export\s+)?([^\s=#'"]+)\s*=(.*)$/;
-/** `parseEnv` silently drops whatever follows the closing quote. */
-const TEXT_AFTER_QUOTE = /^\s*(?:"[^"]*"|'[^']*'|`[^`]*`)(?!\s*$|\s+#)/;
+const COMMENT = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
+/** The name, and the value: in quotes, where it may span lines, or the rest of the line. */
+const SETTING = /[^\S\n]*(?:export[^\S\n]+)?([^\s=#'"]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|[^\n#]*)/y;
+/** By the value's first character, what the shell interprets and dotenv does not, or the other way round. */
+const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /[$`]|\\[\\nr\n]/, "`": /^/ };
+const SHELL_SYNTAX = /[\s$`\\'";&|<>()]|(?:^|:)~/;
 
-/** The entries of an environment file: NAME=VALUE, quoted or not, and comments. */
-export function entriesOfEnv(text: string): readonly Entry[] {
-  return text.split("\n").flatMap((line, index) => {
-    if (/^\s*(?:#|$)/.test(line)) return [];
-    const where = `line ${index + 1}`;
-    const [, key, written = ""] = SETTING.exec(line) ?? [];
-    if (key === undefined) throw usageError(`${where} is not NAME=VALUE`);
-    const isQuoted = /^\s*['"`]/.test(written);
-    if (!isQuoted && written.includes("#"))
-      throw usageError(`${where}: a # may begin a comment, or belong to the value: put the value in quotes`);
-    if (TEXT_AFTER_QUOTE.test(written))
-      throw usageError(
-        `${where}: text follows the closing quote: enclose the value in a kind of quote that it does not contain`,
-      );
-    const value = parseEnv(`VALUE=${written.trim()}`)["VALUE"];
-    if (value === undefined) throw usageError(`${where}: a quote is not closed in this line`);
-    return [entryOfFields({ key, value }, where)];
-  });
+/**
+ * The entries of an environment file, as both the shell and dotenv read it. Where they differ, the value is dotenv's,
+ * with a warning; where they differ about its end, this throws a usage error.
+ */
+export function entriesOfEnv(text: string, warn: Warn): readonly Entry[] {
+  const entries = new Map<string, Entry>();
+  for (let at = 0, line = 1; at < text.length; line++) {
+    const where = `line ${line}`;
+    const setting = matchAt(COMMENT, text, at) === undefined ? matchAt(SETTING, text, at) : [""];
+    if (setting === undefined) throw usageError(`${where} is not NAME=VALUE`);
+    const [whole = "", key, written = ""] = setting;
+    const [rest] = matchAt(COMMENT, text, at + whole.length) ?? [];
+    if (key !== undefined) {
+      refuseDoubtfulEnd(whole, written, { rest, where });
+      if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
+      if ((READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(written.trimEnd()))
+        warn(
+          `${where}: a shell would read ${key} differently from dotenv, as which it is imported; single quotes avoid that`,
+        );
+      entries.set(key, entryOfFields({ key, value: envValue(written.trimEnd()) }, where));
+    }
+    at += whole.length + (rest?.length ?? 0);
+    line += written.split("\n").length - 1;
+  }
+  return [...entries.values()];
 }
 
-const FIELD = /\s*(?:"((?:[^"\\]|\\.)*)"|([^",]*))\s*(?:,|$)/y;
+function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | undefined {
+  pattern.lastIndex = at;
+  return pattern.exec(text) ?? undefined;
+}
+
+/** `rest` is the blanks and the comment after the value, or undefined if something else follows it. */
+function refuseDoubtfulEnd(
+  setting: string,
+  written: string,
+  { rest, where }: { readonly rest: string | undefined; readonly where: string },
+): void {
+  const isQuoted = /^['"`]/.test(written);
+  if (isQuoted && (written.length === 1 || written.at(-1) !== written[0]))
+    throw usageError(`${where}: a quote is not closed`);
+  const isGlued = rest?.startsWith("#") === true && !/\s/.test(setting.slice(-1));
+  if (isQuoted && (rest === undefined || isGlued))
+    throw usageError(
+      `${where}: text follows the closing quote: enclose the value in a kind of quote that it does not contain`,
+    );
+  if (isGlued)
+    throw usageError(`${where}: a # may begin a comment, or belong to the value: put the value in quotes`);
+}
+
+function envValue(written: string): string {
+  if (written.startsWith('"')) return written.slice(1, -1).replaceAll("\\n", "\n");
+  return /^['`]/.test(written) ? written.slice(1, -1) : written;
+}
+
+const FIELD = /\s*(?!\s)(?:"([^"\\]*(?:\\.[^"\\]*)*)"\s*|([^",]*))(?:,|$)/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", a: "\x07", b: "\b" };
 
 /** Reads alternating names and values from `redis-cli --csv`, with one or more pairs on each line. */

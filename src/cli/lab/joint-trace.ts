@@ -6,6 +6,7 @@ import type { Run } from "../program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
 import { formatOf } from "../program/output.ts";
 import { usageError } from "../program/program-error.ts";
+import { printable } from "../syntax/key-text.ts";
 import { captureSources } from "./capture-sources.ts";
 import { mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
 import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
@@ -32,7 +33,7 @@ export async function readTraces(
   const complain = (message: string): void => {
     isDamaged = true;
     const text = isJson ? JSON.stringify({ error: { code: "trace", message } }) : `kvlab: ${message}`;
-    run.terminal.err(`${text}\n`);
+    run.terminal.err(`${printable(text)}\n`);
   };
   const twice = files.find((path, index) => files.indexOf(path) !== index);
   if (twice !== undefined) throw usageError(`'${twice}' is named twice`);

@@ -1,10 +1,12 @@
 import type { ReadStream } from "node:fs";
 import { open } from "node:fs/promises";
-import { createInterface } from "node:readline";
 import { withLeaseLeft } from "../../lab/report/lease-left.ts";
 import { type HeaderLine, parseTraceLine, type TraceLine } from "../../node/trace/trace-line.ts";
+import { type ByteLine, byteLines } from "../files/byte-lines.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
+
+const LINE_BYTES_MAX = 64 * 1024 * 1024;
 
 /** A line whose `at` is in the time that all traces share, in ms. */
 export type PlacedLine = Exclude<TraceLine, { readonly type: "clock" }>;
@@ -20,7 +22,7 @@ export class TraceReader {
   readonly #path: string;
   readonly #complain: (text: string) => void;
   #input: ReadStream | undefined;
-  #lines: AsyncIterator<string> | undefined;
+  #lines: AsyncIterator<ByteLine> | undefined;
   #number = 0;
   /** Adding this to `at` gives wall time, or virtual time. */
   #offsetMs = 0;
@@ -36,11 +38,11 @@ export class TraceReader {
   /** The header that opens the file. Throws a ProgramError when there is none. */
   async open(): Promise<HeaderLine> {
     try {
-      this.#input = (await open(this.#path)).createReadStream({ encoding: "utf8" });
+      this.#input = (await open(this.#path)).createReadStream();
     } catch (error) {
       throw this.#unreadable(error);
     }
-    this.#lines = createInterface({ input: this.#input })[Symbol.asyncIterator]();
+    this.#lines = byteLines(this.#input, LINE_BYTES_MAX);
     const text = await this.#nextText();
     if (text === undefined) throw this.#refusal("is not a trace: it is empty");
     const line = parseTraceLine(text);
@@ -91,13 +93,14 @@ export class TraceReader {
     this.#number++;
     try {
       const next = await this.#lines?.next();
-      return next === undefined || next.done === true ? undefined : next.value;
+      return next === undefined || next.done === true ? undefined : Buffer.from(next.value.bytes).toString();
     } catch (error) {
       throw this.#unreadable(error);
     }
   }
 
   #unreadable(error: unknown): ProgramError {
+    if (error instanceof ProgramError) return this.#refusal(`is not a trace: ${error.message}`);
     return this.#refusal(`cannot be read: ${(error as NodeJS.ErrnoException).code ?? String(error)}`);
   }
 

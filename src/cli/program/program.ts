@@ -4,6 +4,7 @@ import { choiceOf } from "../../base/choice.ts";
 import { KvdError } from "../../base/errors.ts";
 import { nearestName } from "../../base/nearest.ts";
 import { quoteBytes } from "../script/words.ts";
+import { printable } from "../syntax/key-text.ts";
 import { bytesOfWord } from "../syntax/word-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 import { completionCommand } from "../verbs/completion.ts";
@@ -396,7 +397,7 @@ export function reportError(program: Program, error: unknown, { argv, terminal }
   if (isJson || /^\s*jsonl?\s*$/i.test(terminal.environment["KVD_OUTPUT"] ?? "")) {
     terminal.err(`${JSON.stringify({ error: explained.json })}\n`);
   } else {
-    for (const line of explained.message.split("\n")) terminal.err(`${program.name}: ${line}\n`);
+    for (const line of printable(explained.message).split("\n")) terminal.err(`${program.name}: ${line}\n`);
   }
   return explained.exitCode;
 }

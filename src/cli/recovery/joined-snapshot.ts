@@ -14,7 +14,7 @@ import { readUserKey } from "../../storage/schema.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
 import type { StoredRow } from "../../storage/snapshot-chunks.ts";
 import { openSnapshotSource } from "../../storage/snapshot-source.ts";
-import { filePieces } from "../files/file-pieces.ts";
+import { filePieces } from "../files/text-file.ts";
 import { local } from "../files/whole-file.ts";
 import { groupName } from "../monitor/group-survey.ts";
 import { showKey } from "../syntax/key-text.ts";

@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import type { SnapshotFileCode } from "../../storage/snapshot-file.ts";
 import { SnapshotFileError } from "../../storage/snapshot-file.ts";
-import { filePieces } from "../files/file-pieces.ts";
+import { filePieces } from "../files/text-file.ts";
 import type { Run } from "../program/command.ts";
 import type { ExitCode } from "../program/exit-codes.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";

@@ -1,8 +1,10 @@
-import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 
 export const HISTORY_LINES_MAX = 1_000;
+/** A larger file is not loaded. */
+const HISTORY_BYTES_MAX = 64 * 1024 * 1024;
 
 /** The path of the history file; undefined if `KVCLI_HISTFILE` is empty. */
 export function historyPath(environment: Readonly<Record<string, string | undefined>>): string | undefined {
@@ -23,6 +25,7 @@ export class HistoryFile {
   load(): readonly string[] {
     if (this.#path === undefined) return [];
     try {
+      if (statSync(this.#path).size > HISTORY_BYTES_MAX) return [];
       const all = readFileSync(this.#path, "utf8").split("\n").slice(0, -1);
       const lines = all.slice(-HISTORY_LINES_MAX);
       if (all.length > 2 * HISTORY_LINES_MAX)

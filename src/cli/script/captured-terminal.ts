@@ -77,11 +77,6 @@ export class CapturedTerminal implements Terminal {
     return this.#base.flushed();
   }
 
-  async readInput(): Promise<Uint8Array> {
-    this.#refuseTakenInput();
-    return this.#base.readInput();
-  }
-
   async *input(): AsyncGenerator<Uint8Array, void, undefined> {
     this.#refuseTakenInput();
     yield* this.#base.input();

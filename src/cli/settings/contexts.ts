@@ -1,7 +1,6 @@
-import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { makeDirectories } from "../../dev/make-directories.ts";
-import { textIn } from "../files/text-file.ts";
+import { HAND_WRITTEN_BYTES_MAX, readBytes, textIn } from "../files/text-file.ts";
 import { WholeFile } from "../files/whole-file.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
@@ -18,7 +17,7 @@ export function contextsPath({ environment }: Pick<Terminal, "environment">): st
 /** The contexts of this user; none when there is no file. Rejects with a ProgramError when the file is damaged. */
 export async function readContexts(terminal: Pick<Terminal, "environment">): Promise<Contexts> {
   const path = contextsPath(terminal);
-  const bytes = path === undefined ? undefined : bytesOf(path);
+  const bytes = path === undefined ? undefined : await bytesOf(path);
   if (path === undefined || bytes === undefined) return { current: undefined, all: [] };
   const text = textIn(bytes, path);
   // Loaded lazily: most commands have no contexts file, and start faster without the parser.
@@ -54,13 +53,14 @@ export function contextNamed({ all }: Contexts, name: string, origin: string): C
   throw usageError(`${origin}: no context is called '${name}': ${known}`);
 }
 
-function bytesOf(path: string): Uint8Array | undefined {
+async function bytesOf(path: string): Promise<Uint8Array | undefined> {
   try {
-    return readFileSync(path);
+    const advice = "it holds your contexts";
+    return await readBytes(path, { name: "the contexts", bytesMax: HAND_WRITTEN_BYTES_MAX, advice });
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
+    const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;
-    throw local(`cannot read '${path}': ${code ?? error}`, error);
+    throw error;
   }
 }
 

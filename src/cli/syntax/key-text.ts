@@ -68,6 +68,11 @@ export function showKey(bytes: Uint8Array): string {
   return shown;
 }
 
+/** Escapes what a terminal would obey or hide, except for tabs and line ends. For messages that quote users' text. */
+export function printable(text: string): string {
+  return text.replaceAll(/(?![\t\n])[\p{Cc}\p{Bidi_Control}]/gu, (sign) => showKey(Buffer.from(sign)));
+}
+
 /** `{name: text}` for valid UTF-8, otherwise `{name_b64: base64}`. */
 export function jsonBytes(name: string, bytes: Uint8Array): Readonly<Record<string, string>> {
   const text = textOf(bytes);

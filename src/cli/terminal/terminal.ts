@@ -28,8 +28,7 @@ export interface Terminal {
   err(text: string): void;
   /** Resolves when stdout has drained. Awaiting it keeps memory bounded. */
   flushed(): Promise<void>;
-  readInput(): Promise<Uint8Array>;
-  /** Like `readInput`, but in chunks as they arrive. */
+  /** Standard input, in chunks as they arrive. */
   input(): AsyncIterable<Uint8Array>;
   /** Discards stdin until it ends or `signal` aborts. It cannot be read afterwards. */
   whenInputEnds(signal: AbortSignal): Promise<void>;
@@ -106,11 +105,6 @@ export function processTerminal(program: string): Terminal {
     err: (text) => void process.stderr.write(text),
     flushed: async () => {
       if (process.stdout.writableNeedDrain) await once(process.stdout, "drain");
-    },
-    readInput: async () => {
-      const parts: Uint8Array[] = [];
-      for await (const part of inputPieces()) parts.push(part);
-      return Buffer.concat(parts);
     },
     input: inputPieces,
     whenInputEnds,

@@ -2,11 +2,12 @@ import fc from "fast-check";
 import t from "tap";
 import { lineOfEntry } from "../../../src/cli/data/entry.ts";
 import { entryOfLine } from "../../../src/cli/data/entry-lines.ts";
+import { FOREIGN_LEASE } from "../../../src/cli/intake/foreign-fields.ts";
 import type { LifetimeOptions } from "../../../src/client/options.ts";
 
 const read = (text: string) =>
   text.split("\n").flatMap((line, index) => {
-    const entry = entryOfLine({ bytes: Buffer.from(line), number: index + 1 });
+    const entry = entryOfLine({ bytes: Buffer.from(line), number: index + 1 }, () => {});
     return entry === undefined ? [] : [entry];
   });
 
@@ -44,7 +45,7 @@ t.test("an invalid line is refused with its number, and nothing is guessed", asy
     ['{"key":"a","value":"b","ttl_ms":-1}', "has a ttl_ms that is not a whole number of ms from 0"],
   ] as const)
     t.throws(() => read(`{"key":"a","value":"b"}\n${line}`), { message: `line 2 ${flaw}` }, line);
-  t.throws(() => entryOfLine({ bytes: Uint8Array.of(0xff), number: 1 }), /line 1 is not UTF-8/);
+  t.throws(() => entryOfLine({ bytes: Uint8Array.of(0xff), number: 1 }, () => {}), /line 1 is not UTF-8/);
 });
 
 t.test("records printed by other interfaces and programs are read too", async (t) => {
@@ -67,7 +68,7 @@ t.test("records printed by other interfaces and programs are read too", async (t
       '{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"lease":7587848943239472601}',
       "a",
       "",
-      { leaseId: 1 },
+      { leaseId: FOREIGN_LEASE },
     ],
     ['\u200b{"key":"a","value":"1"}\u00a0', "a", "1", {}],
   ] as const)
@@ -85,10 +86,14 @@ t.test("any entry comes back from its line", async (t) => {
   fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), lifetime, (key, value, lives) => {
       const line = lineOfEntry([key, value, lives]);
-      const entry = entryOfLine({ bytes: Buffer.from(line), number: 1 });
+      const entry = entryOfLine({ bytes: Buffer.from(line), number: 1 }, () => {});
       t.same(entry, [Buffer.from(key), Buffer.from(value), lives]);
     }),
   );
   const short = Buffer.from('{"key":"a","value":"","ttl_ms":0}');
-  t.same(entryOfLine({ bytes: short, number: 1 })?.[2], { ttlMs: 100 }, "nothing shorter can be asked for");
+  t.same(
+    entryOfLine({ bytes: short, number: 1 }, () => {})?.[2],
+    { ttlMs: 100 },
+    "nothing shorter can be asked for",
+  );
 });

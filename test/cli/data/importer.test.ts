@@ -25,7 +25,7 @@ class FakeStore {
   readonly put = async (
     key: Uint8Array | string,
     value: Uint8Array | string,
-    options: { readonly ifAbsent?: boolean; readonly ttlMs?: number } = {},
+    options: { readonly ifAbsent?: boolean; readonly ifRevision?: number; readonly ttlMs?: number } = {},
   ): Promise<PutReply> => {
     this.waitingMax = Math.max(this.waitingMax, ++this.#waiting);
     // A large value takes longer.
@@ -34,7 +34,7 @@ class FakeStore {
     this.#waiting--;
     const name = String(Buffer.from(key));
     if (name === this.failing) throw new KvdError(failure("timeout", "unknown", "time is up"), "id");
-    if (options.ifAbsent === true && this.values.has(name))
+    if (options.ifRevision !== undefined || (options.ifAbsent === true && this.values.has(name)))
       throw new KvdError(conditionFailed({ kind: "revision", revision: 1 }, "it is there"));
     this.puts++;
     this.values.set(name, Buffer.from(value));
@@ -50,7 +50,7 @@ const entry = (key: string, value: string, lifetime: Entry[2] = {}): Entry => [
 ];
 
 async function imported(store: FakeStore, entries: readonly Entry[], mode: ImportMode, isDryRun = false) {
-  const importer = new Importer(store, { mode, isDryRun, change: {} });
+  const importer = new Importer(store, { mode, isDryRun, change: {}, warn: () => {} });
   for (const [index, one] of entries.entries()) await importer.add(one, `line ${index + 1}`);
   return importer.finish();
 }

@@ -2,13 +2,17 @@ import t from "tap";
 import { entriesIn } from "../../../src/cli/intake/entries.ts";
 import type { ImportFormat } from "../../../src/cli/intake/format.ts";
 
+/** Those of the last read. */
+const warnings: string[] = [];
+
 async function read(text: string | Uint8Array, format?: ImportFormat) {
   async function* pieces(): AsyncGenerator<Uint8Array> {
     const bytes = Buffer.from(text as string);
     yield bytes.subarray(0, 5);
-    yield bytes.subarray(5);
+    for (let at = 5; at < bytes.length; at += 50_000) yield bytes.subarray(at, at + 50_000);
   }
-  const intake = await entriesIn(pieces(), format);
+  warnings.length = 0;
+  const intake = await entriesIn(pieces(), (warning) => warnings.push(warning), format);
   const found: string[] = [];
   for await (const { entry } of intake.entries)
     found.push(`${Buffer.from(entry[0])}=${Buffer.from(entry[1])}`);
@@ -35,6 +39,8 @@ t.test("a text is known by its beginning, and read as it is meant", async (t) =>
     ["csv", 'key,value\na,"[\n{}]"\n', ["a=[\n{}]"]],
     ["csv", "key,value\n\u200ba,1\u200b\n\x1a", ["a=1"]],
     ["env", 'A="1" # one\nB=2\u00a0\n', ["A=1", "B=2"]],
+    ["env", "PORT=80 # web\nNONE= # unset\nLAST=", ["PORT=80", "NONE=", "LAST="]],
+    ["env", `A="one\n\ntwo" # c\nB='\n{"a": "#"}\n'\nC=3`, ["A=one\n\ntwo", 'B=\n{"a": "#"}\n', "C=3"]],
     ["redis", '"a","1","b","2"\u200b\n', ["a=1", "b=2"]],
     ["json", CONSUL, ["a=1"]],
     ["json", ETCD, ["a=1"]],
@@ -97,13 +103,66 @@ t.test("ambiguous input is refused with its position and advice", async (t) => {
     ["key,value\na,1\n\ufeffkey,value\nb,2\n", /line 3 repeats the header/],
     ["key;value;ttl_ms\na;1;60.000\n", /line 2 has a ttl_ms that is not a whole number/],
     ["key,value\na\u00a0,1\n", /line 2: the spaces around 'a'/],
+    ['A="1\n2"\n\nB=#3\n', /line 4: a # may begin a comment/],
+    ['A="x\nB="y"\n', /line 1: text follows the closing quote/],
+    ['{"host":"db","port":"5432","items":[]}', /'host' would be lost/],
+    ['{"records":[{"key":"a","value":"1"}],"items":[]}', /'records' would be lost/],
+    ['{"header":"top","kvs":[]}', /'header' would be lost/],
+    ['{"kind":"List","items":[]}', /'kind' would be lost/],
+    ['{"header":{"revision":4},"count":5}', /counts 5 keys and has 0/],
+    ['{"key":"a","value":"1","value":"2"}\n{"key":"b","value":""}\n', /line 1 is not JSON: .*value/],
+    [`[${"1,".repeat(4_000_001)}1]`, /more than 4000000 fields/],
     ["A=1\nB\n", /line 2 is not NAME=VALUE/],
   ] as const)
-    await t.rejects(read(text), { exitCode: 2, message: says }, text);
+    await t.rejects(read(text), { exitCode: 2, message: says }, text.slice(0, 80));
 });
 
 t.test("a format can be insisted on", async (t) => {
   t.same((await read('[{"key":"a","value":"MQ=="}]', "consul")).found, ["a=1"]);
   t.same((await read('"a","1\\n"\n', "redis")).found, ["a=1\n"]);
   await t.rejects(read("a,1\n", "jsonl"), /line 1 is not JSON/);
+});
+
+t.test("what is dropped, made permanent or read differently by a shell is told", async (t) => {
+  for (const [text, found, says] of [
+    ['[{"Key":"a","Flags":7,"Value":"MQ=="}]', ["a=1"], /^entry 1: Consul's flags are not/],
+    [
+      '[{"Key":"a","Flags":0,"Session":"4c-a1","Value":"MQ=="}]',
+      ["a=1"],
+      /session of Consul, and becomes permanent/,
+    ],
+    ['{"key":"a","value":"1","version":"2.4"}', ["a=1"], /^line 1: the field 'version' is not imported/],
+    ["b,\nkey,value\na,1\n", ["a=1"], /^line 1 is above the header/],
+    ["A=1\nA=2\n", ["A=2"], /^line 2: A is set again/],
+    ["A=$HOME/x\n", ["A=$HOME/x"], /^line 1: a shell would read A differently/],
+    ["A=two words\n", ["A=two words"], /a shell would read/],
+    ['A="one\\ntwo"\n', ["A=one\ntwo"], /a shell would read/],
+  ] as const) {
+    t.same((await read(text)).found, found, text);
+    t.match(warnings, { length: 1, 0: says }, text);
+  }
+  for (const text of [CONSUL, ETCD, RECORD, `A='$x \\n'\nB="a b" # c\nC=1 # d\n`]) {
+    await read(text);
+    t.same(warnings, [], text);
+  }
+});
+
+t.test("a format is recognised whatever the length of its first line", async (t) => {
+  const long = "1,".repeat(100_000);
+  for (const [format, text] of [
+    ["jsonl", `{"key":"a","value":"${long}"}\n{"key":"b","value":"2"}\n`],
+    ["jsonl", `{"key":"a","value":"1${long}"}\n{"key":"b","value":"2"}\n`],
+    ["json", `{"a":"${long}","b":"2"}`],
+    ["redis", `"a","${long}","b","2"\n`],
+    ["csv", `a,"${long}"\nb,2\n`],
+  ] as const)
+    t.match(await read(text), { format, found: { length: 2, 1: "b=2" } }, format);
+});
+
+// With quadratic time each of these would take hours, and the test would never end.
+t.test("long runs of odd characters are read or refused", async (t) => {
+  const run = " ".repeat(3_000_000);
+  t.equal((await read(`key,value\na, x${run}y\nb, 1\n`)).found[0]?.length, run.length + 4);
+  t.equal((await read(`A=x${run}y${run}\n`)).found[0]?.length, run.length + 4);
+  await t.rejects(read(`"a",${run}x${run}"`, "redis"), /not what redis-cli --csv prints/);
 });

@@ -43,7 +43,7 @@ const PROGRAM: Program = {
       usage: "swallow",
       describe: "read stdin",
       run: async ({ terminal }) => {
-        terminal.out(await terminal.readInput());
+        for await (const piece of terminal.input()) terminal.out(piece);
         return 0;
       },
     },

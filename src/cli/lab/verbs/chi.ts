@@ -7,7 +7,7 @@ import type { Script } from "../../../lab/chi/script.ts";
 import { ScriptError } from "../../../lab/chi/script-error.ts";
 import { type Step, stepJson, stepText } from "../../../lab/chi/step.ts";
 import { stepEvent, violationEvent } from "../../../lab/chi/step-events.ts";
-import { readText, textIn } from "../../files/text-file.ts";
+import { readTextOrInput } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { printResult } from "../../program/output.ts";
@@ -146,5 +146,5 @@ function parse(file: string, text: string): Script {
 }
 
 async function textOf(run: Run, file: string): Promise<string> {
-  return file === "-" ? textIn(await run.terminal.readInput(), "standard input") : readText(file);
+  return readTextOrInput(run.terminal, file, { name: "a scenario", bytesMax: 16 * 1024 * 1024 });
 }

@@ -1,14 +1,13 @@
-import { readFileSync } from "node:fs";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { parseKeyLog } from "../../daemon/key-log.ts";
 import { datagramsOf } from "../../diagnosis/capture.ts";
 import { PacketReader } from "../../diagnosis/packet-lines.ts";
-import { textIn } from "../../files/text-file.ts";
+import { readBytes, textIn } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { printResult } from "../../program/output.ts";
-import { ProgramError, usageError } from "../../program/program-error.ts";
+import { usageError } from "../../program/program-error.ts";
 
 /** `kvadm net decode FILE`. */
 export const decodeCommand: Command = {
@@ -23,10 +22,10 @@ export const decodeCommand: Command = {
 };
 
 async function decode(run: Run): Promise<ExitCode> {
-  const capture = read(run.args.text("file"), (bytes) => [...datagramsOf(bytes)]);
+  const capture = await read(run.args.text("file"), (bytes) => [...datagramsOf(bytes)]);
   const keys = run.args.optionalText("keys");
   const secrets =
-    keys === undefined ? new Map() : read(keys, (bytes) => parseKeyLog(textIn(bytes, "the key log")));
+    keys === undefined ? new Map() : await read(keys, (bytes) => parseKeyLog(textIn(bytes, "the key log")));
   const reader = new PacketReader(secrets, new SystemCrypto());
 
   for (const { wallMs, from, to, bytes } of capture) {
@@ -41,14 +40,8 @@ async function decode(run: Run): Promise<ExitCode> {
   return EXIT_CODES.done;
 }
 
-function read<T>(path: string, parse: (bytes: Uint8Array) => T): T {
-  let bytes: Uint8Array;
-  try {
-    bytes = readFileSync(path);
-  } catch (error) {
-    const message = `cannot read '${path}': ${(error as NodeJS.ErrnoException).code ?? "unknown error"}`;
-    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
-  }
+async function read<T>(path: string, parse: (bytes: Uint8Array) => T): Promise<T> {
+  const bytes = await readBytes(path, { name: "a packet capture or a key log", bytesMax: 256 * 1024 * 1024 });
   try {
     return parse(bytes);
   } catch (error) {

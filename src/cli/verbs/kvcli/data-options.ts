@@ -2,7 +2,7 @@ import type { Options } from "yargs";
 import { prefixEnd } from "../../../base/bytes.ts";
 import { choiceOf } from "../../../base/choice.ts";
 import { KvdError } from "../../../base/errors.ts";
-import { TTL_MS_MAX, TTL_MS_MIN } from "../../../base/limits.ts";
+import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../base/limits.ts";
 import { keyAfter } from "../../../client/key-bytes.ts";
 import type {
   ChangeOptions,
@@ -16,8 +16,9 @@ import type {
 import type { FreshAnswer } from "../../../client/replies.ts";
 import { parseRequestId } from "../../../client/request-id.ts";
 import { invalidKeyReason } from "../../../kv/invalid-key-reason.ts";
-import { readBytes } from "../../files/text-file.ts";
+import { type InputKind, readBytes, readInput } from "../../files/text-file.ts";
 import type { Arguments, Run } from "../../program/command.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
 import type { Json } from "../../program/result.ts";
 import { parseDuration } from "../../syntax/duration.ts";
@@ -249,15 +250,12 @@ export function pageOf(args: Arguments): IntervalOptions & { readonly limit: num
   };
 }
 
+const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, exitCode: EXIT_CODES.refused };
+
 /** The bytes of a value as it was typed: the text itself, stdin for `-`, or a file's content for `@FILE`. */
 export async function readValue(run: Run, text: string): Promise<Uint8Array> {
-  if (text === "-") return run.terminal.readInput();
-  if (text.startsWith("@")) return readBytes(text.slice(1));
+  if (text === "-") return readInput(run.terminal, VALUE);
+  if (text.startsWith("@")) return readBytes(text.slice(1), VALUE);
   refuseReplaced(text, "pass such a value as @FILE, or as - on stdin");
   return bytesOfWord(text);
-}
-
-/** The content of a file; `-` is stdin. */
-export async function readFileOrInput(run: Run, path: string): Promise<Uint8Array> {
-  return path === "-" ? run.terminal.readInput() : readBytes(path);
 }

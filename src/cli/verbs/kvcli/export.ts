@@ -45,7 +45,10 @@ async function exportKeys(run: Run): Promise<ExitCode> {
     }
   });
   progress.clear();
-  if (!run.args.flag("quiet")) terminal.err(`kvcli: ${count} keys exported\n`);
+  const caveat = run.args.has("rev")
+    ? "; with --rev they have no time to live, so an import makes them permanent"
+    : "";
+  if (!run.args.flag("quiet")) terminal.err(`kvcli: ${count} keys exported${caveat}\n`);
   return EXIT_CODES.done;
 }
 

@@ -1,8 +1,8 @@
 import type { Options } from "yargs";
 import type { Entry } from "../../data/entry.ts";
 import type { ImportMode, Tally } from "../../data/importer.ts";
-import { Importer } from "../../data/importer.ts";
-import { filePieces } from "../../files/file-pieces.ts";
+import { Importer, refuseInvalid } from "../../data/importer.ts";
+import { filePieces } from "../../files/text-file.ts";
 import { IMPORT_FORMATS, type ImportFormat } from "../../intake/format.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { usageError } from "../../program/program-error.ts";
@@ -20,7 +20,7 @@ const SHOWN_CHARACTERS = 60;
 const MODE_OPTIONS: Readonly<Record<string, Options>> = {
   "if-absent": { type: "boolean", describe: "skip existing keys" },
   overwrite: { type: "boolean", describe: "overwrite existing keys" },
-  "dry-run": { type: "boolean", describe: "read all lines and only show what would be done" },
+  "dry-run": { type: "boolean", describe: "check all lines against the cluster, and change nothing" },
 };
 
 /** `kvcli import < FILE`. */
@@ -56,11 +56,13 @@ async function importKeys(run: Run): Promise<Result> {
   const isQuiet = run.args.flag("quiet");
   const progress = new ProgressLine(run.terminal, () => performance.now());
   const first: Entry[] = [];
-  const { entriesIn } = await import("../../intake/entries.ts");
-  const { entries, format, doubt } = await entriesIn(piecesOf(run), formatOption(run));
-  if (doubt !== undefined && !isQuiet) run.terminal.err(`kvcli: ${doubt}\n`);
+  const { entriesIn, warningsOf } = await import("../../intake/entries.ts");
+  const warn = warningsOf(run);
+  const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
+  // A document is in memory, so it need not stop half way.
+  if (Array.isArray(entries)) for (const { entry, where } of entries) refuseInvalid(entry, where);
   const tally = await withClient(run, async (client) => {
-    const importer = new Importer(client, { mode, isDryRun, change });
+    const importer = new Importer(client, { mode, isDryRun, change, warn });
     try {
       for await (const { entry, where } of entries) {
         await importer.add(entry, where);

@@ -1,7 +1,10 @@
+import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../base/limits.ts";
 import type { Entry } from "../../data/entry.ts";
-import { filePieces } from "../../files/file-pieces.ts";
+import { filePieces } from "../../files/text-file.ts";
+import { FOREIGN_LEASE } from "../../intake/foreign-fields.ts";
 import type { Command, Run } from "../../program/command.ts";
-import { usageError } from "../../program/program-error.ts";
+import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { ProgramError, usageError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
 import { withClient } from "../../session/session.ts";
 import { CHANGE_OPTIONS, fencedOptionsOf, KEY_OPTIONS, keyOf, readValue } from "./data-options.ts";
@@ -62,10 +65,25 @@ async function entriesOf(run: Run): Promise<readonly Entry[]> {
 
 async function entriesOfFile(run: Run, file: string): Promise<readonly Entry[]> {
   const found: Entry[] = [];
-  const { entriesIn } = await import("../../intake/entries.ts");
-  const { entries, doubt } = await entriesIn(file === "-" ? run.terminal.input() : filePieces(file));
-  if (doubt !== undefined && !run.args.flag("quiet")) run.terminal.err(`kvcli: ${doubt}\n`);
-  for await (const { entry } of entries) found.push(entry);
+  const { entriesIn, warningsOf } = await import("../../intake/entries.ts");
+  const { entries } = await entriesIn(
+    file === "-" ? run.terminal.input() : filePieces(file),
+    warningsOf(run),
+  );
+  let bytes = 0;
+  for await (const { entry, where } of entries) {
+    const [key, value, { leaseId }] = entry;
+    if (leaseId === FOREIGN_LEASE)
+      throw usageError(
+        `${where} belongs to a lease of etcd: remove it, or use kvcli import, which leaves it out`,
+      );
+    found.push(entry);
+    bytes += key.length + value.length;
+    if (found.length > SLOT_KEYS_MAX || bytes > TXN_BYTES_MAX) {
+      const message = `${where}: the file is too large for one request, whose limit is ${TXN_OPERATIONS_MAX} keys and ${TXN_BYTES_MAX} bytes; kvcli import has none`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "too_large" });
+    }
+  }
   return found;
 }
 

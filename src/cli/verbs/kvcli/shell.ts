@@ -1,6 +1,6 @@
 import type { Options } from "yargs";
 import { byteLines } from "../../files/byte-lines.ts";
-import { filePieces } from "../../files/file-pieces.ts";
+import { filePieces } from "../../files/text-file.ts";
 import type { Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import type { Program } from "../../program/program.ts";
@@ -9,6 +9,7 @@ import { CapturedTerminal } from "../../script/captured-terminal.ts";
 import { Interpreter } from "../../script/interpreter.ts";
 import { runScript } from "../../script/script.ts";
 import { SharedClients } from "../../session/shared-clients.ts";
+import { printable } from "../../syntax/key-text.ts";
 
 /** Fits a command with the largest value, fully escaped. */
 const LINE_BYTES_MAX = 8 * 1024 * 1024;
@@ -38,7 +39,8 @@ export async function runShell(program: Program, run: Run): Promise<ExitCode> {
     });
     const pieces = isInputTaken ? terminal.input() : filePieces(file);
     return await runScript(interpreter, byteLines(pieces, LINE_BYTES_MAX), {
-      say: (text) => terminal.err(text.startsWith("+ ") ? `${text}\n` : `${program.name}: ${text}\n`),
+      say: (text) =>
+        terminal.err(printable(text.startsWith("+ ") ? `${text}\n` : `${program.name}: ${text}\n`)),
       keepGoing: args.flag("keep-going"),
       echo: args.flag("echo"),
     });

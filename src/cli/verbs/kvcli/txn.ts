@@ -1,9 +1,10 @@
 import { present, unreachable } from "../../../base/assert.ts";
+import { TXN_BYTES_MAX } from "../../../base/limits.ts";
 import type { Bytes } from "../../../client/options.ts";
 import type { TxnAnswer, TxnReply } from "../../../client/replies.ts";
 import type { TxnDo, TxnRequest } from "../../../client/txn.ts";
 import { jsonRecord } from "../../data/record-text.ts";
-import { textIn } from "../../files/text-file.ts";
+import { type InputKind, readTextOrInput } from "../../files/text-file.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { usageError } from "../../program/program-error.ts";
@@ -11,7 +12,7 @@ import type { Json, Result } from "../../program/result.ts";
 import { withClient } from "../../session/session.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../syntax/key-text.ts";
 import { parseTxn } from "../../syntax/txn-text.ts";
-import { CHANGE_OPTIONS, fencedOptionsOf, readFileOrInput, readValue } from "./data-options.ts";
+import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "./data-options.ts";
 
 /** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: status 1 when the condition did not hold. */
 export const txnCommand: Command = {
@@ -62,6 +63,13 @@ async function requestOf(run: Run, text: string): Promise<TxnRequest> {
   return parseTxn(text, (word) => contents.get(word));
 }
 
+/** Room for the largest transaction with every byte written as `\xHH`. */
+const TXN_TEXT: InputKind = {
+  name: "the text of a transaction",
+  bytesMax: 5 * TXN_BYTES_MAX,
+  exitCode: EXIT_CODES.refused,
+};
+
 async function sourceOf(run: Run): Promise<string> {
   const typed = run.args.optionalText("text");
   const file = run.args.optionalText("file");
@@ -72,7 +80,7 @@ async function sourceOf(run: Run): Promise<string> {
     return typed;
   }
   const path = present(file, "either the text or a file is given");
-  return textIn(await readFileOrInput(run, path), path);
+  return readTextOrInput(run.terminal, path, TXN_TEXT);
 }
 
 function resultOf(request: TxnRequest, reply: TxnReply): Result {

@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { readText } from "../../files/text-file.ts";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../../files/text-file.ts";
 import type { Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
@@ -35,7 +35,8 @@ export async function configOf(run: Run): Promise<LoadedConfig> {
 
 async function textOf(path: string): Promise<string> {
   try {
-    return await readText(path, "name the file with the settings");
+    const advice = "name the file with the settings";
+    return await readText(path, { name: "a file of settings", bytesMax: HAND_WRITTEN_BYTES_MAX, advice });
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;
     throw new ProgramError(error.message, { exitCode: EXIT_CODES.usage, code: "config", cause: error });

@@ -1,9 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import t from "tap";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { KVD } from "../../../../src/cli/kvd.ts";
 import { runProgram } from "../../../../src/cli/program/program.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { sharedCluster } from "../../../e2e/shared-cluster.ts";
@@ -220,4 +221,52 @@ t.test("a damaged line is named, and earlier lines stay applied", async (t) => {
   t.match(await withInput('{"key":"damage/a","value":"2"}\n', "import", "--if-absent", "--overwrite"), {
     status: 2,
   });
+});
+
+t.test("a dry run stops where the import would, and a document is not imported by half", async (t) => {
+  const { revision } = await client.get("dry/a");
+  const large = JSON.stringify({ "dry/a": "1", "dry/huge": "x".repeat(2_000_000) });
+  for (const [text, flags, status, stderr] of [
+    [large, ["--dry-run"], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
+    [large, [], 5, /^kvcli: entry 2: dry\/huge: the value has 2000000 bytes/],
+    [
+      "key,value\ndry/a,1\ndry/a,2\n",
+      ["--dry-run"],
+      1,
+      /^kvcli: entry 2: dry\/a already exists with another/,
+    ],
+    ["key,value\ndry/a,1\n", ["--dry-run", "--fence", "lock:7"], 1, /^kvcli: entry 1: dry\/a: /],
+    ['{"dry/host":"db","items":[]}', [], 2, /'dry\/host' would be lost/],
+  ] as const)
+    t.match(await withInput(text, "import", ...flags), { status, stderr });
+  const twice = await withInput("key,value\ndry/a,1\ndry/a,1\n", "import", "--dry-run");
+  t.match(twice, { status: 0, stdout: /^1 keys would be put, 1 kept/ });
+  t.equal((await client.get("dry/a")).revision, revision);
+});
+
+t.test("a key of an etcd lease is not given to a lease of kvd", async (t) => {
+  const etcd = '{"header":{"revision":4},"kvs":[{"key":"YQ==","value":"MQ==","lease":7587869753}]}';
+  t.match(await withInput(etcd, "mput", "-f", "-"), {
+    status: 2,
+    stderr: /entry 1 belongs to a lease of etcd/,
+  });
+});
+
+t.test("an error shows the control characters of a file as escapes", async (t) => {
+  for (const text of ['{"key":"a","value":"b","\\u001b[31mred":1}\n', "key,value,\x1b[31mred\na,b,c\n"])
+    t.match(await withInput(text, "import"), { status: 2, stderr: /'\\x1b\[31mred'/ });
+});
+
+t.test("a file beyond its limit is refused without being read", async (t) => {
+  const file = join(dir, "sparse");
+  writeFileSync(file, "");
+  truncateSync(file, 2 ** 33);
+  t.match(await kvcli("put", "a", `@${file}`), {
+    status: 5,
+    stderr: /the limit for a value is 1048576 bytes/,
+  });
+  t.match(await kvcli("txn", "-f", file), { status: 5, stderr: /the limit for the text of a transaction/ });
+  const terminal = new FakeTerminal();
+  t.equal(await runProgram(KVD, ["--print-config", "--config", file], terminal), 2);
+  t.match(terminal.stderr, /the limit for a file of settings is 262144 bytes/);
 });
