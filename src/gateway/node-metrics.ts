@@ -160,6 +160,7 @@ const EVENTS = [
   "became_candidate",
   "became_leader",
   "change_dropped",
+  "disagreement",
   "following",
   "membership_changed",
   "membership_settled",

@@ -57,11 +57,11 @@ export class CommitQueue {
     return true;
   }
 
-  /** Remembers a member that was met for the first time, or has started anew. */
-  addPeer(peer: PeerRecord): void {
+  /** Writes this node's record of a member. */
+  addPeer(peer: PeerRecord, isUrgent = true): void {
     const gathering = this.#gather();
     gathering.peers.push(peer);
-    gathering.isUrgent = true;
+    if (isUrgent) gathering.isUrgent = true;
   }
 
   /** The next commit, to be written now; undefined while one is under way, or nothing needs one yet. */

@@ -94,13 +94,22 @@ export class Group {
         : { members: consensus.membership.members, nameOf: (id: NodeId) => roster.nameOf(id) };
     const founder = group === GROUP_ZERO ? node.keys?.founder : undefined;
     const fence = (reason: string): never => node.fence(reason, group);
-    const agreement = new Agreement({ self, roster: members, hashes: state.hashes, alarms, fence });
+    const agreement = new Agreement({
+      self,
+      group,
+      node,
+      roster: members,
+      hashes: state.hashes,
+      alarms,
+      fence,
+    });
     const mail = new Mail(group, {
       clock,
       transport,
       roster: members,
       peers: shared.members.peers,
       agreement,
+      vouching: shared.members.vouching,
       time,
       rest,
     });
@@ -132,6 +141,7 @@ export class Group {
       alarms,
     });
     this.#applier = new Applier({ ...parts, queries: this.queries, snapshots: this.snapshots });
+    shared.members.disks.onOpened(group, consensus.view);
     this.step(state.isLost ? { kind: "state-lost" } : { kind: "state-durable", watermark: state.durable });
   }
 
@@ -140,6 +150,11 @@ export class Group {
     return this.#members.members
       .filter(({ role }) => role === "voter")
       .map(({ id }) => this.#roster.nameOf(id));
+  }
+
+  /** Whether this node's log differs from a leader's. It must then stay as it is, so the group takes no message. */
+  get isSetAside(): boolean {
+    return this.#agreement.isSetAside;
   }
 
   get isLeading(): boolean {
@@ -157,16 +172,19 @@ export class Group {
     return this.isIdle && this.#proposals.isEmpty && this.state.applied === this.consensus.view.chosen;
   }
 
-  /** Takes what travels beside a heartbeat or its acknowledgement: cluster time, and the hash of the sender's state. */
-  hear(from: NodeId, { message, state, timeMs }: Received): void {
+  /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
+  receive(from: NodeId, { message, state, timeMs }: Received): void {
     // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
     if (this.id === GROUP_ZERO) this.mail.spare.onReceived(from, message, this.consensus.view.chosen);
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
       this.time.hear(timeMs, message.ballot);
-    if (state !== undefined && this.#agreement.onHeard(from, message.kind, state, this.#clock.nowMs()))
-      this.handOver();
+    this.step({ kind: "received", from, message });
+    // Another hash proves a wrong state only if the logs are equal, and their digests are compared at the leader's watermark.
+    const isBehind = message.kind === "heartbeat" && message.chosen > this.consensus.view.chosen;
+    if (state === undefined || isBehind || this.isSetAside) return;
+    if (this.#agreement.onHeard(from, message.kind, state, this.#clock.nowMs())) this.handOver();
   }
 
   /** Passes one input to the protocol, and performs its effects. */
@@ -178,6 +196,7 @@ export class Group {
   onDurable(writeSequence: number, writes: readonly Write[]): void {
     let installed: Slot | undefined;
     for (const write of writes) {
+      if (write.kind === "entry") this.mail.durableEnd = Math.max(this.mail.durableEnd, write.entry.slot + 1);
       if (write.kind === "install") installed = write.watermark;
       if (write.kind === "learned" || write.kind === "install") this.state.onLearned(write.watermark);
     }
@@ -245,6 +264,9 @@ export class Group {
   #perform(effects: Effects): void {
     for (const notice of effects.notices) {
       if (notice.kind === "serving") this.writes.onServing(this.consensus.view.chosen);
+      if (notice.kind === "membership-changed")
+        this.#agreement.onMembership(this.consensus.membership.members);
+      if (notice.kind === "disagreement") this.#agreement.onDisagreement(notice);
       this.#notices.add(notice);
     }
     for (const broadcast of effects.messages) this.mail.broadcast(broadcast);
@@ -284,7 +306,7 @@ export class Group {
   /** Replaces the current state with one built from a snapshot, once no flush or snapshot is being written. */
   #install(): void {
     const { state, snapshots } = this;
-    const { ready } = snapshots;
+    const ready = this.isSetAside ? undefined : snapshots.ready;
     state.hold(ready !== undefined);
     if (ready === undefined || state.isReplaced || state.isFlushing || snapshots.isWriting) return;
     state.beginReplacement();

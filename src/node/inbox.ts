@@ -78,18 +78,16 @@ export class Inbox {
     const group = isHome ? this.#groups.home : hosted?.group;
     // Members learn at different times that a group was added or dropped.
     if (group === undefined) return this.#drop("peer_message_of_unknown_group");
+    if (group.isSetAside) return this.#drop("peer_message_while_set_aside");
     hosted?.onMessage(from, message);
-    group.hear(from, decoded);
     if (message.kind === "accept") {
       // An acceptor may always be silent. Promises and heartbeats need next to no room.
       if (this.#health.space.isExhausted) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
     }
-    if (isHome) {
-      disks.witness(from, message);
-      this.#rest.onReceived(from, decoded);
-    }
-    group.step({ kind: "received", from, message });
+    disks.witness(from, decoded);
+    if (isHome) this.#rest.onReceived(from, decoded);
+    group.receive(from, decoded);
     const { kind } = message;
     return isHome && (kind === "heartbeat" || kind === "heartbeat-ack" || kind === "accepted")
       ? kind

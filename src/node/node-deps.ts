@@ -1,7 +1,7 @@
 import type { GroupId } from "../base/ids.ts";
 import type { Address, Clock, Crypto, DiskSpace, Lookup, Network, Random, Timers } from "../base/seams.ts";
 import type { LogTailBounds } from "../paxos/log-tail.ts";
-import type { Storage } from "../storage/storage.ts";
+import type { DirectoryMarks, Storage } from "../storage/storage.ts";
 import type { TransportFactory } from "../transport/service.ts";
 import type { PrincipalsFile } from "./access/known-principals.ts";
 import type { Insider } from "./access/node-keyring.ts";
@@ -20,6 +20,8 @@ export type Retire = (why: "forgotten" | "removed", reason: string) => never;
 /** The parts of the machine and the process that a node uses. */
 export interface NodeDeps {
   readonly storage: Storage;
+  /** Absent where the storage has no directory. */
+  readonly marks?: DirectoryMarks;
   readonly network: Network;
   /** Absent where members have IP addresses only. */
   readonly lookup?: Lookup;

@@ -156,6 +156,8 @@ export class KvdNode {
     }
     this.#ticker.stop();
     this.#isStopped = true;
+    this.#members.disks.save(clock.nowMs(), true);
+    this.#logWriter.begin();
     const isQuiet = (): boolean => !this.#commits.isWriting && !this.#groups.isWriting;
     const isClosable = await this.#until(isQuiet, STOP_WRITES_MS_MAX);
     this.#members.peers.closeAll();
@@ -276,6 +278,8 @@ export class KvdNode {
       this.#health.space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
     this.#transport.tick(nowMs);
     this.#members.peers.tick(nowMs);
+    this.#members.vouching.tick(nowMs);
+    this.#members.disks.save(nowMs);
     group.mail.withdraw(group.consensus.view);
     const hasBeaten = group.tick();
     this.#change(this.#members.founding.tick());

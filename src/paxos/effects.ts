@@ -140,6 +140,16 @@ export type Notice =
   | { readonly kind: "membership-settled"; readonly epoch: number }
   /** A change that had begun will not be proposed. */
   | { readonly kind: "change-dropped"; readonly epoch: number; readonly reason: ChangeRefusal }
+  /**
+   * This node and `member` have learned different values in a slot below `below` (I2). If `member` leads, the caller
+   * must give this replica no further message.
+   */
+  | {
+      readonly kind: "disagreement";
+      readonly member: NodeId;
+      readonly below: Slot;
+      readonly isLeader: boolean;
+    }
   | { readonly kind: "alarm"; readonly text: string };
 
 /**

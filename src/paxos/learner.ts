@@ -120,8 +120,12 @@ export class Learner {
    * no contradiction.
    */
   contradicts(watermark: Slot, digest: number): boolean {
-    const own = this.#ring.get(watermark);
-    return own !== undefined && own !== digest;
+    return (this.digestAt(watermark) ?? digest) !== digest;
+  }
+
+  /** Undefined unless this process has lately passed the watermark. */
+  digestAt(watermark: Slot): number | undefined {
+    return this.#ring.get(watermark);
   }
 
   #store(entry: LogEntry): void {

@@ -1,5 +1,14 @@
 import { assert, unreachable } from "../base/assert.ts";
-import { BALLOT_ZERO, type Ballot, NOBODY, type NodeId, nodeOf, offsetSlot, type Slot } from "../base/ids.ts";
+import {
+  BALLOT_ZERO,
+  type Ballot,
+  NOBODY,
+  type NodeId,
+  nodeOf,
+  offsetSlot,
+  type Slot,
+  slot,
+} from "../base/ids.ts";
 import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS_MIN, TICK_MS } from "../base/limits.ts";
 import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
@@ -397,12 +406,15 @@ export class Replica {
       return;
     }
     this.#follow(from, message);
+    if (this.#learner.contradicts(message.chosen, message.digest))
+      return this.#outbox.notice({
+        kind: "disagreement",
+        member: from,
+        below: message.chosen,
+        isLeader: true,
+      });
     this.#truncation.onEverywhere(message.durableEverywhere);
     this.#configuration.onSettled(message.settled);
-    assert(
-      !this.#learner.contradicts(message.chosen, message.digest),
-      "I2: the leader's digest differs from ours",
-    );
     this.#outbox.send(from, {
       kind: "heartbeat-ack",
       ballot: message.ballot,
@@ -416,11 +428,23 @@ export class Replica {
   #onHeartbeatAck(from: NodeId, message: HeartbeatAckMessage): void {
     this.#peers.note(from, message.progress.learned);
     if (message.ballot !== this.#proposer.ballot) return;
-    if (this.#learner.contradicts(message.progress.learned, message.digest)) {
-      const text = `n${from} has another digest at slot ${message.progress.learned}: it holds other values`;
-      this.#outbox.notice({ kind: "alarm", text });
-    }
     this.#proposer.leadership?.onHeartbeatAck(from, message);
+    const { learned } = message.progress;
+    const digest = this.#learner.digestAt(learned) ?? message.digest;
+    if (digest === message.digest) return;
+    this.#outbox.notice({ kind: "disagreement", member: from, below: learned, isLeader: false });
+    // The member is behind, and cannot compare. A heartbeat with its own watermark stops it before it catches up.
+    this.#outbox.send(from, {
+      kind: "heartbeat",
+      ballot: message.ballot,
+      round: this.#proposer.leadership?.round ?? message.round,
+      chosen: learned,
+      digest,
+      durableEverywhere: slot(1),
+      serving: false,
+      leaseMs: 0,
+      settled: this.#configuration.settled,
+    });
   }
 
   /** Call for a message of a leader whose ballot is not below this node's promise. */

@@ -16,13 +16,19 @@ import {
   NOTHING_THERE_ADVICE,
   REPLACE_NODE_ADVICE,
 } from "./data-directory-error.ts";
-import { unfinished } from "./replaced-file.ts";
+import { DATA_FILE } from "./lmdb-check.ts";
+import { replaceFile, unfinished } from "./replaced-file.ts";
 import { LOG_DIRECTORY, LOG_DIRECTORY_UNFINISHED, SECRETS_FILE, stateDirectoryName } from "./schema.ts";
+import type { DirectoryMarks } from "./storage.ts";
 
 /** Number of the state directory that `init` makes. */
 export const FIRST_STATE = 1;
 const RETIRED_FILE = "retired";
 const FENCED_FILE = "fenced";
+/** Holds the inode number and the birth time of the log's file. A copy has other ones, a renamed directory the same. */
+const INODE_FILE = "inode";
+/** The group's number follows. */
+const DISAGREES_FILE = "disagrees-";
 
 /**
  * Throws DataDirectoryError unless a completed `init` made the directory: `missing`, `unreadable`, `empty` or
@@ -114,6 +120,29 @@ export function retirementOf(path: string): string | undefined {
 /** Why the state in this directory must not be used; undefined when it may. */
 export function fenceOf(path: string): string | undefined {
   return readReason(path, FENCED_FILE);
+}
+
+/** Reads the marks of a directory that this process has opened. One that has no record of its inode is the original. */
+export function openMarks(path: string): DirectoryMarks {
+  const { ino, birthtimeNs, ctimeNs } = statSync(join(path, LOG_DIRECTORY, DATA_FILE), { bigint: true });
+  // Where the system has no birth times, Node reports 0 or the time of the last change.
+  const [inode, birth] = [`${ino}`, birthtimeNs === ctimeNs ? "0" : `${birthtimeNs}`];
+  const noted = readReason(path, INODE_FILE);
+  const [notedInode, notedBirth] = noted?.split(" ") ?? [inode, birth];
+  const acceptCopy = (): void => {
+    try {
+      replaceFile(path, INODE_FILE, `${inode} ${birth}\n`);
+    } catch {
+      // A full disk must not stop the node. The next start finds what this one found, and tries again.
+    }
+  };
+  if (noted === undefined) acceptCopy();
+  return {
+    isCopy: notedInode !== inode || (notedBirth !== birth && notedBirth !== "0" && birth !== "0"),
+    acceptCopy,
+    disagreementOf: (group) => readReason(path, DISAGREES_FILE + group),
+    markDisagreement: (group, reason) => mark(path, DISAGREES_FILE + group, reason),
+  };
 }
 
 function readReason(path: string, name: string): string | undefined {

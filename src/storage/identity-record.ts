@@ -1,4 +1,6 @@
+import type { GroupId } from "../base/ids.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
+import type { Witness } from "../wire/hello-messages.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import { readNode } from "./node-field.ts";
 import type { Identity, PeerRecord } from "./storage.ts";
@@ -28,7 +30,12 @@ export function decodeIdentity(body: Uint8Array): FoundingIdentity {
 }
 
 export function encodePeer(peer: PeerRecord): Uint8Array {
-  return new FieldWriter(64).u32(peer.node).safeInteger(peer.startCount).bytes(peer.incarnation).finish();
+  const writer = new FieldWriter().u32(peer.node).safeInteger(peer.startCount).bytes(peer.incarnation);
+  if (peer.heard === undefined) return writer.finish();
+  writer.bytes(peer.heard.nonce);
+  for (const { group, promised, accepted, end } of peer.heard.witnesses)
+    writer.u32(group).safeInteger(promised).safeInteger(accepted).safeInteger(end);
+  return writer.finish();
 }
 
 /** Throws LayoutError. */
@@ -39,8 +46,18 @@ export function decodePeer(body: Uint8Array): PeerRecord {
     startCount: reader.safeInteger(),
     incarnation: reader.bytes().slice(),
   };
-  reader.finish();
-  return peer;
+  if (reader.isAtEnd) return peer;
+  const nonce = reader.bytes().slice();
+  const witnesses: Witness[] = [];
+  while (!reader.isAtEnd) {
+    witnesses.push({
+      group: reader.u32() as GroupId,
+      promised: reader.safeInteger(),
+      accepted: reader.safeInteger(),
+      end: reader.safeInteger(),
+    });
+  }
+  return { ...peer, heard: { nonce, witnesses } };
 }
 
 export function encodeCount(count: number): Uint8Array {

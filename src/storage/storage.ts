@@ -6,6 +6,7 @@ import type { AppliedState, ExpiryRows, MachineMeta } from "../kv/state.ts";
 import type { Write } from "../paxos/effects.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log-reader.ts";
 import type { Membership } from "../paxos/membership.ts";
+import type { Witness } from "../wire/hello-messages.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 
 /** The identity of a data directory. `init` writes it once, and every start raises `startCount`. */
@@ -27,6 +28,20 @@ export interface PeerRecord {
   readonly node: NodeId;
   readonly incarnation: Uint8Array;
   readonly startCount: number;
+  /** The nonce of the process that had this start count, and what was heard of its disk. Formats below 19 have neither. */
+  readonly heard?: { readonly nonce: Uint8Array; readonly witnesses: readonly Witness[] };
+}
+
+/** What a data directory knows about itself besides its log. */
+export interface DirectoryMarks {
+  /** The log is in another file than at the last start, so it may be an old copy. */
+  readonly isCopy: boolean;
+  /** From the next start on, the log counts as the original. */
+  acceptCopy(): void;
+  /** Why the group's log must stay as it is; undefined when there is no reason. */
+  disagreementOf(group: GroupId): string | undefined;
+  /** On disk when this returns. `reason` is one line. */
+  markDisagreement(group: GroupId, reason: string): void;
 }
 
 /** One part of an atomic commit to the log environment. The parts are in order. */

@@ -5,6 +5,7 @@ import {
   amountField,
   ballotField,
   bytesField,
+  groupField,
   isWord,
   malformed,
   nodeField,
@@ -37,7 +38,10 @@ const REFUSAL_CODES = Object.keys({
 export function encodeHello(hello: Hello): Uint8Array {
   switch (hello.kind) {
     case "peer":
-      return encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, hello);
+      return encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, {
+        ...hello,
+        groupWitnesses: [...hello.groupWitnesses],
+      });
     case "client":
       return encodePayload(MESSAGE_TYPE.clientHello, kvd.ClientHello, hello);
     default:
@@ -110,6 +114,13 @@ function readPeerHello(reader: protobuf.Reader): PeerHello {
     witnessPromised: ballotField(body.witnessPromised, "witnessed promise"),
     witnessAccepted: ballotField(body.witnessAccepted, "witnessed ballot"),
     witnessEnd: slotField(body.witnessEnd, "witnessed end"),
+    groupWitnesses: body.groupWitnesses.map(({ group, promised, accepted, end }) => ({
+      group: groupField(group ?? 0),
+      promised: ballotField(promised ?? 0, "witnessed promise"),
+      accepted: ballotField(accepted ?? 0, "witnessed ballot"),
+      end: slotField(end ?? 0, "witnessed end"),
+    })),
+    isCopy: body.isCopy,
   };
 }
 

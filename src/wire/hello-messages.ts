@@ -1,5 +1,15 @@
-import type { NodeId } from "../base/ids.ts";
+import type { GroupId, NodeId } from "../base/ids.ts";
 import type { LeaderHint } from "./status-messages.ts";
+
+/** What a member's disk holds at least of one group's log, according to its own messages. */
+export interface Witness {
+  readonly group: GroupId;
+  /** The highest ballot that it has promised, and the highest at which it has accepted a value. */
+  readonly promised: number;
+  readonly accepted: number;
+  /** One past its highest slot. */
+  readonly end: number;
+}
 
 /** The first message between two members. The responder answers with its own. */
 export interface PeerHello {
@@ -15,6 +25,10 @@ export interface PeerHello {
   readonly witnessAccepted: number;
   /** One past the highest slot that the recipient ever told the sender is on its disk, 0 when none. */
   readonly witnessEnd: number;
+  /** The same for the groups besides home in which the recipient has voted last. */
+  readonly groupWitnesses: readonly Witness[];
+  /** The sender has started from a copy of its directory, and has not met all voters since. */
+  readonly isCopy: boolean;
 }
 
 /** A client's first message. An empty `clusterId` accepts any cluster. */

@@ -51,7 +51,7 @@ export function decodeAccepted(reader: protobuf.Reader): Received {
 export function encodeHeartbeat(
   group: GroupId,
   message: HeartbeatMessage,
-  { timeMs, state, rests }: Piggyback,
+  { timeMs, state, rests, durableEnd }: Piggyback,
 ): Uint8Array {
   const { ballot, round, chosen, digest, durableEverywhere, serving, leaseMs, settled } = message;
   const { stateAt, stateHash } = stateBody(state);
@@ -70,6 +70,7 @@ export function encodeHeartbeat(
     stateAt,
     stateHash,
     rests,
+    durableEnd,
   };
   return encodePayload(MESSAGE_TYPE.heartbeat, kvd.Heartbeat, body);
 }
@@ -91,6 +92,7 @@ export function decodeHeartbeat(reader: protobuf.Reader): Received {
     timeMs: amountField(body.timeMs, "cluster time"),
     state: stateField(body),
     rests: body.rests,
+    durableEnd: slotField(body.durableEnd, "durable end"),
   });
 }
 
@@ -130,7 +132,12 @@ export function decodeHeartbeatAck(reader: protobuf.Reader): Received {
     granted: body.granted,
     progress: progressField(body),
   };
-  return received(body.group, message, { timeMs: 0, state: stateField(body), rests: body.rests });
+  return received(body.group, message, {
+    timeMs: 0,
+    state: stateField(body),
+    rests: body.rests,
+    durableEnd: 0,
+  });
 }
 
 /** Checks that the slots ascend and that there is at least one. Reuses the decoder's array. */

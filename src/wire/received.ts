@@ -16,10 +16,12 @@ export interface Piggyback {
   readonly state: StatePoint | undefined;
   /** Whether a heartbeat offers a rest, or its acknowledgement agrees to one. */
   readonly rests: boolean;
+  /** One past the highest slot on the leader's own disk, in a heartbeat; otherwise 0. */
+  readonly durableEnd: number;
 }
 
 /** For all other messages. */
-export const NO_PIGGYBACK: Piggyback = { timeMs: 0, state: undefined, rests: false };
+export const NO_PIGGYBACK: Piggyback = { timeMs: 0, state: undefined, rests: false, durableEnd: 0 };
 
 /** A decoded message of a member. */
 export interface Received extends Piggyback {
@@ -27,8 +29,12 @@ export interface Received extends Piggyback {
   readonly message: Message;
 }
 
-export function received(group: number, message: Message, { timeMs, state, rests } = NO_PIGGYBACK): Received {
-  return { group: groupField(group), message, timeMs, state, rests };
+export function received(
+  group: number,
+  message: Message,
+  { timeMs, state, rests, durableEnd } = NO_PIGGYBACK,
+): Received {
+  return { group: groupField(group), message, timeMs, state, rests, durableEnd };
 }
 
 interface StateBody {

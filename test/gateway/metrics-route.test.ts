@@ -74,6 +74,7 @@ t.test("events are counted from zero on", async (t) => {
     "became-candidate": 0,
     "became-leader": 0,
     "change-dropped": 0,
+    disagreement: 0,
     following: 0,
     "membership-changed": 0,
     "membership-settled": 0,

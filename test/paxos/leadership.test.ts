@@ -40,10 +40,10 @@ t.test("all slots are needed until every member, learners too, has reported at t
   t.equal(everywhere(), s(700));
 });
 
-t.test("a member with another digest is an alarm", async (t) => {
+t.test("a member with another digest is reported, and gets the digest of its own watermark", async (t) => {
   const { bench, ballot } = leading();
   const progress = { learned: s(1), stateDurable: s(1), writeAgeMs: 0, epoch: 1 };
-  const { notices } = bench.receive(2, {
+  const { notices, messages } = bench.receive(2, {
     kind: "heartbeat-ack",
     ballot,
     round: 1,
@@ -51,7 +51,8 @@ t.test("a member with another digest is an alarm", async (t) => {
     granted: false,
     progress,
   });
-  t.match(notices, [{ kind: "alarm" }]);
+  t.match(notices, [{ kind: "disagreement", member: 2, isLeader: false }]);
+  t.match(messages, [{ to: [2], message: { kind: "heartbeat", chosen: 1, digest: 0 } }]);
 });
 
 /** A leader at 1.1 with a write that is 80 ms old, as its ticks find it. */

@@ -100,7 +100,9 @@ t.test("a fetched value that is here already is kept as it is", async (t) => {
 t.test("a leader with another digest at the same watermark stops the follower", async (t) => {
   const bench = new Bench({ recovered: { learned: s(5), end: s(5), digest: 77 } });
   t.equal(messagesOf(bench.receive(2, heartbeat(1, 2, 5, 77)), "heartbeat-ack")[0]?.digest, 77);
-  t.throws(() => bench.receive(2, heartbeat(1, 2, 5, 78)), /I2/);
+  const { notices, messages } = bench.receive(2, heartbeat(1, 2, 5, 78));
+  t.same(notices, [{ kind: "disagreement", member: 2, below: 5, isLeader: true }]);
+  t.same(messages, []);
 });
 
 t.test("a damaged slot below the watermark is healed by a fetched value", async (t) => {

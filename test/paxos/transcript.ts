@@ -144,6 +144,8 @@ function membershipText({ epoch, members }: Membership): string {
 
 function noticeText(notice: Notice): string {
   switch (notice.kind) {
+    case "disagreement":
+      return `DISAGREES with n${notice.member} below s${notice.below}`;
     case "alarm":
       return `ALARM ${notice.text}`;
     case "stepped-down":

@@ -1,5 +1,6 @@
 import fc from "fast-check";
-import type { Hello, HelloReply, PeerHello, RefusalCode } from "../../src/wire/hello-messages.ts";
+import type { GroupId } from "../../src/base/ids.ts";
+import type { Hello, HelloReply, PeerHello, RefusalCode, Witness } from "../../src/wire/hello-messages.ts";
 import { amount, ballot, bytes, hint, name, node, positive, shape, slot } from "./arbitraries.ts";
 
 const clusterId = bytes({ minLength: 32, maxLength: 32 });
@@ -13,6 +14,16 @@ const peer: fc.Arbitrary<PeerHello> = shape({
   witnessPromised: ballot,
   witnessAccepted: ballot,
   witnessEnd: slot,
+  groupWitnesses: fc.array(
+    shape<Witness>({
+      group: fc.nat().map((id) => id as GroupId),
+      promised: ballot,
+      accepted: ballot,
+      end: slot,
+    }),
+    { maxLength: 7 },
+  ),
+  isCopy: fc.boolean(),
 });
 export const hello: fc.Arbitrary<Hello> = fc.oneof(
   peer,

@@ -34,6 +34,8 @@ t.test("a member without an identity is refused with a reason", async (t) => {
     witnessPromised: 0,
     witnessAccepted: 0,
     witnessEnd: 0,
+    groupWitnesses: [],
+    isCopy: false,
   };
   const bad: readonly [Partial<PeerHello>, RegExp][] = [
     [{ clusterId: new Uint8Array(31) }, /cluster id has 31/],

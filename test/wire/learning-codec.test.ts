@@ -28,7 +28,7 @@ t.test("a refused read index has none", async (t) => {
   const refused: Message = { kind: "read-index-reply", id: 3, index: undefined };
   const granted: Message = { kind: "read-index-reply", id: 3, index: at(0) };
   for (const message of [refused, granted]) {
-    const expected = { group: GROUP, message, timeMs: 0, state: undefined, rests: false };
+    const expected = { group: GROUP, message, timeMs: 0, state: undefined, rests: false, durableEnd: 0 };
     t.strictSame(decodePeer(encodePeer(GROUP, message)), expected);
   }
 });

@@ -27,6 +27,7 @@ t.test("every message comes back as it was sent", async (t) => {
         timeMs: message.kind === "heartbeat" ? timeMs : 0,
         state: undefined,
         rests: false,
+        durableEnd: 0,
       };
       const decoded = decodePeer(payload);
       deepStrictEqual(decoded, expected);
@@ -78,7 +79,14 @@ t.test("a field of a newer version is passed over", async (t) => {
   const payload = encodePeer(GROUP, { kind: "fetch", from: at(9) });
   const newer = new Uint8Array([...payload, 0xf8, 0x7f, 1]);
   const message = { kind: "fetch", from: 9 };
-  t.strictSame(decodePeer(newer), { group: GROUP, message, timeMs: 0, state: undefined, rests: false });
+  t.strictSame(decodePeer(newer), {
+    group: GROUP,
+    message,
+    timeMs: 0,
+    state: undefined,
+    rests: false,
+    durableEnd: 0,
+  });
 });
 
 t.test("damaged payloads are refused, not thrown over", async (t) => {

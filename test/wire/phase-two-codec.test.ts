@@ -73,14 +73,15 @@ t.test(
       ...{ kind: "heartbeat-ack", ballot: BALLOT, round: 1, digest: 2, granted: false },
       progress,
     };
-    t.strictSame(decodePeer(encodePeer(GROUP, ack, { timeMs: 0, state, rests: true })), {
+    t.strictSame(decodePeer(encodePeer(GROUP, ack, { timeMs: 0, state, rests: true, durableEnd: 0 })), {
       group: GROUP,
       message: ack,
       timeMs: 0,
       state,
       rests: true,
+      durableEnd: 0,
     });
-    const expected = { group: GROUP, message: ack, timeMs: 0, state: undefined, rests: false };
+    const expected = { group: GROUP, message: ack, timeMs: 0, state: undefined, rests: false, durableEnd: 0 };
     t.strictSame(decodePeer(encodePeer(GROUP, ack)), expected);
   },
 );

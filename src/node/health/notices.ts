@@ -44,7 +44,8 @@ export class Notices {
     const fields: Record<string, string | number> = group === GROUP_ZERO ? {} : { group };
     for (const [name, value] of Object.entries(rest)) {
       if (name === "ballot") fields[name] = formatBallot(value);
-      else if (name === "leader" || name === "source") fields[name] = roster.nameOf(value);
+      else if (name === "leader" || name === "source" || name === "member")
+        fields[name] = roster.nameOf(value);
       else if (name === "target") fields["to"] = roster.nameOf(value);
       else if (name === "writeAgeMs") fields["write_age"] = `${Math.round(value)} ms`;
       else fields[name] = value;

@@ -1,9 +1,11 @@
-import type { NodeId } from "../../base/ids.ts";
+import type { GroupId, NodeId } from "../../base/ids.ts";
 import type { Fatal } from "../../base/seams.ts";
 import { formatStateHash } from "../../kv/state-hash.ts";
+import type { Notice } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { StatePoint } from "../../wire/received.ts";
 import type { Alarms } from "../health/alarms.ts";
+import type { NodeDeps } from "../node-deps.ts";
 import type { StateHashes } from "../state/state-hashes.ts";
 import type { Roster } from "./roster.ts";
 
@@ -12,9 +14,12 @@ import type { Roster } from "./roster.ts";
  * keep circling when all states differ.
  */
 const HAND_OVER_MS = 60_000;
+const SET_ASIDE = "log";
 
 export interface AgreementDeps {
   readonly self: NodeId;
+  readonly group: GroupId;
+  readonly node: Pick<NodeDeps, "marks" | "log">;
   readonly roster: Pick<Roster, "members" | "nameOf">;
   readonly hashes: Pick<StateHashes, "at" | "watermark" | "last">;
   readonly alarms: Pick<Alarms, "raise" | "clear">;
@@ -27,16 +32,51 @@ export interface AgreementDeps {
  * with its acknowledgements of heartbeats. The leader tells all, with its heartbeats, up to which slot a majority has
  * the same hash as itself. A member with another hash there is wrong and takes itself out of service, since it would
  * answer clients and serve snapshots from a wrong state. It goes on voting: votes are about the log, which is sound.
+ *
+ * If the logs themselves differ, a majority proves nothing: the one member that differs may hold the only copy of an
+ * acknowledged write. That member is set aside. It keeps its log and state as they are, and takes no part in the group.
  */
 export class Agreement {
   readonly #deps: AgreementDeps;
   /** By member: the last watermark at which its hash equalled this node's, and at which it differed. */
   readonly #equal = new Map<NodeId, number>();
   readonly #differing = new Map<NodeId, number>();
+  /** The members whose logs differ from that of this leader. */
+  readonly #disagreeing = new Set<NodeId>();
+  #isSetAside = false;
   #handedOverMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: AgreementDeps) {
     this.#deps = deps;
+    const reason = deps.node.marks?.disagreementOf(deps.group);
+    if (reason !== undefined) this.#setAside(reason);
+  }
+
+  get isSetAside(): boolean {
+    return this.#isSetAside;
+  }
+
+  onDisagreement({ member, below, isLeader }: Extract<Notice, { kind: "disagreement" }>): void {
+    const { self, group, node, roster, alarms } = this.#deps;
+    const names = `${roster.nameOf(self)} and ${roster.nameOf(member)}`;
+    const reason = `${names} hold different values in a chosen slot below ${below}`;
+    if (isLeader) {
+      node.marks?.markDisagreement(group, reason);
+      node.log("error", "set_aside", { group, reason });
+      return this.#setAside(reason);
+    }
+    if (this.#disagreeing.has(member)) return;
+    this.#disagreeing.add(member);
+    alarms.raise(`log of ${member}`, disagreementText(reason));
+  }
+
+  /** Ends the alarms about members that were removed. */
+  onMembership(members: readonly { readonly id: NodeId }[]): void {
+    for (const member of this.#disagreeing) {
+      if (members.some(({ id }) => id === member)) continue;
+      this.#disagreeing.delete(member);
+      this.#deps.alarms.clear(`log of ${member}`);
+    }
   }
 
   /** The hash that goes with a message of this kind, if any. */
@@ -73,7 +113,7 @@ export class Agreement {
   /** A follower has told its own hash to this leader. True: the leader is to hand over. */
   onTold(from: NodeId, { at, hash }: StatePoint, nowMs: number): boolean {
     const own = this.#deps.hashes.at(at);
-    if (own === undefined) return false;
+    if (own === undefined || this.#disagreeing.has(from)) return false;
     const subject = `state of ${this.#deps.roster.nameOf(from)}`;
     if (own.hash === hash) {
       this.#equal.set(from, at);
@@ -98,6 +138,11 @@ export class Agreement {
     );
   }
 
+  #setAside(reason: string): void {
+    this.#isSetAside = true;
+    this.#deps.alarms.raise(SET_ASIDE, disagreementText(`${reason}, so this node neither votes nor learns`));
+  }
+
   #voters(): readonly NodeId[] {
     return this.#deps.roster.members.filter(({ role }) => role === "voter").map(({ id }) => id);
   }
@@ -108,4 +153,8 @@ export class Agreement {
     const differing = voters.filter((voter) => this.#differing.has(voter));
     return 2 * differing.length > voters.length;
   }
+}
+
+function disagreementText(reason: string): string {
+  return `disagreement: ${reason}; each may have writes that the other lacks, so save both before you change anything: kvadm doctor`;
 }

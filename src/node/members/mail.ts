@@ -14,13 +14,18 @@ import type { PeerLinks } from "./peer-links.ts";
 import type { Roster } from "./roster.ts";
 import type { Letter } from "./spare-followers.ts";
 import { SpareFollowers } from "./spare-followers.ts";
+import type { Vouching } from "./vouching.ts";
+
+/** The messages that rest on no promise of their sender. */
+const LEARNING: ReadonlySet<Message["kind"]> = new Set(["fetch", "chosen", "read-index"]);
 
 export interface MailDeps {
   readonly clock: Pick<Clock, "nowMs">;
   readonly transport: Pick<TransportService, "sendDatagram" | "sendMessage" | "withdraw">;
   readonly roster: Pick<Roster, "members">;
   readonly peers: Pick<PeerLinks, "linkTo">;
-  readonly agreement: Pick<Agreement, "toTell">;
+  readonly agreement: Pick<Agreement, "toTell" | "isSetAside">;
+  readonly vouching: Pick<Vouching, "mayVote">;
   readonly time: Pick<ClusterClock, "toldMs">;
   /** Only home has one. */
   readonly rest?: Pick<HomeRest, "onSent"> | undefined;
@@ -31,6 +36,8 @@ export class Mail {
   readonly #group: GroupId;
   readonly #deps: MailDeps;
   readonly spare: SpareFollowers;
+  /** One past the highest slot that this process has written to its disk. Heartbeats report it. */
+  durableEnd = 0;
 
   constructor(group: GroupId, deps: MailDeps) {
     this.#group = group;
@@ -52,6 +59,7 @@ export class Mail {
       timeMs,
       state: agreement.toTell(message.kind),
       rests: rest?.onSent(message) ?? false,
+      durableEnd: this.durableEnd,
     });
     const letter = { message, payload };
     const nowMs = clock.nowMs();
@@ -97,9 +105,10 @@ export class Mail {
   }
 
   #post(to: NodeId, { message, payload }: Letter): void {
-    const { transport, peers } = this.#deps;
+    const { transport, peers, agreement, vouching } = this.#deps;
     const link = peers.linkTo(to);
-    if (link === undefined) return;
+    if (link === undefined || agreement.isSetAside) return;
+    if (!vouching.mayVote && !LEARNING.has(message.kind)) return;
     if (message.kind === "heartbeat" || message.kind === "heartbeat-ack")
       transport.sendDatagram(link, payload);
     else transport.sendMessage(link, payload, subjectOf(this.#group, message));

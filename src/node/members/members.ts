@@ -13,6 +13,7 @@ import { PeerDisks } from "./peer-disks.ts";
 import { PeerLinks } from "./peer-links.ts";
 import { ownMember, type Roster } from "./roster.ts";
 import { MembershipUpkeep } from "./upkeep.ts";
+import { Vouching } from "./vouching.ts";
 
 export interface MembersDeps {
   readonly node: NodeDeps;
@@ -30,7 +31,7 @@ export interface MembersDeps {
 export class Members {
   readonly disks: PeerDisks;
   readonly peers: PeerLinks;
-
+  readonly vouching: Vouching;
   readonly founding: Founding;
   readonly upkeep: MembershipUpkeep;
   readonly handshakes: Handshakes;
@@ -43,12 +44,13 @@ export class Members {
     const nonce = random.bytes(8);
     const names = new HostNames(node.lookup);
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
-    const disks = new PeerDisks({ identity, roster, nonce, pins, commits, consensus }, storage.peers);
+    const isCopy = node.marks?.isCopy === true;
+    const disks = new PeerDisks({ identity, roster, nonce, pins, commits, isCopy }, storage.peers);
     const peers = new PeerLinks({ identity, roster, disks, transport, names, pins });
 
     this.disks = disks;
     this.peers = peers;
-
+    this.vouching = new Vouching(node, disks, roster, alarms);
     this.founding = new Founding({ identity, clock, roster, peers, disks, alarms, retire, consensus });
     this.upkeep = new MembershipUpkeep({ clock, roster, consensus });
     this.handshakes = new Handshakes({

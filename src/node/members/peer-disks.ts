@@ -1,18 +1,24 @@
 import { unreachable } from "../../base/assert.ts";
 import { equalBytes, toHex } from "../../base/bytes.ts";
-import type { NodeId } from "../../base/ids.ts";
+import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
+import type { ReplicaView } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { Identity, PeerRecord } from "../../storage/storage.ts";
 import type { Remote } from "../../transport/keyring.ts";
-import type { HelloReply, PeerHello, RefusalCode } from "../../wire/hello-messages.ts";
+import type { HelloReply, PeerHello, RefusalCode, Witness } from "../../wire/hello-messages.ts";
+import type { Received } from "../../wire/received.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
 import type { CommitQueue } from "../commit-queue.ts";
-import type { Consensus } from "../consensus.ts";
 import type { Roster } from "./roster.ts";
 
 const REMOVED_ADVICE =
   "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
   "node: kvadm member add NAME HOST:PORT, then kvd init with the file that this writes, into an empty directory";
+
+/** An old copy lacks the latest votes, so those of a few groups reveal it. A hello has no room for all groups. */
+const WITNESSED_GROUPS_MAX = 8;
+/** New witnesses go to disk at most this often, so that they add little to the commits of a busy node. */
+const SAVE_MS = 100;
 
 /** This node's record of the disk of another member. */
 interface PeerDisk {
@@ -23,10 +29,11 @@ interface PeerDisk {
   pending: PeerRecord | undefined;
   /** The nonce of the process whose start was noted last: no other process may use its `startCount`. */
   startNonce: Uint8Array | undefined;
-  /** Its disk holds at least this much, by the messages that this process got from it. */
-  witnessPromised: number;
-  witnessAccepted: number;
-  witnessEnd: number;
+  /** Its disk holds at least this much, by the messages that this node got from it. The latest news comes last. */
+  readonly witnesses: Map<GroupId, Witness>;
+  isUnsaved: boolean;
+  /** Its hello on the last link that came up in this process; undefined before the first. */
+  met: Pick<PeerHello, "isCopy"> | undefined;
 }
 
 export interface PeerDisksDeps {
@@ -37,7 +44,8 @@ export interface PeerDisksDeps {
   /** Absent when links are plain: then members prove nothing. */
   readonly pins?: PinnedKeys | undefined;
   readonly commits: Pick<CommitQueue, "addPeer">;
-  readonly consensus: { readonly view: Pick<Consensus["view"], "promised" | "acceptedMax" | "end"> };
+  /** Whether this process has started from a copy of its directory. */
+  readonly isCopy: boolean;
 }
 
 /** Why a member is not let in. */
@@ -57,10 +65,30 @@ export class PeerDisks {
   readonly #disks = new Map<NodeId, PeerDisk>();
   /** The records of the members that were on disk at the start. */
   readonly #records: ReadonlyMap<NodeId, PeerRecord>;
+  /** What each group's log held when this process opened it. Later writes must not hide what an old copy lacked. */
+  readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
+  #savedMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: PeerDisksDeps, records: readonly PeerRecord[]) {
     this.#deps = deps;
     this.#records = new Map(records.map((record) => [record.node, record]));
+  }
+
+  /** Call before the group takes its first input. */
+  onOpened(group: GroupId, view: Pick<ReplicaView, "promised" | "acceptedMax" | "end">): void {
+    this.#opened.set(group, view);
+  }
+
+  /** The other voters that this process has not met. A voter that it has met knew nothing against this disk. */
+  get unmet(): readonly NodeId[] {
+    return this.#otherVoters().filter((id) => this.#diskOf(id).met === undefined);
+  }
+
+  /** Whether most voters have started from copies, this node included, as they do when a whole cluster is moved. */
+  get isAmongCopies(): boolean {
+    const others = this.#otherVoters();
+    const copies = others.filter((id) => this.#diskOf(id).met?.isCopy === true);
+    return 2 * (copies.length + 1) > others.length + 1;
   }
 
   /** The incarnation of a member's disk, also of this node's, as this node remembers it. */
@@ -93,10 +121,11 @@ export class PeerDisks {
     if (stranger !== undefined) return stranger;
     // A node of this cluster may be a member by an entry that is not applied here yet.
     const disk = this.#diskOf(hello.node);
-    const amnesia = this.#amnesiaReason(hello);
-    if (amnesia !== undefined) return { kind: "amnesia", message: amnesia };
     const foreign = this.foreignReason(hello);
     if (foreign !== undefined) return foreign;
+    // Once they have met, the member also remembers votes of this process.
+    const amnesia = disk.met === undefined ? this.#amnesiaReason(hello) : undefined;
+    if (amnesia !== undefined) return { kind: "amnesia", message: amnesia };
     this.forgetForeign(disk.id);
     const lie = identityReason(disk, hello, this.#deps.roster.nameOf(disk.id));
     if (lie !== undefined) return lie;
@@ -111,8 +140,10 @@ export class PeerDisks {
   }
 
   /** A link to the process that said this hello is up. */
-  onUp({ node, nonce }: PeerHello): void {
-    this.#diskOf(node).startNonce ??= nonce;
+  onUp({ node, nonce, isCopy }: PeerHello): void {
+    const disk = this.#diskOf(node);
+    disk.startNonce ??= nonce.slice();
+    disk.met = { isCopy };
   }
 
   /** The identity of a member is on disk: from now on its messages count. */
@@ -125,21 +156,50 @@ export class PeerDisks {
   }
 
   /** Notes what a message says of the sender's disk, to be compared with that disk after its next start. */
-  witness(from: NodeId, message: Message): void {
+  witness(
+    from: NodeId,
+    { group, message, durableEnd }: Pick<Received, "group" | "message" | "durableEnd">,
+  ): void {
     if (!impliesPromise(message)) return;
     const disk = this.#diskOf(from);
-    disk.witnessPromised = Math.max(disk.witnessPromised, message.ballot);
-    if (message.kind !== "accepted") return;
-    for (const slot of message.slots) disk.witnessEnd = Math.max(disk.witnessEnd, slot + 1);
-    // A slot that the sender knows to be chosen is answered as accepted without a write at that ballot.
-    const isWritten = message.slots.every((slot) => slot >= message.progress.learned);
-    if (isWritten) disk.witnessAccepted = Math.max(disk.witnessAccepted, message.ballot);
+    const { witnesses } = disk;
+    const known = witnesses.get(group) ?? { promised: 0, accepted: 0, end: 0 };
+    const promised = Math.max(known.promised, message.ballot);
+    let { accepted } = known;
+    // A leader's own votes travel in no message, so its heartbeats say how far its disk reaches.
+    let end = Math.max(known.end, durableEnd);
+    if (message.kind === "accepted") {
+      for (const slot of message.slots) end = Math.max(end, slot + 1);
+      // A slot that the sender knows to be chosen is answered as accepted without a write at that ballot.
+      const isWritten = message.slots.every((slot) => slot >= message.progress.learned);
+      if (isWritten) accepted = Math.max(accepted, message.ballot);
+    }
+    if (promised === known.promised && accepted === known.accepted && end === known.end) return;
+    if (group !== GROUP_ZERO) witnesses.delete(group);
+    witnesses.set(group, { group, promised, accepted, end });
+    disk.isUnsaved = true;
+    if (witnesses.size <= WITNESSED_GROUPS_MAX) return;
+    const oldest = [...witnesses.keys()].find((one) => one !== GROUP_ZERO);
+    if (oldest !== undefined) witnesses.delete(oldest);
+  }
+
+  /** Writes new witnesses down. They wait for the next commit, unless the node is about to stop. */
+  save(nowMs: number, isStopping = false): void {
+    if (!isStopping && nowMs - this.#savedMs < SAVE_MS) return;
+    for (const disk of this.#disks.values()) {
+      // The last save may still be waiting for its commit.
+      if (disk.record === undefined || !(disk.isUnsaved || isStopping)) continue;
+      disk.isUnsaved = false;
+      this.#savedMs = nowMs;
+      this.#deps.commits.addPeer(withHeard(disk.record, disk), isStopping);
+    }
   }
 
   /** The hello of this node to a member. It says what this node has seen of the member's disk. */
   helloTo(node: NodeId): PeerHello {
-    const { identity, nonce } = this.#deps;
-    const { witnessPromised, witnessAccepted, witnessEnd } = this.#diskOf(node);
+    const { identity, nonce, isCopy } = this.#deps;
+    const { witnesses } = this.#diskOf(node);
+    const home = witnesses.get(GROUP_ZERO);
     return {
       kind: "peer",
       clusterId: identity.clusterId,
@@ -147,9 +207,11 @@ export class PeerDisks {
       incarnation: identity.incarnation,
       startCount: identity.startCount,
       nonce,
-      witnessPromised,
-      witnessAccepted,
-      witnessEnd,
+      witnessPromised: home?.promised ?? 0,
+      witnessAccepted: home?.accepted ?? 0,
+      witnessEnd: home?.end ?? 0,
+      groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
+      isCopy: isCopy && this.unmet.length > 0,
     };
   }
 
@@ -170,6 +232,7 @@ export class PeerDisks {
     disk.record = undefined;
     disk.pending = undefined;
     disk.startNonce = undefined;
+    disk.witnesses.clear();
     return true;
   }
 
@@ -200,12 +263,17 @@ export class PeerDisks {
   }
 
   #amnesiaReason(hello: PeerHello): string | undefined {
-    const own = this.#deps.consensus.view;
-    const holdsBallots = hello.witnessPromised <= own.promised && hello.witnessAccepted <= own.acceptedMax;
-    // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
-    if (holdsBallots && hello.witnessEnd <= own.end) return undefined;
+    const { witnessPromised: promised, witnessAccepted: accepted, witnessEnd: end } = hello;
+    const isLost = ({ group, promised, accepted, end }: Witness): boolean => {
+      // A group that is not here was dropped, or else home's log lacks its creation.
+      const own = this.#opened.get(group);
+      // Comparing only ballots would accept an old copy that lacks the last slots of the current ballot.
+      return own !== undefined && (promised > own.promised || accepted > own.acceptedMax || end > own.end);
+    };
+    if (![{ group: GROUP_ZERO, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
+      return undefined;
     return (
-      `member ${hello.node} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
+      `${this.#deps.roster.nameOf(hello.node)} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
       "old copy or lost writes; put the right one back, or replace this node: kvadm member replace"
     );
   }
@@ -215,13 +283,12 @@ export class PeerDisks {
     const isFirstMeeting = disk.record === undefined;
     const isNewStart = disk.record === undefined || hello.startCount > disk.record.startCount;
     if (isNewStart && disk.pending?.startCount !== hello.startCount) {
-      const record = {
-        node: disk.id,
-        incarnation: hello.incarnation.slice(),
-        startCount: hello.startCount,
-      };
       // Noted together with the start: until a link is up, the same process may say hello many times.
-      disk.startNonce = hello.nonce;
+      disk.startNonce = hello.nonce.slice();
+      const record = withHeard(
+        { node: disk.id, incarnation: hello.incarnation.slice(), startCount: hello.startCount },
+        disk,
+      );
       if (isFirstMeeting) disk.pending = record;
       else disk.record = record;
       this.#deps.commits.addPeer(record);
@@ -229,21 +296,33 @@ export class PeerDisks {
     return !isFirstMeeting;
   }
 
+  #otherVoters(): readonly NodeId[] {
+    const { roster, identity } = this.#deps;
+    return roster.members
+      .filter(({ id, role }) => role === "voter" && id !== identity.node)
+      .map(({ id }) => id);
+  }
+
   #diskOf(id: NodeId): PeerDisk {
     const known = this.#disks.get(id);
     if (known !== undefined) return known;
+    const record = this.#records.get(id);
     const disk: PeerDisk = {
       id,
-      record: this.#records.get(id),
+      record,
       pending: undefined,
-      startNonce: undefined,
-      witnessPromised: 0,
-      witnessAccepted: 0,
-      witnessEnd: 0,
+      startNonce: record?.heard?.nonce,
+      witnesses: new Map(record?.heard?.witnesses.map((witness) => [witness.group, witness])),
+      isUnsaved: false,
+      met: undefined,
     };
     this.#disks.set(id, disk);
     return disk;
   }
+}
+
+function withHeard(record: PeerRecord, { startNonce: nonce, witnesses }: PeerDisk): PeerRecord {
+  return nonce === undefined ? record : { ...record, heard: { nonce, witnesses: [...witnesses.values()] } };
 }
 
 type PromisingMessage = Extract<

@@ -1,5 +1,5 @@
 import t from "tap";
-import { nodeId, slot } from "../../../src/base/ids.ts";
+import { GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
 import { Agreement } from "../../../src/node/members/agreement.ts";
 import type { StatePoint } from "../../../src/wire/received.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
@@ -15,6 +15,8 @@ function member(voters: number, watermark: number, from = 1) {
   const fenced: string[] = [];
   const agreement = new Agreement({
     self: SELF,
+    group: GROUP_ZERO,
+    node: { log: () => undefined },
     roster: { members: membershipOf(voters).members, nameOf: (node) => `n${node}` },
     hashes: {
       watermark: slot(watermark),

@@ -21,6 +21,7 @@ t.test(
       roster: new Roster({}, membershipOf(3)),
       peers: { linkTo: (node: number) => (node === N2 ? 7 : undefined) },
       agreement: { toTell: () => undefined },
+      vouching: { mayVote: true },
       time: { toldMs: 5 },
       clock: { nowMs: () => 0 },
     } as unknown as MailDeps);

@@ -1,15 +1,17 @@
 import t from "tap";
-import { BALLOT_ZERO, ballot, nodeId, slot } from "../../../src/base/ids.ts";
+import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
 import { PeerDisks } from "../../../src/node/members/peer-disks.ts";
 import { PeerLinks } from "../../../src/node/members/peer-links.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
 import { withDisks } from "../../../src/paxos/founding.ts";
 import type { Membership } from "../../../src/paxos/membership.ts";
 import { withLearner, without } from "../../../src/paxos/membership-step.ts";
+import type { Message } from "../../../src/paxos/messages.ts";
 import type { PeerRecord } from "../../../src/storage/storage.ts";
 import { HostNames } from "../../../src/transport/host-names.ts";
 import type { LinkId, TransportService } from "../../../src/transport/service.ts";
 import type { PeerHello } from "../../../src/wire/hello-messages.ts";
+import { received } from "../../../src/wire/received.ts";
 import { joining, membershipOf, unfounded } from "../../paxos/fixtures.ts";
 
 const CLUSTER = new Uint8Array(32).fill(7);
@@ -32,6 +34,8 @@ function hello(fields: Partial<PeerHello> = {}): PeerHello {
     witnessPromised: 0,
     witnessAccepted: 0,
     witnessEnd: 0,
+    groupWitnesses: [],
+    isCopy: false,
     ...fields,
   };
 }
@@ -74,14 +78,18 @@ function harness(records: readonly PeerRecord[] = []) {
       roster,
       nonce: new Uint8Array(8).fill(9),
       commits: { addPeer: (record) => remembered.push(record) },
-      consensus: {
-        view: { promised: ballot(5, nodeId(1)), acceptedMax: ballot(4, nodeId(1)), end: slot(9) },
-      },
+      isCopy: false,
     },
     records,
   );
+  disks.onOpened(GROUP_ZERO, {
+    promised: ballot(5, nodeId(1)),
+    acceptedMax: ballot(4, nodeId(1)),
+    end: slot(9),
+  });
+  const witness = (message: Message): void => disks.witness(nodeId(1), received(GROUP_ZERO, message));
   const links = new PeerLinks({ identity, roster, disks, transport, names: new HostNames() });
-  return { links, disks, roster, remembered, dialed, closed };
+  return { links, disks, witness, roster, remembered, dialed, closed };
 }
 
 const KNOWN: PeerRecord = { node: nodeId(1), incarnation: DISK, startCount: 1 };
@@ -209,15 +217,15 @@ t.test("a witness of what this disk no longer holds is amnesia of our own", asyn
 });
 
 t.test("a member's statements about its disk are sent back to it", async (t) => {
-  const { links, disks } = harness([KNOWN]);
+  const { links, witness } = harness([KNOWN]);
   const said = ballot(3, nodeId(3));
-  disks.witness(nodeId(1), {
+  witness({
     kind: "accepted",
     ballot: said,
     slots: [slot(1)],
     progress: { learned: slot(1), stateDurable: slot(1), writeAgeMs: 0, epoch: 1 },
   });
-  disks.witness(nodeId(1), { kind: "reject", ballot: said, promised: ballot(9, nodeId(3)), of: "prepare" });
+  witness({ kind: "reject", ballot: said, promised: ballot(9, nodeId(3)), of: "prepare" });
   const verdict = links.judge(hello());
   t.match(verdict, {
     kind: "welcome",
@@ -245,8 +253,8 @@ t.test("the rounds that a leader used are held against its disk, what it propose
       settled: 1,
     },
   ] as const) {
-    const { links, disks } = harness([KNOWN]);
-    disks.witness(nodeId(1), message);
+    const { links, witness } = harness([KNOWN]);
+    witness(message);
     const reply = { witnessPromised: at, witnessAccepted: 0, witnessEnd: 0 };
     t.match(links.judge(hello()), { kind: "welcome", reply }, message.kind);
   }
@@ -255,9 +263,9 @@ t.test("the rounds that a leader used are held against its disk, what it propose
 // A follower that had fetched a slot retired at its next restart, for a vote that it had never had to
 // write.
 t.test("an answer that needed no write says nothing about the member's disk", async (t) => {
-  const { links, disks } = harness([KNOWN]);
+  const { links, witness } = harness([KNOWN]);
   const said = ballot(3, nodeId(3));
-  disks.witness(nodeId(1), {
+  witness({
     kind: "accepted",
     ballot: said,
     slots: [slot(4)],
