@@ -20,7 +20,7 @@ import { HttpError, notFound } from "./http-error.ts";
 import { protectedUrl } from "./item-path.ts";
 import { documentRoute } from "./openapi.ts";
 import { answerPlainHttp } from "./plain-on-tls.ts";
-import { PROBLEM_TYPE, type Problem, problemOf } from "./problem.ts";
+import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./problem.ts";
 import { ProcessMetrics } from "./process-metrics.ts";
 import { refuseHead, refuseIndirectBody } from "./request-head.ts";
 import type { Route } from "./route.ts";
@@ -167,7 +167,9 @@ export class Gateway {
   }
 
   #refuse(error: unknown, request: FastifyRequest, reply: FastifyReply): FastifyReply {
-    const problem = this.#problem(error, request);
+    const mayRepeat = "idempotency-key" in request.headers && !["GET", "HEAD"].includes(request.method);
+    const refusal = this.#problem(error, request);
+    const problem = mayRepeat ? doubtful(refusal) : refusal;
     if (problem.status === 500) this.#deps.onFault(error);
     return reply
       .code(problem.status)

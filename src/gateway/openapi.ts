@@ -23,7 +23,7 @@ const CHANGED: Readonly<Record<number, string>> = {
   409: "a repeat with this Idempotency-Key, whose answer was too large to be kept (result_too_large)",
   422: "the Idempotency-Key was used for another request",
   504: "the outcome is unknown",
-  507: "no space; not applied",
+  507: "no space; not applied, unless an earlier request had this Idempotency-Key",
 };
 const FENCED: Readonly<Record<number, string>> = {
   409: `the lock of the Kvd-Fence is not held any more (fenced); or ${CHANGED[409]}`,

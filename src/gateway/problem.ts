@@ -36,7 +36,7 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
     const head = { code: failure.code, outcome: failure.outcome, retryable: failure.retryable };
     const known = { ...head, request_id: error.requestId ?? requestId, ...details };
     const headers = {
-      ...(status === 503 ? RETRY_AFTER : {}),
+      ...(status === 503 || (status === 504 && failure.retryable) ? RETRY_AFTER : {}),
       ...(failure.repeated === true ? REPLAYED : {}),
     };
     return problem(status, failure.message, known, headers);
@@ -56,6 +56,20 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
   }
   const known = { code: "internal", outcome: "unknown", retryable: false, request_id: requestId };
   return problem(500, "a fault in kvd itself; see the node's log", known, {});
+}
+
+/** These refusals depend on the moment or on the sender's rights, so an earlier attempt may have met none. */
+const PASSING_STATUSES: readonly number[] = [401, 403, 503];
+
+/** The problem for a write with an `Idempotency-Key`, which may have been sent and applied before. */
+export function doubtful(refusal: Problem): Problem {
+  if (!PASSING_STATUSES.includes(refusal.status)) return refusal;
+  const status = refusal.status === 503 ? 504 : refusal.status;
+  return {
+    ...refusal,
+    status,
+    body: { ...refusal.body, title: STATUS_CODES[status], status, outcome: "unknown" },
+  };
 }
 
 /** The status of a failure of the cluster or of the client library. */

@@ -2,7 +2,9 @@ import { createHash } from "node:crypto";
 import t from "tap";
 import type { Admission } from "../../src/gateway/access.ts";
 import { ANONYMOUS } from "../../src/gateway/access.ts";
+import { HttpError } from "../../src/gateway/http-error.ts";
 import { idempotencyIdentity } from "../../src/gateway/idempotency.ts";
+import { refusal } from "../client/world.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
 const crypto = { sha256: (bytes: Uint8Array) => new Uint8Array(createHash("sha256").update(bytes).digest()) };
@@ -67,6 +69,27 @@ t.test("two principals with the same key are two requests", async (t) => {
   t.match(idempotencyIdentity("k", "ada", crypto), { sequence: 1, repeatableMs: 600_000 });
   t.equal(idempotencyIdentity("k", "ada", crypto)?.client.length, 16);
   t.equal(idempotencyIdentity(undefined, "ada", crypto), undefined);
+});
+
+t.test("a retry that is turned away does not say that the write was not applied", async (t) => {
+  let admit = (): Admission => ({ kind: "admitted", principal: ANONYMOUS });
+  const { ask, nodes } = simulatedGateway(t, async () => admit());
+  const incr = (headers: Record<string, string> = key("k")) =>
+    ask("POST /kv/rmw?key=n&op=incr&timeout=200ms", { headers });
+  t.match(await incr(), { status: 200 });
+  for (const node of nodes) node.intercept = () => refusal("no_leader", "not_applied", "nobody leads");
+  t.match(await incr(), {
+    status: 504,
+    headers: { "retry-after": "1" },
+    json: { code: "no_leader", outcome: "unknown" },
+  });
+  t.match(await incr({}), { status: 503, json: { outcome: "not_applied" } });
+  admit = () => ({ kind: "refused", status: 401, message: "rotated" });
+  t.match(await incr(), { status: 401, json: { outcome: "unknown" } });
+  admit = () => {
+    throw new HttpError(503, "no_leader", "tokens cannot be checked");
+  };
+  t.match(await incr(), { status: 504, json: { status: 504, outcome: "unknown" } });
 });
 
 t.test("an invalid key is refused", async (t) => {
