@@ -156,7 +156,7 @@ export class Dispatcher implements LinksHandler {
   /** Every node refuses this client, so each waiting call ends now. */
   #refuseAll(): void {
     const reason = failure(
-      "forbidden",
+      this.links.refusalCode,
       "not_applied",
       this.links.lastRefusal ?? "every node refuses this client",
     );

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../base/limits.ts";
 import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../base/seams.ts";
-import { HINT, hintText } from "../transport/hint.ts";
+import { HINT, hintText, isOfOtherCluster } from "../transport/hint.ts";
 import { HostNames } from "../transport/host-names.ts";
 import type { Credentials } from "../transport/keyring.ts";
 import { RTT_INITIAL_MS } from "../transport/rtt.ts";
@@ -37,6 +37,8 @@ const UNKNOWN_HOST_MS = 1_000;
 const REFUSED_MS = 2_000;
 /** How long to wait before sending to a link whose queue was full. */
 const FULL_MS = 10;
+const OTHER_CLUSTER =
+  "belongs to another cluster than the one that this client has used; if the cluster was restored or made anew, start the client again";
 const PROBE = encodeRequest({ kind: "ping", id: 0 });
 /** A burst of requests leaves in parts of this length. */
 const PART = 64;
@@ -58,6 +60,8 @@ export interface LinksDeps {
   readonly lookup?: Lookup;
   /** The key for an encrypted cluster. Without it the links are plain. */
   readonly credentials?: Credentials | undefined;
+  /** Reads the key again, after a node has refused it. Undefined if that fails. */
+  readonly readCredentials?: (() => Credentials | undefined) | undefined;
   /** The largest datagram that leaves this machine in one piece; absent: the size that every path carries. */
   readonly unfragmentedBytes?: (to: Address) => number;
 }
@@ -89,18 +93,24 @@ export class Links implements LinkHandler {
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
   readonly #patience = new Patience();
+  /** Nodes that may be older than 0.3.0. Those take the verifier of any key as its whole proof. */
+  readonly #mayBeOlder = new Set<KnownNode>();
+  #credentials: Credentials | undefined;
   #isFlushDue = false;
   #requestsOfTurn = 0;
   /** Empty until the first welcome. From then on, the client accepts only nodes of this cluster. */
   clusterId: Uint8Array = EMPTY_BYTES;
   /** The reason of the last node that refused this client. */
   lastRefusal: string | undefined;
+  /** The code of a call that fails because all nodes refuse this client. */
+  refusalCode: "forbidden" | "foreign_cluster" = "forbidden";
 
   constructor(options: LinksOptions, deps: LinksDeps) {
     this.#directory = options.directory;
     this.#time = options.time;
     this.#handler = options.handler;
     this.#deps = deps;
+    this.#credentials = deps.credentials;
     const { network, openTransport, random, crypto } = deps;
     this.#names = new HostNames(deps.lookup);
     this.#transport = openTransport(
@@ -130,7 +140,7 @@ export class Links implements LinkHandler {
     }
     this.#directory.place(node, at);
     const hello = encodeHello({ kind: "client", clusterId: this.clusterId });
-    const link = this.#transport.connect(at, hello, nowMs, this.#deps.credentials);
+    const link = this.#transport.connect(at, hello, nowMs, this.#credentialsFor(node));
     node.phase = { kind: "opening", link, sinceMs: nowMs };
     this.#byLink.set(link, node);
     this.flushSoon();
@@ -223,6 +233,7 @@ export class Links implements LinkHandler {
     }
     node.phase = { kind: "up", link };
     node.refusals = 0;
+    this.#mayBeOlder.delete(node);
     node.quietSinceMs = nowMs;
     this.#learn(reply, node, nowMs);
     this.#handler.onOpen();
@@ -236,19 +247,62 @@ export class Links implements LinkHandler {
       this.lastRefusal = `${node.endpoint} answers in a form that this version does not know: ${reply}`;
       return;
     }
+    const { body } = reply;
+    if (body.kind === "failure" && body.failure.code === "forbidden" && this.#takeNewKey()) return;
     this.#handler.onReply(reply, node);
   }
 
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void {
     const node = this.#byLink.get(link);
     if (node === undefined) return;
+    const isForeign = this.#isForeign(reason, detail);
+    if (reason === "hint" && !isForeign && this.#takeNewKey()) return;
+    const isWorthRetry = !this.#mayBeOlder.delete(node) && this.#isOlder(reason, detail);
+    if (isWorthRetry) this.#mayBeOlder.add(node);
+    // A node closes a link that has reached its greatest age, and takes the next one at once.
+    if (isWorthRetry || reason === "closed_by_peer") return this.#forget(node, link, 0);
     if (reason === "no_answer" || reason === "silent") this.#names.doubt(node.address);
     if (reason === "refused") this.lastRefusal = `${node.endpoint} refused: ${refusalText(detail)}`;
     if (reason === "hint") this.lastRefusal = `${node.endpoint} ${hintText(detail)}`;
+    if (isForeign) this.lastRefusal = `${node.endpoint} ${OTHER_CLUSTER}`;
     // A node that has just joined refuses every client until it has learned the principals.
     const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);
     if (isRefusal) node.refusals++;
+    if (isRefusal) this.refusalCode = isForeign ? "foreign_cluster" : "forbidden";
     this.#forget(node, link, this.#deps.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
+  }
+
+  /**
+   * If the key file has a new secret, closes all links, so that their calls are repeated under it. The key of another
+   * principal is ignored, because the cluster would not recognise its repeats.
+   */
+  #takeNewKey(): boolean {
+    const [old, read] = [this.#credentials, this.#deps.readCredentials?.()];
+    if (old?.kind !== "principal" || read?.kind !== "principal") return false;
+    if (read.id !== old.id || equalBytes(read.secret, old.secret)) return false;
+    this.#credentials = read;
+    for (const node of this.#directory.nodes()) node.refusals = 0;
+    for (const [link, node] of [...this.#byLink]) this.#close(node, link, 0);
+    return true;
+  }
+
+  #isForeign(reason: DownReason, detail: Uint8Array): boolean {
+    if (reason === "hint") return isOfOtherCluster(detail, this.clusterId);
+    const reply = reason === "refused" ? decodeHelloReply(detail) : "";
+    return typeof reply !== "string" && reply.kind === "refused" && reply.code === "foreign";
+  }
+
+  #credentialsFor(node: KnownNode): Credentials | undefined {
+    const credentials = this.#credentials;
+    const isWithoutPair = credentials?.kind === "principal" && this.#mayBeOlder.has(node);
+    return isWithoutPair ? { ...credentials, pair: undefined } : credentials;
+  }
+
+  /** Whether this is how an older node refuses a key pair. Forging it gains nothing: a newer node insists on the pair. */
+  #isOlder(reason: DownReason, detail: Uint8Array): boolean {
+    const credentials = this.#credentials;
+    const hasPair = credentials?.kind === "principal" && credentials.pair !== undefined;
+    return hasPair && reason === "hint" && detail[0] === HINT.wrongSecret;
   }
 
   /** Wakes a resting cluster, so that its election runs while this client still waits for the silent node. */

@@ -1,6 +1,6 @@
 import { environmentVariable } from "../io/environment.ts";
-import { readKeyFile } from "../io/key-file.ts";
-import { parseToken, type Token, verifierOf } from "../io/principal-token.ts";
+import { readKeyFile, readKeyFileAgain } from "../io/key-file.ts";
+import { keysOf, parseToken, type Token } from "../io/principal-token.ts";
 import { SystemClock } from "../io/system-clock.ts";
 import { SystemCrypto } from "../io/system-crypto.ts";
 import { systemLookup } from "../io/system-lookup.ts";
@@ -38,7 +38,8 @@ export async function openClient(given: OpenOptions = {}): Promise<Client> {
   refuseUnfit("option", given, CLIENT_NAMES);
   const options = withAccess(given, environmentVariable);
   // Checked before the socket opens: a leaked socket would keep the process alive.
-  const credentials = credentialsOf(options);
+  const credentials = credentialsOf(tokenOf(options));
+  const { keyFile } = options;
   // Members discovered later may be on other machines or use another address family.
   const network = await openUdpNetwork({ host: EVERYWHERE, port: 0 });
   return new Client(options, {
@@ -51,15 +52,21 @@ export async function openClient(given: OpenOptions = {}): Promise<Client> {
     unfragmentedBytes,
     lookup: systemLookup(network.families),
     credentials,
+    readCredentials: () => credentialsOf(keyFile === undefined ? undefined : readKeyFileAgain(keyFile)),
   });
 }
 
 /** Throws `bad_request` for a malformed key or an unreadable key file. */
-function credentialsOf({ key, keyFile }: ClientOptions): Credentials | undefined {
+function tokenOf({ key, keyFile }: ClientOptions): Token | undefined {
   if (key !== undefined && keyFile !== undefined)
     throw misuse("key and keyFile exclude each other; name one");
-  const token = keyFile === undefined ? tokenIn(key) : tokenInFile(keyFile);
-  return token && { kind: "principal", id: token.id, secret: verifierOf(token) };
+  return keyFile === undefined ? tokenIn(key) : tokenInFile(keyFile);
+}
+
+function credentialsOf(token: Token | undefined): Credentials | undefined {
+  if (token === undefined) return undefined;
+  const { verifier, pair } = keysOf(token);
+  return { kind: "principal", id: token.id, secret: verifier, pair };
 }
 
 function tokenIn(key: string | undefined): Token | undefined {

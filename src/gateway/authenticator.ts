@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Timer, Timers } from "../base/seams.ts";
-import { equalVerifiers, parseToken, verifierOf } from "../io/principal-token.ts";
+import { digestOf, equalVerifiers, parseToken, verifierOf } from "../io/principal-token.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../kv/principal.ts";
 import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
 import { HttpError } from "./http-error.ts";
@@ -11,6 +11,8 @@ const AGE_MS_MAX = 1_000;
 const AGE_MS_RENEW = 400;
 /** How often it is checked that the principals of requests under way are still admitted. */
 const SWEEP_MS = 250;
+/** Verifiers that are remembered; beyond it all are forgotten. */
+const VERIFIERS_MAX = 4_096;
 
 const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create makes one";
 const PLAIN = "a token came over plain HTTP, where others can read it: use https, and rotate the token";
@@ -41,6 +43,8 @@ interface Admitted {
 export class Authenticator {
   readonly #deps: AuthenticatorDeps;
   readonly #underWay = new Set<Admitted>();
+  /** The verifiers of tokens that were admitted, by their digests. Deriving one costs as much as a whole request. */
+  readonly #verifiers = new Map<string, Uint8Array>();
   /** Runs only while requests are under way. */
   #sweeping: Timer | undefined;
   #confirming: Promise<unknown> | undefined;
@@ -58,10 +62,13 @@ export class Authenticator {
     if (token === undefined) return refused(401, NEEDED);
     if (credentials.isForStatus !== true) await this.#becomeFresh();
     const { id } = token;
-    const verifier = verifierOf(token);
+    const digest = digestOf(token);
+    const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
     const table = this.#deps.table();
     const stored = table.get(id);
     if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return refused(401, UNKNOWN);
+    if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
+    this.#verifiers.set(digest, verifier);
     const { role, prefix } = stored;
     return { kind: "admitted", principal: this.#principal({ id, role, prefix }, verifier) };
   };

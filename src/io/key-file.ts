@@ -1,5 +1,5 @@
 import { parseToken, type Token } from "./principal-token.ts";
-import { PrivateFileError, readPrivateFile } from "./private-file.ts";
+import { isRegularFile, PrivateFileError, readPrivateFile } from "./private-file.ts";
 
 /** Reads the token in a file, which must hold nothing else. Throws a PrivateFileError. */
 export function readKeyFile(path: string): Token {
@@ -8,4 +8,13 @@ export function readKeyFile(path: string): Token {
   throw new PrivateFileError(
     `'${path}' holds no key: one line ID.SECRET is needed, as 'kvadm key create --out' and 'kvadm cluster new --out' write it`,
   );
+}
+
+/** The token that the file has now. Undefined if it is unusable, or if it is a pipe, where a second read could block. */
+export function readKeyFileAgain(path: string): Token | undefined {
+  try {
+    return isRegularFile(path) ? readKeyFile(path) : undefined;
+  } catch {
+    return undefined;
+  }
 }

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { savedText, TextError, withoutInvisibleEnds } from "../base/saved-text.ts";
 
 const BYTES_MAX = 1024 * 1024;
@@ -42,6 +42,10 @@ export function readPrivateFile(path: string): string {
   const { text, isPublic } = readSavedText(path);
   if (isPublic) throw publicSecret(path);
   return text;
+}
+
+export function isRegularFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
 export function publicSecret(path: string): PrivateFileError {

@@ -7,6 +7,8 @@ export type { KeyPair } from "../base/seams.ts";
  * while the node runs.
  */
 export interface Keyring {
+  /** Hints name it, so that a client can tell a wrong key from a wrong cluster. */
+  readonly clusterId?: Uint8Array | undefined;
   /** The node's own pairs, the one in force first; handshakes that were made for an older one still succeed. */
   readonly pairs: readonly KeyPair[];
   /** Keys that all members of the cluster share, 32 bytes each, the one in force first. */
@@ -24,15 +26,20 @@ export interface Keyring {
 export type Credentials =
   /** A member connects to the member whose public key is `key`. */
   | { readonly kind: "node"; readonly key: Uint8Array }
-  /** A client connects; `secret` is one of the node's `Keyring.principalKeys`. */
-  | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
+  /** A client connects; `secret` is one of the node's `Keyring.principalKeys`. One of format 2 needs the pair that it names. */
+  | {
+      readonly kind: "principal";
+      readonly id: string;
+      readonly secret: Uint8Array;
+      readonly pair?: KeyPair | undefined;
+    };
 
 /** The identity of a link's peer, as proven by the handshake. */
 export type Remote =
   /** The link is plain. */
   | { readonly kind: "unproven" }
-  /** It holds the private half of this public key, and the cluster key. */
-  | { readonly kind: "node"; readonly key: Uint8Array }
+  /** It holds the private half of this public key, and this cluster key. */
+  | { readonly kind: "node"; readonly key: Uint8Array; readonly clusterKey: Uint8Array }
   /** `secret` is the one of the principal's valid secrets that the peer used. */
   | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
 

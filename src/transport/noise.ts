@@ -36,6 +36,16 @@ export const NN_PSK0: Pattern = {
   ],
 };
 
+/** The same, and the initiator also proves that it holds the static key that it sends. */
+export const IN_PSK0: Pattern = {
+  name: "Noise_INpsk0_25519_AESGCM_SHA256",
+  isResponderKnown: false,
+  messages: [
+    ["psk", "e", "s"],
+    ["e", "ee", "se"],
+  ],
+};
+
 export interface NoiseKeys {
   readonly role: "initiator" | "responder";
   readonly psk: Uint8Array;

@@ -5,7 +5,7 @@ import { COOKIE_BYTES, Cookies } from "./cookies.ts";
 import type { Drops } from "./drops.ts";
 import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
 import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
-import { HINT, type Hint } from "./hint.ts";
+import { HINT, type Hint, hintPayload } from "./hint.ts";
 import type { LinkPeer } from "./link.ts";
 import { readU32 } from "./octets.ts";
 import { PACKET_OFFSET, PACKET_TYPE, type PacketType, writeHeader } from "./packet.ts";
@@ -36,6 +36,7 @@ const HINT_FOR: Readonly<Record<HelloFault, Hint | undefined>> = {
   no_principals_yet: HINT.noPrincipalsYet,
   unknown_principal: HINT.unknownPrincipal,
   wrong_secret: HINT.wrongSecret,
+  wrong_private_key: HINT.wrongPrivateKey,
 };
 
 export interface ReceptionDeps {
@@ -209,7 +210,12 @@ export class Reception {
 
   #hint(hint: Hint, hello: Uint8Array, from: Address, nowMs: number): void {
     if (!this.#hints.take(nowMs)) return this.#deps.drops.count("hint_limited");
-    this.#answerInClear(PACKET_TYPE.hint, Uint8Array.of(hint), hello, from);
+    this.#answerInClear(
+      PACKET_TYPE.hint,
+      hintPayload(hint, this.#deps.sealing.keyring?.clusterId),
+      hello,
+      from,
+    );
   }
 
   #answerInClear(type: PacketType, payload: Uint8Array, hello: Uint8Array, from: Address): void {

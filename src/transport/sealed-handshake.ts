@@ -1,6 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { type Crypto, KEY_BYTES, type KeyPair, type Random, TAG_BYTES } from "../base/seams.ts";
+import { formatOfVerifier, verifierOfKey } from "../base/verifier.ts";
 import { CipherProtection, type KeyLifetime, type LinkSecrets } from "./cipher-protection.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import {
@@ -13,8 +14,8 @@ import {
   readGreeting,
   writeGreeting,
 } from "./handshake.ts";
-import type { Credentials, Keyring } from "./keyring.ts";
-import { IK_PSK2, NN_PSK0, NoiseHandshake } from "./noise.ts";
+import type { Credentials, Keyring, Remote } from "./keyring.ts";
+import { IK_PSK2, IN_PSK0, NN_PSK0, NoiseHandshake } from "./noise.ts";
 import { readU32, writeU32 } from "./octets.ts";
 import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "./packet.ts";
 import type { Protection } from "./protection.ts";
@@ -29,8 +30,8 @@ import type { EndpointDeps } from "./service.ts";
  * 12  sender    u32  the initiator's connection id
  * 16  length    u8   of the principal's id; 0 when a member says hello
  * 17  id             in ASCII
- *     noise          message 1 of IKpsk2 between members, of NNpsk0 for a principal: everything before it is the
- *                    prologue, and its payload a greeting
+ *     noise          message 1 of IKpsk2 between members, of INpsk0 for a principal, or of NNpsk0 if its key has
+ *                    format 1: everything before it is the prologue, and its payload a greeting
  * -48 proof          the first half of an HMAC over everything before it, under the pre-shared key
  * -32 cookie         zeros, or the bytes that the responder asked for (cookies.ts)
  * -16 tag            of a plain packet: a damaged hello must not look like a wrong key
@@ -67,12 +68,13 @@ export type HelloFault =
   | "no_principals_yet"
   | "unknown_principal"
   | "wrong_secret"
+  | "wrong_private_key"
   | "wrong_cluster_key"
   | "wrong_node_key";
 
 /** Begins an encrypted handshake. */
 export function openSealed(greeting: Greeting, credentials: Credentials, deps: SealedDeps): Opening {
-  const { pattern, id, psk, own, remoteStatic } = partsOf(credentials, deps.keyring);
+  const { pattern, id, psk, own, remoteStatic, remote } = partsOf(credentials, deps.keyring);
   const hello = new Uint8Array(HELLO_BYTES);
   writeHeader(hello, { type: PACKET_TYPE.sealedHello, receiver: 0, number: 0 });
   writeU32(hello, OFFSET.sender, greeting.sender);
@@ -101,7 +103,7 @@ export function openSealed(greeting: Greeting, credentials: Credentials, deps: S
       if (answer === undefined) return undefined;
       const [sending, receiving] = handshake.split();
       const protection = protectionOf({ own: greeting, remote: answer, sending, receiving }, deps, nowMs);
-      return { greeting: answer, remote: credentials, protection };
+      return { greeting: answer, remote, protection };
     },
   };
 }
@@ -135,15 +137,19 @@ export function checkSealed(datagram: Uint8Array, deps: SealedDeps): SealedHello
 export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number): Arrival | HelloFault {
   const { datagram, id, psk } = hello;
   const message = readMessage(hello, deps);
-  if (message === undefined) return id === "" ? "wrong_node_key" : "wrong_secret";
+  if (message === undefined) return id === "" ? "wrong_node_key" : secretFault(psk);
   const { handshake, payload } = message;
   const greeting = readGreeting(payload);
   const sender = readU32(datagram, OFFSET.sender);
   if (greeting === undefined || isRefusal(greeting) || greeting.sender !== sender) return "hello_malformed";
   const key = handshake.remoteStatic;
+  const isMember = id === "" && key !== undefined;
+  // The verifier is in every backup. Only the holder of the private key that it names can read the reply.
+  if (!isMember && key !== undefined && !isSameSecret(verifierOfKey(key, deps.crypto), psk))
+    return secretFault(psk);
   return {
     greeting,
-    remote: key === undefined ? { kind: "principal", id, secret: psk } : { kind: "node", key },
+    remote: isMember ? { kind: "node", key, clusterKey: psk } : { kind: "principal", id, secret: psk },
     answer: (own) => {
       const room = new Uint8Array(GREETING_OVERHEAD_BYTES + own.body.length);
       writeGreeting(room, own);
@@ -181,12 +187,15 @@ function protectionOf(agreement: Agreement, deps: SealedDeps, nowMs: number): Pr
 function partsOf(credentials: Credentials, keyring: Keyring | undefined) {
   if (credentials.kind === "principal") {
     const id = Uint8Array.from(credentials.id, (character) => character.charCodeAt(0));
-    return { pattern: NN_PSK0, id, psk: credentials.secret, own: undefined, remoteStatic: undefined };
+    const { secret: psk, pair: own } = credentials;
+    const remote: Remote = { kind: "principal", id: credentials.id, secret: psk };
+    return { pattern: own === undefined ? NN_PSK0 : IN_PSK0, id, psk, own, remoteStatic: undefined, remote };
   }
   const own = keyring?.pairs[0];
   const psk = keyring?.clusterKeys[0];
   assert(own !== undefined && psk !== undefined, "a member has a key pair and a cluster key");
-  return { pattern: IK_PSK2, id: EMPTY_BYTES, psk, own, remoteStatic: credentials.key };
+  const remote: Remote = { ...credentials, clusterKey: psk };
+  return { pattern: IK_PSK2, id: EMPTY_BYTES, psk, own, remoteStatic: credentials.key, remote };
 }
 
 /** The pre-shared key under which the hello was made. */
@@ -198,7 +207,12 @@ function pskOf(id: string, hello: Uint8Array, { crypto, keyring }: SealedDeps): 
   const psk = candidates.find((key) => isSameSecret(proofOf(hello, key, crypto), proof));
   if (psk !== undefined) return psk;
   if (isMember) return "wrong_cluster_key";
-  return candidates.length === 0 ? "unknown_principal" : "wrong_secret";
+  return candidates[0] === undefined ? "unknown_principal" : secretFault(candidates[0]);
+}
+
+/** The formats have different hints, because a client that knows only format 1 must be told to upgrade. */
+function secretFault(verifier: Uint8Array): HelloFault {
+  return formatOfVerifier(verifier) === 1 ? "wrong_secret" : "wrong_private_key";
 }
 
 function proofOf(hello: Uint8Array, psk: Uint8Array, crypto: Crypto): Uint8Array {
@@ -214,9 +228,11 @@ function readMessage(
   const prologue = datagram.slice(0, noiseAt);
   const isMember = id === "";
   const pairs = isMember ? (deps.keyring?.pairs ?? []) : [undefined];
+  // The stored verifier decides, so a sender cannot choose the pattern that needs no private key.
+  const principalsPattern = formatOfVerifier(psk) === 1 ? NN_PSK0 : IN_PSK0;
   for (const own of pairs) {
     const keys = { role: "responder", psk, own, ephemeral } as const;
-    const handshake = new NoiseHandshake(deps.crypto, isMember ? IK_PSK2 : NN_PSK0, prologue, keys);
+    const handshake = new NoiseHandshake(deps.crypto, isMember ? IK_PSK2 : principalsPattern, prologue, keys);
     const payload = handshake.read(datagram.subarray(noiseAt, PROOF_AT));
     if (payload !== undefined) return { handshake, payload };
   }

@@ -43,7 +43,8 @@ t.test("both ends learn the peer's identity, and nothing travels in clear", asyn
     const seen: Buffer[] = [];
     world.filter = (_from, _to, datagram) => seen.push(Buffer.from(datagram)) > 0;
     const { a, b } = world.pair();
-    const remote = credentials.kind === "node" ? MEMBER : PRINCIPAL;
+    const remote =
+      credentials.kind === "node" ? { ...MEMBER, clusterKey: KEYRING.clusterKeys[0] } : PRINCIPAL;
     t.same(b.endpoint.remoteOf(b.link), remote);
     t.same(a.endpoint.remoteOf(a.link), remote);
     const secret = Buffer.from("a value that only the two may read");

@@ -1,5 +1,6 @@
 import { readKeyFile } from "../../io/key-file.ts";
 import { formatToken } from "../../io/principal-token.ts";
+import { isRegularFile } from "../../io/private-file.ts";
 import type { Run } from "../program/command.ts";
 import type { Context } from "../settings/context-file.ts";
 import { contextNamed, readContexts } from "../settings/contexts.ts";
@@ -51,6 +52,14 @@ export async function accessOf(run: Run): Promise<ClusterAccess> {
 export async function tokenOf(run: Run): Promise<string | undefined> {
   const { keyFile } = await accessOf(run);
   return keyFile && formatToken(readKeyFile(keyFile[1]));
+}
+
+/** A client that gets the file reads it again after a rotation. A pipe can be read only once, so it gets the token. */
+export async function keyOptionsOf(run: Run): Promise<{ readonly key?: string; readonly keyFile?: string }> {
+  const [, path] = (await accessOf(run)).keyFile ?? [];
+  if (path === undefined) return {};
+  const key = formatToken(readKeyFile(path));
+  return isRegularFile(path) ? { keyFile: path } : { key };
 }
 
 /** The named context, or else the current one, if any. */

@@ -11,7 +11,7 @@ import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
 import { parseDuration } from "../syntax/duration.ts";
 import { typedAddress } from "../syntax/member-address.ts";
-import { accessOf, tokenOf } from "./cluster-access.ts";
+import { accessOf, keyOptionsOf } from "./cluster-access.ts";
 
 const TIMEOUT_MS = 5_000;
 /** A change can be retried under its request id for this long. */
@@ -23,12 +23,11 @@ const REPEATABLE_MS = 10 * 60_000;
  */
 export async function withClient<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
   const endpoints = await endpointsOf(run);
-  const key = await tokenOf(run);
   const options = {
     endpoints,
     timeoutMs: timeoutOf(run),
     repeatableMs: REPEATABLE_MS,
-    ...(key !== undefined && { key }),
+    ...(await keyOptionsOf(run)),
   };
   if (run.session !== undefined) return withShared(run.session, options, use);
   const client = await openClient(options);

@@ -25,6 +25,7 @@ export interface NodeKeyringDeps {
   readonly principals: KnownPrincipals;
   readonly insider?: Insider | undefined;
   readonly self: NodeId;
+  readonly clusterId?: Uint8Array;
   /** Has the key by which the other members know this node. */
   readonly roster: Pick<Roster, "keyOf">;
 }
@@ -58,6 +59,10 @@ export class NodeKeyring implements Keyring {
     const isKnown = ({ publicKey }: KeyPair): boolean => known !== undefined && equalBytes(publicKey, known);
     const first = pairs.find(isKnown);
     return first === undefined ? pairs : [first, ...pairs.filter((pair) => pair !== first)];
+  }
+
+  get clusterId(): Uint8Array | undefined {
+    return this.#deps.clusterId;
   }
 
   get clusterKeys(): readonly Uint8Array[] {

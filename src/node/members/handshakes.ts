@@ -67,7 +67,9 @@ export class Handshakes {
     if (reason === "refused") this.#onRefused(peer, detail);
     // A hint is not authenticated, so an operator is told, and nothing else follows.
     else if (reason === "hint") this.#deps.alarms.raise(peer, `${peer} ${hintText(detail)}`);
-    else if (reason !== "no_answer") this.#deps.log("info", "peer_down", { peer, reason });
+    // A link that was renewed has a successor.
+    else if (reason !== "no_answer" && this.#deps.peers.linkTo(node) === undefined)
+      this.#deps.log("info", "peer_down", { peer, reason });
   }
 
   #admitClient(clusterId: Uint8Array): Admission {

@@ -17,6 +17,8 @@ const RECONNECT_MS = 200;
 const UNREACHABLE_MS = 1_000;
 /** When both sides have dialed, a member gives up its surplus link long before this. */
 const SURPLUS_MS = 1_000;
+/** The lower id renews a link. The higher one does so after this long, because the other may run an older version. */
+const RENEWAL_DELAY_MS = 600;
 
 /** The links to another member. */
 interface Peer {
@@ -31,6 +33,8 @@ interface Peer {
   redialAtMs: number;
   /** Since when there are two up links. */
   surplusSinceMs: number | undefined;
+  /** An up link that is used only until another one is up, and when this side begins to dial that one. */
+  retiring: { readonly link: LinkId; readonly dialAtMs: number } | undefined;
 }
 
 export interface PeerLinksDeps {
@@ -114,7 +118,8 @@ export class PeerLinks {
       if (peer === undefined) continue;
       this.#closeAbandoned(peer, nowMs);
       this.#closeUnproven(peer);
-      if (peer.outgoing !== undefined || peer.incoming !== undefined) continue;
+      const isRenewing = peer.retiring !== undefined && nowMs >= peer.retiring.dialAtMs;
+      if (!isRenewing && this.linkTo(id) !== undefined) continue;
       if (peer.dialing !== undefined || nowMs < peer.redialAtMs) continue;
       const at = names.at(address);
       const credentials = this.#credentialsFor(id);
@@ -125,6 +130,13 @@ export class PeerLinks {
       peer.dialing = transport.connect(at, encodeHello(disks.helloTo(id)), nowMs, credentials);
       this.#byLink.set(peer.dialing, peer);
     }
+  }
+
+  /** Replaces a member's link by a new one, without a gap between the two. Does nothing for other links. */
+  renew(link: LinkId, nowMs: number): void {
+    const peer = this.#byLink.get(link);
+    if (peer === undefined) return;
+    peer.retiring ??= { link, dialAtMs: nowMs + (this.#deps.identity.node < peer.id ? 0 : RENEWAL_DELAY_MS) };
   }
 
   /** Decides about the hello of a member. `remote`: who is at the other end, as far as the handshake has proven it. */
@@ -151,6 +163,7 @@ export class PeerLinks {
     // Two hellos of one peer may both have been admitted before either link was proven.
     for (const stale of this.#staleLinks(peer, hello, initiator))
       if (stale !== link) this.#close(stale, peer);
+    if (peer.retiring !== undefined) this.#close(peer.retiring.link, peer);
     if (initiator) {
       peer.dialing = undefined;
       peer.outgoing = link;
@@ -200,6 +213,7 @@ export class PeerLinks {
       dialing: undefined,
       redialAtMs: 0,
       surplusSinceMs: undefined,
+      retiring: undefined,
     };
     this.#peers.set(id, peer);
     return peer;
@@ -259,6 +273,7 @@ export class PeerLinks {
 
   #detach(link: LinkId, peer: Peer): void {
     this.#byLink.delete(link);
+    if (peer.retiring?.link === link) peer.retiring = undefined;
     if (peer.dialing === link) peer.dialing = undefined;
     if (peer.outgoing === link) peer.outgoing = undefined;
     if (peer.incoming === link) peer.incoming = undefined;

@@ -6,7 +6,7 @@ import type { Remote } from "../../../src/transport/keyring.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
 
 const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);
-const holderOf = (fill: number): Remote => ({ kind: "node", key: key(fill) });
+const holderOf = (fill: number): Remote => ({ kind: "node", key: key(fill), clusterKey: key(0) });
 const [N1, N2, NEW] = [nodeId(1), nodeId(2), nodeId(9)];
 
 function world() {

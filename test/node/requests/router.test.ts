@@ -159,7 +159,7 @@ class Bench {
   }
 
   remoteOf(link: LinkId): Remote {
-    return link === CLIENT ? this.remote : { kind: "node", key: VERIFIER };
+    return link === CLIENT ? this.remote : { kind: "node", key: VERIFIER, clusterKey: VERIFIER };
   }
 
   /** The outcome of a request from a client that skips its own checks. */

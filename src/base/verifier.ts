@@ -1,0 +1,21 @@
+import { concatBytes, equalBytes } from "./bytes.ts";
+import { VERIFIER_BYTES } from "./limits.ts";
+import type { Crypto } from "./seams.ts";
+
+/**
+ * The format of a principal's key. In format 1 the verifier that the cluster stores is enough to open a link. In format
+ * 2 it names a public key, and a link needs the private one. Versions before 0.3.0 know only format 1.
+ */
+export type KeyFormat = 1 | 2;
+
+/** "kvd-key2" in ASCII. A verifier of format 1 is a hash, so one in 2^64 begins like this. */
+const MARK = Uint8Array.of(0x6b, 0x76, 0x64, 0x2d, 0x6b, 0x65, 0x79, 0x32);
+
+/** The verifier of format 2: a mark, and the start of the public key's hash. Older nodes store it like any other. */
+export function verifierOfKey(publicKey: Uint8Array, crypto: Pick<Crypto, "sha256">): Uint8Array {
+  return concatBytes([MARK, crypto.sha256(publicKey).subarray(0, VERIFIER_BYTES - MARK.length)]);
+}
+
+export function formatOfVerifier(verifier: Uint8Array): KeyFormat {
+  return equalBytes(verifier.subarray(0, MARK.length), MARK) ? 2 : 1;
+}
