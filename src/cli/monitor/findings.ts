@@ -31,6 +31,9 @@ const LOSS_MAX = 0.01;
 /** A third of the shortest election timeout. Above it, heartbeats risk being late. */
 const RTT_MS_MAX = 100;
 
+/** The alarm of a node that has found another's log to differ from its own. */
+const DISAGREEMENT = /^(group \d+: )?disagreement: ([^;]*)/;
+
 /** Finds the problems that the members' statuses show, worst first. */
 export function diagnose(members: readonly Surveyed[]): readonly Finding[] {
   const answered = answeredOf(members);
@@ -39,7 +42,7 @@ export function diagnose(members: readonly Surveyed[]): readonly Finding[] {
     ...serviceFindings(members, isEnough),
     ...members.filter(({ status }) => status === undefined).map((member) => silent(member, isEnough)),
     ...strangers(answered),
-    ...diverged(answered),
+    ...disagreements(answered),
     ...answered.flatMap((member) => ownFindings(member, answered)),
     ...mixedVersions(answered),
   ];
@@ -106,23 +109,26 @@ function strangers(answered: readonly Answered[]): readonly Finding[] {
     }));
 }
 
-/** Different digests at the same slot mean that two members have diverged, which must never happen. */
-function diverged(answered: readonly Answered[]): readonly Finding[] {
-  const digests = new Map<number, { readonly name: string; readonly digest: number }>();
-  const found: Finding[] = [];
-  for (const { name, status } of answered) {
-    const other = digests.get(status.chosen);
-    if (other === undefined) digests.set(status.chosen, { name, digest: status.digest });
-    if (other === undefined || other.digest === status.digest) continue;
-    found.push({
+/** The members that hold different values in a chosen slot, by their own alarms or by their digests. */
+export function disagreements(members: readonly Surveyed[]): readonly Finding[] {
+  const answered = answeredOf(members);
+  return answered.flatMap(({ name, status }, index) => {
+    const told = status.alarms.flatMap((text) => DISAGREEMENT.exec(text)?.slice(1).join("") ?? []);
+    const other = answered.slice(0, index).find((one) => one.status.chosen === status.chosen);
+    const isOfCluster = other !== undefined && equalBytes(other.status.clusterId, status.clusterId);
+    if (told.length === 0 && isOfCluster && other.status.digest !== status.digest)
+      told.push(
+        `${name} and ${other.name} hold different values in a chosen slot below ${status.chosen}: their digests are ${status.digest} and ${other.status.digest}`,
+      );
+    return told.map((evidence) => ({
       severity: "critical",
       subject: name,
-      evidence: `at slot ${status.chosen} its digest is ${status.digest}, that of ${other.name} ${other.digest}`,
-      consequence: "the two hold different values: one of them serves wrong answers",
-      remedy: "stop both, keep their data directories, and compare with a third member",
-    });
-  }
-  return found;
+      evidence,
+      consequence: "each may hold acknowledged writes that the other lacks, whichever is in the majority",
+      remedy:
+        "stop both, and save each one's data with kvadm recover DIR --out FILE --unsafe before you change anything; then see 'Members disagree' in docs/TROUBLESHOOTING.md",
+    }));
+  });
 }
 
 function ownFindings(member: Answered, answered: readonly Answered[]): readonly Finding[] {
@@ -130,7 +136,8 @@ function ownFindings(member: Answered, answered: readonly Answered[]): readonly 
 }
 
 function alarms({ name, status }: Answered): readonly Finding[] {
-  return status.alarms.map((text) => {
+  const others = status.alarms.filter((text) => !DISAGREEMENT.test(text));
+  return others.map((text) => {
     const fence = /^(?:group (\d+): )?fenced: /.exec(text);
     return fence === null ? alarm(name, text) : fenced(name, text, fence[1]);
   });

@@ -1,7 +1,9 @@
 import { pause } from "../../../io/system-timers.ts";
+import { disagreements } from "../../monitor/findings.ts";
 import { memberNamed } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
+import { ProgramError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../session/session.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
@@ -27,6 +29,11 @@ async function refetch(run: Run): Promise<Result> {
   const isDone = await withClient(run, async (client) => {
     const { operator, members } = await askNamedGroup(run, client);
     const { address } = memberNamed(members, name);
+    const [found] = disagreements(members);
+    if (found !== undefined) {
+      const message = `${found.evidence}; a refetch could erase the only copy of a write, so ${found.remedy}`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "diverged" });
+    }
     await operator.refetch(address, { timeoutMs });
     for (;;) {
       // The node applies nothing until it has a state.

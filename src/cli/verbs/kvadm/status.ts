@@ -1,6 +1,7 @@
 import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
 import { pause } from "../../../io/system-timers.ts";
+import { disagreements } from "../../monitor/findings.ts";
 import { type GroupSurvey, groupsInUse, surveyGroups } from "../../monitor/group-survey.ts";
 import { groupTable, jsonGroups } from "../../monitor/group-table.ts";
 import { jsonMember } from "../../monitor/member-json.ts";
@@ -20,11 +21,11 @@ import { columnsOf } from "../../terminal/table.ts";
 
 const WATCH_MS = 1_000;
 
-/** `kvadm status [-w]`: status 1 if the cluster is unavailable. */
+/** `kvadm status [-w]`: status 1 if the cluster is unavailable, or its members disagree. */
 export const statusCommand: Command = {
   usage: "status",
   describe:
-    "show every member: role, ballot, lag, lease, size, round trip; exit status 1 if the cluster is unavailable",
+    "show every member: role, ballot, lag, lease, size, round trip; exit status 1 if the cluster is unavailable or has diverged",
   options: {
     watch: {
       alias: "w",
@@ -81,9 +82,15 @@ function textOf(seen: Seen, columns: number): string {
 
 /** How the cluster is. It is degraded while it serves although a member is silent or has an alarm. */
 function verdictOn({ members, groups }: Seen): {
-  readonly verdict: "healthy" | "degraded" | "unavailable";
+  readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
   readonly reason: string;
 } {
+  const [disagreement] = disagreements(members);
+  if (disagreement !== undefined)
+    return {
+      verdict: "diverged",
+      reason: `${disagreement.evidence}; change nothing before you have run kvadm doctor`,
+    };
   const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
   const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
   if (outage !== undefined) return { verdict: "unavailable", reason: outage };
@@ -112,9 +119,10 @@ function tableOf(run: Run, client: Client): LiveSubject {
 
 function exitCodeOf(run: Run, seen: Seen): ExitCode {
   const { verdict, reason } = verdictOn(seen);
-  if (verdict !== "unavailable") return EXIT_CODES.done;
+  if (verdict === "healthy" || verdict === "degraded") return EXIT_CODES.done;
   if (run.args.flag("quiet")) return EXIT_CODES.negative;
-  throw new ProgramError(reason, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+  const code = verdict === "diverged" ? "diverged" : "no_leader";
+  throw new ProgramError(reason, { exitCode: EXIT_CODES.negative, code });
 }
 
 function resultOf(run: Run, seen: Seen): Result {

@@ -23,7 +23,7 @@ import type { NodeDeps, Retire } from "../../../node/node-deps.ts";
 import type { Member } from "../../../paxos/membership.ts";
 import { memberOf } from "../../../paxos/membership-step.ts";
 import { openDataDirectory } from "../../../storage/data-directory.ts";
-import { markFenced, markRetired } from "../../../storage/directory-contents.ts";
+import { markFenced, markRetired, openMarks } from "../../../storage/directory-contents.ts";
 import type { StorageDeps } from "../../../storage/group-directory.ts";
 import { groupPath } from "../../../storage/group-directory.ts";
 import { readMovedMembers } from "../../../storage/moved-file.ts";
@@ -130,6 +130,7 @@ async function start(run: Run): Promise<ExitCode> {
     { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
     {
       storage,
+      marks: openMarks(config.data_dir),
       network,
       lookup: systemLookup(network.families),
       openTransport: (options, deps) => new Endpoint(options, { ...deps, onSecret, sealer }),
