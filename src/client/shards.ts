@@ -1,11 +1,10 @@
 import { hasCode } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { GROUPS_MAX } from "../base/limits.ts";
-import { encodeShape } from "../base/shape.ts";
 import type { ShardMap } from "../kv/shards/map.ts";
 import { misplacedCount } from "../kv/shards/map.ts";
 import type { MapChange } from "../kv/shards/map-change.ts";
-import { changedMap, MAP_CHANGES } from "../kv/shards/map-change.ts";
+import { changedMap, mapOperation } from "../kv/shards/map-change.ts";
 import { GROUP_SIZE, spreadPlan } from "../kv/shards/plans.ts";
 import type { Request } from "../wire/request-messages.ts";
 import type { ShardView } from "../wire/shard-codec.ts";
@@ -104,11 +103,7 @@ export class Shards {
     const changes = plan(view);
     const map = changedMap(view.map, changes);
     if (typeof map === "string") throw misuse(map);
-    const operation = {
-      kind: "change-map",
-      epoch: view.map.epoch,
-      changes: encodeShape(MAP_CHANGES, changes),
-    } as const;
+    const operation = mapOperation(view.map.epoch, changes);
     try {
       await this.#caller.change(() => operation, deadline.request);
       return map;

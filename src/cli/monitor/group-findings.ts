@@ -1,6 +1,13 @@
-import type { ShardMap } from "../../kv/shards/map.ts";
+import { isLost, type ShardMap } from "../../kv/shards/map.ts";
 import { type Finding, LAG_SLOTS_MAX } from "./findings.ts";
-import { type GroupSurvey, groupName, groupsInUse, type SurveyedGroup } from "./group-survey.ts";
+import {
+  awayNames,
+  type GroupSurvey,
+  groupName,
+  groupsInUse,
+  type SurveyedGroup,
+  wayOut,
+} from "./group-survey.ts";
 import { shardCount } from "./group-table.ts";
 
 /** The problems of the groups that serve shards. A silent node has its own finding. */
@@ -13,22 +20,19 @@ export function groupFindings(survey: GroupSurvey | undefined): readonly Finding
   ]);
 }
 
-function outage(map: ShardMap, { id, replicas, hasMajority, leader }: SurveyedGroup): readonly Finding[] {
-  if (leader !== undefined) return [];
-  const away = replicas
-    .flatMap(({ name, status, isRemoved }) => (status === undefined && !isRemoved ? [name] : []))
-    .join(", ");
-  return [
-    {
-      severity: "critical",
-      subject: groupName(id),
-      evidence: hasMajority ? "no leader" : `no majority: no answer from ${away}`,
-      consequence: `requests for its ${shardCount(map, id)} shards fail, and its moves hold up all others`,
-      remedy: hasMajority
-        ? `a majority elects a leader within seconds; if it lasts: kvadm failover --group ${id} --force`
-        : `start ${away}; if their disks are lost for good, kvadm recover salvages the remaining data`,
-    },
-  ];
+function outage(map: ShardMap, group: SurveyedGroup): readonly Finding[] {
+  const { id, hasMajority, leader } = group;
+  if (leader !== undefined && !isLost(map, id)) return [];
+  const [evidence, remedy] = !hasMajority
+    ? [`no majority: no answer from ${awayNames(group)}`, wayOut(map, group)]
+    : isLost(map, id)
+      ? ["it was declared lost", "the cluster moves its shards by itself; kvadm shard ls shows the move"]
+      : [
+          "no leader",
+          `a majority elects a leader within seconds; if it lasts: kvadm failover --group ${id} --force`,
+        ];
+  const consequence = `requests for its ${shardCount(map, id)} shards fail, and its moves hold up all others`;
+  return [{ severity: "critical", subject: groupName(id), evidence, consequence, remedy }];
 }
 
 function lostCopy({ id, replicas }: SurveyedGroup): readonly Finding[] {

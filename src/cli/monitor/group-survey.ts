@@ -3,7 +3,7 @@ import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
 import type { Client } from "../../client/client.ts";
 import type { Operator } from "../../client/operator.ts";
 import type { RequestOptions } from "../../client/options.ts";
-import { isInUse, type ShardMap } from "../../kv/shards/map.ts";
+import { groupOf, isInUse, type ShardMap } from "../../kv/shards/map.ts";
 import type { ShardView } from "../../wire/shard-codec.ts";
 import type { GroupStatus } from "../../wire/status-messages.ts";
 import { outageOf, type Surveyed, surveyAgain, votersOf } from "./survey.ts";
@@ -22,6 +22,7 @@ export interface SurveyedGroup {
   readonly id: GroupId;
   /** For home, its voters. */
   readonly replicas: readonly Replica[];
+  /** A group that was declared lost needs only its survivor, if it has one. */
   readonly hasMajority: boolean;
   /** The member that answers and that a majority follows. */
   readonly leader: string | undefined;
@@ -50,6 +51,31 @@ export function groupName(id: GroupId): string {
 /** `home` or `3`, for a table. */
 export function groupCell(id: GroupId): string {
   return id === GROUP_ZERO ? "home" : `${id}`;
+}
+
+/** The members of a group that do not answer and could be started. */
+export function awayNames({ replicas }: SurveyedGroup): string {
+  return replicas.flatMap(({ name, status, isRemoved }) => (status || isRemoved ? [] : [name])).join(", ");
+}
+
+/** What an operator can do about a group besides home that has no majority. */
+export function wayOut(map: ShardMap, group: SurveyedGroup): string {
+  const { id, best } = group;
+  const away = awayNames(group);
+  const isCancellable = dueTo(map, id) && groupOf(map, id)?.isLost !== true;
+  const isEmpty = map.prefixes.every(({ owners }) => !owners.includes(id));
+  const verb = best === undefined && !isEmpty ? "abandon" : "recover";
+  return [
+    away === "" ? "" : `start ${away}; `,
+    isCancellable ? "or call off the moves with kvadm shard cancel; " : "",
+    `if the members are gone for good, kvadm group ${verb} ${id} shows what would be lost, and asks`,
+  ].join("");
+}
+
+function dueTo({ prefixes }: ShardMap, id: GroupId): boolean {
+  return prefixes.some(({ owners, targets }) =>
+    targets.some((to, shard) => to === id && owners[shard] !== id),
+  );
 }
 
 /** The groups besides home that have shards or are to get some. */
@@ -108,7 +134,9 @@ function surveyedGroup(id: GroupId, names: readonly string[], members: readonly 
   return {
     id,
     replicas,
-    hasMajority: isMajority(names.filter((name) => nodeOf(name) !== undefined)),
+    hasMajority:
+      (id !== GROUP_ZERO && names.length === 0) ||
+      isMajority(names.filter((name) => nodeOf(name) !== undefined)),
     leader: leader?.name,
     best: reports.toSorted((left, right) => right.applied - left.applied)[0],
   };

@@ -1,5 +1,5 @@
 import type { GroupId } from "../../base/ids.ts";
-import { groupOf, type ShardMap } from "../../kv/shards/map.ts";
+import { groupOf, isLost, type ShardMap } from "../../kv/shards/map.ts";
 import type { Json } from "../program/result.ts";
 import { formatTable } from "../terminal/table.ts";
 import { type GroupSurvey, groupCell, type SurveyedGroup } from "./group-survey.ts";
@@ -72,6 +72,7 @@ export function shardCount({ prefixes }: ShardMap, id: GroupId): number {
 
 /** One word for what a group does, or lacks. */
 export function groupState(map: ShardMap, { id, hasMajority, leader, best }: SurveyedGroup): string {
+  if (isLost(map, id)) return "lost";
   if (!hasMajority) return "no_majority";
   if (leader === undefined) return "no_leader";
   if (map.move?.from === id) return "giving";

@@ -1,17 +1,18 @@
 import type { NodeId } from "../../base/ids.ts";
+import { yesOrNo } from "../../base/yes-no.ts";
 import { groupOf, type ShardMap } from "../../kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../kv/shards/map-change.ts";
 import { GROUP_SIZE } from "../../kv/shards/plans.ts";
 import type { ShardView } from "../../wire/shard-codec.ts";
-import { nodeName } from "../monitor/group-survey.ts";
-import { surveyMembers } from "../monitor/survey.ts";
+import { groupSurvey, nodeName, type SurveyedGroup } from "../monitor/group-survey.ts";
+import { type Surveyed, surveyMembers } from "../monitor/survey.ts";
 import type { Run } from "../program/command.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { printForPeople } from "../program/output.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
 import type { Json, Result } from "../program/result.ts";
 import { timeoutOf, withClient } from "../session/session.ts";
-import { refuseOlderNodes, refuseUnreachable } from "./map-guards.ts";
+import { refuseNodesWithoutRepairs, refuseOlderNodes, refuseUnreachable, unsafe } from "./map-guards.ts";
 import { awaitMoves, dueMoves, jsonMove, showMove } from "./moves.ts";
 
 /** The options of every verb that changes the map. */
@@ -32,43 +33,93 @@ export const SIZE_OPTION = {
 export interface Layout extends ShardView {
   /** The nodes that answer. */
   readonly available: readonly NodeId[];
+  readonly groups: readonly SurveyedGroup[];
+}
+
+/** A plan that needs the operator's confirmation, and may involve groups that do not answer. */
+export interface Repair {
+  readonly changes: readonly MapChange[];
+  /** What it does besides adding and removing groups and moving shards. */
+  readonly steps: readonly string[];
+  /** The data that may be lost. */
+  readonly losses: readonly string[];
 }
 
 /** Changes the map by a plan, says what follows from that, and waits for the moves. */
-export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[]): Promise<Result> {
+export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[] | Repair): Promise<Result> {
   const isDryRun = run.args.flag("dry-run");
   return withClient(run, async (client) => {
-    const members = await surveyMembers(client, timeoutOf(run));
+    let members = await surveyMembers(client, timeoutOf(run));
     refuseOlderNodes(members);
-    const available = members.flatMap(({ status }) => status?.id ?? []);
-    const planned = (before: ShardView) => {
-      const changes = plan({ ...before, available });
-      const map = changedMap(before.map, changes);
-      if (typeof map === "string") throw usageError(map);
-      refuseUnreachable(before, map, members);
-      return { before, changes, map };
-    };
+    const planned = (before: ShardView): Edit => editOf(before, members, plan);
     let edit = planned(await client.shards.view());
+    const { repair } = edit;
+    if (repair !== undefined && !isDryRun && !run.args.flag("yes")) {
+      await confirm(run, edit);
+      // A group may have come back while the operator was reading.
+      members = await surveyMembers(client, timeoutOf(run));
+    }
     if (!isDryRun)
       await client.shards.change((view) => {
         edit = planned(view);
-        return edit.changes;
+        if (edit.repair === undefined || edit.repair.losses.join() === repair?.losses.join())
+          return edit.changes;
+        throw unsafe("nothing was changed, because the cluster has changed meanwhile: repeat the command");
       });
-    const { json, lines } = difference(edit.before, edit.map);
-    printForPeople(
-      run,
-      lines.map((line) => `${isDryRun ? "would " : ""}${line}\n`),
-    );
+    printForPeople(run, planText(edit, isDryRun));
     const waits = !isDryRun && run.args.flag("wait");
     if (waits) await awaitMoves(run, client, edit.map);
-    const isDone = waits || dueMoves(edit.map).length === 0;
+    const isDone = waits || (dueMoves(edit.map).length === 0 && edit.map.move === undefined);
     const outcome = isDone ? "every shard is in its place" : "the shards are moving; see kvadm shard ls";
+    const risks = edit.repair && { steps: edit.repair.steps, may_be_lost: edit.repair.losses };
     return {
       kind: "shards_changed",
-      json: { dry_run: isDryRun, ...json, done: isDone },
+      json: { dry_run: isDryRun, ...difference(edit.before, edit.map).json, ...risks, done: isDone },
       text: `${isDryRun ? "nothing was changed" : outcome}\n`,
     };
   });
+}
+
+/** A plan that has passed the guards, with the map after it. */
+interface Edit {
+  readonly before: ShardView;
+  readonly changes: readonly MapChange[];
+  readonly repair: Repair | undefined;
+  readonly map: ShardMap;
+}
+
+function editOf(
+  before: ShardView,
+  members: readonly Surveyed[],
+  plan: (layout: Layout) => readonly MapChange[] | Repair,
+): Edit {
+  const available = members.flatMap(({ status }) => status?.id ?? []);
+  const wanted = plan({ ...before, available, groups: groupSurvey(before, members).groups });
+  const [changes, repair] = "changes" in wanted ? [wanted.changes, wanted] : [wanted, undefined];
+  const map = changedMap(before.map, changes);
+  if (typeof map === "string") throw usageError(map);
+  if (repair === undefined) refuseUnreachable(before, map, members);
+  else refuseNodesWithoutRepairs(members);
+  return { before, changes, repair, map };
+}
+
+function planText({ before, map, repair }: Edit, isProposal: boolean): string {
+  const steps = [...(repair?.steps ?? []), ...difference(before, map).lines];
+  const losses = repair?.losses.map((loss) => `may be lost: ${loss}`) ?? [];
+  return [
+    ...steps.map((step) => `${isProposal ? "would " : ""}${step}`),
+    ...(repair?.losses.length === 0 ? ["no key is lost"] : losses),
+  ]
+    .map((line) => `${line}\n`)
+    .join("");
+}
+
+async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
+  terminal.err(planText(edit, true));
+  if (!terminal.isInteractive)
+    throw usageError("nothing was changed: without a terminal, this plan needs --yes");
+  if (yesOrNo(await terminal.ask("go on? [y/N] ")) !== true)
+    throw new ProgramError("nothing was changed", { exitCode: EXIT_CODES.usage, code: "not_confirmed" });
 }
 
 /** Runs a plan with the size from `--size`, and refuses it if too few nodes answer for its new groups. */
@@ -83,8 +134,9 @@ export function withGroupSize(
     throw usageError(`--size ${size}: the cluster has only ${nodes.length}; add nodes with kvadm member add`);
   const changes = plan(size);
   if (available.length >= size || changes.every(({ kind }) => kind !== "add-group")) return changes;
-  const message = `a new group needs ${size} members that answer, and only ${available.length} do: see kvadm status`;
-  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "unsafe" });
+  throw unsafe(
+    `a new group needs ${size} members that answer, and only ${available.length} do: see kvadm status`,
+  );
 }
 
 function difference(

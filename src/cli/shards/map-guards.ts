@@ -1,6 +1,7 @@
+import { GROUP_ZERO } from "../../base/ids.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
 import type { ShardView } from "../../wire/shard-codec.ts";
-import { groupName, groupSurvey } from "../monitor/group-survey.ts";
+import { groupName, groupSurvey, wayOut } from "../monitor/group-survey.ts";
 import type { Surveyed } from "../monitor/survey.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
@@ -17,6 +18,13 @@ export function refuseOlderNodes(members: readonly Surveyed[]): void {
     );
 }
 
+/** The same for the repairs of the map. A silent member exits when it returns, until it is upgraded. */
+export function refuseNodesWithoutRepairs(members: readonly Surveyed[]): void {
+  const older = members.filter(({ status }) => /^0\.[12]\./.test(status?.version ?? ""));
+  if (older.length > 0)
+    throw unsafe(`the kvd of ${namesOf(older)} is older than 0.3.0 and would stop: upgrade it first`);
+}
+
 /** Refuses a new map that needs nodes which do not answer. */
 export function refuseUnreachable(before: ShardView, map: ShardMap, members: readonly Surveyed[]): void {
   const isSilent = ({ name }: { readonly name: string }): boolean =>
@@ -29,13 +37,14 @@ export function refuseUnreachable(before: ShardView, map: ShardMap, members: rea
   // The operator must be able to take back a plan that is stuck, so moves that were due before do not count.
   const known = new Set(dueMoves(before.map).map(showMove));
   const moving = dueMoves(map).flatMap((move) => (known.has(showMove(move)) ? [] : [move.from, move.to]));
-  for (const { id, replicas, hasMajority } of groupSurvey({ ...before, map }, members).groups) {
+  for (const group of groupSurvey({ ...before, map }, members).groups) {
+    const { id, replicas, hasMajority } = group;
     const away = namesOf(replicas.filter(isSilent));
     if (id >= before.map.nextGroup && away !== "")
       throw unsafe(`no answer from ${away}: a new group needs members that answer`);
     if (!hasMajority && moving.includes(id))
       throw unsafe(
-        `${groupName(id)} has no majority, and its move would hold up all others: start ${away} first`,
+        `${groupName(id)} has no majority, and its move would hold up all others: ${id === GROUP_ZERO ? `start ${away} first` : wayOut(before.map, group)}`,
       );
   }
 }
@@ -44,6 +53,6 @@ function namesOf(nodes: readonly { readonly name: string }[]): string {
   return nodes.map(({ name }) => name).join(", ");
 }
 
-function unsafe(message: string): ProgramError {
+export function unsafe(message: string): ProgramError {
   return new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "unsafe" });
 }

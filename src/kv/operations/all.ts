@@ -7,7 +7,7 @@ import { modify } from "./modify.ts";
 import { principalCreate, principalRevoke, principalRotate } from "./principal.ts";
 import { put } from "./put.ts";
 import { putAll } from "./put-all.ts";
-import { changeMap, deleteShards, moveStep } from "./shards.ts";
+import { changeMap, deleteShards, moveStep, repairMap } from "./shards.ts";
 import { touch } from "./touch.ts";
 import { txn } from "./txn.ts";
 
@@ -31,4 +31,5 @@ export const OPERATIONS = [
   changeMap,
   moveStep,
   deleteShards,
+  repairMap,
 ] as const;

@@ -3,11 +3,12 @@ import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { decodeShape, encodeShape } from "../../base/shape.ts";
+import type { Draft } from "../draft.ts";
 import { count, field } from "../fields.ts";
 import { badRequest, invalidRangeReason } from "../invalid-key-reason.ts";
 import { keyText, shownKey } from "../key-text.ts";
 import { MOVE_PART } from "../shards/holdings.ts";
-import { changedMap, MAP_CHANGES } from "../shards/map-change.ts";
+import { changedMap, MAP_CHANGES, MAP_REPAIRS } from "../shards/map-change.ts";
 import { MOVE_STEP, MoveSteps } from "../shards/move-step.ts";
 import { PAGE_ROWS_MAX } from "../shards/page.ts";
 import { entryFor, SCOPE } from "../shards/shard.ts";
@@ -15,37 +16,63 @@ import { keysInScope } from "../shards/walk.ts";
 import type { OutcomeOf } from "./operation.ts";
 import { operation } from "./operation.ts";
 
+const MAP_FIELDS = { epoch: count(1, "epoch"), changes: field("bytes", 2, "changes") };
+
 /** Changes the map in home, if it still has the epoch for which the changes were planned. */
 export const changeMap = operation({
   kind: "change-map",
   type: 60,
-  fields: { epoch: count(1, "epoch"), changes: field("bytes", 2, "changes") },
+  fields: MAP_FIELDS,
   result: {},
   access: () => "admin",
-  apply({ epoch, changes: bytes }, { holdings, expiries, revision }) {
-    const before = holdings.map;
-    if (epoch !== before.epoch) {
-      const message = `the map of shards has changed meanwhile (epoch ${before.epoch}, not ${epoch}); plan again`;
-      return refused(failure("condition_failed", "not_applied", message));
-    }
-    const changes = decodeShape(MAP_CHANGES, copyBytes(bytes));
-    const map = typeof changes === "string" ? changes : changedMap(before, changes);
-    if (typeof map === "string") return refused(badRequest(map));
-    if (holdings.isMoving && map.move?.epoch !== before.move?.epoch)
-      return refused(badRequest("the move cannot end before home has done its part; wait for it"));
-    for (const { prefix } of map.prefixes) {
-      if (entryFor(before.prefixes, prefix) !== undefined || !expiries.hasLeasedKey(keyText(prefix)))
-        continue;
-      return refused(
-        badRequest(
-          `keys under ${shownKey(prefix)} belong to leases or locks, which stay in home: put them again with --ttl, or shard another prefix`,
-        ),
-      );
-    }
-    holdings.setMap(map);
-    return { kind: "result", result: { kind: "change-map", revision } };
-  },
+  apply: (change, draft) =>
+    applyChanges(change, MAP_CHANGES, draft) ?? {
+      kind: "result",
+      result: { kind: "change-map", revision: draft.revision },
+    },
 });
+
+/** The same with repairs among the changes. A node of 0.2.0 exits at it, so it cannot go on serving a lost group. */
+export const repairMap = operation({
+  kind: "repair-map",
+  type: 63,
+  fields: MAP_FIELDS,
+  result: {},
+  access: () => "admin",
+  apply: (change, draft) =>
+    applyChanges(change, MAP_REPAIRS, draft) ?? {
+      kind: "result",
+      result: { kind: "repair-map", revision: draft.revision },
+    },
+});
+
+/** Returns the refusal, if there is one. */
+function applyChanges(
+  { epoch, changes: bytes }: { readonly epoch: number; readonly changes: Uint8Array },
+  shape: typeof MAP_CHANGES,
+  { holdings, expiries }: Draft,
+): OutcomeOf<never> | undefined {
+  const before = holdings.map;
+  if (epoch !== before.epoch) {
+    const message = `the map of shards has changed meanwhile (epoch ${before.epoch}, not ${epoch}); plan again`;
+    return refused(failure("condition_failed", "not_applied", message));
+  }
+  const changes = decodeShape(shape, copyBytes(bytes));
+  const map = typeof changes === "string" ? changes : changedMap(before, changes);
+  if (typeof map === "string") return refused(badRequest(map));
+  if (holdings.isMoving && map.move?.epoch !== before.move?.epoch)
+    return refused(badRequest("the move cannot end before home has done its part; wait for it"));
+  for (const { prefix } of map.prefixes) {
+    if (entryFor(before.prefixes, prefix) !== undefined || !expiries.hasLeasedKey(keyText(prefix))) continue;
+    return refused(
+      badRequest(
+        `keys under ${shownKey(prefix)} belong to leases or locks, which stay in home: put them again with --ttl, or shard another prefix`,
+      ),
+    );
+  }
+  holdings.setMap(map);
+  return undefined;
+}
 
 /** One step of a move. It answers with the group's part in its latest move, whether or not the step was due. */
 export const moveStep = operation({

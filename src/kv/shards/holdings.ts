@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { concatBytes, copyBytes, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
@@ -20,6 +21,7 @@ export type MovePart =
   | { readonly kind: "offered"; readonly move: Move; readonly pinned: number }
   | { readonly kind: "released"; readonly move: Move; readonly pinned: number; readonly releasedAt: number }
   | { readonly kind: "forgetting"; readonly move: Move; readonly nextKey: Uint8Array }
+  /** Its part is over, and it has no rows of the move that it does not serve. A cancelled move ends so in both groups. */
   | { readonly kind: "forgotten"; readonly move: Move }
   /** It collects rows that it does not serve yet. `newest` is the highest revision among them. */
   | { readonly kind: "copying"; readonly move: Move; readonly cursor: CopyCursor; readonly newest: number }
@@ -71,6 +73,7 @@ export class Holdings {
     this.#held = HELD.read(reader);
     this.#transfers = TRANSFERS.read(reader);
     this.#part = PART.read(reader);
+    if (!reader.isAtEnd && BOOLEAN.read(reader)) this.#map = { ...this.#map, isCancelled: true };
     reader.finish();
   }
 
@@ -182,6 +185,17 @@ export class Holdings {
     this.#encode();
   }
 
+  /** Serves the shards of the last release again. None of their keys has changed since, so their history is whole. */
+  undoRelease(): void {
+    const release = this.#transfers.at(-1);
+    assert(release?.isArrival === false, "the last transfer is the release");
+    const earlier = this.#transfers.slice(0, -1);
+    this.transfer({ ...release, isArrival: true }, 0);
+    this.#transfers = earlier;
+    this.#head = undefined;
+    this.#encode();
+  }
+
   #overlapping(prefix: Uint8Array): Scope | undefined {
     return this.#held.find((one) => hasPrefix(prefix, one.prefix) || hasPrefix(one.prefix, prefix));
   }
@@ -192,12 +206,14 @@ export class Holdings {
       encodeShape(HELD, this.#held),
       encodeShape(TRANSFERS, this.#transfers),
     ]);
-    this.#encoded = concatBytes([this.#head, encodeShape(PART, this.#part)]);
+    // Without a cancelled move the bytes are those of 0.2.0, whose nodes compare their states with this one.
+    const cancelled = this.#map.isCancelled ? [encodeShape(BOOLEAN, true)] : [];
+    this.#encoded = concatBytes([this.#head, encodeShape(PART, this.#part), ...cancelled]);
   }
 }
 
 /** The answer of a group that does not serve the keys of a request. */
 export function movedAway({ group }: Pick<Holdings, "group">): Failure {
-  const message = `group ${group} does not serve these keys, which have moved or are moving; try again, and see kvadm shard ls if it lasts`;
+  const message = `group ${group} does not serve these keys, which have moved or are moving; try again. If it lasts, a group has lost its majority: see kvadm doctor`;
   return failure("moved", "not_applied", message);
 }

@@ -9,7 +9,7 @@ import {
   PREFIX_BYTES_MAX,
   PREFIXES_MAX,
 } from "../../base/limits.ts";
-import { BOOLEAN, checked, listOf, variants } from "../../base/shape.ts";
+import { BOOLEAN, checked, encodeShape, listOf, optional, type Shape, variants } from "../../base/shape.ts";
 import { shownKey } from "../key-text.ts";
 import type { Handoff, ShardedPrefix, ShardGroup, ShardMap } from "./map.ts";
 import {
@@ -20,6 +20,8 @@ import {
   HANDOFF_FIELDS,
   hasSwitched,
   isInUse,
+  isLost,
+  NODE_ID,
   SHARD_GROUPS,
   shardsByGroup,
 } from "./map.ts";
@@ -27,7 +29,9 @@ import type { ShardSet } from "./shard.ts";
 import { entryFor, hasPrefix, SCOPE_FIELDS, shardBit } from "./shard.ts";
 
 /** One change of the map. Operators say where shards belong; home's leader makes the moves. */
-export type MapChange =
+export type MapChange = PlainChange | Repair;
+
+type PlainChange =
   /** The group gets the id `nextGroup`. */
   | { readonly kind: "add-group"; readonly members: readonly NodeId[]; readonly isPinned: boolean }
   | { readonly kind: "retire-group"; readonly id: GroupId }
@@ -40,21 +44,45 @@ export type MapChange =
   | ({ readonly kind: "switch-owner" } & Handoff)
   | { readonly kind: "end-move" };
 
-export const MAP_CHANGES = checked(
-  listOf(
-    variants<MapChange>({
-      "add-group": { members: GROUP_MEMBERS, isPinned: BOOLEAN },
-      "retire-group": { id: GROUP_ID },
-      "drop-group": { id: GROUP_ID },
-      assign: { prefix: SCOPE_FIELDS.prefix, targets: SHARD_GROUPS },
-      "begin-move": {},
-      "switch-owner": HANDOFF_FIELDS,
-      "end-move": {},
-    }),
-  ),
-  ({ length }) => length <= 2 * GROUPS_MAX + PREFIXES_MAX,
-  "the number of changes",
+/** The changes that came with 0.3.0. Only the operation `repair-map` carries them. */
+type Repair =
+  /** Cancels the move under way and those that wait, except the moves out of lost groups. */
+  | { readonly kind: "cancel-moves" }
+  /** Declares a retired group lost. `survivor` is the member whose copy of the shards is used. */
+  | { readonly kind: "lose-group"; readonly id: GroupId; readonly survivor: NodeId | undefined }
+  /** Ends a move whose shards stay with the source group. */
+  | { readonly kind: "drop-move" };
+
+const PLAIN_SHAPES = {
+  "add-group": { members: GROUP_MEMBERS, isPinned: BOOLEAN },
+  "retire-group": { id: GROUP_ID },
+  "drop-group": { id: GROUP_ID },
+  assign: { prefix: SCOPE_FIELDS.prefix, targets: SHARD_GROUPS },
+  "begin-move": {},
+  "switch-owner": HANDOFF_FIELDS,
+  "end-move": {},
+};
+
+function changeList(change: Shape<MapChange>, lengthMax: number): Shape<readonly MapChange[]> {
+  return checked(listOf(change), ({ length }) => length <= lengthMax, "the number of changes");
+}
+
+export const MAP_CHANGES = changeList(variants<PlainChange>(PLAIN_SHAPES), 2 * GROUPS_MAX + PREFIXES_MAX);
+export const MAP_REPAIRS = changeList(
+  variants<MapChange>({
+    ...PLAIN_SHAPES,
+    "cancel-moves": {},
+    "lose-group": { id: GROUP_ID, survivor: optional(NODE_ID) },
+    "drop-move": {},
+  }),
+  GROUPS_MAX * (3 + PREFIXES_MAX),
 );
+
+/** The operation that makes these changes to the map of `epoch`. */
+export function mapOperation(epoch: number, changes: readonly MapChange[]) {
+  const kind = changes.every((change) => change.kind in PLAIN_SHAPES) ? "change-map" : "repair-map";
+  return { kind, epoch, changes: encodeShape(MAP_REPAIRS, changes) } as const;
+}
 
 /** The map of the next epoch after all of the changes, or the reason why one of them is refused. */
 export function changedMap(before: ShardMap, changes: readonly MapChange[]): ShardMap | string {
@@ -86,7 +114,13 @@ function afterChange(map: ShardMap, change: MapChange): ShardMap | string {
     case "switch-owner":
       return withNewOwner(map, change);
     case "end-move":
-      return hasSwitched(map) ? { ...map, move: undefined } : "no move is ready to end";
+      return hasSwitched(map) ? withoutMove(map) : "no move is ready to end";
+    case "cancel-moves":
+      return withoutPlans(map);
+    case "lose-group":
+      return withLost(map, change);
+    case "drop-move":
+      return isCalledOff(map) ? withoutMove(map) : "no move is cancelled";
     default:
       return unreachable(change);
   }
@@ -110,6 +144,44 @@ function withRetired(map: ShardMap, id: GroupId): ShardMap | string {
   };
 }
 
+function withLost(
+  map: ShardMap,
+  { id, survivor }: Extract<Repair, { kind: "lose-group" }>,
+): ShardMap | string {
+  const group = groupOf(map, id);
+  if (group?.isRetired !== true) return `group ${id} does not exist, or is not retired`;
+  if (survivor !== undefined && !group.members.includes(survivor))
+    return `node ${survivor} is not a member of group ${id}`;
+  const members = survivor === undefined ? [] : [survivor];
+  const lost = { id, members, isPinned: false, isRetired: true, isLost: true } as const;
+  return { ...map, groups: map.groups.map((one) => (one === group ? lost : one)) };
+}
+
+/** Groups that keep their shards stay after all, and those that only waited for shards are retired. */
+function withoutPlans(map: ShardMap): ShardMap {
+  const prefixes = map.prefixes.map((one) => ({
+    ...one,
+    targets: one.owners.map((owner, shard) => (isLost(map, owner) ? (one.targets[shard] ?? owner) : owner)),
+  }));
+  const isTarget = (all: readonly ShardedPrefix[], id: GroupId): boolean =>
+    all.some(({ targets }) => targets.includes(id));
+  const groups = map.groups.map((group) => ({
+    ...group,
+    isRetired: !isTarget(prefixes, group.id) && (group.isRetired || isTarget(map.prefixes, group.id)),
+  }));
+  const isCancelled = map.move !== undefined && !hasSwitched(map) && !isLost(map, map.move.from);
+  return { ...map, prefixes, groups, ...(isCancelled && { isCancelled }) };
+}
+
+function withoutMove({ isCancelled: _, ...map }: ShardMap): ShardMap {
+  return { ...map, move: undefined };
+}
+
+/** Whether the move under way may end without a new owner. */
+function isCalledOff(map: ShardMap): boolean {
+  return map.move !== undefined && !hasSwitched(map) && (map.isCancelled ?? isLost(map, map.move.to));
+}
+
 function withTargets(map: ShardMap, { prefix, targets }: Omit<ShardedPrefix, "owners">): ShardMap | string {
   if (prefix.length === 0 || prefix.length > PREFIX_BYTES_MAX)
     return `a sharded prefix has 1 to ${PREFIX_BYTES_MAX} bytes`;
@@ -129,8 +201,10 @@ function withTargets(map: ShardMap, { prefix, targets }: Omit<ShardedPrefix, "ow
 
 function withMove(map: ShardMap): ShardMap | string {
   if (map.move !== undefined) return "a move is under way";
+  // Nobody serves the shards of a lost group, so they go first.
+  const lost = map.groups.find(({ id, isLost }) => isLost && isInUse(map, id))?.id;
   for (const { prefix, owners, targets } of map.prefixes) {
-    const first = owners.findIndex((owner, shard) => owner !== targets[shard]);
+    const first = owners.findIndex((owner, shard) => owner !== targets[shard] && owner === (lost ?? owner));
     const [from, to] = [owners[first], targets[first]];
     if (from === undefined || to === undefined) continue;
     const shards = (shardsByGroup(owners).get(from) ?? 0n) & (shardsByGroup(targets).get(to) ?? 0n);
@@ -142,6 +216,7 @@ function withMove(map: ShardMap): ShardMap | string {
 function withNewOwner(map: ShardMap, { releasedAt, adoptedAt }: Handoff): ShardMap | string {
   const { move } = map;
   if (move === undefined || hasSwitched(map)) return "no move waits for its new owner";
+  if (isLost(map, move.to)) return `group ${move.to} is lost`;
   const prefixes = map.prefixes.map((one) => {
     if (!equalBytes(one.prefix, move.prefix)) return one;
     return { ...one, owners: reassigned(one.owners, move.shards, move.to) };

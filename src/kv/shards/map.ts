@@ -14,6 +14,11 @@ export interface ShardGroup {
   readonly isPinned: boolean;
   /** Whether the group is dropped once it has no shards. */
   readonly isRetired: boolean;
+  /**
+   * Set when an operator has declared its majority lost. It is then retired and serves nothing, and `members` has only
+   * the survivor from which its shards are copied, or nobody.
+   */
+  readonly isLost?: true;
 }
 
 export interface ShardedPrefix {
@@ -50,6 +55,8 @@ export interface ShardMap {
   readonly prefixes: readonly ShardedPrefix[];
   /** The one move that is under way. It ends when the giver has forgotten its rows. */
   readonly move: Move | undefined;
+  /** Set when an operator has cancelled that move. Home stores it beside the map, and clients do not learn it. */
+  readonly isCancelled?: true;
   /** The latest moves whose shards have changed their owner, oldest first. */
   readonly past: readonly (Move & Handoff)[];
 }
@@ -68,6 +75,10 @@ export const ALL_HOME: readonly GroupId[] = new Array<GroupId>(SHARD_COUNT).fill
 
 export function groupOf({ groups }: ShardMap, id: GroupId): ShardGroup | undefined {
   return groups.find((group) => group.id === id);
+}
+
+export function isLost(map: ShardMap, id: GroupId): boolean {
+  return groupOf(map, id)?.isLost === true;
 }
 
 /** The group that serves a key. */
@@ -120,12 +131,26 @@ export const HANDOFF_FIELDS: FieldShapes<Handoff> = { releasedAt: WHOLE, adopted
 const MOVE_FIELDS: FieldShapes<Move> = { ...SCOPE_FIELDS, epoch: WHOLE, from: GROUP_ID, to: GROUP_ID };
 export const MOVE = struct(MOVE_FIELDS);
 
-export const SHARD_MAP = struct<ShardMap>({
+/** The mark of a lost group takes the byte of `isPinned`, where clients of 0.2.0 read it as false. */
+const LOST_MARK = 2;
+const SHARD_GROUP: Shape<ShardGroup> = {
+  write(writer, group) {
+    GROUP_ID.write(writer, group.id);
+    GROUP_MEMBERS.write(writer, group.members);
+    writer.u8(group.isLost ? LOST_MARK : Number(group.isPinned));
+    BOOLEAN.write(writer, group.isRetired);
+  },
+  read(reader) {
+    const [id, members, mark] = [GROUP_ID.read(reader), GROUP_MEMBERS.read(reader), reader.u8()];
+    const group = { id, members, isPinned: mark === 1, isRetired: BOOLEAN.read(reader) };
+    return mark === LOST_MARK ? { ...group, isLost: true } : group;
+  },
+};
+
+export const SHARD_MAP = struct<Omit<ShardMap, "isCancelled">>({
   epoch: WHOLE,
   nextGroup: GROUP_ID,
-  groups: listOf(
-    struct<ShardGroup>({ id: GROUP_ID, members: GROUP_MEMBERS, isPinned: BOOLEAN, isRetired: BOOLEAN }),
-  ),
+  groups: listOf(SHARD_GROUP),
   prefixes: listOf(
     struct<ShardedPrefix>({ prefix: SCOPE_FIELDS.prefix, owners: SHARD_GROUPS, targets: SHARD_GROUPS }),
   ),

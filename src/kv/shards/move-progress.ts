@@ -1,6 +1,6 @@
-import type { GroupId } from "../../base/ids.ts";
-import type { MovePart } from "./holdings.ts";
-import type { Move } from "./map.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import type { Holdings, MovePart } from "./holdings.ts";
+import { hasSwitched, isLost, type Move, type ShardMap } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
 import type { MoveStep } from "./move-step.ts";
 import type { CopyCursor, CopyPage } from "./page.ts";
@@ -17,47 +17,82 @@ export type Errand =
     }
   | { readonly kind: "change-map"; readonly changes: readonly MapChange[] };
 
+/** What the map says about the move under way. */
+export interface MoveStage {
+  /** Whether it names the new owner already. */
+  readonly isSwitched: boolean;
+  readonly isCancelled: boolean;
+  readonly isSourceLost: boolean;
+  readonly isTargetLost: boolean;
+}
+
+export function stageOf(map: ShardMap, { from, to }: Move): MoveStage {
+  return {
+    isSwitched: hasSwitched(map),
+    isCancelled: map.isCancelled === true,
+    isSourceLost: isLost(map, from),
+    isTargetLost: isLost(map, to),
+  };
+}
+
+/** The cancelled move of which a group still has rows. It deletes them by itself, because it may have been away. */
+export function leftoverOf({ group, part }: Holdings, { epoch, move, past }: ShardMap): Move | undefined {
+  if (part?.move.to !== group || (part.kind !== "copying" && part.kind !== "forgetting")) return undefined;
+  const isKnown = [move, ...past].some((one) => one?.epoch === part.move.epoch);
+  return epoch > part.move.epoch && !isKnown ? part.move : undefined;
+}
+
 /**
  * Decides the next request of a move from the answers so far. None of this is stored: a new leader of home starts
  * with nothing, repeats the first steps, and learns from their answers where the move stands.
  */
 export class MoveProgress {
   readonly move: Move;
-  #giver: MovePart | undefined;
-  #taker: MovePart | undefined;
+  #source: MovePart | undefined;
+  #target: MovePart | undefined;
   #page: CopyPage | undefined;
 
   constructor(move: Move) {
     this.move = move;
   }
 
-  /** `isSwitched`: whether the map names the new owner already. */
-  next(isSwitched: boolean): Errand {
+  next(stage: MoveStage): Errand {
     const { move } = this;
-    const [giver, taker, page] = [this.#giver, this.#taker, this.#page];
-    if (isSwitched) {
-      if (giver?.kind === "forgotten") return { kind: "change-map", changes: [{ kind: "end-move" }] };
-      return { kind: "step", group: move.from, step: { kind: "forget", move } };
-    }
-    if (taker?.kind === "adopted") {
-      const { releasedAt, adoptedAt } = taker;
-      return { kind: "change-map", changes: [{ kind: "switch-owner", releasedAt, adoptedAt }] };
-    }
-    if (taker?.kind !== "copying") return { kind: "step", group: move.to, step: { kind: "expect", move } };
-    if (giver === undefined) return { kind: "step", group: move.from, step: { kind: "offer", move } };
+    const [source, target] = [this.#source, this.#target];
+    const isSourceDone = stage.isSourceLost || source?.kind === "forgotten";
+    if (stage.isSwitched)
+      return isSourceDone ? change({ kind: "end-move" }) : step(move.from, "forget", move);
+    if (stage.isTargetLost)
+      return isSourceDone ? change({ kind: "drop-move" }) : step(move.from, "reclaim", move);
+    if (target?.kind === "adopted")
+      return change({ kind: "switch-owner", releasedAt: target.releasedAt, adoptedAt: target.adoptedAt });
+    // After the release the target group may have adopted the shards, so the move goes on.
+    if (!stage.isCancelled || (source?.kind === "released" && !stage.isSourceLost)) return this.#copy(stage);
+    if (!isSourceDone) return step(move.from, "cancel", move);
+    // A lost source group may have released the shards, and then only the target group can rule out an adoption. Home
+    // must end its part before its map changes. Any other target group is not needed: see `leftoverOf`.
+    const isTargetDone = target?.kind === "forgotten" || (move.to !== GROUP_ZERO && !stage.isSourceLost);
+    return isTargetDone ? change({ kind: "drop-move" }) : step(move.to, "cancel", move);
+  }
+
+  #copy({ isSourceLost }: MoveStage): Errand {
+    const { move } = this;
+    const [source, target, page] = [this.#source, this.#target, this.#page];
+    if (target?.kind !== "copying") return step(move.to, "expect", move);
+    if (!isSourceLost && source === undefined) return step(move.from, "offer", move);
     // Requests wait from the release on, so it comes when little is left to copy.
-    if (giver.kind === "offered" && taker.cursor.isCaughtUp)
-      return { kind: "step", group: move.from, step: { kind: "release", move } };
+    if (!isSourceLost && source?.kind === "offered" && target.cursor.isCaughtUp)
+      return step(move.from, "release", move);
     if (page === undefined)
-      return { kind: "read-page", group: move.from, epoch: move.epoch, cursor: taker.cursor };
+      return { kind: "read-page", group: move.from, epoch: move.epoch, cursor: target.cursor };
     return { kind: "step", group: move.to, step: { kind: "copy", move, page } };
   }
 
   /** A group has answered a step. False when it has not taken the step, and a repeat should wait a moment. */
   onPart(group: GroupId, part: MovePart): boolean {
     if (part.move.epoch !== this.move.epoch) return false;
-    if (group === this.move.from) this.#giver = part;
-    else this.#taker = part;
+    if (group === this.move.from) this.#source = part;
+    else this.#target = part;
     // A page that the taker still waits for is sent again: a new one would have a later time.
     const isAwaited = part.kind === "copying" && this.#page?.next.pages === part.cursor.pages + 1;
     if (!isAwaited) this.#page = undefined;
@@ -67,4 +102,12 @@ export class MoveProgress {
   onPage(page: CopyPage): void {
     this.#page = page;
   }
+}
+
+function step(group: GroupId, kind: Exclude<MoveStep["kind"], "copy">, move: Move): Errand {
+  return { kind: "step", group, step: { kind, move } };
+}
+
+function change(one: MapChange): Errand {
+  return { kind: "change-map", changes: [one] };
 }

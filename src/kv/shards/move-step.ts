@@ -14,6 +14,8 @@ import { keysInScope } from "./walk.ts";
 /** An entry that a move puts into the log of its giver or taker. Each may come late, or twice. */
 export type MoveStep =
   | { readonly kind: "offer" | "expect" | "release" | "forget"; readonly move: Move }
+  /** `cancel` ends a group's part unless it has released or adopted the shards. `reclaim` also undoes a release. */
+  | { readonly kind: "cancel" | "reclaim"; readonly move: Move }
   | { readonly kind: "copy"; readonly move: Move; readonly page: CopyPage };
 
 export const MOVE_STEP = variants<MoveStep>({
@@ -22,6 +24,8 @@ export const MOVE_STEP = variants<MoveStep>({
   copy: { move: MOVE, page: COPY_PAGE },
   release: { move: MOVE },
   forget: { move: MOVE },
+  cancel: { move: MOVE },
+  reclaim: { move: MOVE },
 });
 
 type Part<Kind extends MovePart["kind"]> = Extract<MovePart, { kind: Kind }>;
@@ -39,6 +43,7 @@ export class MoveSteps {
     const { part } = this.#draft.holdings;
     if (part === undefined || step.move.epoch > part.move.epoch) return this.#begin(step);
     if (step.move.epoch < part.move.epoch) return undefined;
+    if (step.kind === "cancel" || step.kind === "reclaim") return this.#cancel(part, step.kind);
     switch (part.kind) {
       case "offered":
         return step.kind === "release" ? this.#release(part) : undefined;
@@ -58,11 +63,24 @@ export class MoveSteps {
     const { group, map, isMoving } = holdings;
     const isInMap = map.move?.epoch === move.epoch && equalBytes(map.move.prefix, move.prefix);
     if (isMoving || (group === GROUP_ZERO && !isInMap)) return undefined;
+    // The epoch of this part makes the group ignore an offer or an expect that comes late.
+    if (kind === "cancel" || kind === "reclaim") return { kind: "forgotten", move };
     if (kind === "offer" && move.from === group && holdings.servesAll(move))
       return { kind: "offered", move, pinned: revision };
     if (kind === "expect" && move.to === group && holdings.servesNone(move))
       return { kind: "copying", move, cursor: firstCursor(move.prefix), newest: 0 };
     return undefined;
+  }
+
+  #cancel(part: MovePart, kind: "cancel" | "reclaim"): MovePart | undefined {
+    const { move } = part;
+    if (part.kind === "copying") return this.#forget(move, move.prefix);
+    if (part.kind === "forgetting") return this.#forget(move, part.nextKey);
+    if (part.kind === "offered") return { kind: "forgotten", move };
+    if (part.kind !== "released" || kind !== "reclaim") return undefined;
+    this.#draft.holdings.undoRelease();
+    this.#draft.expiries.resume();
+    return { kind: "forgotten", move };
   }
 
   #release({ move, pinned }: Part<"offered">): MovePart {

@@ -27,6 +27,16 @@ export interface Giver {
   readonly machine: Pick<Machine, "holdings" | "expiries" | "executed" | "revision" | "timeMs">;
 }
 
+/** Ends the copy from a lost group that has no survivor. The target group keeps the rows that it has got so far. */
+export function emptyLastPage(cursor: CopyCursor, releasedAt: number): CopyPage {
+  return {
+    rows: [],
+    results: encodeExecuted([]),
+    next: { ...cursor, pages: cursor.pages + 1, nextKey: undefined, isCaughtUp: true },
+    release: { revision: releasedAt, timeMs: 0 },
+  };
+}
+
 /**
  * Makes one page of a copy. A copy first walks the keys, then follows the changes since it began, and then the
  * exactly-once table. Each row is sent as it is now, so the taker is exact once a page reaches the end of all three.
@@ -44,16 +54,27 @@ export class PageMaker {
 
   /** The page after `cursor`; undefined when this group is not giving the shards of that move. */
   make(epoch: number, cursor: CopyCursor): CopyPage | undefined {
-    const { holdings, timeMs } = this.#giver.machine;
-    const { part } = holdings;
+    const { part } = this.#giver.machine.holdings;
     if (part?.move.epoch !== epoch || (part.kind !== "offered" && part.kind !== "released")) return undefined;
-    const nextKey = cursor.nextKey && this.#walk(part.move, cursor.nextKey);
+    return this.#page(part.move, cursor, part.pinned, part.kind === "released" ? part.releasedAt : undefined);
+  }
+
+  /**
+   * The same from a survivor of a lost group, which can log neither an offer nor a release. The page has the rows that
+   * the survivor has, whatever it knows of the move. `releasedAt` must be above all revisions of the group.
+   */
+  salvage(move: Move, cursor: CopyCursor, releasedAt: number): CopyPage {
+    const { holdings, revision } = this.#giver.machine;
+    const first = { row: Math.min(holdings.pinned, revision) + 1, done: 0 };
+    return this.#page(move, cursor.changes.row > 0 ? cursor : { ...cursor, changes: first }, 0, releasedAt);
+  }
+
+  #page(move: Move, cursor: CopyCursor, pinned: number, releasedAt: number | undefined): CopyPage {
+    const { timeMs } = this.#giver.machine;
+    const nextKey = cursor.nextKey && this.#walk(move, cursor.nextKey);
     let { changes, results } = cursor;
     if (nextKey === undefined) {
-      changes = this.#followChanges(
-        part.move,
-        changes.row > part.pinned ? changes : { row: part.pinned + 1, done: 0 },
-      );
+      changes = this.#followChanges(move, changes.row > pinned ? changes : { row: pinned + 1, done: 0 });
       results = this.#followResults(results);
     }
     const isCaughtUp = nextKey === undefined && !this.#isFull();
@@ -69,7 +90,7 @@ export class PageMaker {
         results,
         isCaughtUp,
       },
-      release: isCaughtUp && part.kind === "released" ? { revision: part.releasedAt, timeMs } : undefined,
+      release: isCaughtUp && releasedAt !== undefined ? { revision: releasedAt, timeMs } : undefined,
     };
   }
 

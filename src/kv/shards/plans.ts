@@ -1,5 +1,6 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
+import { GROUPS_MAX } from "../../base/limits.ts";
 import type { ShardedPrefix, ShardGroup, ShardMap } from "./map.ts";
 import { ALL_HOME, isInUse } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
@@ -90,6 +91,27 @@ export function replacementPlan(
   return [
     { kind: "add-group", members, isPinned },
     ...retiring(map, id, (targets) => targets.map((target) => (target === id ? map.nextGroup : target))),
+  ];
+}
+
+/**
+ * Declares a group lost, and gives its shards to a new group on `nodes`. Its shards are copied from `survivor`, and
+ * without one they start empty.
+ */
+export function lossPlan(
+  map: ShardMap,
+  { id, members }: ShardGroup,
+  survivor: NodeId | undefined,
+  nodes: readonly NodeId[],
+): readonly MapChange[] {
+  const placed = map.groups.filter(({ isRetired }) => !isRetired).map((group) => group.members);
+  const size = members.length <= nodes.length ? Math.max(members.length, GROUP_SIZE) : GROUP_SIZE;
+  const isReplaced =
+    map.groups.length < GROUPS_MAX && map.prefixes.some(({ targets }) => targets.includes(id));
+  const heir = { members: leastLoaded(placed, nodes).slice(0, size), isPinned: false };
+  return [
+    ...(isReplaced ? replacementPlan(map, id, heir) : removalPlan(map, id)),
+    { kind: "lose-group", id, survivor },
   ];
 }
 

@@ -90,6 +90,7 @@ function resultOf(store: PlainStore, operation: Operation): Result {
       setPrincipal(store, operation);
       return { kind: operation.kind, revision: store.revision };
     case "change-map":
+    case "repair-map":
     case "move-step":
     case "delete-shards":
       throw new AssertionError("this model does not support shards");
@@ -128,6 +129,7 @@ export function keysMaxOf(operation: Operation): number {
     case "txn":
       return Math.max(keysOfSteps(operation.steps), keysOfSteps(operation.otherwise));
     case "change-map":
+    case "repair-map":
     case "move-step":
     case "delete-shards":
       throw new AssertionError("this model does not support shards");

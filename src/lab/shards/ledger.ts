@@ -44,6 +44,8 @@ export class Ledger {
     string,
     Pick<Command, "identity" | "operation"> & { readonly outcome: CommandOutcome }
   >();
+  /** The groups that were declared lost. Their own logs still say that they serve their shards. */
+  readonly #lost = new Set<GroupId>();
   #epoch = 0;
 
   constructor(deps: LedgerDeps) {
@@ -82,14 +84,19 @@ export class Ledger {
     if (batch === undefined) replica.apply(undefined);
     else this.#apply(replica, batch);
     if (holdings.map !== map) checkNextMap(map, holdings.map, this.#epoch);
+    for (const { id, isLost } of holdings.map.groups) if (isLost) this.#lost.add(id);
     if (holdings.held !== held)
       checkOwners(
         this.map,
-        Array.from(this.#replicas.values(), ({ machine }) => machine.holdings),
+        Array.from(this.#replicas.values(), ({ machine }) => machine.holdings).filter(
+          (one) => !this.#lost.has(one.group),
+        ),
       );
     if (holdings.part === undefined || holdings.part === part) return;
     this.#deps.onPart(group, holdings.part);
-    if (holdings.part.kind === "adopted") this.#checkTaker(replica);
+    if (holdings.part.kind !== "adopted") return;
+    if (this.#lost.has(holdings.part.move.from)) this.reference.acceptLoss(holdings.part.move, replica);
+    else this.#checkTaker(replica);
   }
 
   /** Checks a result that a client has received. */
@@ -171,7 +178,7 @@ export class Ledger {
     at: GroupTime & { readonly events: readonly KeyEvent[] },
   ): void {
     const result = outcome.kind === "result" ? outcome.result : undefined;
-    if (operation.kind === "change-map" && result !== undefined) {
+    if ((operation.kind === "change-map" || operation.kind === "repair-map") && result !== undefined) {
       demand(
         operation.epoch === this.#epoch,
         "no epoch is skipped",

@@ -19,6 +19,7 @@ export const ORDERS = [
   "replace-group",
   "remove-group",
   "lease",
+  "cancel",
 ] as const;
 type Order = (typeof ORDERS)[number];
 
@@ -57,6 +58,7 @@ export class Orders {
     const random = this.#random;
     const groups = map.groups.filter(({ isRetired }) => !isRetired).map(({ id }) => id);
     const wanted = { members: this.#someOf(nodes.map(({ id }) => id)), isPinned: random.isLucky(0.5) };
+    if (order === "cancel") return [{ kind: "cancel-moves" }];
     if (order === "add-group" || groups.length === 0) return [{ kind: "add-group", ...wanted }];
     if (order === "replace-group") return replacementPlan(map, random.pick(groups), wanted);
     if (order === "remove-group") return removalPlan(map, random.pick(groups));

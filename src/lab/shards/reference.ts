@@ -3,6 +3,7 @@ import type { Operation } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
 import type { Giver } from "../../kv/shards/page-maker.ts";
+import { isInScope, type Scope } from "../../kv/shards/shard.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { perform } from "../oracles/plain-operations.ts";
 import type { PlainOutcome } from "../oracles/plain-refusal.ts";
@@ -108,6 +109,24 @@ export class Reference {
         "a move keeps times to live",
         () => `${who} expires ${key} at ${ends.map((end) => JSON.stringify(end)).join(", not ")}`,
       );
+    }
+  }
+
+  /** Goes on from the keys that a group has taken from a lost one. Each must be absent, or as it once was. */
+  acceptLoss(scope: Scope, { reader, machine }: Giver): void {
+    for (const [key, versions] of this.#versions) {
+      if (!isInScope(textBytes(key), scope)) continue;
+      const record = reader.get(textBytes(key));
+      demand(
+        record === undefined || versions.some((version) => equalData(version.record, record)),
+        "a recovery invents nothing",
+        () => `${key} is ${recordText(record)}`,
+      );
+      const store = this.#stores.get(familyOf(key));
+      if (record === undefined) store?.remove(key);
+      else store?.correct(key, record);
+      store?.setEnd(key, machine.expiries.of(key));
+      this.#add(key, machine.revision, record);
     }
   }
 

@@ -15,6 +15,8 @@ import { ShardProgram } from "./program.ts";
 
 /** The requests for moving keys that follow each step of a move. */
 const BURST = 3;
+/** How often the operator cancels a move right after one of its steps. */
+const CANCEL_CHANCE = 0.04;
 
 /** A cluster, its clients, an operator who moves shards, and the faults of one seed. */
 export class ShardWorld {
@@ -105,13 +107,15 @@ export class ShardWorld {
     });
   }
 
-  /** Aims requests and faults at the move. */
+  /** Aims requests, cancellations and faults at the move. */
   #onPart(group: GroupId, { move }: MovePart): void {
     if (this.#isHealed) return;
     const random = this.#random;
     const moving = FAMILIES.filter((family) => isInScope(textBytes(family), move));
     for (let count = 0; count < BURST && moving.length > 0; count++)
       this.#someProgram.request(random.pick(moving));
+    if (random.isLucky(CANCEL_CHANCE))
+      this.#someProgram.attempt(({ shards }) => shards.change(() => [{ kind: "cancel-moves" }]));
     if (!random.isLucky(this.plan.strikeChance)) return;
     const leader = this.cluster.members.find(({ groups }) =>
       groups.some(({ id, isLeading }) => id === group && isLeading),

@@ -1,19 +1,35 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../../base/ids.ts";
-import { HEARTBEAT_MS } from "../../base/limits.ts";
+import { HEARTBEAT_MS, HOME_AGE_MS_MAX } from "../../base/limits.ts";
+import { encodeShape } from "../../base/shape.ts";
 import { movedAway } from "../../kv/shards/holdings.ts";
 import { groupOf, type ShardGroup, type ShardMap } from "../../kv/shards/map.ts";
+import { leftoverOf } from "../../kv/shards/move-progress.ts";
+import { MOVE_STEP } from "../../kv/shards/move-step.ts";
+import type { CopyCursor, CopyPage } from "../../kv/shards/page.ts";
+import { emptyLastPage, PageMaker } from "../../kv/shards/page-maker.ts";
 import { preferredLeaders } from "../../kv/shards/placement.ts";
 import type { Member, Membership } from "../../paxos/membership.ts";
 import type { GroupStatus } from "../../wire/status-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group, SharedParts } from "../group.ts";
+import { OWN_LINK } from "../replies.ts";
+import { OwnRequests } from "../requests/encoded-command.ts";
 import { RESTING_HEARTBEAT_MS } from "./home-rest.ts";
 import { HostedGroup } from "./hosted-group.ts";
 
 /** All groups besides home tick together, once for each heartbeat, so that their heartbeats share packets. */
 const GROUP_TICK_MS = HEARTBEAT_MS + 2;
+
+/** A node that has not learned of a group's loss serves it until its copy of home is too old. This adds a margin. */
+const FENCE_MS = HOME_AGE_MS_MAX + 2_000;
+
+/**
+ * Nobody knows the last revision of a lost group. No group makes this many revisions in a millisecond, so a multiple of
+ * the cluster time is above it, also when its shards come from an earlier loss.
+ */
+const REVISIONS_PER_MS_MAX = 1_000;
 
 export const HOME_IS_AWAY = failure(
   "no_leader",
@@ -27,6 +43,7 @@ export class Groups {
   readonly #time: ClusterClock;
   readonly #shared: SharedParts;
   readonly #chosenAtStart: Slot;
+  readonly #commands: OwnRequests;
   readonly #hosted = new Map<GroupId, HostedGroup>();
   /** The groups that got an input in this turn. */
   readonly #touched = new Set<HostedGroup>();
@@ -39,6 +56,8 @@ export class Groups {
   #followed: ShardMap["groups"] | undefined;
   /** The inputs from which the leaders were spread last. */
   #spread: { readonly groups: ShardMap["groups"]; readonly alive: string } | undefined;
+  /** The cluster time at which this node first saw each lost group of the map as lost. */
+  #lostSinceMs: ReadonlyMap<GroupId, number> = new Map();
   #principalChanges = 0;
   #tickedMs = Number.NEGATIVE_INFINITY;
   /** No resting group needs anything before this cluster time. */
@@ -48,6 +67,7 @@ export class Groups {
     this.home = home;
     this.#time = time;
     this.#shared = shared;
+    this.#commands = new OwnRequests(shared.node.random);
     this.#chosenAtStart = home.consensus.view.chosen;
     for (const id of shared.node.storage.groups) this.#open(id);
   }
@@ -129,14 +149,36 @@ export class Groups {
     return hosted?.group;
   }
 
+  /** Whether no node serves this lost group any more, not even one that is cut off from home. */
+  isFenced(id: GroupId): boolean {
+    const { timeMs } = this.#time;
+    return timeMs - (this.#lostSinceMs.get(id) ?? timeMs) >= FENCE_MS;
+  }
+
+  /** A page for the move out of a lost group, if this node is its survivor or it has none. Undefined until it may be read. */
+  salvage({ id, members }: ShardGroup, epoch: number, cursor: CopyCursor): CopyPage | undefined {
+    const { move } = this.map;
+    if (move?.epoch !== epoch || move.from !== id || !this.isFenced(id)) return undefined;
+    const releasedAt = this.#time.timeMs * REVISIONS_PER_MS_MAX;
+    if (members.length === 0) return emptyLastPage(cursor, releasedAt);
+    const { state, consensus } = this.touch(id)?.group ?? {};
+    if (state === undefined || state.refusal !== undefined || state.applied !== consensus?.view.chosen)
+      return undefined;
+    return new PageMaker(state).salvage(move, cursor, releasedAt);
+  }
+
   /** Ticks the groups besides home. */
   tick(nowMs: number): void {
-    if (this.map.groups !== this.#followed) this.#followMap();
+    if (this.map.groups !== this.#followed) {
+      this.#noteLosses();
+      this.#followMap();
+    }
     if (this.#hosted.size === 0 || nowMs - this.#tickedMs < GROUP_TICK_MS) return;
     this.#tickedMs = nowMs;
     this.#spreadLeaders();
     this.#followRights();
     for (const hosted of this.#awake) {
+      this.#discardLeftover(hosted);
       if (!hosted.isResting) hosted.tick(nowMs);
       this.#touched.add(hosted);
       if (!hosted.isResting) continue;
@@ -153,6 +195,16 @@ export class Groups {
     const { size } = this.#touched;
     for (const hosted of this.#touched) if (!hosted.group.endTurn(size)) this.#touched.delete(hosted);
     return hasMore || this.#touched.size > 0;
+  }
+
+  /** At a group's leader, deletes the next page of the rows that a cancelled move has left there. */
+  #discardLeftover(hosted: HostedGroup): void {
+    const { state, time, writes } = hosted.group;
+    const move = time.canStamp ? leftoverOf(state.machine.holdings, this.map) : undefined;
+    if (move === undefined) return;
+    hosted.wake();
+    const step = encodeShape(MOVE_STEP, { kind: "cancel", move });
+    writes.admit({ link: OWN_LINK, id: 0 }, this.#commands.make({ kind: "move-step", step }, time.timeMs));
   }
 
   #lookAfterResting(): void {
@@ -192,6 +244,12 @@ export class Groups {
     }
   }
 
+  #noteLosses(): void {
+    const timeMs = Math.max(this.#time.timeMs, this.home.state.machine.timeMs);
+    const lost = this.map.groups.filter(({ isLost }) => isLost);
+    this.#lostSinceMs = new Map(lost.map(({ id }) => [id, this.#lostSinceMs.get(id) ?? timeMs]));
+  }
+
   /** Adds or removes one group. */
   #followMap(): void {
     const { map, home } = this;
@@ -199,7 +257,8 @@ export class Groups {
     // An older map, met while the log is replayed, would bring back a deleted group without its promises.
     if (this.#isRegrouping || home.state.isLost || home.state.applied < this.#chosenAtStart) return;
     const missing = map.groups.find(
-      ({ id, members }) => members.includes(storage.identity.node) && !this.#hosted.has(id),
+      ({ id, members, isLost }) =>
+        !isLost && members.includes(storage.identity.node) && !this.#hosted.has(id),
     );
     if (missing !== undefined) return this.#add(missing);
     if (this.#leaving !== undefined) return this.#remove(this.#leaving.group, this.#leaving.below);

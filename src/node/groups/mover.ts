@@ -6,11 +6,11 @@ import { decodeShape, encodeShape } from "../../base/shape.ts";
 import type { Operation } from "../../kv/command.ts";
 import { MOVE_PART } from "../../kv/shards/holdings.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
-import { groupOf, hasSwitched, isInUse, misplacedCount } from "../../kv/shards/map.ts";
+import { groupOf, isInUse, isLost, misplacedCount } from "../../kv/shards/map.ts";
 import type { MapChange } from "../../kv/shards/map-change.ts";
-import { MAP_CHANGES } from "../../kv/shards/map-change.ts";
+import { mapOperation } from "../../kv/shards/map-change.ts";
 import type { Errand } from "../../kv/shards/move-progress.ts";
-import { MoveProgress } from "../../kv/shards/move-progress.ts";
+import { MoveProgress, stageOf } from "../../kv/shards/move-progress.ts";
 import { MOVE_STEP } from "../../kv/shards/move-step.ts";
 import { COPY_PAGE } from "../../kv/shards/page.ts";
 import { placementPlan } from "../../kv/shards/placement.ts";
@@ -52,8 +52,9 @@ export class Mover {
   /** Nothing is asked before this time, unless the awaited answer comes. */
   #nextMs = 0;
   #answeredMs = 0;
-  /** The epoch of the map in which there was nothing to do. */
-  #idleEpoch: number | undefined;
+  /** The epoch of the map at the last look, and whether there was nothing to do. */
+  #epoch = 0;
+  #isIdle = false;
   #steady = { changes: -1, sinceMs: 0 };
 
   constructor(groups: Groups, router: Router, shared: SharedParts) {
@@ -68,10 +69,13 @@ export class Mover {
     const { map, home } = this.#groups;
     if (map.groups.length === 0) return false;
     const nowMs = this.#shared.node.clock.nowMs();
-    if (nowMs < this.#nextMs && (this.#idleEpoch ?? map.epoch) === map.epoch) return false;
+    // A repair of the map ends the wait for a group that does not answer.
+    const isOutdated = this.#awaited?.kind !== "change-map" && map.epoch !== this.#epoch;
+    if (nowMs < this.#nextMs && !isOutdated) return false;
+    this.#epoch = map.epoch;
     const errand = home.time.isLeading ? this.#nextErrand(map, nowMs) : undefined;
-    if (errand === undefined || this.#idleEpoch !== undefined) this.#noteAnswer(nowMs);
-    this.#idleEpoch = errand === undefined ? map.epoch : undefined;
+    if (errand === undefined || this.#isIdle) this.#noteAnswer(nowMs);
+    this.#isIdle = errand === undefined;
     this.#attemptMs =
       this.#awaited === undefined ? this.#attemptMs : Math.min(2 * this.#attemptMs, ATTEMPT_MS_MAX);
     this.#awaited = errand;
@@ -85,7 +89,7 @@ export class Mover {
     if (errand.kind !== "change-map" && nowMs - this.#answeredMs > STUCK_MS)
       this.#shared.health.alarms.raise(
         "move",
-        `a move of shards waits for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm shard ls`,
+        `a move of shards waits for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm doctor names the way out`,
       );
     this.#router.ask(this.#requestOf(errand, map), (body) => this.#onAnswer(errand, body));
     return true;
@@ -95,7 +99,9 @@ export class Mover {
     const { move } = map;
     if (move !== undefined) {
       if (this.#progress?.move.epoch !== move.epoch) this.#progress = new MoveProgress(move);
-      return this.#progress.next(hasSwitched(map));
+      const isServed = (id: GroupId): boolean => isLost(map, id) && !this.#groups.isFenced(id);
+      if (isServed(move.from) || isServed(move.to)) return undefined;
+      return this.#progress.next(stageOf(map, move));
     }
     const changes = this.#drops(map, nowMs);
     if (map.prefixes.some((prefix) => misplacedCount(prefix) > 0)) changes.push({ kind: "begin-move" });
@@ -104,11 +110,13 @@ export class Mover {
   }
 
   #drops(map: ShardMap, nowMs: number): MapChange[] {
-    for (const id of this.#emptySince.keys()) if (groupOf(map, id) === undefined) this.#emptySince.delete(id);
+    // A cancelled move leaves a retired group its shards.
+    for (const id of this.#emptySince.keys())
+      if (groupOf(map, id)?.isRetired !== true || isInUse(map, id)) this.#emptySince.delete(id);
     for (const { id, isRetired } of map.groups)
       if (isRetired && !this.#emptySince.has(id) && !isInUse(map, id)) this.#emptySince.set(id, nowMs);
     return [...this.#emptySince]
-      .filter(([, sinceMs]) => nowMs - sinceMs >= RETIRED_MS)
+      .filter(([id, sinceMs]) => isLost(map, id) || nowMs - sinceMs >= RETIRED_MS)
       .map(([id]) => ({ kind: "drop-group", id }));
   }
 
@@ -128,7 +136,7 @@ export class Mover {
     const [group, operation]: [GroupId, Operation] =
       errand.kind === "step"
         ? [errand.group, { kind: "move-step", step: encodeShape(MOVE_STEP, errand.step) }]
-        : [GROUP_ZERO, { kind: "change-map", epoch, changes: encodeShape(MAP_CHANGES, errand.changes) }];
+        : [GROUP_ZERO, mapOperation(epoch, errand.changes)];
     const command = this.#commands.make(operation, this.#groups.home.time.timeMs).bytes;
     return { ...asked, kind: "mutate", group, command, forwarded: false };
   }

@@ -115,7 +115,9 @@ export class MemberChanges {
     const endangered = step.kind === "remove" && !isBegun ? this.#groupThatNeeds(step.name) : undefined;
     if (endangered === undefined) return this.#begin(waiting, next, nowMs);
     if (nowMs < waiting.obstaclesUntilMs) return undefined;
-    const message = `without ${step.name}, no majority of group ${endangered.id} answers: start its other members, or wait until its shards have moved (kvadm shard ls)`;
+    const message =
+      `without ${step.name}, no majority of group ${endangered.id} answers: start its other members, or wait until its shards have moved ` +
+      `(kvadm shard ls); if its members are gone for good, run kvadm group recover ${endangered.id} first`;
     return asBody(failure("unsafe", "not_applied", message), false);
   }
 

@@ -1,8 +1,10 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { encodeShape } from "../../base/shape.ts";
 import { narrowed, type Rights } from "../../kv/rights.ts";
 import { movedAway } from "../../kv/shards/holdings.ts";
-import { groupOf } from "../../kv/shards/map.ts";
+import { groupOf, type ShardGroup } from "../../kv/shards/map.ts";
+import { COPY_PAGE } from "../../kv/shards/page.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
@@ -21,7 +23,8 @@ import type { Relay } from "./relay.ts";
 import { Standings } from "./standings.ts";
 
 export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
-  readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake">;
+  readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake"> &
+    Partial<Pick<Groups, "salvage">>;
   readonly relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
   readonly transport: Pick<TransportService, "sendMessage" | "measure">;
   readonly counters: Pick<Counters, "add" | "addRequest">;
@@ -102,6 +105,11 @@ export class Router {
       const isKnown = groupOf(groups.map, id) !== undefined;
       return this.#refuse(origin, request, isKnown ? HOME_IS_AWAY : movedAway({ group: id }));
     }
+    const named = id === GROUP_ZERO ? undefined : groupOf(groups.map, id);
+    if (named?.isLost) return this.#askLost(origin, request, named);
+    // A node may still hold a group that the map has dropped as lost.
+    if (named === undefined && id !== GROUP_ZERO)
+      return this.#refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
     if (group === undefined) return this.#relay(origin, request, rights);
     switch (request.kind) {
@@ -160,12 +168,24 @@ export class Router {
     }
   }
 
+  /** A lost group serves nothing but the copy of its shards, even if its members are back. */
+  #askLost(origin: Origin, request: Request, group: ShardGroup): void {
+    const { groups, relay, identity } = this.#deps;
+    const [survivor = identity.node] = group.members;
+    if (request.kind === "copy-page" && survivor !== identity.node)
+      return relay.send(origin, request, survivor);
+    const page =
+      request.kind === "copy-page" ? groups.salvage?.(group, request.epoch, request.cursor) : undefined;
+    if (page !== undefined)
+      return relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
+    const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if it lasts`;
+    this.#refuse(origin, request, failure("moved", "not_applied", message));
+  }
+
   /** The request is for a group that is not at this node. */
   #relay(origin: Origin, request: Request, rights: Rights | undefined): void {
-    const { groups, relay } = this.#deps;
-    const { group = GROUP_ZERO } = request;
+    const { relay } = this.#deps;
     if (request.kind === "cancel") return relay.cancel(origin);
-    if (groupOf(groups.map, group) === undefined) return this.#refuse(origin, request, movedAway({ group }));
     if (request.kind !== "mutate" || this.#mayPass(origin, request, rights)) relay.send(origin, request);
   }
 

@@ -6,9 +6,9 @@ import { encodeShape } from "../../../src/base/shape.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import type { CommandOutcome } from "../../../src/kv/outcome.ts";
-import { ALL_HOME, hasSwitched, type Move } from "../../../src/kv/shards/map.ts";
+import { ALL_HOME, type Move } from "../../../src/kv/shards/map.ts";
 import { MAP_CHANGES, type MapChange } from "../../../src/kv/shards/map-change.ts";
-import { MoveProgress } from "../../../src/kv/shards/move-progress.ts";
+import { MoveProgress, stageOf } from "../../../src/kv/shards/move-progress.ts";
 import { MOVE_STEP, type MoveStep } from "../../../src/kv/shards/move-step.ts";
 import { firstCursor, PAGE_ROWS_MAX } from "../../../src/kv/shards/page.ts";
 import { PageMaker } from "../../../src/kv/shards/page-maker.ts";
@@ -77,7 +77,7 @@ class Moving {
   advance(count: number): void {
     const { holdings } = this.home.machine;
     for (let done = 0; done < count && holdings.map.move !== undefined; done++) {
-      const errand = this.#progress.next(hasSwitched(holdings.map));
+      const errand = this.#progress.next(stageOf(holdings.map, this.#progress.move));
       if (errand.kind === "change-map") this.change(...errand.changes);
       else if (errand.kind === "read-page") {
         const page = new PageMaker(this.home).make(errand.epoch, errand.cursor);

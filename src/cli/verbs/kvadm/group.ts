@@ -8,9 +8,11 @@ import { usageError } from "../../program/program-error.ts";
 import type { Result } from "../../program/result.ts";
 import { withClient } from "../../session/session.ts";
 import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
+import { loseGroups, REPAIR_OPTIONS } from "../../shards/repairs.ts";
 import { knownGroup, parseGroup } from "../../shards/shard-text.ts";
 
 const GROUP = { group: { type: "string", describe: "the group's number" } } as const;
+const GROUPS = { groups: { type: "string", array: true, describe: "the numbers of the groups" } } as const;
 const NODES = {
   nodes: { type: "string", array: true, describe: "three or five nodes; the group then stays on them" },
 } as const;
@@ -18,7 +20,7 @@ const NODES = {
 /** `kvadm group`. */
 export const groupCommand: Command = {
   usage: "group",
-  describe: "add and remove the groups that serve shards, and choose their members",
+  describe: "add, remove and recover the groups that serve shards, and choose their members",
   commands: [
     {
       usage: "add [nodes..]",
@@ -52,6 +54,27 @@ export const groupCommand: Command = {
         ["$0 group members 2 n1 n4 n5", "a group with a new number takes the place of group 2"],
       ],
       run: (run) => (run.args.texts("nodes").length === 0 ? showMembers(run) : replace(run)),
+    },
+    {
+      usage: "recover <groups..>",
+      describe:
+        "after a group has lost its majority for good: copy its shards from a surviving member to a new group",
+      positionals: GROUPS,
+      options: REPAIR_OPTIONS,
+      examples: [
+        ["$0 group recover 2 --dry-run", "show what may be lost"],
+        ["$0 group recover 2 5", "two groups; all others go on serving"],
+      ],
+      run: (run) => loseGroups(run, run.args.texts("groups").map(besidesHome), "recover"),
+    },
+    {
+      usage: "abandon <groups..>",
+      describe:
+        "after a group has lost all members for good: give up its keys, and serve its shards again, empty",
+      positionals: GROUPS,
+      options: REPAIR_OPTIONS,
+      examples: [["$0 group abandon 2 --dry-run", "show the shards whose keys would be lost"]],
+      run: (run) => loseGroups(run, run.args.texts("groups").map(besidesHome), "abandon"),
     },
   ],
 };
@@ -94,7 +117,11 @@ async function showMembers(run: Run): Promise<Result> {
 }
 
 function groupIn({ args }: Run): GroupId {
-  const id = parseGroup(args.text("group"));
+  return besidesHome(args.text("group"));
+}
+
+function besidesHome(text: string): GroupId {
+  const id = parseGroup(text);
   if (id === GROUP_ZERO) throw usageError("home consists of all members of the cluster: see kvadm member");
   return id;
 }

@@ -21,6 +21,7 @@ import type { Json, Result } from "../../program/result.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
 import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../../shards/map-edit.ts";
 import { jsonMove, moveProgress } from "../../shards/moves.ts";
+import { cancelMoves, REPAIR_OPTIONS } from "../../shards/repairs.ts";
 import { knownGroup, parseGroup, parseShards, showShards } from "../../shards/shard-text.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import { columnsOf } from "../../terminal/table.ts";
@@ -94,6 +95,17 @@ export const shardCommand: Command = {
       examples: [["$0 shard merge users/", "its keys are ordinary keys again"]],
       run: (run) =>
         editMap(run, (layout) => spread(run, layout, { ...shardedOf(run, layout.map), groups: 0 })),
+    },
+    {
+      usage: "cancel",
+      describe:
+        "cancel the move under way and those that wait; the shards stay where they are, and no key is lost",
+      options: REPAIR_OPTIONS,
+      examples: [
+        ["$0 shard cancel --dry-run", "show the moves that would be cancelled"],
+        ["$0 shard cancel --yes", "also works while the target group has no majority"],
+      ],
+      run: cancelMoves,
     },
   ],
 };

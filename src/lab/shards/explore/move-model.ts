@@ -7,7 +7,7 @@ import { demandRule, ruleBrokenBy } from "../../explore/broken-rule.ts";
 import type { ModelScenario } from "../../model/model.ts";
 import type { Story, StoryStep, Variables } from "../../model/story.ts";
 import { type Entry, type GroupState, GroupStates } from "./group-states.ts";
-import { type MoverState, MoverStates } from "./mover-states.ts";
+import { type MoverState, MoverStates, stepCommand } from "./mover-states.ts";
 import { firstLog, KEY, LATE_MS, MOVES, type MoveScenario } from "./scenarios.ts";
 
 interface World {
@@ -16,6 +16,8 @@ interface World {
   movers: readonly MoverState[];
   /** The changes of the map so far: two for each move. */
   stage: number;
+  /** Whether the operator has made the scenario's repair, and whether the move has then ended without a new owner. */
+  repair: "none" | "made" | "dropped";
   /** Bit n is set when the request with sequence n was executed. */
   executed: number;
   /** The last state in which any group served the shard. */
@@ -24,13 +26,15 @@ interface World {
 
 type Event =
   /** A request that is lost changes nothing. After a lost answer the mover repeats its request, however late. */
-  | { readonly kind: "answered" | "answer-lost" | "restart"; readonly mover: number }
+  | { readonly kind: "answered" | "answer-lost" | "restart" | "read-map"; readonly mover: number }
+  | { readonly kind: "repair" }
   | { readonly kind: "request"; readonly group: GroupId; readonly command: Command }
   | { readonly kind: "time"; readonly group: GroupId };
 
 const GROUPS = [1, 2] as GroupId[];
 /** More requests than an undisturbed mover needs for all moves. */
 const ERRANDS_MAX = 40;
+const DISCARD = stepCommand({ kind: "cancel", move: MOVES[0] });
 
 /** The move of one shard, over the real state machines. `src/lab/shards/README.md` says what it leaves out. */
 export class MoveModel implements ModelScenario<World, Event> {
@@ -41,6 +45,8 @@ export class MoveModel implements ModelScenario<World, Event> {
   readonly #movers = new MoverStates();
   /** A new mover for each stage. */
   readonly #fresh: readonly MoverState[];
+  /** A new mover after the scenario's repair. */
+  readonly #repaired: MoverState;
   readonly #initial: World;
 
   constructor(scenario: MoveScenario, crypto: Crypto) {
@@ -54,11 +60,21 @@ export class MoveModel implements ModelScenario<World, Event> {
     this.about = scenario.about;
     this.#scenario = scenario;
     this.#groups = states;
+    const plain = { isSwitched: false, isCancelled: false, isSourceLost: false, isTargetLost: false };
+    const repair = scenario.repair && { [scenario.repair]: true };
+    this.#repaired = this.#movers.stateOf({ ...plain, ...repair, move: MOVES[0] }, []);
     this.#fresh = MOVES.slice(0, scenario.moves).flatMap((move) =>
-      [false, true].map((isSwitched) => this.#movers.stateOf({ move, isSwitched }, [])),
+      [false, true].map((isSwitched) => this.#movers.stateOf({ ...plain, move, isSwitched }, [])),
     );
-    const movers = Array.from({ length: scenario.movers }, () => this.#freshAt(0));
-    this.#initial = { groups: [served, states.empty(to)], movers, stage: 0, executed: 0, served };
+    const movers = Array.from({ length: scenario.movers }, () => this.#freshAt({ stage: 0, repair: "none" }));
+    this.#initial = {
+      groups: [served, states.empty(to)],
+      movers,
+      stage: 0,
+      repair: "none",
+      executed: 0,
+      served,
+    };
   }
 
   initial(): World {
@@ -70,12 +86,22 @@ export class MoveModel implements ModelScenario<World, Event> {
   }
 
   /** Movers are interchangeable, so their order does not count. */
-  key({ groups, movers, stage, executed, served }: World): string {
-    return [groups.map(({ id }) => id), movers.map(({ id }) => id).sort(), stage, executed, served.id].join();
+  key({ groups, movers, stage, repair, executed, served }: World): string {
+    return [
+      groups.map(({ id }) => id),
+      movers.map(({ id }) => id).sort(),
+      stage,
+      repair,
+      executed,
+      served.id,
+    ].join();
   }
 
-  moves({ movers, executed }: World): readonly Event[] {
+  moves({ movers, executed, stage, repair }: World): readonly Event[] {
     const { requests, hasTime } = this.#scenario;
+    const mayRepair = this.#scenario.repair !== undefined && repair === "none" && stage === 0;
+    // What a target group takes before home names it is lost with that group, as the manual says.
+    const asked = this.#scenario.repair === "isTargetLost" && stage === 0 ? GROUPS.slice(0, 1) : GROUPS;
     const sent = requests.filter(({ identity }) =>
       requests
         .slice(0, identity.acknowledged)
@@ -85,7 +111,11 @@ export class MoveModel implements ModelScenario<World, Event> {
       ...movers.flatMap((_, mover) =>
         (["answered", "answer-lost", "restart"] as const).map((kind) => ({ kind, mover })),
       ),
-      ...GROUPS.flatMap((group) => sent.map((command): Event => ({ kind: "request", group, command }))),
+      ...(mayRepair ? [{ kind: "repair" } as const] : []),
+      ...(repair === "made" && stage === 0
+        ? movers.map((_, mover): Event => ({ kind: "read-map", mover }))
+        : []),
+      ...asked.flatMap((group) => sent.map((command): Event => ({ kind: "request", group, command }))),
       ...(hasTime ? GROUPS.map((group): Event => ({ kind: "time", group })) : []),
     ];
   }
@@ -93,9 +123,13 @@ export class MoveModel implements ModelScenario<World, Event> {
   apply(world: World, event: Event): void {
     if (event.kind === "time") this.#choose(world, event.group, LATE_MS);
     else if (event.kind === "request") this.#request(world, event.group, event.command);
-    else {
+    else if (event.kind === "repair") world.repair = "made";
+    else if (event.kind === "read-map") {
+      const { answers } = moverOf(world, event.mover);
+      world.movers = world.movers.with(event.mover, this.#movers.stateOf(this.#repaired.stage, answers));
+    } else {
       const next =
-        event.kind === "restart" ? this.#freshAt(world.stage) : this.#run(world, moverOf(world, event.mover));
+        event.kind === "restart" ? this.#freshAt(world) : this.#run(world, moverOf(world, event.mover));
       if (event.kind !== "answer-lost") world.movers = world.movers.with(event.mover, next);
     }
   }
@@ -107,13 +141,16 @@ export class MoveModel implements ModelScenario<World, Event> {
     // If a rule breaks on this path, the search will find that too, and will then show the steps.
     const broken = ruleBrokenBy(() => {
       for (const group of GROUPS) this.#choose(world, group, timeMs);
-      let mover = this.#freshAt(world.stage);
-      for (let count = 0; count < ERRANDS_MAX && world.stage < this.#fresh.length; count++)
+      let mover = this.#freshAt(world);
+      for (let count = 0; count < ERRANDS_MAX && !this.#hasEnded(world); count++)
         mover = this.#run(world, mover);
+      // The target group deletes its copy by itself.
+      if (world.repair === "dropped") this.#choose(world, MOVES[0].to, DISCARD);
     });
     if (broken !== undefined) return;
+    const { move } = this.#freshAt(world).stage;
     const hasEnded =
-      world.stage === this.#fresh.length && groupOf(world, this.#freshAt(world.stage).stage.move.to).serves;
+      this.#hasEnded(world) && groupOf(world, world.repair === "dropped" ? move.from : move.to).serves;
     demandRule(hasEnded, "every move ends", () => "a new mover cannot end the move from here");
     demandRule(
       world.groups.every((group) => group.serves || group.content === ""),
@@ -142,7 +179,12 @@ export class MoveModel implements ModelScenario<World, Event> {
     return { processes, steps };
   }
 
-  #freshAt(stage: number): MoverState {
+  #hasEnded({ stage, repair }: World): boolean {
+    return stage === this.#fresh.length || repair === "dropped";
+  }
+
+  #freshAt({ stage, repair }: Pick<World, "stage" | "repair">): MoverState {
+    if (stage === 0 && repair !== "none") return this.#repaired;
     return present(this.#fresh[stage] ?? this.#fresh.at(-1), "a scenario has a move");
   }
 
@@ -150,8 +192,10 @@ export class MoveModel implements ModelScenario<World, Event> {
   #run(world: World, mover: MoverState): MoverState {
     const { errand, command } = mover;
     if (errand.kind === "change-map") {
-      if (this.#fresh[world.stage]?.stage === mover.stage) world.stage++;
-      return this.#freshAt(world.stage);
+      const isCurrent = !this.#hasEnded(world) && this.#freshAt(world).stage === mover.stage;
+      if (isCurrent && errand.changes[0]?.kind === "drop-move") world.repair = "dropped";
+      else if (isCurrent) world.stage++;
+      return this.#freshAt(world);
     }
     if (command !== undefined) this.#choose(world, errand.group, command);
     return this.#movers.answered(mover, groupOf(world, errand.group));
@@ -182,12 +226,14 @@ export class MoveModel implements ModelScenario<World, Event> {
     const before = groupOf(world, group);
     const { state, outcome } = this.#groups.apply(before, entry);
     world.groups = world.groups.with(group - 1, state);
-    if (state === before || !state.serves) return outcome;
+    // No node passes a client's request to a lost group.
+    const isFenced = this.#scenario.repair === "isTargetLost" && world.repair !== "none";
+    if (state === before || !state.serves || (isFenced && group === MOVES[0].to)) return outcome;
     const { content, replica } = world.served;
     world.served = state;
     if (before.serves) return outcome;
     demandRule(
-      !world.groups.every(({ serves }) => serves),
+      isFenced || !world.groups.every(({ serves }) => serves),
       "at most one group serves a shard",
       () => "both answer reads",
     );
@@ -197,7 +243,7 @@ export class MoveModel implements ModelScenario<World, Event> {
       () => `'${content}' became '${state.content}'`,
     );
     demandRule(
-      state.replica.machine.revision > replica.machine.revision,
+      isFenced || state.replica.machine.revision > replica.machine.revision,
       "the revisions of a key rise",
       () => "the taker is behind the giver",
     );
@@ -223,6 +269,7 @@ function variablesOf({ groups, stage }: World): Readonly<Record<string, Variable
 
 function headingOf(world: World, event: Event): Pick<StoryStep, "process" | "title"> {
   if (event.kind === "time") return { process: `group ${event.group}`, title: `time becomes ${LATE_MS}` };
+  if (event.kind === "repair") return { process: "home", title: "the operator repairs the map" };
   if (event.kind === "request")
     return {
       process: `group ${event.group}`,
@@ -230,6 +277,7 @@ function headingOf(world: World, event: Event): Pick<StoryStep, "process" | "tit
     };
   const who = `mover ${event.mover + 1}`;
   if (event.kind === "restart") return { process: "home", title: `${who} restarts` };
+  if (event.kind === "read-map") return { process: "home", title: `${who} learns of the repair` };
   const { errand } = moverOf(world, event.mover);
   const title = `${who}: ${errand.kind === "step" ? errand.step.kind : errand.kind}${event.kind === "answer-lost" ? ", answer lost" : ""}`;
   return { process: errand.kind === "change-map" ? "home" : `group ${errand.group}`, title };

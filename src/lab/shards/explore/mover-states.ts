@@ -3,16 +3,21 @@ import { encodeShape } from "../../../base/shape.ts";
 import type { Command } from "../../../kv/command.ts";
 import { MOVE_PART } from "../../../kv/shards/holdings.ts";
 import type { Move } from "../../../kv/shards/map.ts";
-import { type Errand, MoveProgress } from "../../../kv/shards/move-progress.ts";
+import { type Errand, MoveProgress, type MoveStage } from "../../../kv/shards/move-progress.ts";
 import { MOVE_STEP, type MoveStep } from "../../../kv/shards/move-step.ts";
 import { PageMaker } from "../../../kv/shards/page-maker.ts";
 import { encodedCommand } from "../../../node/requests/encoded-command.ts";
 import type { GroupState } from "./group-states.ts";
 
 /** The map as a mover sees it. */
-export interface Stage {
+export interface Stage extends MoveStage {
   readonly move: Move;
-  readonly isSwitched: boolean;
+}
+
+/** The state from which a group has answered, and the map with which the mover had asked. */
+interface Answer {
+  readonly group: GroupState;
+  readonly stage: Stage;
 }
 
 /** A mover that is about to make a request. It never changes, and equal states are one object. */
@@ -22,8 +27,7 @@ export interface MoverState {
   readonly errand: Errand;
   /** The errand as an entry for a log, if it is a step. */
   readonly command: Command | undefined;
-  /** The states of the groups when they answered its requests. */
-  readonly answers: readonly GroupState[];
+  readonly answers: readonly Answer[];
   readonly next: Map<GroupState, MoverState>;
 }
 
@@ -39,16 +43,18 @@ export class MoverStates {
 
   /** The mover after the group that it has asked has answered from this state. */
   answered(mover: MoverState, group: GroupState): MoverState {
-    const next = mover.next.get(group) ?? this.stateOf(mover.stage, [...mover.answers, group]);
+    const next =
+      mover.next.get(group) ?? this.stateOf(mover.stage, [...mover.answers, { group, stage: mover.stage }]);
     mover.next.set(group, next);
     return next;
   }
 
-  stateOf(stage: Stage, answers: readonly GroupState[]): MoverState {
+  stateOf(stage: Stage, answers: readonly Answer[]): MoverState {
     const progress = new MoveProgress(stage.move);
     const heard: Record<number, string> = {};
-    for (const { replica } of answers) {
-      const asked = progress.next(stage.isSwitched);
+    for (const answer of answers) {
+      const { replica } = answer.group;
+      const asked = progress.next(answer.stage);
       const { group, part } = replica.machine.holdings;
       if (asked.kind === "read-page") {
         const page = new PageMaker(replica).make(asked.epoch, asked.cursor);
@@ -58,11 +64,11 @@ export class MoverStates {
         if (part.move.epoch === stage.move.epoch) heard[group] = toHex(encodeShape(MOVE_PART, part));
       }
     }
-    const errand = progress.next(stage.isSwitched);
+    const errand = progress.next(stage);
     const command = errand.kind === "step" ? this.#commandOf(errand.step) : undefined;
     const text = JSON.stringify([
       stage.move.epoch,
-      stage.isSwitched,
+      [stage.isSwitched, stage.isCancelled, stage.isTargetLost],
       heard,
       errand.kind,
       command && toHex(command.payload),

@@ -21,6 +21,8 @@ export interface MoveScenario {
   readonly requests: readonly Command[];
   /** Whether the time of each group may jump to LATE_MS. */
   readonly hasTime: boolean;
+  /** What an operator may do at any time before the first move has its new owner. It needs `moves: 1`. */
+  readonly repair?: "isCancelled" | "isTargetLost";
 }
 
 const PREFIX = textBytes("p/");
@@ -101,5 +103,23 @@ export const MOVE_SCENARIOS: readonly MoveScenario[] = [
     movers: 2,
     requests: [request(1, INCR), request(2, { kind: "delete", key: KEY, previous: false }, 1)],
     hasTime: false,
+  },
+  {
+    name: "shard-cancel",
+    about: "an operator cancels a move at any step, while a mover that has not learned of it goes on",
+    moves: 1,
+    movers: 2,
+    requests: [request(1, INCR)],
+    hasTime: false,
+    repair: "isCancelled",
+  },
+  {
+    name: "shard-target-lost",
+    about: "the target group is declared lost at any step, but is only cut off and still takes late steps",
+    moves: 1,
+    movers: 2,
+    requests: [request(1, INCR)],
+    hasTime: false,
+    repair: "isTargetLost",
   },
 ];
