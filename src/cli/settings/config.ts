@@ -320,11 +320,20 @@ function unknownVariables(environment: ConfigSources["environment"]): readonly P
   const known = SETTING_KEYS.map(variableOf);
   return Object.keys(environment)
     .filter((name) => name.startsWith("KVD_SERVER_") && !known.includes(name))
+    .filter((name) => !isOfService(name, environment[name] ?? ""))
     .map((name) => {
       const nearest = nearestName(name, known);
       const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;
       return { text: `the environment variable ${name} is not a setting${hint}` };
     });
+}
+
+/** Kubernetes gives every pod such variables for each Service, whose name may begin with `kvd-server`. */
+function isOfService(name: string, value: string): boolean {
+  if (name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//.test(value)) return true;
+  return /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT_\d+_(?:TCP|UDP|SCTP)(?:_PROTO|_PORT|_ADDR)?)$/.test(
+    name,
+  );
 }
 
 function explainUnknown(name: string): string {

@@ -3,6 +3,7 @@ import t from "tap";
 import { ProgramError } from "../../../src/cli/program/program-error.ts";
 import type { ConfigSources } from "../../../src/cli/settings/config.ts";
 import { loadConfig } from "../../../src/cli/settings/config.ts";
+import { httpOf } from "../../../src/cli/settings/http-config.ts";
 
 const GOOD = "data_dir: /d\nsecurity: plain\n";
 
@@ -246,4 +247,32 @@ t.test("a thousands separator is not read as a decimal point", async (t) => {
 
 t.test("a property that every object has is not a choice", async (t) => {
   t.match(errorOf(`${GOOD}log_level: constructor\n`), /kvd.yaml:3: log_level/);
+});
+
+t.test("HTTP settings are checked with the default of http.auth", async (t) => {
+  const everywhere = "data_dir: /d\nhttp.listen: 0.0.0.0:7480\n";
+  const tls = "http.tls.cert: /c.pem\nhttp.tls.key: /k.pem\n";
+  t.match(httpOf(load(everywhere + tls).config.http, true), { auth: "token" });
+  t.match(errorOf(everywhere), /^kvd\.yaml:2: http\.listen: http\.auth: token needs http\.tls\.cert/);
+  t.match(errorOf(`${everywhere}${tls}security: plain\n`), /with http\.auth: off/);
+  const { http } = load(`${everywhere}${tls}security: auto\n`).config;
+  t.match(httpOf(http, true), { auth: "token" });
+  t.throws(() => httpOf(http, false), { exitCode: 2, message: /has no keys.* only on loopback/ });
+});
+
+t.test("the variables of a Kubernetes Service are no mistakes", async (t) => {
+  for (const service of ["KVD_SERVER", "KVD_SERVER_0", "KVD_SERVER_HTTP"]) {
+    const environment = {
+      [`${service}_SERVICE_HOST`]: "10.0.0.1",
+      [`${service}_SERVICE_PORT`]: "7400",
+      [`${service}_SERVICE_PORT_PEERS`]: "7400",
+      [`${service}_PORT`]: "udp://10.0.0.1:7400",
+      [`${service}_PORT_7400_UDP`]: "udp://10.0.0.1:7400",
+      [`${service}_PORT_7400_UDP_PROTO`]: "udp",
+      [`${service}_PORT_7400_UDP_PORT`]: "7400",
+      [`${service}_PORT_7400_UDP_ADDR`]: "10.0.0.1",
+    };
+    t.same(load(GOOD, { environment }), load(GOOD), service);
+  }
+  t.match(errorOf(GOOD, { environment: { KVD_SERVER_PORT: "7400" } }), /KVD_SERVER_PORT is not a setting/);
 });
