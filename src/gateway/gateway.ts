@@ -84,7 +84,8 @@ export class Gateway {
     this.#app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
     this.#app.setErrorHandler((error, request, reply) => this.#refuse(error, request, reply));
     this.#app.addHook("onRequest", async (request, reply) => {
-      reply.headers(OWN_ORIGIN_ONLY);
+      // A cache that answers without asking would break every consistency level, also with a 404.
+      reply.headers(OWN_ORIGIN_ONLY).header("Cache-Control", "no-cache");
       refuseHead(request.raw);
       refuseForeignHost(request.headers, options.openHost);
       refuseForeignOrigin(request.raw);

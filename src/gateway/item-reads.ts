@@ -6,6 +6,7 @@ import { isUnchanged, tagOf } from "./entity-tags.ts";
 import { notFound } from "./http-error.ts";
 import { ITEM_HISTORY } from "./item-history.ts";
 import { itemKey } from "./item-path.ts";
+import { JSON_MEDIA_TYPE, preferredType } from "./json-fields.ts";
 import { itemOf, touchKey } from "./keys.ts";
 import { showOctets } from "./octets.ts";
 import type { Answer, Input, Plan, Route } from "./route.ts";
@@ -50,7 +51,8 @@ export const ITEM_READ: Route = {
 
 function planGet(input: Input): Plan {
   const key = itemKey(input.rest);
-  const isRaw = input.query.flag("raw") || (input.headers.accept ?? "").startsWith(RAW_TYPE);
+  const isRaw =
+    input.query.flag("raw") || preferredType(input.headers.accept, JSON_MEDIA_TYPE, RAW_TYPE) === RAW_TYPE;
   return {
     touches: [touchKey("read", key)],
     conditional: true,

@@ -1,23 +1,49 @@
+import Negotiator from "negotiator";
+import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX, VALUE_BYTES_MAX } from "../base/limits.ts";
 import { nearestName } from "../base/nearest.ts";
 import { savedText, TextError, withoutInvisibleEnds } from "../base/saved-text.ts";
-import type { Json, Member } from "../kv/json-text.ts";
+import type { Json, JsonGuard, Member } from "../kv/json-text.ts";
 import { parseJson, printJson } from "../kv/json-text.ts";
 import { badRequest, HttpError } from "./http-error.ts";
 import { base64Octets, textOctets } from "./octets.ts";
 import type { Fields } from "./parameters.ts";
 import { checkedDuration, checkedFlag } from "./parameters.ts";
 
+/** The largest transaction, with one argument of the greatest size in which every second byte is a value. */
+const JSON_VALUES_MAX = 16 * TXN_OPERATIONS_MAX + VALUE_BYTES_MAX / 2;
+
 /** Parses a body as JSON. Throws a 400 when it is not JSON, or has a name twice. */
-export function jsonBody(body: Uint8Array): Json {
+export function jsonBody(body: Uint8Array, guard?: JsonGuard): Json {
   if (body.length === 0) throw badRequest("the body is empty; a JSON document is needed");
   const text = withoutInvisibleEnds(bodyText(body));
-  const json = parseJson(new TextEncoder().encode(text), "refused");
+  const json = parseJson(new TextEncoder().encode(text), "refused", guard);
   if (typeof json !== "string") return json;
   const isUnquoted = /^[\s'"]*[{[]\s*[^\s"'{}[\],]+\s*[:,}\]]/.test(text);
   const hint = isUnquoted
     ? "; a shell may have taken its quotes: send it as a file, by --data-binary @FILE"
     : "";
   throw badRequest(`the body is not JSON: ${json}${hint}`);
+}
+
+/**
+ * Like `jsonBody`, for a body that is a list of operations, or has such lists as members. It counts while it reads,
+ * because the node stands still meanwhile, and a parsed value takes a hundred times the memory of its text.
+ */
+export function listBody(body: Uint8Array, entriesMax: number): Json {
+  let values = 0;
+  return jsonBody(body, (depth, position) => {
+    if (depth <= 2 && position > entriesMax) throw tooMany(entriesMax);
+    if (++values > JSON_VALUES_MAX)
+      throw badRequest(
+        `the body has more than ${JSON_VALUES_MAX} JSON values; send large documents as strings`,
+      );
+  });
+}
+
+function tooMany(limit: number): HttpError {
+  return badRequest(
+    `the body has too many entries for one request; the limit is ${limit}: send them in several`,
+  );
 }
 
 /** Reads a body as text, in whichever encoding an editor saved it. Throws a 400 for binary data. */
@@ -127,6 +153,19 @@ export function isString(json: Json): json is Extract<Json, { kind: "scalar" }> 
   return json.kind === "scalar" && json.text.startsWith('"');
 }
 
+/** The offered type that an Accept header prefers. The first one also serves a request that accepts none of them. */
+export function preferredType(
+  accept: string | undefined,
+  ...offered: readonly [string, ...string[]]
+): string {
+  if (accept === undefined) return offered[0];
+  // No parameter but the weight changes an answer here, and the library would match them all.
+  const headers = { accept: accept.replaceAll(/;(?!\s*q=)[^;,]*/gi, "") };
+  return new Negotiator({ headers }).mediaType(offered) ?? offered[0];
+}
+
+export const JSON_MEDIA_TYPE = "application/json";
+
 /** Media types whose body may be JSON. Forms are included, because `curl -d` labels every body as one. */
 const JSON_TYPES = /^(?:application\/(?:[\w.-]+\+)?json|application\/x-www-form-urlencoded)?$/;
 export const FORM_TYPE = "application/x-www-form-urlencoded";
@@ -150,16 +189,19 @@ export function isForm(type: string, body: Uint8Array): boolean {
   return type === FORM_TYPE && !/^\s*['"]?[{[]/.test(bodyText(body));
 }
 
-/** The text of a form, still percent-encoded. Throws a 400 if the body is only labelled as a form. */
+/** The text of a form, still percent-encoded. Throws a 400 if it has too many fields, or is only labelled as a form. */
 export function formText(body: Uint8Array): string {
-  const text = bodyText(body).replaceAll(/^\n+|\n+$/g, "");
+  const text = bodyText(body).replaceAll(/^\n+|(?<!\n)\n+$/g, "");
   // A form has its line ends percent-encoded. A body with bare ones is another kind of file.
   if (text.includes("\n"))
     throw badRequest(
       "the body has several lines, so it is not a form; send JSON, or write a line end as %0A; kvcli import reads CSV and other files",
     );
-  const bare = text.split("&").find((part) => part !== "" && !part.includes("="));
-  if (bare !== undefined)
-    throw badRequest(`'${bare.slice(0, 60)}' in the form has no value; write NAME=VALUE, or send JSON`);
+  let count = 0;
+  for (const [part] of text.matchAll(/[^&]+/g)) {
+    if (++count > SLOT_KEYS_MAX) throw tooMany(SLOT_KEYS_MAX);
+    if (!part.includes("="))
+      throw badRequest(`'${part.slice(0, 60)}' in the form has no value; write NAME=VALUE, or send JSON`);
+  }
   return Buffer.from(text, "utf8").toString("latin1");
 }

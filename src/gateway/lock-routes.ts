@@ -7,7 +7,7 @@ import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "./common-p
 import { fenceText } from "./fence-header.ts";
 import { badRequest, HttpError, notFound } from "./http-error.ts";
 import { lockNameOf } from "./item-path.ts";
-import { isForm, JsonFields, jsonBody, mediaType } from "./json-fields.ts";
+import { isForm, JSON_MEDIA_TYPE, JsonFields, jsonBody, mediaType, preferredType } from "./json-fields.ts";
 import { checkedValue } from "./keys.ts";
 import { claim, type Standing } from "./lock-claim.ts";
 import { octetsField } from "./octets.ts";
@@ -161,7 +161,7 @@ function routesOf(words: Words): readonly Route[] {
 function planGet({ rest, headers }: Input): Plan {
   const name = lockNameOf(rest);
   const touches = touchesOf("read", name);
-  if ((headers.accept ?? "").startsWith(EVENTS_TYPE))
+  if (preferredType(headers.accept, JSON_MEDIA_TYPE, EVENTS_TYPE) === EVENTS_TYPE)
     return { touches, act: (context) => observed(context, name, headers["last-event-id"] !== undefined) };
   return {
     touches,

@@ -27,7 +27,10 @@ export function base64Text(bytes: Uint8Array): string {
 /** Decodes base64 or base64url, padded or not. Throws a 400 that names `where`. */
 export function base64Octets(text: string, where: string): Uint8Array {
   const bytes = Buffer.from(text, "base64");
-  const bare = text.replace(/=+$/, "").replaceAll("-", "+").replaceAll("_", "/");
+  const bare = text
+    .replace(/={1,2}$/, "")
+    .replaceAll("-", "+")
+    .replaceAll("_", "/");
   if (!BASE64.test(text) || bytes.toString("base64").replace(/=+$/, "") !== bare)
     throw badRequest(`${where} is not base64`);
   return new Uint8Array(bytes);

@@ -118,19 +118,16 @@ export function checkedDuration(text: string, where: string, msMax: number, msMi
 
 /** The pairs of a query or form, in order; a name without `=` has the empty value. */
 export function pairsOf(encoded: string): readonly (readonly [name: string, value: Uint8Array])[] {
-  return encoded
-    .split("&")
-    .filter((part) => part !== "")
-    .map((part) => {
-      const equals = part.indexOf("=");
-      const name = percentDecoded(equals === -1 ? part : part.slice(0, equals), " ");
-      const value = percentDecoded(equals === -1 ? "" : part.slice(equals + 1), " ");
-      if (name === undefined || value === undefined)
-        throw badRequest(`'${part.slice(0, 60)}': a % has to be followed by two hexadecimal digits`);
-      const text = utf8Text(name);
-      if (text === undefined) throw badRequest("the name of a parameter is not UTF-8");
-      return [text, value] as const;
-    });
+  return (encoded.match(/[^&]+/g) ?? []).map((part) => {
+    const equals = part.indexOf("=");
+    const name = percentDecoded(equals === -1 ? part : part.slice(0, equals), " ");
+    const value = percentDecoded(equals === -1 ? "" : part.slice(equals + 1), " ");
+    if (name === undefined || value === undefined)
+      throw badRequest(`'${part.slice(0, 60)}': a % has to be followed by two hexadecimal digits`);
+    const text = utf8Text(name);
+    if (text === undefined) throw badRequest("the name of a parameter is not UTF-8");
+    return [text, value] as const;
+  });
 }
 
 function unknownReason(name: string, allowed: readonly string[]): string {

@@ -11,6 +11,7 @@ import {
   revisionOf,
 } from "./common-parameters.ts";
 import { badRequest, HttpError } from "./http-error.ts";
+import { JSON_MEDIA_TYPE, preferredType } from "./json-fields.ts";
 import { intervalField, listedItem } from "./keys.ts";
 import { base64Text } from "./octets.ts";
 import type { Parameter } from "./parameters.ts";
@@ -130,7 +131,7 @@ function planRange(input: Input): Plan {
   const keysOnly = query.flag("keys_only");
   const bytesMax = query.integer("max_bytes", 1, PAGE_BYTES_MAX);
   const isCount = query.flag("count_only");
-  const isLines = (headers.accept ?? "").startsWith(LINES_TYPE);
+  const isLines = preferredType(headers.accept, JSON_MEDIA_TYPE, LINES_TYPE) === LINES_TYPE;
   const wanted: RangeOptions = {
     start,
     ...(end === undefined ? {} : { end }),

@@ -4,6 +4,7 @@ import type { RangePage } from "../client/replies.ts";
 import { headersOf, json } from "./answer.ts";
 import { KEY, READ_PARAMETERS, REVISION, revisionOf } from "./common-parameters.ts";
 import { notFound } from "./http-error.ts";
+import { JSON_MEDIA_TYPE, preferredType } from "./json-fields.ts";
 import { checkedKey, intervalField, itemOf, touchKey } from "./keys.ts";
 import { base64Text, showOctets, utf8Text } from "./octets.ts";
 import type { Answer, Context, Input, Plan, Route } from "./route.ts";
@@ -80,7 +81,7 @@ function planKeys({ query, headers }: Input): Plan {
   const { start, end } = intervalField(query);
   const limit = query.integer("limit", 1, KEYS_MAX) ?? KEYS_MAX;
   const isBase64 = query.choice("encoding", ["utf-8", "base64"]) === "base64";
-  const isText = /^text\/plain\b/.test(headers.accept ?? "");
+  const isText = preferredType(headers.accept, JSON_MEDIA_TYPE, "text/plain") === "text/plain";
   return {
     touches: [{ access: "read", start, end }],
     act: async ({ client, read }) => {

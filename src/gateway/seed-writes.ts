@@ -1,11 +1,11 @@
-import { TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../base/limits.ts";
+import { SLOT_KEYS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../base/limits.ts";
 import type { LifetimeOptions } from "../client/options.ts";
 import { type Json, parseJson } from "../kv/json-text.ts";
 import { json } from "./answer.ts";
 import { askedFields, namesAny } from "./asked-fields.ts";
 import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS, refuseWeakChange } from "./common-parameters.ts";
 import { badRequest } from "./http-error.ts";
-import { FORM_TYPE, formText, isForm, isString, JsonFields, jsonBody, mediaType } from "./json-fields.ts";
+import { FORM_TYPE, formText, isForm, isString, JsonFields, listBody, mediaType } from "./json-fields.ts";
 import { checkedKey, checkedValue, lifetimeField, touchKey } from "./keys.ts";
 import { octetsField, showOctets, textOctets } from "./octets.ts";
 import { type Parameter, Parameters, pairsOf } from "./parameters.ts";
@@ -248,7 +248,7 @@ function planSetMulti(input: Input): Plan {
 
 function entriesOf({ headers, body }: Input): readonly Entry[] {
   if (isForm(mediaType(headers["content-type"]), body)) return formEntries(formText(body));
-  const document = jsonBody(body);
+  const document = listBody(body, SLOT_KEYS_MAX);
   if (document.kind === "array") return document.items.map((item, index) => itemEntry(item, `[${index}]`));
   if (document.kind === "scalar") throw badRequest("the body is neither a JSON object nor an array");
   if (isItem([...document.members.keys()])) return [itemEntry(document, "the item")];

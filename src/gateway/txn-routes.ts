@@ -1,5 +1,5 @@
 import { choiceOf } from "../base/choice.ts";
-import { TXN_BYTES_MAX } from "../base/limits.ts";
+import { TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../base/limits.ts";
 import type { TxnAnswer } from "../client/replies.ts";
 import type { TxnCompare, TxnDo, TxnRequest } from "../client/txn.ts";
 import type { Json } from "../kv/json-text.ts";
@@ -8,7 +8,7 @@ import type { KeyRecord } from "../kv/key-record.ts";
 import { json } from "./answer.ts";
 import { CHANGE_PARAMETERS, refuseWeakChange } from "./common-parameters.ts";
 import { badRequest, HttpError } from "./http-error.ts";
-import { isForm, JsonFields, jsonBody, mediaType } from "./json-fields.ts";
+import { isForm, JsonFields, listBody, mediaType } from "./json-fields.ts";
 import {
   checkedKey,
   checkedValue,
@@ -145,7 +145,7 @@ function planBatch(input: Input): Plan {
 function bodyFields({ query, headers, body }: Input, names: readonly string[]): JsonFields {
   refuseWeakChange(query);
   if (isForm(mediaType(headers["content-type"]), body)) throw badRequest("the body is not JSON");
-  return new JsonFields(jsonBody(body), names);
+  return new JsonFields(listBody(body, TXN_OPERATIONS_MAX), names);
 }
 
 const COMPARED = ["exists", "value", "version", "revision", "create_revision"] as const;

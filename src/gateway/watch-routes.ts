@@ -5,6 +5,7 @@ import type { Watch } from "../client/watch.ts";
 import { CHANGE, type Change, watchedFields } from "./changes.ts";
 import { TIMEOUT } from "./common-parameters.ts";
 import { badRequest, HttpError } from "./http-error.ts";
+import { JSON_MEDIA_TYPE, preferredType } from "./json-fields.ts";
 import { checkedKey, intervalField } from "./keys.ts";
 import { problemOf } from "./problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "./route.ts";
@@ -95,7 +96,7 @@ function planWatch(input: Input): Plan {
   const start = startOf(input);
   const withPrevious = query.flag("prev");
   const waitMs = query.duration("wait", WAIT_MS_MAX) ?? WAIT_MS;
-  const form = formOf(headers.accept ?? "");
+  const form = formOf(headers.accept);
   if (form !== "poll" && query.text("wait") !== undefined) throw badRequest("wait applies only to a poll");
   return {
     touches: [{ access: "read", start: interval.start, end: interval.end }],
@@ -147,9 +148,10 @@ function startOf({ query, headers }: Input): Start {
     : { from: revision, skip: Number(parts[2]) };
 }
 
-function formOf(accept: string): Form {
-  if (accept.startsWith(EVENTS_TYPE)) return "events";
-  return accept.startsWith(LINES_TYPE) ? "lines" : "poll";
+function formOf(accept: string | undefined): Form {
+  const type = preferredType(accept, JSON_MEDIA_TYPE, EVENTS_TYPE, LINES_TYPE);
+  if (type === EVENTS_TYPE) return "events";
+  return type === LINES_TYPE ? "lines" : "poll";
 }
 
 /** An HTTP reader cannot tell a node that is cut off from keys that do not change. An error sends it to another node. */

@@ -26,8 +26,18 @@ const encoder = new TextEncoder();
 /** How to treat a name that is given twice in an object. */
 export type TwiceNamed = "last counts" | "refused";
 
+/**
+ * Called before each value is read, with its depth and its position from 1 in its array or object. It may throw, so that
+ * a document is refused before all of it is built.
+ */
+export type JsonGuard = (depth: number, position: number) => void;
+
 /** The document that the bytes hold, or why they hold none (RFC 8259). */
-export function parseJson(bytes: Uint8Array, twiceNamed: TwiceNamed = "last counts"): Json | string {
+export function parseJson(
+  bytes: Uint8Array,
+  twiceNamed: TwiceNamed = "last counts",
+  guard?: JsonGuard,
+): Json | string {
   let text: string;
   try {
     text = decoder.decode(bytes);
@@ -35,7 +45,7 @@ export function parseJson(bytes: Uint8Array, twiceNamed: TwiceNamed = "last coun
     return "it is not UTF-8";
   }
   try {
-    return new JsonReader(text, twiceNamed).document();
+    return new JsonReader(text, twiceNamed, guard).document();
   } catch (error) {
     if (error instanceof JsonError) return error.message;
     throw error;
@@ -70,21 +80,24 @@ const SPACE = 0x20;
 class JsonReader {
   readonly #text: string;
   readonly #twiceNamed: TwiceNamed;
+  readonly #guard: JsonGuard | undefined;
   #at = 0;
 
-  constructor(text: string, twiceNamed: TwiceNamed) {
+  constructor(text: string, twiceNamed: TwiceNamed, guard: JsonGuard | undefined) {
     this.#text = text;
     this.#twiceNamed = twiceNamed;
+    this.#guard = guard;
   }
 
   document(): Json {
-    const json = this.#value(0);
+    const json = this.#value(0, 1);
     this.#skipBlanks();
     if (this.#at < this.#text.length) this.#fail("extra text follows the document");
     return json;
   }
 
-  #value(depth: number): Json {
+  #value(depth: number, position: number): Json {
+    this.#guard?.(depth, position);
     if (depth > DEPTH_MAX) this.#fail(`it is nested deeper than ${DEPTH_MAX}`);
     this.#skipBlanks();
     const first = this.#text[this.#at];
@@ -108,7 +121,7 @@ class JsonReader {
       if (!this.#take(":")) this.#fail("a colon is missing");
       const key = JSON.parse(name) as string;
       if (this.#twiceNamed === "refused" && members.has(key)) this.#fail(`the name ${name} is given twice`);
-      members.set(key, { name, value: this.#value(depth + 1) });
+      members.set(key, { name, value: this.#value(depth + 1, members.size + 1) });
     } while (this.#take(","));
     if (!this.#take("}")) this.#fail("an object is not closed");
     return { kind: "object", members };
@@ -118,7 +131,7 @@ class JsonReader {
     const items: Json[] = [];
     this.#at++;
     if (this.#take("]")) return { kind: "array", items };
-    do items.push(this.#value(depth + 1));
+    do items.push(this.#value(depth + 1, items.length + 1));
     while (this.#take(","));
     if (!this.#take("]")) this.#fail("an array is not closed");
     return { kind: "array", items };

@@ -142,3 +142,56 @@ t.test("a header that changes what a write means is obeyed or refused, never ign
   t.equal((await ask("DELETE /v1/kv?prefix=a&confirm=0", { headers: { "if-match": '"42"' } })).status, 400);
   t.equal(world.revision, 0);
 });
+
+t.test("no cache may answer a read without asking", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("PUT /v1/kv/a", { body: "1" });
+  for (const path of ["/v1/kv/a", "/v1/kv/none", "/kv/get?key=a", "/v1/kv?prefix=a", "/v1/locks/a"])
+    t.equal((await ask(`GET ${path}`)).headers["cache-control"], "no-cache", path);
+});
+
+t.test("Accept may be a list with weights", async (t) => {
+  const { ask } = simulatedGateway(t);
+  await ask("PUT /v1/kv/a", { body: "1" });
+  const typeAt = async (path: string, accept: string) =>
+    `${(await ask(`GET ${path}`, { headers: { accept } })).headers["content-type"]}`.split(";")[0];
+  const json = "application/json";
+  for (const [path, type] of [
+    ["/v1/kv/a", "application/octet-stream"],
+    ["/v1/kv?prefix=a", "application/x-ndjson"],
+    ["/kv/keys", "text/plain"],
+  ] as const) {
+    for (const accept of [`${json};q=0.5, ${type}`, `*/*, ${type.toUpperCase()}`, `${type}; charset=utf-8`])
+      t.equal(await typeAt(path, accept), type, accept);
+    for (const accept of [`${type};q=0`, `${type}; q=0.1, ${json}`, `${json}, ${type}, */*`, "*/*", "a/b"])
+      t.equal(await typeAt(path, accept), json, accept);
+  }
+  for (const path of ["/v1/watch?key=a&from=1", "/v1/locks/a"])
+    t.equal(await typeAt(path, "text/event-stream;q=0"), json, path);
+});
+
+t.test("a list is counted before its entries are read", async (t) => {
+  const { ask } = simulatedGateway(t);
+  // Neither the entries nor the end are valid, so any other order gives another error.
+  const list = `[${"{},".repeat(10_001)}`;
+  const names = Array.from({ length: 10_001 }, (_, index) => `k${index}`);
+  const headers = { "content-type": "application/x-www-form-urlencoded" };
+  for (const [path, body] of [
+    ...["compare", "then", "else"].map((name) => ["/v1/txn", `{"${name}":${list}`] as const),
+    ["/v1/batch", `{"operations":${list}`],
+    ["/kv/set-multi", list],
+    ["/kv/set-multi", `{"items":${list}`],
+    ["/kv/set-multi", `{${names.map((name) => `"${name}":1`)}`],
+    ["/kv/set-multi", names.map((name) => `${name}=%`).join("&")],
+  ] as const)
+    t.match(await ask(`POST ${path}`, { body, headers }), {
+      status: 400,
+      json: { detail: path === "/kv/set-multi" ? /the limit is 10000:/ : /the limit is 1000:/ },
+    });
+  t.match(await ask("POST /v1/txn", { body: `{"then":[[${"1,".repeat(600_000)}` }), {
+    status: 400,
+    json: { detail: /more than \d+ JSON values/ },
+  });
+  const body = JSON.stringify(Object.fromEntries(names.slice(1).map((name) => [name, ""])));
+  t.match(await ask("POST /kv/set-multi", { body }), { status: 200, json: { count: 10_000 } });
+});

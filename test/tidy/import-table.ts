@@ -92,6 +92,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:events",
       "@fastify/swagger",
       "@fastify/swagger-ui",
+      "negotiator",
       "prom-client",
       "node:http",
       "node:https",
