@@ -65,6 +65,8 @@ export interface NodeOptions {
   /** How much of the log is kept for members that are behind. */
   readonly tail: LogTailBounds;
   readonly snapshotPeriod: SnapshotPeriod;
+  /** The greatest age of an encrypted link; a day by default. */
+  readonly linkAgeMsMax?: number;
   /** Members that are elsewhere than the log says. */
   readonly moved?: readonly MovedMember[];
   /** The settings that should be the same at all members, as `status` reports them. */

@@ -9,6 +9,7 @@ import type { Keyring } from "../transport/keyring.ts";
 import type { LinkId, TransportService } from "../transport/service.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
 import { KnownPrincipals, PrincipalsCopy } from "./access/known-principals.ts";
+import { LinkLifetimes } from "./access/link-lifetimes.ts";
 import { LinkRights } from "./access/link-rights.ts";
 import { NodeKeyring } from "./access/node-keyring.ts";
 import { Refusals } from "./access/refusals.ts";
@@ -52,6 +53,8 @@ export class KvdNode {
   readonly #deps: NodeDeps;
   readonly #health: Health;
   readonly #principalsCopy: PrincipalsCopy;
+  /** Undefined when links are plain. */
+  readonly #lifetimes: LinkLifetimes | undefined;
   readonly #transport: TransportService;
   readonly #commits: CommitQueue;
   readonly #roster: Roster;
@@ -121,6 +124,7 @@ export class KvdNode {
     this.#logWriter = new LogWriter(groups, shared, () => this.#endTurnEarly());
     this.#health = health;
     this.#principalsCopy = copy;
+    this.#lifetimes = keyring && new LinkLifetimes(keyring, transport, peers, options.linkAgeMsMax);
     this.#transport = transport;
     this.#commits = commits;
     this.#roster = roster;
@@ -217,6 +221,7 @@ export class KvdNode {
         admit: (hello, _from, remote) => this.#members.handshakes.admit(hello, remote),
         onUp: (link, body, _from, initiator) => {
           this.#wake();
+          this.#lifetimes?.onUp(link, this.#deps.clock.nowMs());
           this.#members.handshakes.onUp(link, body, initiator);
         },
         onPayload: (link, payload) => this.#onPayload(link, payload),
@@ -277,6 +282,7 @@ export class KvdNode {
     if (this.#health.space.isDue)
       this.#health.space.look({ logBytes: storage.logBytes(), stateBytes: this.#groups.stateBytes });
     this.#transport.tick(nowMs);
+    this.#lifetimes?.tick(nowMs);
     this.#members.peers.tick(nowMs);
     this.#members.vouching.tick(nowMs);
     this.#members.disks.save(nowMs);
@@ -360,6 +366,6 @@ function openKeyring(
   principals: KnownPrincipals,
 ): NodeKeyring | undefined {
   if (keys === undefined) return undefined;
-  const self = storage.identity.node;
-  return new NodeKeyring({ keys, saveKeys, crypto, random, insider, self, roster, principals });
+  const { node: self, clusterId } = storage.identity;
+  return new NodeKeyring({ keys, saveKeys, crypto, random, insider, self, clusterId, roster, principals });
 }
