@@ -34,6 +34,8 @@ export interface Crypto {
   crc32(bytes: Uint8Array, seed?: number): number;
   /** 32 bytes. */
   sha256(bytes: Uint8Array): Uint8Array;
+  /** The same hash, with one character for each byte. For short inputs this costs a fifth as much. */
+  sha256Text(bytes: Uint8Array): string;
   /** HMAC with SHA-256 (RFC 2104); 32 bytes. */
   hmac(key: Uint8Array, bytes: Uint8Array): Uint8Array;
   /** The X25519 key pair (RFC 7748) of a private key. Any 32 bytes are a valid private key. */

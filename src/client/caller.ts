@@ -19,6 +19,8 @@ import { executorOf } from "./target.ts";
 import type { Writer } from "./writer.ts";
 
 const TIMEOUT_MS = 5_000;
+/** A node would drop a request with a longer id, which no principal has. */
+const ID_CHARACTERS_MAX = 64;
 /** Leaves a margin, because this client's estimate of cluster time may be ahead. */
 const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
@@ -50,6 +52,7 @@ export class Caller {
     this.#exchangeDeps = {
       dispatcher,
       writer,
+      principal: deps.rights?.id.slice(0, ID_CHARACTERS_MAX),
       timeoutMs: this.timeoutMs,
       refreshTime: () => this.#refreshTime(),
     };

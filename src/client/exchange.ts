@@ -24,6 +24,8 @@ export interface AskOptions extends RequestOptions {
 export interface ExchangeDeps {
   readonly dispatcher: Dispatcher;
   readonly writer: Writer;
+  /** For whom a restricted view writes. A node believes only its own HTTP interface. */
+  readonly principal: string | undefined;
   /** The default time-out of a request. */
   readonly timeoutMs: number;
   /** Asks for cluster time, and resolves whether or not an answer comes. */
@@ -164,7 +166,7 @@ export class Change extends Exchange<Result & Answered> {
   }
 
   request(id: number, timeoutMs: number): Request {
-    return this.deps.writer.request(this.#mutation, id, timeoutMs);
+    return this.deps.writer.request(this.#mutation, id, timeoutMs, this.deps.principal);
   }
 
   settle(reply: Reply): void {

@@ -53,9 +53,10 @@ export class Writer {
   }
 
   /** The request of one attempt. Call only once cluster time is known. */
-  request(mutation: Mutation, id: number, timeoutMs: number): Request {
+  request(mutation: Mutation, id: number, timeoutMs: number, principal?: string): Request {
     mutation.command ??= this.#encode(mutation);
-    return { kind: "mutate", id, timeoutMs, command: mutation.command, forwarded: false };
+    const request = { kind: "mutate", id, timeoutMs, command: mutation.command, forwarded: false } as const;
+    return principal === undefined ? request : { ...request, principal };
   }
 
   /**

@@ -1,4 +1,4 @@
-import { createHash, createHmac } from "node:crypto";
+import { createHash, createHmac, hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import type { Aead, Cipher, Crypto, KeyPair } from "../base/seams.ts";
 import { NodeAead, SodiumChaCha } from "./ciphers.ts";
@@ -13,6 +13,10 @@ export class SystemCrypto implements Crypto {
 
   sha256(bytes: Uint8Array): Uint8Array {
     return new Uint8Array(createHash("sha256").update(bytes).digest());
+  }
+
+  sha256Text(bytes: Uint8Array): string {
+    return hash("sha256", bytes, "binary");
   }
 
   hmac(key: Uint8Array, bytes: Uint8Array): Uint8Array {

@@ -63,6 +63,10 @@ export interface Batch {
   /** The ballot under which the batch was stamped. A batch recovered after a later leader's does not move time. */
   readonly stampBallot: Ballot;
   readonly commands: readonly Command[];
+  /** See `bindings.ts`. Absent in a batch without commands, and in one from a leader before 0.3.0. */
+  readonly bindings?: Uint8Array;
+  /** Every member understands bindings, so they count from this batch on. */
+  readonly binds?: true;
 }
 
 export interface PlainCommand extends PlainPut {
@@ -70,7 +74,7 @@ export interface PlainCommand extends PlainPut {
 }
 
 /** A batch that holds only puts without options, and at least one. */
-export interface PlainBatch extends Pick<Batch, "stampMs" | "stampBallot"> {
+export interface PlainBatch extends Pick<Batch, "stampMs" | "stampBallot" | "bindings" | "binds"> {
   readonly bytes: Uint8Array;
   /** Of `bytes`. */
   readonly view: DataView;

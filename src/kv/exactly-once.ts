@@ -4,7 +4,8 @@ import { failure, type Outcome } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
 import { RESULT_GRACE_MS } from "../base/limits.ts";
 import { SerialMap } from "../base/serial-map.ts";
-import type { RequestIdentity } from "./command.ts";
+import type { Binding } from "./bindings.ts";
+import { CLIENT_BYTES, type RequestIdentity } from "./command.ts";
 import { Heap } from "./heap.ts";
 import { keyText } from "./key-text.ts";
 import { type CommandOutcome, repeatedOutcome, storedOutcome } from "./outcome.ts";
@@ -34,6 +35,8 @@ interface ExecutedRow {
 /** One client's latest record, and the results that it has not acknowledged. */
 interface ClientHistory {
   readonly text: string;
+  /** For a client with a principal: the text of its id alone. */
+  readonly unboundText: string | undefined;
   readonly client: Uint8Array;
   /** The row of each result, by its sequence. Releasing a result then reads nothing that has left the processor's cache. */
   readonly results: SerialMap<ExecutedRow>;
@@ -88,17 +91,24 @@ export class ExactlyOnce {
     return row === undefined ? Number.POSITIVE_INFINITY : row.expiresMs + ROWS_OVERDUE_MS;
   }
 
-  /** Checks for a repeat, an acknowledged sequence and a passed deadline, in this order (I20). */
-  examine(identity: RequestIdentity, payloadHash: number, timeMs: number): Verdict {
-    const history = this.#historyOf(identity.client);
-    const { latest } = history;
-    const isPresent = latest !== undefined && timeMs <= latest.clientKeepUntilMs;
-    const held = isPresent ? heldRecord(history, identity.sequence) : undefined;
-    if (held !== undefined && timeMs <= held.keepUntilMs) return answered(repeat(held, payloadHash));
-    if (isPresent && identity.sequence <= latest.acknowledged) {
-      const message = `the client has already acknowledged request ${identity.sequence}, so its result is no longer kept`;
+  /**
+   * Checks for a repeat, an acknowledged sequence and a passed deadline, in this order (I20). `checksum` is the
+   * payload's CRC-32.
+   */
+  examine(identity: RequestIdentity, checksum: number, timeMs: number, binding?: Binding): Verdict {
+    const history = this.#historyOf(binding?.client ?? identity.client);
+    const { sequence } = identity;
+    // An earlier attempt may have been executed before requests were bound. No principal can add such a record now.
+    const unbound = history.unboundText === undefined ? undefined : this.#clients.get(history.unboundText);
+    const earlier = recall(history, sequence, timeMs) ?? (unbound && recall(unbound, sequence, timeMs));
+    if (earlier === "acknowledged") {
+      const message = `the client has already acknowledged request ${sequence}, so its result is no longer kept`;
       return answered({ kind: "failure", failure: failure("acknowledged", "unknown", message) });
     }
+    if (earlier !== undefined)
+      return answered(
+        repeat(earlier, typeof earlier.payloadHash === "number" ? checksum : binding?.fingerprint),
+      );
     if (timeMs > identity.deadlineMs) return answered(expired(identity, timeMs));
     return { kind: "execute", history };
   }
@@ -197,8 +207,11 @@ export class ExactlyOnce {
     }
     const text = keyText(client);
     const known = this.#clients.get(text);
-    if (known === undefined)
-      return { text, client: copyBytes(client), results: new SerialMap(), latest: undefined };
+    if (known === undefined) {
+      const unboundText =
+        client.length > CLIENT_BYTES ? keyText(client.subarray(0, CLIENT_BYTES)) : undefined;
+      return { text, unboundText, client: copyBytes(client), results: new SerialMap(), latest: undefined };
+    }
     this.#recent = known;
     this.#recentId = client;
     return known;
@@ -247,6 +260,7 @@ export class ExactlyOnce {
     results.delete(sequence);
     this.#size--;
     row.pending--;
+    assert(row.pending >= 0 && this.#size >= 0, "I24: a result is released once");
     if (row.pending === 0) this.#superseded.push(row);
   }
 
@@ -282,9 +296,22 @@ export class ExactlyOnce {
 /** An executed command, as it is to be remembered. */
 export interface Executed {
   readonly identity: RequestIdentity;
-  readonly payloadHash: number;
+  readonly payloadHash: ExecutedRecord["payloadHash"];
   readonly timeMs: number;
   readonly outcome: CommandOutcome;
+}
+
+/** What a client's history still knows of a request. */
+function recall(
+  history: ClientHistory,
+  sequence: number,
+  timeMs: number,
+): ExecutedRecord | "acknowledged" | undefined {
+  const { latest } = history;
+  if (latest === undefined || timeMs > latest.clientKeepUntilMs) return undefined;
+  const held = heldRecord(history, sequence);
+  if (held !== undefined && timeMs <= held.keepUntilMs) return held;
+  return sequence <= latest.acknowledged ? "acknowledged" : undefined;
 }
 
 /** Searches the result's row, which only repeats and moves need. Of two records in a row the later one counts. */
@@ -297,7 +324,7 @@ function answered(outcome: CommandOutcome): Verdict {
   return { kind: "answered", outcome };
 }
 
-function repeat(record: ExecutedRecord, payloadHash: number): CommandOutcome {
+function repeat(record: ExecutedRecord, payloadHash: string | number | undefined): CommandOutcome {
   if (record.payloadHash === payloadHash) return repeatedOutcome(record.outcome);
   const message = `request ${record.sequence} of this client was executed before with different content`;
   return { kind: "failure", failure: failure("sequence_reused", "not_applied", message) };

@@ -2,6 +2,7 @@ import { unreachable } from "../base/assert.ts";
 import type { Conflict, ErrorCode, Failure, Outcome } from "../base/errors.ts";
 import { FieldReader, FieldWriter } from "../base/layout.ts";
 import { listOf } from "../base/shape.ts";
+import { FINGERPRINT_BYTES } from "./bindings.ts";
 import { readResult, writeResult } from "./result-layout.ts";
 import type { ExecutedRecord, StoredOutcome } from "./slot-effects.ts";
 
@@ -12,20 +13,24 @@ const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "t
 const CONFLICT_KINDS: readonly (Conflict["kind"] | "none")[] = ["none", "revision", "count"];
 const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];
 
-/** The length of the record of an executed put. */
-const EXECUTED_BYTES = 87;
+/** The length of the record of an executed put, for a principal with a short id. */
+const EXECUTED_BYTES = 120;
+
+/** Stands in the place of a CRC-32, and says that a fingerprint follows. */
+const HAS_FINGERPRINT = -1;
 
 export const EXECUTED_RECORDS = listOf<ExecutedRecord>({
   write: (writer, record) => {
     writer.bytes(record.client).safeInteger(record.sequence).safeInteger(record.acknowledged);
-    writer.double(record.payloadHash).double(record.keepUntilMs).double(record.clientKeepUntilMs);
+    writeHash(writer, record.payloadHash);
+    writer.double(record.keepUntilMs).double(record.clientKeepUntilMs);
     writeOutcome(writer, record.outcome);
   },
   read: (reader) => ({
     client: reader.bytes(),
     sequence: reader.safeInteger(),
     acknowledged: reader.safeInteger(),
-    payloadHash: reader.double(),
+    payloadHash: readHash(reader),
     keepUntilMs: reader.double(),
     clientKeepUntilMs: reader.double(),
     outcome: readOutcome(reader),
@@ -44,6 +49,19 @@ export function decodeExecuted(body: Uint8Array): readonly ExecutedRecord[] {
   const records = EXECUTED_RECORDS.read(reader);
   reader.finish();
   return records;
+}
+
+function writeHash(writer: FieldWriter, hash: ExecutedRecord["payloadHash"]): void {
+  if (typeof hash === "number") return void writer.double(hash);
+  const at = writer.double(HAS_FINGERPRINT).length;
+  const { memory } = writer.skip(FINGERPRINT_BYTES);
+  for (let index = 0; index < FINGERPRINT_BYTES; index++) memory[at + index] = hash.charCodeAt(index);
+}
+
+function readHash(reader: FieldReader): ExecutedRecord["payloadHash"] {
+  const checksum = reader.double();
+  if (checksum !== HAS_FINGERPRINT) return checksum;
+  return String.fromCharCode(...Array.from({ length: FINGERPRINT_BYTES }, () => reader.u8()));
 }
 
 function writeOutcome(writer: FieldWriter, outcome: StoredOutcome): void {

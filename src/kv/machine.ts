@@ -1,9 +1,11 @@
 import { assert } from "../base/assert.ts";
+import { failure } from "../base/errors.ts";
 import type { GroupId } from "../base/ids.ts";
 import { BALLOT_ZERO, type Ballot, GROUP_ZERO, type Slot } from "../base/ids.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeShape } from "../base/shape.ts";
+import { type Binding, decodeBindings } from "./bindings.ts";
 import type { Batch, Command, PlainBatch } from "./command.ts";
 import { CLIENT_BYTES } from "./command.ts";
 import { Draft, type DraftReader, type DraftStart } from "./draft.ts";
@@ -41,6 +43,15 @@ export interface AppliedSlot {
 }
 
 /**
+ * A leader before 0.3.0 proposed the command, and its batch was recovered after the upgrade. Its sender has long
+ * since tried again, and without a binding the table would not recognise that.
+ */
+const UNBOUND: CommandOutcome = {
+  kind: "failure",
+  failure: failure("lost_leadership", "not_applied", "a leader of an earlier version proposed this request"),
+};
+
+/**
  * The replicated state machine: the same slots in the same order give the same rows and the same answers
  * on every node. It reads the state through `reader`, behind which the caller puts each slot's effects
  * before the next one is applied.
@@ -62,6 +73,7 @@ export class Machine {
   #lastLeaseId: number;
   #compacted: number;
   #leaderLeaseMs: number;
+  #binds: boolean;
 
   constructor(
     reader: DraftReader,
@@ -82,6 +94,7 @@ export class Machine {
     this.#lastLeaseId = recovered.meta.lastLeaseId;
     this.#compacted = recovered.meta.compacted;
     this.#leaderLeaseMs = recovered.meta.leaderLeaseMs;
+    this.#binds = recovered.meta.binds === true;
   }
 
   /** Cluster time after the last applied slot, ms. */
@@ -107,6 +120,11 @@ export class Machine {
   /** Whether any batch was applied since the cluster was founded: a restored one begins anew. */
   get hasBegun(): boolean {
     return this.#stampBallot !== BALLOT_ZERO;
+  }
+
+  /** Whether requests belong to their principals. If so, all members run 0.3.0 or later. */
+  get binds(): boolean {
+    return this.#binds;
   }
 
   /** The number of keys. */
@@ -159,7 +177,10 @@ export class Machine {
     // This comes first, so that no command of the slot sees an expired key.
     if (this.#expiries.first !== undefined) expireDue(draft, SLOT_KEYS_MAX - keysChangedMax(batch));
     const outcomes: CommandOutcome[] = [];
-    for (const command of batch.commands) outcomes.push(this.#answer(slot, command, draft));
+    const bindings = this.#bindingsOf(batch, batch.commands);
+    const isUnbound = this.#binds && bindings.length === 0;
+    for (const command of batch.commands)
+      outcomes.push(isUnbound ? UNBOUND : this.#answer(slot, command, draft, bindings[outcomes.length]));
     this.#revision = draft.revision;
     this.#keyCount = draft.keyCount;
     this.#lastLeaseId = draft.lastLeaseId;
@@ -175,7 +196,7 @@ export class Machine {
   applyPlain(slot: Slot, batch: PlainBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
     if (expiryMs <= Math.max(this.#timeMs, batch.stampMs)) return undefined;
-    if (!canSucceed(batch, this.holdings)) return undefined;
+    if (!canSucceed(batch, this.holdings) || (this.#binds && batch.bindings === undefined)) return undefined;
     this.#advance(slot);
     this.#stamp(batch);
     const plain = new PlainSlot(batch, overlay, {
@@ -187,6 +208,7 @@ export class Machine {
       executed: this.#executed,
       expiries: this.#expiries,
       holdings: this.holdings,
+      bindings: this.#bindingsOf(batch, batch.puts),
     });
     const outcomes = plain.run();
     this.#revision = plain.revision;
@@ -209,27 +231,34 @@ export class Machine {
     this.#lastSlot = slot;
   }
 
-  #stamp({ stampMs, stampBallot }: Pick<Batch, "stampMs" | "stampBallot">): void {
+  #stamp({ stampMs, stampBallot, binds }: Batch | PlainBatch): void {
+    this.#binds ||= binds === true;
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
     if (stampBallot >= this.#stampBallot) this.#timeMs = Math.max(this.#timeMs, stampMs);
     if (stampBallot > this.#stampBallot) this.#stampBallot = stampBallot;
   }
 
-  #answer(slot: Slot, command: Command, draft: Draft): CommandOutcome {
+  /** Members before 0.3.0 ignore bindings, so all do until the log says that none of those is left. */
+  #bindingsOf({ bindings }: Batch | PlainBatch, commands: readonly Pick<Command, "identity">[]): Binding[] {
+    return this.#binds && bindings !== undefined ? decodeBindings(bindings, commands) : [];
+  }
+
+  #answer(slot: Slot, command: Command, draft: Draft, binding: Binding | undefined): CommandOutcome {
     const { identity } = command;
     const wrongIdentity = invalidIdentityReason(identity);
     if (wrongIdentity !== undefined) return { kind: "failure", failure: wrongIdentity };
     // These steps are idempotent, and a repeat has to tell where the move stands now.
     if (command.operation.kind === "move-step") return execute(command.operation, draft);
-    const payloadHash = this.#crypto.crc32(command.payload);
+    const checksum = this.#crypto.crc32(command.payload);
     const timeMs = this.#timeMs;
-    const verdict = this.#executed.examine(identity, payloadHash, timeMs);
+    const verdict = this.#executed.examine(identity, checksum, timeMs, binding);
     // A group without the shard may only repeat a stored answer: another group may have executed the request.
     const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.holdings, command.operation);
     if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;
     const outcome = execute(command.operation, draft);
+    const payloadHash = binding?.fingerprint ?? checksum;
     this.#executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
     return outcome;
   }
@@ -239,10 +268,12 @@ export class Machine {
     if (
       typeof records === "string" ||
       records.some(
-        ({ client, sequence, acknowledged }) => client.length !== CLIENT_BYTES || acknowledged >= sequence,
+        ({ client, sequence, acknowledged }) => client.length < CLIENT_BYTES || acknowledged >= sequence,
       )
     )
       return false;
+    // Only a bound repeat finds a bound record.
+    this.#binds ||= records.some(({ payloadHash }) => typeof payloadHash === "string");
     for (const record of records) this.#executed.inherit(slot, record, this.#timeMs);
     return true;
   }
@@ -267,6 +298,7 @@ export class Machine {
       principalCount: this.#principals.size,
       compacted: this.#compacted,
       leaderLeaseMs: this.#leaderLeaseMs,
+      ...(this.#binds && { binds: true }),
     };
     const sharding = this.holdings.encoded;
     return { slot, plain, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };

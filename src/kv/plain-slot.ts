@@ -1,6 +1,7 @@
 import type { Slot } from "../base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../base/limits.ts";
 import type { Crypto } from "../base/seams.ts";
+import type { Binding } from "./bindings.ts";
 import type { PlainBatch, PlainCommand } from "./command.ts";
 import { crc32Within, joinedCrc32 } from "./crc-parts.ts";
 import { plainChangeBytes } from "./event-layout.ts";
@@ -28,6 +29,8 @@ export interface PlainStart {
   readonly executed: ExactlyOnce;
   readonly expiries: Expiries;
   readonly holdings: Holdings;
+  /** One for each put; empty while bindings do not count. */
+  readonly bindings: readonly Binding[];
 }
 
 /** Whether all keys and values have valid lengths, and the group serves all keys. */
@@ -82,27 +85,29 @@ export class PlainSlot {
     this.#overlay.prefetch(hashes);
     const outcomes: CommandOutcome[] = [];
     for (const put of puts) {
-      outcomes.push(this.#answer(put, hashes[outcomes.length] as number));
+      const index = outcomes.length;
+      outcomes.push(this.#answer(put, hashes[index] as number, this.#start.bindings[index]));
       this.#restBytes -= plainChangeBytes(put);
     }
     return outcomes;
   }
 
-  #answer(put: PlainCommand, hash: number): CommandOutcome {
+  #answer(put: PlainCommand, hash: number, binding: Binding | undefined): CommandOutcome {
     const { slot, timeMs, crypto, executed } = this.#start;
     const { bytes, view } = this.#batch;
     const { identity, payloadStart, valueStart, end } = put;
     const value = bytes.subarray(valueStart, end);
     const isShort = end - valueStart <= SHORT_VALUE_BYTES_MAX;
     const valueSum = isShort ? crc32Within(view, valueStart, end) : crypto.crc32(value);
-    const payloadHash = joinedCrc32(crc32Within(view, payloadStart, valueStart), valueSum, end - valueStart);
-    const verdict = executed.examine(identity, payloadHash, timeMs);
+    const checksum = joinedCrc32(crc32Within(view, payloadStart, valueStart), valueSum, end - valueStart);
+    const verdict = executed.examine(identity, checksum, timeMs, binding);
     if (verdict.kind === "answered") return verdict.outcome;
     const { modRevision: revision, createRevision, version } = this.#put(put, hash, value, valueSum);
     const outcome: CommandOutcome = {
       kind: "result",
       result: { kind: "put", revision, createRevision, version, previous: undefined },
     };
+    const payloadHash = binding?.fingerprint ?? checksum;
     executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
     return outcome;
   }

@@ -13,10 +13,12 @@ export type StoredOutcome =
 
 /** One executed command in a slot's row of the exactly-once table. Times in cluster ms. */
 export interface ExecutedRecord {
+  /** The client's id, followed by its principal's if the request was bound to one. */
   readonly client: Uint8Array;
   readonly sequence: number;
   readonly acknowledged: number;
-  readonly payloadHash: number;
+  /** The payload's fingerprint, or its CRC-32 if the request had no binding. */
+  readonly payloadHash: string | number;
   readonly keepUntilMs: number;
   /** The client's own: the largest `keepUntilMs` of all that it executed up to here. */
   readonly clientKeepUntilMs: number;

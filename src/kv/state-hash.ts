@@ -119,7 +119,8 @@ export class StateHash {
     this.#bytes(record.client);
     this.#double(record.sequence);
     this.#double(record.acknowledged);
-    this.#double(record.payloadHash);
+    if (typeof record.payloadHash === "number") this.#double(record.payloadHash);
+    else this.#fingerprint(record.payloadHash);
     this.#double(record.keepUntilMs);
     this.#double(record.clientKeepUntilMs);
     const { outcome } = record;
@@ -163,6 +164,7 @@ export class StateHash {
     this.#double(meta.principalCount);
     this.#double(meta.compacted);
     this.#double(meta.leaderLeaseMs);
+    if (meta.binds) this.#word(1);
     const { sharding } = meta;
     if (sharding === undefined) return;
     if (this.#sharding?.bytes !== sharding)
@@ -193,6 +195,11 @@ export class StateHash {
   #text(text: string): void {
     this.#word(text.length);
     for (let at = 0; at < text.length; at++) this.#word(text.charCodeAt(at));
+  }
+
+  #fingerprint(text: string): void {
+    for (let at = 0; at < text.length; at++) this.#waiting.setUint8(this.#length + at, text.charCodeAt(at));
+    this.#advance(text.length);
   }
 
   #double(value: number): void {

@@ -90,6 +90,8 @@ export interface MachineMeta {
   readonly leaderLeaseMs: number;
   /** The encoded `Holdings`; absent in a cluster that was never sharded. */
   readonly sharding?: Uint8Array;
+  /** Requests belong to their principals. This begins when all members run 0.3.0 or later, and never ends. */
+  readonly binds?: true;
 }
 
 /** Before the first slot. */

@@ -129,7 +129,8 @@ export class Group {
     this.#members = members;
     this.#agreement = agreement;
     this.#notices = new Notices({ group, log, alarms, counters, measures, roster });
-    this.writes = new Writes({ ...parts, random, founder });
+    const binding = { crypto: node.crypto, disks: shared.members.disks };
+    this.writes = new Writes({ ...parts, ...binding, random, founder });
     this.queries = new Queries({ ...parts, rights });
     this.snapshots = new Snapshots({
       ...parts,

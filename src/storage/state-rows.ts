@@ -1,4 +1,4 @@
-import { copyBytes } from "../base/bytes.ts";
+import { copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
 import { type Ballot, isBallot, isSlot } from "../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../base/layout.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
@@ -28,7 +28,7 @@ export function encodeStateMark(mark: StateMark): Uint8Array {
   return writer.finish();
 }
 
-/** Appends a mark. Nothing may follow it, because its last field is optional. */
+/** Appends a mark. Nothing may follow it, because its last fields are optional. */
 export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
   const { revision, timeMs, keyCount, expiryCount, leaseCount, lastLeaseId } = mark.machine;
   writer
@@ -48,8 +48,9 @@ export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
     .safeInteger(mark.counts.eventRows)
     .safeInteger(mark.counts.tombstones);
   writeMembership(writer, mark.membership);
-  // The mark of a cluster that was never sharded keeps the layout of format 12.
-  if (mark.machine.sharding !== undefined) writer.bytes(mark.machine.sharding);
+  const { sharding, binds } = mark.machine;
+  if (sharding !== undefined || binds) writer.bytes(sharding ?? EMPTY_BYTES);
+  if (binds) writer.u8(1);
 }
 
 export function decodeStateMark(body: Uint8Array): StateMark {
@@ -79,8 +80,10 @@ export function readStateMark(reader: FieldReader): StateMark {
   const counts = { eventRows: reader.safeInteger(), tombstones: reader.safeInteger() };
   if (!isSlot(watermark)) throw new LayoutError("the watermark is not a valid slot");
   const membership = readMembership(reader);
-  const sharded = reader.isAtEnd ? {} : { sharding: copyBytes(reader.bytes()) };
-  return { watermark, digest, stateHash, membership, machine: { ...machine, ...sharded }, counts };
+  const sharding = reader.isAtEnd ? EMPTY_BYTES : copyBytes(reader.bytes());
+  const binds = !reader.isAtEnd && reader.u8() === 1;
+  const optional = { ...(binds && { binds }), ...(sharding.length > 0 && { sharding }) };
+  return { watermark, digest, stateHash, membership, machine: { ...machine, ...optional }, counts };
 }
 
 function readBallot(reader: FieldReader): Ballot {

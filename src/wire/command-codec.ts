@@ -39,10 +39,11 @@ function decodeAnyCommand(bytes: Uint8Array): Command | string {
 
 /** The value of a slot: stamps of cluster and wall time in ms, and the commands as their clients encoded them. */
 export function encodeBatch(
-  { stampMs, wallMs, stampBallot }: Omit<Batch, "commands">,
+  { stampMs, wallMs, stampBallot, bindings, binds }: Omit<Batch, "commands">,
   commands: readonly Uint8Array[],
 ): Uint8Array {
-  return encodeBody(kvd.Batch, { stampMs, wallMs, stampBallot, commands: commands as Uint8Array[] });
+  const body = { stampMs, wallMs, stampBallot, bindings: bindings ?? null, binds: binds ?? null };
+  return encodeBody(kvd.Batch, { ...body, commands: commands as Uint8Array[] });
 }
 
 /**
@@ -62,6 +63,8 @@ function readBatch(reader: protobuf.Reader): Batch {
     wallMs: amountField(body.wallMs, "wall time"),
     stampBallot: ballotField(body.stampBallot, "ballot of the stamp"),
     commands: body.commands.map(commandField),
+    ...(body.bindings.length > 0 && { bindings: body.bindings }),
+    ...(body.binds && { binds: true }),
   };
 }
 

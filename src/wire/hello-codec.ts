@@ -121,6 +121,7 @@ function readPeerHello(reader: protobuf.Reader): PeerHello {
       end: slotField(end ?? 0, "witnessed end"),
     })),
     isCopy: body.isCopy,
+    ...(body.knowsBindings && { knowsBindings: true }),
   };
 }
 

@@ -29,6 +29,8 @@ export interface PeerHello {
   readonly groupWitnesses: readonly Witness[];
   /** The sender has started from a copy of its directory, and has not met all voters since. */
   readonly isCopy: boolean;
+  /** Absent for a node before 0.3.0, which ignores the bindings of a batch. */
+  readonly knowsBindings?: true;
 }
 
 /** A client's first message. An empty `clusterId` accepts any cluster. */

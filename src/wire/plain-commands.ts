@@ -18,7 +18,7 @@ import { fieldBytes, PLAIN_WRITER } from "./plain-writer.ts";
 // Batches and puts without options, each in one pass. Readers return undefined for all other bytes.
 
 /** Numbers and wire types of the fields in kvd.proto, and of those that `put` declares. */
-const BATCH = { stampMs: 9, wallMs: 17, command: 26, stampBallot: 33 } as const;
+const BATCH = { stampMs: 9, wallMs: 17, command: 26, stampBallot: 33, bindings: 42, binds: 48 } as const;
 const COMMAND = { client: 10, sequence: 17, acknowledged: 25, deadlineMs: 33, payload: 42 } as const;
 const PUT = { key: 10, value: 18 } as const;
 
@@ -57,7 +57,15 @@ export function readPlainBatch(
     reader.at = end;
   }
   const stampBallot = reader.count(BATCH.stampBallot);
-  return reader.isWhole && isBallot(stampBallot) ? { stampMs, wallMs, stampBallot, commands } : undefined;
+  const bound = readBindings(reader);
+  if (!reader.isWhole || !isBallot(stampBallot)) return undefined;
+  return { stampMs, wallMs, stampBallot, commands, ...bound };
+}
+
+function readBindings(reader: PlainReader): Pick<Batch, "bindings" | "binds"> {
+  const bindings = reader.view(BATCH.bindings);
+  const bound = bindings.length > 0 ? { bindings } : {};
+  return reader.has(BATCH.binds, 1) ? { ...bound, binds: true } : bound;
 }
 
 /** A batch of plain puts as offsets, without a view or a command for each. */
@@ -71,6 +79,7 @@ export function scanPlainPuts(bytes: Uint8Array): PlainBatch | undefined {
     if (scanned === undefined || puts.push(scanned) > BATCH_COMMANDS_MAX) return undefined;
   }
   const stampBallot = reader.count(BATCH.stampBallot);
+  const bound = readBindings(reader);
   if (puts.length === 0 || !reader.isWhole || !isBallot(stampBallot)) return undefined;
   return {
     stampMs,
@@ -78,6 +87,7 @@ export function scanPlainPuts(bytes: Uint8Array): PlainBatch | undefined {
     bytes,
     view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
     puts,
+    ...bound,
   };
 }
 

@@ -45,7 +45,7 @@ type Question =
       /** An encoded command. */
       readonly command: Uint8Array;
       readonly forwarded: boolean;
-      /** The principal for which a member forwards the request. Absent: the request has all rights. */
+      /** The principal for which a member or a gateway sends the request. Absent: the request has all rights. */
       readonly principal?: string;
     }
   | {

@@ -24,7 +24,11 @@ export function copyBuild(directory: string, version: string): void {
  * The cluster in `nodes`, opened through a copy of the build, so that it starts the programs of that copy.
  */
 export async function clusterOf(copy: string, nodes: string): Promise<DevCluster> {
-  const url = pathToFileURL(join(copy, "build", "src", "dev", "cluster.js")).href;
-  const { DevCluster: Copied } = (await import(url)) as typeof import("../../src/dev/cluster.ts");
-  return Copied.open({ dir: nodes });
+  const copied = await moduleOf<typeof import("../../src/dev/cluster.ts")>(copy, "dev/cluster.js");
+  return copied.DevCluster.open({ dir: nodes });
+}
+
+/** A module of another build; `path` is below its `src`. */
+export function moduleOf<Module>(checkout: string, path: string): Promise<Module> {
+  return import(pathToFileURL(join(checkout, "build", "src", path)).href);
 }

@@ -45,7 +45,8 @@ export async function differenceOfReplicas(cluster: DevCluster): Promise<string 
 
 /** The output of `kvadm check`, unless it finds the replicas of every group equal. */
 export async function faultOfCheck(cluster: DevCluster): Promise<string | undefined> {
-  const args = ["check", "--endpoints", cluster.endpoints().join(), "--timeout", "60s"];
+  const key = cluster.keyFile === undefined ? [] : ["--key-file", cluster.keyFile];
+  const args = ["check", "--endpoints", cluster.endpoints().join(), "--timeout", "60s", ...key];
   const { status, stdout, stderr } = await runProgram("kvadm", args, { timeoutMs: CONVERGE_MS_MAX });
   return status === 0 ? undefined : `kvadm check ended with ${status}: ${stdout}${stderr}`;
 }

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -7,8 +7,10 @@ import { clusterOf, copyBuild } from "./copies.ts";
 import { Load } from "./load.ts";
 import { differenceOfReplicas } from "./replicas.ts";
 import { type Round, type RoundPlan, restartAll } from "./rolling.ts";
+import { upgradeFrom } from "./upgrade.ts";
 
 const USAGE = `npm run rolling -- [--rounds 10] [--rate 200] [--seed S]
+npm run rolling -- --from DIR [--rate 200]
 
 Three real nodes under a mixed load of retrying clients, RATE turns a second. ROUNDS times every node is
 restarted, one after the other, the leader last, after an operator's hand-over. Then ROUNDS times every node
@@ -16,7 +18,11 @@ is upgraded: stopped as a service manager does, which lets a leader hand over by
 programs of another directory, two copies of this build that call themselves different versions, by turns.
 A lock takes some requests, one after the other: it is shown by itself, and must not fail.
 
-Exit codes: 0 no request failed, none took longer than two seconds, no write was lost; 1 otherwise; 2 usage.`;
+Exit codes: 0 no request failed, none took longer than two seconds, no write was lost; 1 otherwise; 2 usage.
+
+With --from, DIR is a built checkout of an earlier release. An encrypted, sharded cluster of that release is
+upgraded to this build, one node after the other, while shards move. Clients of both versions, and HTTP, repeat
+every write under its id on every mix of versions. Exit code 0: each ran exactly once, and the replicas are equal.`;
 
 const SLOWEST_MS_MAX = 2_000;
 const VERSIONS = ["0.1.0-old", "0.1.0-new"] as const;
@@ -97,11 +103,23 @@ async function run({ rounds, rate, seed }: Settings): Promise<number> {
   }
 }
 
+async function runUpgrade(from: string, rate: number): Promise<number> {
+  const directory = mkdtempSync(join(tmpdir(), "kvd-rolling-"));
+  const nodes = join(directory, "nodes");
+  const faults = await upgradeFrom(from, nodes, rate).catch((error: unknown) => [String(error)]);
+  if (existsSync(nodes)) await DevCluster.open({ dir: nodes }).down();
+  for (const fault of faults) console.log(`FAULT ${fault}`);
+  if (faults.length === 0) rmSync(directory, { recursive: true });
+  else console.log(`the nodes' directories and logs are left in ${directory}`);
+  return faults.length === 0 ? 0 : 1;
+}
+
 const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "10" },
     rate: { type: "string", default: "200" },
     seed: { type: "string", default: "1" },
+    from: { type: "string" },
     help: { type: "boolean", default: false },
   },
 });
@@ -115,4 +133,5 @@ if (values.help) console.log(USAGE);
 else if (!areWhole || !Number.isSafeInteger(seed)) {
   console.error(USAGE);
   process.exitCode = 2;
-} else process.exitCode = await run({ rounds, rate, seed });
+} else if (values.from !== undefined) process.exitCode = await runUpgrade(values.from, rate);
+else process.exitCode = await run({ rounds, rate, seed });

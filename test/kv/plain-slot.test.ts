@@ -11,6 +11,7 @@ import {
   slot,
 } from "../../src/base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../src/base/limits.ts";
+import { encodeBindings } from "../../src/kv/bindings.ts";
 import type { Batch, Operation } from "../../src/kv/command.ts";
 import { keyHash } from "../../src/kv/key-index.ts";
 import { Machine } from "../../src/kv/machine.ts";
@@ -149,7 +150,16 @@ function compareBothWays(holdings?: Holdings): number {
       });
       stampMs += laterMs;
       const stampBallot = ballot(round, nodeId(1));
-      const bytes = new Uint8Array(encodeBatch({ stampMs, wallMs: 1, stampBallot }, encoded));
+      // Bindings count from the middle on, and some batches come from a leader that writes none.
+      const senders = commands.map(({ back }, at) => ({
+        principal: "ab".slice(back % 3),
+        hash: `${at % 2}`.repeat(16),
+      }));
+      const binding =
+        round % 3 === 0
+          ? {}
+          : { bindings: encodeBindings(senders), ...(last > 30 && { binds: true as const }) };
+      const bytes = new Uint8Array(encodeBatch({ stampMs, wallMs: 1, stampBallot, ...binding }, encoded));
       apply(bytes);
       if (next === "send again") apply(bytes);
       if (next === "seal") for (const replica of [short, general]) replica.seal();

@@ -82,13 +82,14 @@ t.test("whatever a slot does to the state shows in the hash, to the bit", async 
   hashes.add(of(0, slotOf(...ROWS)));
   hashes.add(of(1, slotOf()));
   hashes.add(of(0, { ...slotOf(), slot: slot(4) }));
-  for (const name of Object.keys(FRESH_META) as Exclude<keyof MachineMeta, "sharding">[]) {
+  for (const name of Object.keys(FRESH_META) as Exclude<keyof MachineMeta, "sharding" | "binds">[]) {
     const changed = name === "stampBallot" ? ballot(1, nodeId(1)) : FRESH_META[name] + 1;
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, [name]: changed } }));
   }
   for (const byte of [1, 2])
     hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, sharding: Uint8Array.of(byte) } }));
-  t.equal(hashes.size, ROWS.length + 6 + Object.keys(FRESH_META).length);
+  hashes.add(of(0, { ...slotOf(), meta: { ...FRESH_META, binds: true } }));
+  t.equal(hashes.size, ROWS.length + 7 + Object.keys(FRESH_META).length);
   for (const hash of hashes) t.ok(Number.isSafeInteger(hash) && hash >= 0);
 });
 

@@ -1,6 +1,7 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { Ballot, Slot } from "../../base/ids.ts";
 import { RESULT_GRACE_MS } from "../../base/limits.ts";
+import { decodeBindings } from "../../kv/bindings.ts";
 import type { Batch, Command } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
@@ -19,7 +20,7 @@ import { demand } from "./violation.ts";
 export interface Execution {
   readonly slot: Slot;
   readonly command: Command;
-  /** The client's id as text. */
+  /** The client's id as text, followed by its principal's. */
   readonly client: string;
   readonly outcome: PlainOutcome;
   /** The store's revision after it. */
@@ -74,6 +75,7 @@ export function executionKey(client: Uint8Array, sequence: number): string {
  */
 export class Model {
   #store = new PlainStore();
+  #binds = false;
   readonly #changes = new Map<string, Change[]>();
   readonly #leases = new Map<number, Standing<Lease>[]>();
   readonly #ends = new Map<string, Standing<Expiry>[]>();
@@ -126,6 +128,7 @@ export class Model {
       principalCount: principals.size,
       compacted,
       leaderLeaseMs,
+      ...(this.#binds && { binds: true }),
     });
     return ended;
   }
@@ -226,18 +229,23 @@ export class Model {
     const keys = [...rest.touchedKeys];
     const hasEnded = rest !== this.#store && keys.length > 0;
     this.#goOn(slot, rest);
-    for (const command of batch.commands) this.#perform(slot, command);
+    this.#binds ||= batch.binds === true;
+    if (!this.#binds)
+      for (const command of batch.commands) this.#perform(slot, command, command.identity.client);
+    else if (batch.bindings !== undefined)
+      for (const [index, { client }] of decodeBindings(batch.bindings, batch.commands).entries())
+        this.#perform(slot, batch.commands[index] as Command, client);
     return hasEnded ? { slot, revision: rest.revision, keys } : undefined;
   }
 
-  #perform(slot: Slot, command: Command): void {
+  #perform(slot: Slot, command: Command, bound: Uint8Array): void {
     const { sequence, acknowledged, deadlineMs } = command.identity;
     const { timeMs } = this.#store;
-    const client = keyText(command.identity.client);
+    const client = keyText(bound);
     const ofClient = listOf(this.#ofClients, client);
     const latest = ofClient.at(-1);
     const known = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
-    const key = executionKey(command.identity.client, sequence);
+    const key = executionKey(bound, sequence);
     const isRepeat = this.#executions.has(key);
     if (known !== undefined && sequence <= known.acknowledged) return;
     if (timeMs > deadlineMs) return;

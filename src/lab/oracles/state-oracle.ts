@@ -1,5 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
-import { equalBytes, toHex } from "../../base/bytes.ts";
+import { toHex } from "../../base/bytes.ts";
 import { RESULT_BYTES_MAX } from "../../base/limits.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
@@ -120,7 +120,7 @@ function isRecordOf(record: ExecutedRecord, execution: Execution | undefined, ve
   if (execution === undefined) return false;
   const { identity } = execution.command;
   return (
-    equalBytes(record.client, identity.client) &&
+    keyText(record.client) === execution.client &&
     record.sequence === identity.sequence &&
     record.acknowledged === execution.acknowledged &&
     record.keepUntilMs === execution.keepUntilMs &&

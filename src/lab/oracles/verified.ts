@@ -6,7 +6,7 @@ import type { Execution } from "./model.ts";
  */
 export class Verified {
   readonly #right = new WeakMap<object, object>();
-  readonly #payloadHashes = new WeakMap<Execution, number>();
+  readonly #payloadHashes = new WeakMap<Execution, string | number>();
   /** Indexed by watermark. */
   readonly #kept = new Map<number, string>();
 
@@ -20,7 +20,7 @@ export class Verified {
   }
 
   /** Returns false when another state has the request with another hash. */
-  isHashOf(execution: Execution, payloadHash: number): boolean {
+  isHashOf(execution: Execution, payloadHash: string | number): boolean {
     const known = this.#payloadHashes.get(execution);
     if (known === undefined) this.#payloadHashes.set(execution, payloadHash);
     return known === undefined || known === payloadHash;

@@ -47,6 +47,14 @@ export class LinkRights {
     return { id, role: principal?.role, prefix: principal?.prefix ?? EMPTY_BYTES };
   }
 
+  /**
+   * The principal to whom a write belongs; undefined: none. Only a link with all rights, which is a member's or the
+   * gateway's, may name one.
+   */
+  senderOf(link: Rights | undefined, named: string | undefined): string | undefined {
+    return link?.id ?? (this.#deps.isEncrypted ? named : undefined);
+  }
+
   /** Whether a member is at the other end, which may speak for others. */
   isMember(link: LinkId): boolean {
     return this.#deps.peers.provenMemberOf(link) !== undefined;

@@ -7,6 +7,7 @@ import type { Consensus } from "../consensus.ts";
 import type { Health } from "../health/health.ts";
 import type { NodeDeps } from "../node-deps.ts";
 import type { ReplyHead } from "../replies.ts";
+import type { State } from "../state/state.ts";
 import { Founding } from "./founding.ts";
 import { Handshakes } from "./handshakes.ts";
 import { PeerDisks } from "./peer-disks.ts";
@@ -20,6 +21,7 @@ export interface MembersDeps {
   readonly health: Health;
   readonly roster: Roster;
   readonly consensus: Consensus;
+  readonly state: State;
 
   readonly time: ClusterClock;
   readonly transport: TransportService;
@@ -45,7 +47,8 @@ export class Members {
     const names = new HostNames(node.lookup);
     const pins = keys && new PinnedKeys(clock, keys.memberKeys);
     const isCopy = node.marks?.isCopy === true;
-    const disks = new PeerDisks({ identity, roster, nonce, pins, commits, isCopy }, storage.peers);
+    const binds = (): boolean => deps.state.machine.binds;
+    const disks = new PeerDisks({ identity, roster, nonce, pins, commits, isCopy, binds }, storage.peers);
     const peers = new PeerLinks({ identity, roster, disks, transport, names, pins });
 
     this.disks = disks;

@@ -33,7 +33,7 @@ interface PeerDisk {
   readonly witnesses: Map<GroupId, Witness>;
   isUnsaved: boolean;
   /** Its hello on the last link that came up in this process; undefined before the first. */
-  met: Pick<PeerHello, "isCopy"> | undefined;
+  met: { readonly isCopy: boolean; readonly knowsBindings: boolean } | undefined;
 }
 
 export interface PeerDisksDeps {
@@ -46,6 +46,8 @@ export interface PeerDisksDeps {
   readonly commits: Pick<CommitQueue, "addPeer">;
   /** Whether this process has started from a copy of its directory. */
   readonly isCopy: boolean;
+  /** Whether home has begun to bind requests to their principals. */
+  readonly binds: () => boolean;
 }
 
 /** Why a member is not let in. */
@@ -91,6 +93,14 @@ export class PeerDisks {
     return 2 * (copies.length + 1) > others.length + 1;
   }
 
+  /** Whether every member understands bindings. None goes back, since an earlier version refuses its directory. */
+  get areAllUpgraded(): boolean {
+    const { roster, identity, binds } = this.#deps;
+    return (
+      binds() || roster.members.every(({ id }) => id === identity.node || this.#diskOf(id).met?.knowsBindings)
+    );
+  }
+
   /** The incarnation of a member's disk, also of this node's, as this node remembers it. */
   incarnationOf(node: NodeId): Uint8Array | undefined {
     const { identity } = this.#deps;
@@ -119,6 +129,11 @@ export class PeerDisks {
     if (this.#deps.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
     const stranger = this.#strangerReason(hello.node, remote);
     if (stranger !== undefined) return stranger;
+    if (!hello.knowsBindings && this.#deps.binds())
+      return refused(
+        "version",
+        "all members run kvd 0.3.0 or later, so an earlier version cannot join: upgrade it",
+      );
     // A node of this cluster may be a member by an entry that is not applied here yet.
     const disk = this.#diskOf(hello.node);
     const foreign = this.foreignReason(hello);
@@ -140,10 +155,10 @@ export class PeerDisks {
   }
 
   /** A link to the process that said this hello is up. */
-  onUp({ node, nonce, isCopy }: PeerHello): void {
+  onUp({ node, nonce, isCopy, knowsBindings }: PeerHello): void {
     const disk = this.#diskOf(node);
     disk.startNonce ??= nonce.slice();
-    disk.met = { isCopy };
+    disk.met = { isCopy, knowsBindings: knowsBindings === true };
   }
 
   /** The identity of a member is on disk: from now on its messages count. */
@@ -211,6 +226,7 @@ export class PeerDisks {
       witnessAccepted: home?.accepted ?? 0,
       witnessEnd: home?.end ?? 0,
       groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
+      knowsBindings: true,
       isCopy: isCopy && this.unmet.length > 0,
     };
   }

@@ -7,6 +7,8 @@ import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
 export interface EncodedCommand {
   readonly bytes: Uint8Array;
   readonly command: Command;
+  /** Who sent it; absent for a sender that needs no principal. */
+  readonly principal?: string | undefined;
 }
 
 /** Encodes a command that this node makes itself. */

@@ -72,6 +72,7 @@ function harness(records: readonly PeerRecord[] = []) {
     startCount: 4,
     genesis: GENESIS,
   };
+  const home = { binds: false };
   const disks = new PeerDisks(
     {
       identity,
@@ -79,6 +80,7 @@ function harness(records: readonly PeerRecord[] = []) {
       nonce: new Uint8Array(8).fill(9),
       commits: { addPeer: (record) => remembered.push(record) },
       isCopy: false,
+      binds: () => home.binds,
     },
     records,
   );
@@ -89,7 +91,7 @@ function harness(records: readonly PeerRecord[] = []) {
   });
   const witness = (message: Message): void => disks.witness(nodeId(1), received(GROUP_ZERO, message));
   const links = new PeerLinks({ identity, roster, disks, transport, names: new HostNames() });
-  return { links, disks, witness, roster, remembered, dialed, closed };
+  return { home, links, disks, witness, roster, remembered, dialed, closed };
 }
 
 const KNOWN: PeerRecord = { node: nodeId(1), incarnation: DISK, startCount: 1 };
@@ -111,6 +113,15 @@ t.test("nothing that a member says over our own link counts before it is written
   t.equal(links.memberOf(link), undefined);
   disks.onRemembered(remembered[0] as PeerRecord);
   t.equal(links.memberOf(link), nodeId(1));
+});
+
+t.test("once requests are bound, a node of an earlier version is not let in", async (t) => {
+  const { home, links, disks } = harness([KNOWN]);
+  t.equal(links.judge(hello()).kind, "welcome");
+  t.notOk(disks.areAllUpgraded);
+  home.binds = true;
+  t.match(links.judge(hello()), { kind: "refused", code: "version" });
+  t.equal(links.judge(hello({ knowsBindings: true })).kind, "welcome");
 });
 
 t.test("another disk under a known id is refused as amnesia", async (t) => {

@@ -1,0 +1,65 @@
+import { assert } from "../base/assert.ts";
+import { concatBytes, EMPTY_BYTES, hasBytesAt } from "../base/bytes.ts";
+import type { RequestIdentity } from "./command.ts";
+
+// A client chooses its own id, so the leader adds to a batch who sent each command, and a strong hash of its payload.
+// Layout for each command: the fingerprint, the length of the principal's id in one byte, and that id.
+
+/** A fingerprint is this much of a SHA-256: enough that nobody can find two payloads with the same. */
+export const FINGERPRINT_BYTES = 16;
+
+/** How the exactly-once table knows a command. */
+export interface Binding {
+  /** See `boundClient`. */
+  readonly client: Uint8Array;
+  /** Of the payload, with one character for each byte. */
+  readonly fingerprint: string;
+}
+
+/** A client's id followed by its principal's. No principal can name the requests of another. */
+export function boundClient(client: Uint8Array, principal: Uint8Array): Uint8Array {
+  return principal.length === 0 ? client : concatBytes([client, principal]);
+}
+
+/** `principal` is empty for a sender that needs none. `hash` is the SHA-256 of the payload, as text. */
+export function encodeBindings(
+  senders: readonly { readonly principal: string; readonly hash: string }[],
+): Uint8Array {
+  const bytes = new Uint8Array(
+    senders.reduce((sum, one) => sum + FINGERPRINT_BYTES + 1 + one.principal.length, 0),
+  );
+  let at = 0;
+  for (const { principal, hash } of senders) {
+    for (let index = 0; index < FINGERPRINT_BYTES; index++) bytes[at++] = hash.charCodeAt(index);
+    bytes[at++] = principal.length;
+    for (let index = 0; index < principal.length; index++) bytes[at++] = principal.charCodeAt(index);
+  }
+  return bytes;
+}
+
+const UNITS = new Array<number>(FINGERPRINT_BYTES).fill(0);
+
+/** One binding for each command. Consecutive commands of one client share its array. */
+export function decodeBindings(
+  bytes: Uint8Array,
+  commands: readonly { readonly identity: RequestIdentity }[],
+): Binding[] {
+  const bindings: Binding[] = [];
+  let unbound: Uint8Array | undefined;
+  let principal: Uint8Array = EMPTY_BYTES;
+  let client: Uint8Array = EMPTY_BYTES;
+  let at = 0;
+  for (const { identity } of commands) {
+    for (let index = 0; index < FINGERPRINT_BYTES; index++) UNITS[index] = bytes[at++] ?? 0;
+    const length = bytes[at++] ?? 0;
+    if (identity.client !== unbound || length !== principal.length || !hasBytesAt(bytes, at, principal)) {
+      unbound = identity.client;
+      principal = length === 0 ? EMPTY_BYTES : bytes.subarray(at, at + length);
+      client = boundClient(unbound, principal);
+    }
+    at += length;
+    bindings.push({ client, fingerprint: String.fromCharCode.apply(null, UNITS) });
+  }
+  assert(at === bytes.length, "I20: a batch has one binding for each command");
+  return bindings;
+}
