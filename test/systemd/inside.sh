@@ -205,6 +205,10 @@ check "the package is removed" dpkg -r kvd
 check "nothing runs" not pgrep -u kvd
 check "the data stays" test -e /var/lib/kvd/n1/log/data.mdb
 check "it installs again" install_package ./kvd.deb
+for unit in kvd@n1 kvd@n2 kvd@n3; do
+  check "$unit is still enabled" systemctl is-enabled $unit
+  check "$unit runs again" systemctl is-active $unit
+done
 check "and starts on its data" systemctl start kvd kvd@n1 kvd@n2 kvd@n3
 check "which is whole" equal "$(kvcli get -o raw colour)" green
 check "the package is purged" dpkg -P kvd
