@@ -14,14 +14,18 @@ import { decodeManifest } from "./snapshot-manifest.ts";
  *   12  version of the format of the rows, u32: that of the data directory it came from
  *   16  length of the manifest, u32
  *   20  CRC-32 of the manifest, u32
- *   24  manifest
+ *   24  wall-clock time at which the file was saved, ms since 1970, u64; layout 1 lacks it
+ *   32  manifest
  *       for each chunk: its length, u32, and the chunk with its own CRC-32
  *       0, u32
  *       SHA-256 of all up to the end of the manifest, and of the hash over the chunks
  */
 const MAGIC = new TextEncoder().encode("kvd-snap");
-const LAYOUT_VERSION = 1;
-const HEADER_BYTES = 24;
+const LAYOUT_VERSION = 2;
+const SAVED_AT = 24;
+const HEADER_BYTES = 32;
+/** The last time that a `Date` can hold. */
+const WALL_MS_MAX = 8.64e15;
 const LENGTH_BYTES = 4;
 const HASH_BYTES = 32;
 const MANIFEST_BYTES_MAX = 1024 * 1024;
@@ -50,7 +54,7 @@ export class SnapshotFileWriter {
   readonly #manifest: SnapshotManifest;
   #next = 0;
 
-  constructor(crypto: Crypto, manifest: SnapshotManifest) {
+  constructor(crypto: Crypto, manifest: SnapshotManifest, savedMs: number) {
     this.#crypto = crypto;
     this.#chain = new ChunkChain(crypto);
     this.#manifest = manifest;
@@ -61,6 +65,7 @@ export class SnapshotFileWriter {
     view.setUint32(12, FORMAT_VERSION);
     view.setUint32(16, manifest.encoded.length);
     view.setUint32(20, crypto.crc32(manifest.encoded));
+    view.setBigUint64(SAVED_AT, BigInt(savedMs));
     this.#header = concatBytes([head, manifest.encoded]);
   }
 
@@ -88,7 +93,7 @@ export class SnapshotFileWriter {
 
 /** The items of a file, in their order. */
 export type SnapshotFileItem =
-  | { readonly kind: "manifest"; readonly manifest: SnapshotManifest }
+  | { readonly kind: "manifest"; readonly manifest: SnapshotManifest; readonly savedMs: number | undefined }
   | { readonly kind: "chunk"; readonly index: number; readonly content: Uint8Array };
 
 /**
@@ -138,17 +143,21 @@ export class SnapshotFileReader {
     if (!isBegun) throw notASnapshot();
     if (bytes.length < HEADER_BYTES) return undefined;
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    checkVersions(view.getUint32(8), view.getUint32(12));
+    const layout = view.getUint32(8);
+    checkVersions(layout, view.getUint32(12));
+    const savedMs = layout === 1 ? undefined : Number(view.getBigUint64(SAVED_AT));
+    if (savedMs !== undefined && savedMs > WALL_MS_MAX) throw damaged("its time is not a date");
+    const start = layout === 1 ? SAVED_AT : HEADER_BYTES;
     const length = view.getUint32(16);
     if (length > MANIFEST_BYTES_MAX) throw damaged("its manifest is too large");
-    if (bytes.length < HEADER_BYTES + length) return undefined;
-    const encoded = bytes.subarray(HEADER_BYTES, HEADER_BYTES + length);
+    if (bytes.length < start + length) return undefined;
+    const encoded = bytes.subarray(start, start + length);
     if (this.#crypto.crc32(encoded) !== view.getUint32(20)) throw damaged("its manifest fails its check");
     const manifest = this.#decode(encoded);
     this.#manifest = manifest;
-    this.#header = bytes.slice(0, HEADER_BYTES + length);
-    this.#rest = bytes.subarray(HEADER_BYTES + length);
-    return { kind: "manifest", manifest };
+    this.#header = bytes.slice(0, start + length);
+    this.#rest = bytes.subarray(start + length);
+    return { kind: "manifest", manifest, savedMs };
   }
 
   #decode(encoded: Uint8Array): SnapshotManifest {
@@ -193,10 +202,10 @@ export class SnapshotFileReader {
 }
 
 function checkVersions(layout: number, format: number): void {
-  if (layout === LAYOUT_VERSION && isKnownFormat(format)) return;
+  if (layout >= 1 && layout <= LAYOUT_VERSION && isKnownFormat(format)) return;
   throw new SnapshotFileError(
     "other_format",
-    `the snapshot has format ${layout}.${format}, this kvd knows ${LAYOUT_VERSION}.${FORMAT_VERSION_OLDEST} to ${LAYOUT_VERSION}.${FORMAT_VERSION}: ` +
+    `the snapshot has format ${layout}.${format}, this kvd knows 1.${FORMAT_VERSION_OLDEST} to ${LAYOUT_VERSION}.${FORMAT_VERSION}: ` +
       "read it with the version that wrote it",
   );
 }

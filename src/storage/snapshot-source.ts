@@ -8,6 +8,8 @@ import { isSoundRow } from "./stored-row.ts";
 /** A snapshot that is read from a file's bytes. They may come from anywhere, so everything is verified. */
 export interface SnapshotSource {
   readonly manifest: SnapshotManifest;
+  /** The wall-clock time at which the file was saved. Files of 0.2.0 and earlier do not have it. */
+  readonly savedMs: number | undefined;
   /**
    * The verified rows, one chunk's at a time. A later row replaces an earlier one with the same key. Call
    * this only once. Throws SnapshotFileError.
@@ -26,7 +28,8 @@ export async function openSnapshotSource(
     // Without a manifest the reader's `end` has thrown already.
     throw new SnapshotFileError("damaged", "the snapshot has no manifest; use another copy");
   }
-  return { manifest: first.value.manifest, rows: () => rowsOf(crypto, items) };
+  const { manifest, savedMs } = first.value;
+  return { manifest, savedMs, rows: () => rowsOf(crypto, items) };
 }
 
 async function* itemsOf(

@@ -37,10 +37,11 @@ const chunks = Array.from(
   { length: manifest.chunks },
   (_, at) => snapshots.readChunk(at) ?? new Uint8Array(0),
 );
+const SAVED_MS = 1_800_000_000_000;
 const file = fileOf(chunks);
 
 function fileOf(contents: readonly Uint8Array[]): Buffer {
-  const writer = new SnapshotFileWriter(crypto, manifest);
+  const writer = new SnapshotFileWriter(crypto, manifest, SAVED_MS);
   return Buffer.concat([writer.header(), ...contents.map((chunk) => writer.chunk(chunk)), writer.trailer()]);
 }
 
@@ -69,7 +70,7 @@ t.test("a file gives back what went into it, in pieces of any size", async (t) =
   t.ok(manifest.chunks >= 3);
   for (const pieceBytes of [1000, 4096, 65_536, file.length]) {
     const [first, ...rest] = read(file, pieceBytes);
-    t.same(plain(first), plain({ kind: "manifest", manifest }));
+    t.same(plain(first), plain({ kind: "manifest", manifest, savedMs: SAVED_MS }));
     t.same(
       rest.map((item) => item.kind === "chunk" && item.index),
       chunks.map((_, at) => at),
@@ -123,7 +124,7 @@ t.test("chunks out of order or missing are not written", async (t) => {
 
 t.test("a file is not finished of chunks that are not the manifest's", async (t) => {
   const other = { ...manifest, chain: manifest.chain.toReversed() };
-  const writer = new SnapshotFileWriter(crypto, other);
+  const writer = new SnapshotFileWriter(crypto, other, SAVED_MS);
   for (const chunk of chunks) writer.chunk(chunk);
   t.throws(() => writer.trailer(), { code: "damaged" });
 });

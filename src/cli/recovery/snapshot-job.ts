@@ -78,7 +78,7 @@ export async function writeSnapshot(
   sink: Sink,
   job: Job,
 ): Promise<void> {
-  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest);
+  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest, Date.now());
   try {
     await sink.write(writer.header());
     let written = 0;

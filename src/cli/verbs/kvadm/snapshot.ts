@@ -8,7 +8,6 @@ import {
   restoredClusterId,
   restoredState,
 } from "../../../storage/founding-state.ts";
-import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import { openSnapshotSource, type SnapshotSource } from "../../../storage/snapshot-source.ts";
 import { dataDirectoryProblem } from "../../daemon/data-directory-problem.ts";
 import { NODE_OPTIONS, newNodeOf } from "../../daemon/new-node.ts";
@@ -33,8 +32,7 @@ const inspectSnapshot: Command = {
   examples: [["$0 snapshot inspect kvd.snap", "cluster, revision, keys, members"]],
   run: async (run) => {
     const file = run.args.text("file");
-    const { manifest } = await reading(run, file, "reading", async (source) => source);
-    return resultOf("snapshot", manifest, {});
+    return resultOf("snapshot", await reading(run, file, "reading", async (source) => source), {});
   },
 };
 
@@ -75,12 +73,12 @@ export const snapshotCommand: Command = {
 async function verify(run: Run): Promise<Result> {
   const file = run.args.text("file");
   let rows = 0;
-  const { manifest } = await reading(run, file, "verified", async (source) => {
+  const verified = await reading(run, file, "verified", async (source) => {
     refusePartial(source.manifest);
     for await (const some of source.rows()) rows += some.length;
     return source;
   });
-  return resultOf("snapshot_verify", manifest, { rows });
+  return resultOf("snapshot_verify", verified, { rows });
 }
 
 async function restore(run: Run): Promise<Result> {
@@ -144,7 +142,8 @@ async function reading<Result>(
   }
 }
 
-function resultOf(kind: string, manifest: SnapshotManifest, more: Readonly<Record<string, number>>): Result {
+function resultOf(kind: string, source: SnapshotSource, more: Readonly<Record<string, number>>): Result {
+  const { manifest, savedMs } = source;
   const { machine, membership } = manifest;
   const members = membership.members.map(({ id, name, role, address }) => {
     return { id: Number(id), name, role, endpoint: formatEndpoint(address) };
@@ -155,6 +154,7 @@ function resultOf(kind: string, manifest: SnapshotManifest, more: Readonly<Recor
     digest: manifest.digest,
     revision: machine.revision,
     compacted: machine.compacted,
+    saved_at: savedMs === undefined ? null : new Date(savedMs).toISOString(),
     cluster_time: new Date(machine.timeMs).toISOString(),
     keys: machine.keyCount,
     leases: machine.leaseCount,
@@ -168,7 +168,10 @@ function resultOf(kind: string, manifest: SnapshotManifest, more: Readonly<Recor
     ["cluster", fields.cluster_id],
     ["state", `of all slots below ${fields.watermark}, digest ${fields.digest}`],
     ["revision", `${fields.revision}, changes known above ${fields.compacted}`],
-    ["time", fields.cluster_time],
+    [
+      "time",
+      fields.saved_at ?? `${fields.cluster_time} or later; the version that saved it did not record when`,
+    ],
     ["keys", `${fields.keys}`],
     ["leases", `${fields.leases}`],
     ["principals", `${fields.principals}`],

@@ -55,7 +55,7 @@ async function saveFrom(path: string): Promise<void> {
   const storage = await openDataDirectory(path, deps);
   const snapshots = storage.snapshots(GROUP_ZERO);
   const manifest = await new Promise<SnapshotManifest>((resolve) => snapshots.write(resolve));
-  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest);
+  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest, Date.UTC(2031, 4, 6));
   const parts = [writer.header()];
   for (let at = 0; at < manifest.chunks; at++)
     parts.push(writer.chunk(snapshots.readChunk(at) ?? new Uint8Array(0)));
@@ -74,7 +74,15 @@ t.test("inspect shows a snapshot's cluster and content", async (t) => {
     new RegExp(`^cluster +[0-9a-f]{64}\n(?:.*\n)*revision +${revision}, .*\n(?:.*\n)*keys +${KEYS}\n`),
   );
   const json = JSON.parse((await kvadm("snapshot", "inspect", file, "-o", "json")).stdout);
-  t.match(json, { kind: "snapshot", revision, keys: KEYS, chunks: 1, members: [{ id: 1, name: "n1" }] });
+  t.match(stdout, /^time +2031-05-06T00:00:00.000Z$/m, "when it was saved, not the cluster's time");
+  t.match(json, {
+    kind: "snapshot",
+    saved_at: "2031-05-06T00:00:00.000Z",
+    revision,
+    keys: KEYS,
+    chunks: 1,
+    members: [{ id: 1, name: "n1" }],
+  });
 });
 
 t.test("verify detects a flipped bit, a truncated file and a foreign file, with advice", async (t) => {
