@@ -116,6 +116,10 @@ export class DevCluster {
     return new DevCluster(options.dir, await createNodes(options));
   }
 
+  static exists(dir: string): boolean {
+    return readState(resolve(dir)) !== undefined;
+  }
+
   /** The cluster that `up` made in `dir`. */
   static open(options: Pick<DevOptions, "dir" | "startArguments"> = {}): DevCluster {
     const dir = resolve(options.dir ?? DEFAULT_DEV_DIR);
@@ -203,6 +207,10 @@ export class DevCluster {
   /** Sends SIGCONT. */
   resume(id: string): void {
     this.#signal(id, "SIGCONT");
+  }
+
+  resumeAll(): void {
+    for (const { process } of this.#entries) signalProcess(process, "SIGCONT");
   }
 
   /** Starts a node that is not running, and returns at once. */

@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import type { DevNode } from "../../../dev/cluster.ts";
+import type { DevNode, DevOptions } from "../../../dev/cluster.ts";
 import { DEFAULT_DEV_DIR, DevCluster } from "../../../dev/cluster.ts";
 import { MisuseError } from "../../../dev/misuse-error.ts";
 import type { Command, Run } from "../../program/command.ts";
@@ -8,6 +8,7 @@ import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { tableText } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
 import type { Json, Result } from "../../program/result.ts";
+import { runChaos } from "./chaos.ts";
 import { runDemo } from "./demo.ts";
 
 const NODES_MAX = 15;
@@ -18,6 +19,10 @@ const DIR: Readonly<Record<string, Options>> = {
 
 const NODES: Readonly<Record<string, Options>> = {
   nodes: { alias: "n", type: "string", describe: "how many nodes a new cluster gets [3]" },
+};
+
+const ENCRYPTED: Readonly<Record<string, Options>> = {
+  encrypted: { type: "boolean", describe: "encrypt a new cluster, as in production" },
 };
 
 /** `kvadm dev`: clusters of real processes on this host, to try things and to break them. */
@@ -36,7 +41,7 @@ export const devCommand: Command = {
       options: {
         ...DIR,
         ...NODES,
-        encrypted: { type: "boolean", describe: "encrypt a new cluster, as in production" },
+        ...ENCRYPTED,
         trace: {
           type: "boolean",
           describe: "record traces for kvlab view in DIR/traces, until that directory is removed",
@@ -83,6 +88,27 @@ export const devCommand: Command = {
       examples: [["$0 dev demo -n 5", "five nodes instead of three"]],
       run: demo,
     },
+    {
+      usage: "chaos",
+      describe:
+        "kill, pause and restart random nodes under a checked load; exit status 1 if an answer is wrong",
+      options: {
+        dir: {
+          ...DIR["dir"],
+          describe: "the cluster's directory [that of dev up if it runs, else a temporary one]",
+        },
+        ...NODES,
+        ...ENCRYPTED,
+        duration: { type: "string", describe: "how long to begin new faults [30s]" },
+        seed: { type: "string", describe: "decides the faults [a random one]" },
+      },
+      examples: [
+        ["$0 dev chaos", "half a minute of faults, then the verdict"],
+        ["$0 dev chaos -n 5 --encrypted --duration 10m", "longer, with five encrypted nodes"],
+        ["$0 dev chaos --seed 7", "repeat the faults of an earlier run"],
+      ],
+      run: chaos,
+    },
   ],
 };
 
@@ -104,16 +130,21 @@ function nodeCommand(
   };
 }
 
-async function up(run: Run): Promise<Result> {
+function wantedOf(run: Run): DevOptions {
   const nodes = run.args.integer("nodes", 1, NODES_MAX);
-  const isEncrypted = run.args.flag("encrypted");
-  const wanted = {
-    ...dirOf(run),
-    isEncrypted,
-    isTraced: run.args.flag("trace"),
-    ...(nodes === undefined ? {} : { nodes }),
-  };
-  const cluster = await DevCluster.up(wanted).catch(explainMisuse);
+  const [isEncrypted, isTraced] = [run.args.flag("encrypted"), run.args.flag("trace")];
+  return { ...dirOf(run), isEncrypted, isTraced, ...(nodes === undefined ? {} : { nodes }) };
+}
+
+function chaos(run: Run): Promise<Result> {
+  const wanted = wantedOf(run);
+  const isNew = wanted.nodes !== undefined || wanted.isEncrypted === true;
+  const isUp = !isNew && DevCluster.exists(DEFAULT_DEV_DIR) && DevCluster.open().pids().length > 0;
+  return runChaos(run, { ...(isUp && { dir: DEFAULT_DEV_DIR }), ...wanted }).catch(explainMisuse);
+}
+
+async function up(run: Run): Promise<Result> {
+  const cluster = await DevCluster.up(wantedOf(run)).catch(explainMisuse);
   const key = cluster.keyFile === undefined ? {} : { key_file: cluster.keyFile };
   return {
     kind: "dev",
