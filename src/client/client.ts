@@ -11,6 +11,7 @@ import type { CallOptions } from "./call.ts";
 import { Caller } from "./caller.ts";
 import { lockName } from "./contenders.ts";
 import { deleteInSteps } from "./delete-in-steps.ts";
+import type { Contact } from "./directory.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { expectBody } from "./exchange.ts";
 import { fenced } from "./fence.ts";
@@ -172,6 +173,15 @@ export class Client {
   /** The members as last reported by a node; empty before the first reply. */
   get members(): readonly LeaderHint[] {
     return this.#dispatcher.directory.members;
+  }
+
+  /** The addresses that this client was given or has learned, and what it knows to stand in the way of each. */
+  get contacts(): readonly Contact[] {
+    const { directory } = this.#dispatcher;
+    return [...directory.nodes()].map((node) => {
+      const { address, endpoint, obstacle } = node;
+      return { address, endpoint, obstacle, isGiven: directory.seeds.includes(node) };
+    });
   }
 
   /** 32 bytes; empty before the first reply. */

@@ -37,9 +37,14 @@ export interface KnownNode {
   probedMs: number;
   /** How many times in a row the node has refused this client's key or handshake. */
   refusals: number;
+  /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
+  obstacle: { readonly kind: "refusal" | "network"; readonly text: string } | undefined;
   /** Its link's queue was full: nothing is offered before this. */
   fullUntilMs: number;
 }
+
+/** `isGiven`: the caller named it as an endpoint. */
+export type Contact = Pick<KnownNode, "address" | "endpoint" | "obstacle"> & { readonly isGiven: boolean };
 
 export type Choice =
   | { readonly kind: "send"; readonly node: KnownNode; readonly link: LinkId }
@@ -58,6 +63,8 @@ export class Directory {
   /** The members as the last welcome named them; empty before the first. */
   members: readonly LeaderHint[] = [];
 
+  /** The nodes that the caller named. */
+  readonly seeds: readonly KnownNode[];
   #onlySeeds = false;
   /** The map as it was fetched last. A client fetches it when a node first answers `moved`. */
   shards: ShardView = { map: EMPTY_MAP, nodes: [] };
@@ -65,7 +72,7 @@ export class Directory {
 
   /** With `onlySeeds`, nodes that are discovered later are never asked. */
   constructor(seeds: readonly Address[], onlySeeds = false) {
-    for (const seed of seeds) this.add(seed);
+    this.seeds = [...new Set(seeds.map((seed) => this.add(seed)))];
     this.#onlySeeds = onlySeeds;
   }
 
@@ -105,6 +112,7 @@ export class Directory {
       quietSinceMs: 0,
       probedMs: 0,
       refusals: 0,
+      obstacle: undefined,
       fullUntilMs: 0,
     };
     this.#nodes.set(endpoint, node);

@@ -1,7 +1,7 @@
 import { formatEndpoint } from "../../client/endpoint-text.ts";
 import type { MemberRole } from "../../paxos/membership.ts";
 import type { MembersView } from "../../wire/member-messages.ts";
-import { bestInformed, compareNames, type Surveyed } from "../monitor/survey.ts";
+import { absenceOf, bestInformed, compareNames, leaderNameOf, type Surveyed } from "../monitor/survey.ts";
 import { formatTable } from "../terminal/table.ts";
 
 /** One member as a list shows it. */
@@ -13,6 +13,8 @@ export interface MemberRow {
   readonly role: MemberRole;
   readonly leads: boolean;
   readonly answers: boolean;
+  /** Set if it answers only another member. */
+  readonly reached_by?: string;
   /** Chosen slots that it has not applied. Undefined if it does not answer. */
   readonly lag: number | undefined;
 }
@@ -21,14 +23,18 @@ export interface MemberRow {
 export function memberRows({ membership }: MembersView, surveyed: readonly Surveyed[]): readonly MemberRow[] {
   const newest = Math.max(0, ...surveyed.map(({ status }) => status?.chosen ?? 0));
   return membership.members.map(({ id, name, address, role }) => {
-    const status = surveyed.find((one) => one.name === name)?.status;
+    const { status, reachedBy } = surveyed.find((one) => one.name === name) ?? {};
     return {
       node: name,
       id,
       endpoint: formatEndpoint(address),
       role,
-      leads: status?.role === "leader" && status.serving,
+      leads:
+        reachedBy === undefined
+          ? status?.role === "leader" && status.serving
+          : name === leaderNameOf(surveyed),
       answers: status !== undefined,
+      ...(reachedBy !== undefined && { reached_by: reachedBy }),
       lag: status === undefined ? undefined : Math.max(0, newest - status.applied),
     };
   });
@@ -64,8 +70,14 @@ export function knownMembers(surveyed: readonly Surveyed[]): KnownMembers | unde
 
 export function memberLines(rows: readonly MemberRow[]): string {
   const isLed = rows.some(({ leads }) => leads);
-  const cells = rows.map(({ node, id, endpoint, role, leads, answers, lag }) => {
-    const state = leads ? "leads" : !answers ? "no answer" : isLed ? "follows" : "answers";
+  const cells = rows.map(({ node, id, endpoint, role, leads, answers, reached_by, lag }) => {
+    const state = leads
+      ? "leads"
+      : !answers
+        ? absenceOf({ reachedBy: reached_by })
+        : isLed
+          ? "follows"
+          : "answers";
     return [node, `${id ?? "-"}`, endpoint ?? "-", role, state, `${lag ?? "-"}`];
   });
   return formatTable(["NODE", "ID", "ADDR", "ROLE", "STATE", "LAG"], cells);

@@ -1,7 +1,7 @@
 import { countOf, countsSince, countsTogether, quantileMs } from "../../base/time-buckets.ts";
 import type { NodeMeasures, NodeStatus } from "../../wire/status-messages.ts";
 import { roleOf } from "./status-table.ts";
-import { leaderOf, outageOf, type Surveyed } from "./survey.ts";
+import { absenceOf, leaderOf, outageOf, type Surveyed } from "./survey.ts";
 
 /** Per-second rates between two samples of a node's counters, by the node's own clock. */
 export interface Rates {
@@ -32,7 +32,7 @@ export interface Times {
 /** How busy a node is. */
 export interface NodeActivity {
   readonly name: string;
-  /** `no answer` for a silent node; then only the path from the leader is known. */
+  /** `no answer` or `no path` for a silent node; then only the path from the leader is known. */
   readonly role: string;
   /** Undefined for the first sample, after a restart, or if the node reports no measurements. */
   readonly rates: Rates | undefined;
@@ -89,11 +89,12 @@ interface Beside {
   readonly newest: number;
 }
 
-function nodeActivity({ name, status }: Surveyed, { before, leader, newest }: Beside): NodeActivity {
+function nodeActivity(member: Surveyed, { before, leader, newest }: Beside): NodeActivity {
+  const { name, status } = member;
   const path = leader?.peers.find((peer) => peer.name === name);
   return {
     name,
-    role: status === undefined ? "no answer" : roleOf(status),
+    role: status === undefined ? absenceOf(member) : roleOf(status),
     rates: before && status && ratesOf(before, status),
     lag: status && Math.max(0, newest - status.applied),
     logBytes: status?.logBytes,

@@ -1,5 +1,6 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Client } from "../../client/client.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { pause } from "../../io/system-timers.ts";
 import { clusterFindings } from "./cluster-findings.ts";
 import { answeredOf, diagnose, type Finding, worstFirst } from "./findings.ts";
@@ -7,10 +8,7 @@ import { groupFindings } from "./group-findings.ts";
 import { type GroupSurvey, surveyGroups } from "./group-survey.ts";
 import { nodeFindings } from "./node-findings.ts";
 import { pathFindings } from "./path-findings.ts";
-import { type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
-
-/** Long enough for packets to return over a slow path, and for losses to be detected. */
-const MEASURING_MS = 600;
+import { MEASURING_MS, NODE_TIMEOUT_MS, type Surveyed, surveyAgain, surveyMembers } from "./survey.ts";
 
 export interface ClusterProbe {
   readonly members: readonly Surveyed[];
@@ -29,7 +27,12 @@ export async function probeCluster(client: Client, timeoutMs: number): Promise<C
   await pause(MEASURING_MS);
   const members = await surveyAgain(client, before);
   const groups = await surveyGroups(client, members);
-  const findings = [...findingsOf(before, members), ...groupFindings(groups), ...unmeasured(measured)];
+  const findings = [
+    ...findingsOf(before, members),
+    ...groupFindings(groups),
+    ...unmeasured(measured),
+    ...(await endpointFindings(client)),
+  ];
   return { members, groups, findings: worstFirst(findings) };
 }
 
@@ -42,6 +45,31 @@ export function findingsOf(before: readonly Surveyed[], members: readonly Survey
     ...clusterFindings(answered),
     ...pathFindings(before, members),
   ]);
+}
+
+/** The problems of the endpoints at which no member is known. */
+export async function endpointFindings(client: Client): Promise<readonly Finding[]> {
+  const own = client.members.map(formatEndpoint);
+  const others = () => client.contacts.filter(({ endpoint, isGiven }) => isGiven && !own.includes(endpoint));
+  const unknown = others().filter(({ obstacle }) => obstacle === undefined);
+  await Promise.allSettled(
+    unknown.map(({ address }) => client.ping(address, { timeoutMs: NODE_TIMEOUT_MS })),
+  );
+  return others().flatMap(({ endpoint, obstacle }): readonly Finding[] => {
+    if (obstacle === undefined) return [];
+    const isRefusal = obstacle.kind === "refusal";
+    return [
+      {
+        severity: isRefusal ? "warning" : "advice",
+        subject: "endpoints",
+        evidence: `${endpoint} ${obstacle.text}`,
+        consequence: isRefusal
+          ? "if the endpoints name two clusters, a command goes to the first one that lets it in"
+          : "a command may wait for it before it asks another",
+        remedy: "name only members of one cluster in --endpoints, KVD_ENDPOINTS or the context",
+      },
+    ];
+  });
 }
 
 function unmeasured(measured: readonly PromiseSettledResult<unknown>[]): readonly Finding[] {

@@ -4,8 +4,21 @@ import type { NodeMeasures, PathStatus } from "../../wire/status-messages.ts";
 import type { Surveyed } from "./survey.ts";
 
 /** A member's full status as JSON. Names of times and sizes include their unit. */
-export function jsonMember({ name, endpoint, status: node }: Surveyed): Readonly<Record<string, unknown>> {
-  if (node === undefined) return { node: name, endpoint, answered: false };
+export function jsonMember({
+  name,
+  endpoint,
+  status: node,
+  cause,
+  reachedBy,
+}: Surveyed): Readonly<Record<string, unknown>> {
+  if (node === undefined)
+    return {
+      node: name,
+      endpoint,
+      answered: false,
+      ...(cause && { cause }),
+      ...(reachedBy && { reached_by: reachedBy }),
+    };
   return {
     node: name,
     endpoint,

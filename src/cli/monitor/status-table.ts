@@ -1,7 +1,7 @@
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { showDuration } from "../syntax/duration.ts";
 import { formatTable } from "../terminal/table.ts";
-import { leaderOf, type Surveyed } from "./survey.ts";
+import { absenceOf, leaderOf, type Surveyed } from "./survey.ts";
 
 const HEADER = [
   "NODE",
@@ -39,7 +39,7 @@ function row(member: Surveyed, leader: NodeStatus | undefined, newest: number): 
   const rtt = path?.up === true && path.rttMs > 0 ? `${path.rttMs.toFixed(1)}ms` : "-";
   const loss = path?.up === true ? `${(path.loss * 100).toFixed(1)}%` : "-";
   if (status === undefined)
-    return [name, endpoint, "no answer", ...HEADER.slice(3, -4).map(() => "-"), rtt, loss, "-", "-"];
+    return [name, endpoint, absenceOf(member), ...HEADER.slice(3, -4).map(() => "-"), rtt, loss, "-", "-"];
   return [
     name,
     endpoint,

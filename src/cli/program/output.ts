@@ -1,5 +1,7 @@
 import { choiceOf } from "../../base/choice.ts";
+import { wrapped } from "../terminal/physical-lines.ts";
 import { columnsOf, formatTable } from "../terminal/table.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 import type { Run } from "./command.ts";
 import { usageError } from "./program-error.ts";
 import type { Json, OutputFormat, Result, Text } from "./result.ts";
@@ -50,8 +52,13 @@ export function printForPeople(run: Run, text: Text): void {
 export function print(run: Run, text: Text): void {
   if (text === "" || run.args.flag("quiet")) return;
   if (typeof text === "string" || text instanceof Uint8Array) run.terminal.out(text);
-  else if ("note" in text) run.terminal.err(text.note);
+  else if ("note" in text) run.terminal.err(forErrorScreen(run.terminal, text.note));
   else for (const piece of text) print(run, piece);
+}
+
+/** Wraps a message between words if a person reads stderr. Scripts get each message on one line. */
+export function forErrorScreen(terminal: Terminal, message: string): string {
+  return terminal.isErrorTty ? wrapped(message, columnsOf(terminal), /^kv\w+: /) : message;
 }
 
 /** One object on one line, with its kind and the version of its schema. */

@@ -15,7 +15,7 @@ import type { ExitCode } from "./exit-codes.ts";
 import { EXIT_CODES, exitCodeOf } from "./exit-codes.ts";
 import { placesBehindFlags, withPlainFlags } from "./flag-words.ts";
 import { adviceFor, meantBy } from "./foreign-verbs.ts";
-import { printResult } from "./output.ts";
+import { forErrorScreen, printResult } from "./output.ts";
 import { type Call, plainCall } from "./plain-call.ts";
 import { ProgramError, READ_AGAIN, usageError } from "./program-error.ts";
 import { ShieldedWords } from "./shielded-words.ts";
@@ -82,6 +82,9 @@ interface Surroundings extends Omit<Run, "args" | "argv"> {
 
 /** Longer lines are hard to read. */
 const HELP_COLUMNS_MAX = 110;
+/** With the program's name in the place of `$0`, this fills half of 80 columns. */
+const EXAMPLE_COLUMNS_MAX = 33;
+
 const MISSING_ARGUMENT = /^Not enough non-option arguments: got (\d+), need at least (\d+)$/;
 
 async function parseAndRun(
@@ -224,7 +227,12 @@ function inAnyCase<Described extends Pick<Options, "choices" | "coerce">>(descri
 }
 
 function addExamples(parser: Argv, examples: Command["examples"]): void {
-  for (const [line, meaning] of examples ?? []) parser.example(line, meaning);
+  // yargs would break a command that is wider than its column, so such commands stand above their meanings.
+  const isWide = examples?.some(([line]) => line.length > EXAMPLE_COLUMNS_MAX);
+  for (const [line, meaning] of examples ?? []) {
+    if (isWide) parser.example(line, "").example(`    ${meaning}`, "");
+    else parser.example(line, meaning);
+  }
 }
 
 function addCommand(parser: Argv, command: Command): void {
@@ -397,7 +405,8 @@ export function reportError(program: Program, error: unknown, { argv, terminal }
   if (isJson || /^\s*jsonl?\s*$/i.test(terminal.environment["KVD_OUTPUT"] ?? "")) {
     terminal.err(`${JSON.stringify({ error: explained.json })}\n`);
   } else {
-    for (const line of printable(explained.message).split("\n")) terminal.err(`${program.name}: ${line}\n`);
+    for (const line of printable(explained.message).split("\n"))
+      terminal.err(forErrorScreen(terminal, `${program.name}: ${line}\n`));
   }
   return explained.exitCode;
 }

@@ -5,3 +5,21 @@ export function physicalLines(text: string, columns: number): number {
     .slice(0, -1)
     .reduce((count, line) => count + Math.max(1, Math.ceil(line.length / columns)), 0);
 }
+
+/**
+ * Breaks long lines between words, where a terminal would break them anywhere. A word that is longer than a line stays whole.
+ * The further rows of a line are indented as far as `head` matches it, by default like its first.
+ */
+export function wrapped(text: string, columns: number, head = /^ */): string {
+  return text.replace(/^.*$/gm, (line) => {
+    if (line.length <= columns) return line;
+    const indent = " ".repeat(Math.min(head.exec(line)?.[0].length ?? 0, Math.floor(columns / 2)));
+    const rows = [""];
+    for (const word of line.match(/ *[^ ]+/g) ?? []) {
+      const row = rows.at(-1) ?? "";
+      if (row === "" || row.length + word.length <= columns) rows[rows.length - 1] = row + word;
+      else rows.push(indent + word.trimStart());
+    }
+    return rows.join("\n");
+  });
+}

@@ -1,3 +1,5 @@
+import { wrapped } from "./physical-lines.ts";
+
 export interface ScreenSize {
   readonly columns: number;
   readonly rows: number;
@@ -28,7 +30,7 @@ export function repainted(text: string, foot: string, size: ScreenSize): string 
 
 function folded(text: string, columns: number): readonly string[] {
   const pieces = new RegExp(`.{1,${columns}}`, "gu");
-  return text
+  return wrapped(text, columns)
     .replace(/\n$/, "")
     .split("\n")
     .flatMap((line) => line.match(pieces) ?? [""]);

@@ -133,7 +133,7 @@ t.test("a resized screen is repainted", async (t) => {
   terminal.size = { columns: 12, rows: 6 };
   terminal.stdout = "";
   process.emit("SIGWINCH", "SIGWINCH");
-  t.same(rows(), ["look 1 at 12", " columns", "q quit  p pa", "", "", ""]);
+  t.same(rows(), ["look 1 at 12", "columns", "q quit  p pa", "", "", ""]);
   terminal.press("q");
   await running;
 });

@@ -1,7 +1,7 @@
 import { durationMs } from "../../../base/duration.ts";
 import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../../base/limits.ts";
 import { yesOrNo } from "../../../base/yes-no.ts";
-import { leaderOf, outageOf, surveyMembers } from "../../monitor/survey.ts";
+import { leaderOf, surveyMembers, whyNoLeader } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { tableText } from "../../program/output.ts";
@@ -38,7 +38,7 @@ async function show(run: Run): Promise<Result> {
   const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
   const status = leaderOf(members)?.status;
   if (status === undefined) {
-    const message = outageOf(members) ?? "no leader";
+    const message = whyNoLeader(members);
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
   return settingsResult(run, status.leaderLeaseMs);

@@ -1,6 +1,6 @@
 import { KvdError } from "../../../base/errors.ts";
 import { diskFindings, measureDisk } from "../../daemon/disk-probe.ts";
-import { type ClusterProbe, probeCluster } from "../../monitor/cluster-probe.ts";
+import { type ClusterProbe, endpointFindings, probeCluster } from "../../monitor/cluster-probe.ts";
 import { diagnose, doctorText, type Finding, worstFirst } from "../../monitor/findings.ts";
 import { groupFindings } from "../../monitor/group-findings.ts";
 import { isSharded, surveyGroups } from "../../monitor/group-survey.ts";
@@ -12,7 +12,8 @@ import { printResult } from "../../program/output.ts";
 import { ProgramError } from "../../program/program-error.ts";
 import type { Json, Result } from "../../program/result.ts";
 import { timeoutOf, withClient } from "../../session/session.ts";
-import { formatTable } from "../../terminal/table.ts";
+import { wrapped } from "../../terminal/physical-lines.ts";
+import { columnsOf, formatTable } from "../../terminal/table.ts";
 
 /** `kvadm health`: status 7 if there is any finding. */
 export const healthCommand: Command = {
@@ -34,7 +35,7 @@ async function health(run: Run): Promise<ExitCode> {
       serves: outageOf(members) === undefined,
       findings: findings.map(jsonFinding),
     },
-    text: healthTable(members, findings),
+    text: wrapped(healthTable(members, findings), columnsOf(run.terminal), /^\S+(?: \d+)? +\S+ +/),
     value: findings.length === 0 ? "healthy\n" : "unhealthy\n",
   });
   if (findings.length === 0) return EXIT_CODES.done;
@@ -84,7 +85,7 @@ async function doctor(run: Run): Promise<Result> {
   return {
     kind: "doctor",
     json: { findings: findings.map(jsonFinding) },
-    text: doctorText(findings),
+    text: wrapped(doctorText(findings), columnsOf(run.terminal), /^ {2}\w+: +|^\w+ {2}/),
     status: isWell ? EXIT_CODES.done : EXIT_CODES.unhealthy,
   };
 }
@@ -177,6 +178,7 @@ function survey(run: Run): Promise<Pick<ClusterProbe, "members" | "findings">> {
   return withClient(run, async (client) => {
     const members = await surveyMembers(client, timeoutOf(run));
     const groups = await surveyGroups(client, members);
-    return { members, findings: worstFirst([...diagnose(members), ...groupFindings(groups)]) };
+    const strangers = (await endpointFindings(client)).filter(({ severity }) => severity !== "advice");
+    return { members, findings: worstFirst([...diagnose(members), ...groupFindings(groups), ...strangers]) };
   });
 }

@@ -1,5 +1,5 @@
 import { toHex } from "../../../base/bytes.ts";
-import { leaderOf, memberNamed, outageOf, surveyMembers } from "../../monitor/survey.ts";
+import { leaderNameOf, leaderOf, memberNamed, surveyMembers, whyNoLeader } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
@@ -22,7 +22,7 @@ async function leader(run: Run): Promise<Result> {
   const found = leaderOf(members);
   const status = found?.status;
   if (found === undefined || status === undefined) {
-    const message = outageOf(members) ?? "no leader";
+    const message = whyNoLeader(members);
     throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
   }
   return {
@@ -56,7 +56,7 @@ async function isLeader(run: Run): Promise<Result> {
     return { members: await surveyMembers(client, timeoutOf(run)), name: wanted ?? pong.servedBy };
   });
   memberNamed(members, name);
-  const leads = leaderOf(members)?.name === name;
+  const leads = leaderNameOf(members) === name;
   return {
     kind: "is_leader",
     json: { node: name, leader: leads },

@@ -2,7 +2,7 @@ import type { Client } from "../../../client/client.ts";
 import type { NodeStatus, PeerStatus } from "../../../wire/status-messages.ts";
 import { jsonPath } from "../../monitor/member-json.ts";
 import { formatBytes } from "../../monitor/status-table.ts";
-import { type Surveyed, surveyMembers } from "../../monitor/survey.ts";
+import { absenceOf, type Surveyed, surveyMembers } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { formatOf, jsonLine } from "../../program/output.ts";
@@ -58,8 +58,9 @@ function livePaths(client: Client, timeoutMs: number): LiveSubject {
 
 /** A row for each direction, then a line for each node that dropped something. */
 export function netText(members: readonly Surveyed[]): string {
-  const rows = members.flatMap(({ name, status }) => {
-    if (status === undefined) return [[name, "-", "no answer"]];
+  const rows = members.flatMap((member) => {
+    const { name, status } = member;
+    if (status === undefined) return [[name, "-", absenceOf(member)]];
     return status.peers.map((peer) => [name, peer.name, ...pathCells(peer)]);
   });
   const lines = members.flatMap(({ name, status }) => {

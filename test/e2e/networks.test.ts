@@ -1,0 +1,57 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { KVADM } from "../../src/cli/kvadm.ts";
+import { KVCLI } from "../../src/cli/kvcli.ts";
+import { runProgram } from "../../src/cli/program/program.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
+import { UdpRelay } from "../../src/dev/udp-relay.ts";
+import { FakeTerminal } from "../cli/fake-terminal.ts";
+import { runAt } from "../cli/run-at.ts";
+
+// The members know each other by the relay's ports, which let no client through. Their own ports stand for published ones.
+const dir = mkdtempSync(join(tmpdir(), "kvd-networks-test-"));
+const names = ["n1", "n2", "n3"];
+const relay = await UdpRelay.open(names);
+const cluster = await DevCluster.create({ dir, names, advertised: relay.advertised });
+relay.connect(cluster.addresses());
+t.teardown(async () => {
+  await cluster.down();
+  relay.close();
+  rmSync(dir, { recursive: true, force: true });
+});
+await Promise.all(names.map((name) => cluster.start(name)));
+
+const at = (...endpoints: string[]) => ({ endpoints: () => endpoints });
+const published = cluster.endpoints();
+
+/** Repeats a command while a link or the leader is still missing, and returns its last result. */
+async function settled(endpoints: readonly string[], ...argv: string[]) {
+  for (let left = 10; ; left--) {
+    const result = await runAt(at(...endpoints), KVADM, argv, "20s");
+    if (result.status === 0 || left === 0) return result;
+  }
+}
+
+t.test("a cluster that is reached only through published ports is healthy", async (t) => {
+  t.match(await runAt(cluster, KVCLI, ["put", "a", "1"], "60s"), { status: 0 });
+  t.match(await settled(published, "health"), { status: 0 });
+  t.match(await settled(published, "status"), { status: 0, stdout: /\nhealthy: / });
+});
+
+t.test("members that only this host cannot reach are not called down", async (t) => {
+  const leader = (await settled(published, "leader", "-o", "value")).stdout.trim();
+  const follower = published.filter((_, index) => names[index] !== leader).slice(0, 1);
+  const status = await settled(follower, "status");
+  t.match(status, { status: 0, stdout: new RegExp(`\\n${leader} .* no path `) });
+
+  const terminal = new FakeTerminal({ KVD_ENDPOINTS: follower.join(), KVD_TIMEOUT: "20s" }, { isLive: true });
+  await runProgram(KVADM, ["doctor"], terminal);
+  t.notMatch(terminal.stdout, /majority|recover/);
+  t.same(
+    terminal.stdout.split("\n").filter((line) => line.length > 80),
+    [],
+    "and doctor fits a terminal",
+  );
+});
