@@ -34,7 +34,7 @@ try {
   const page = await browser.newPage({ viewport: { width: 1440, height: 1000 } });
   await page.goto(pathToFileURL(html).href);
   await page.getByRole("navigation").waitFor();
-  for (const key of ["End", "E", "w"]) await page.keyboard.press(key);
+  await page.keyboard.press("w");
   console.log(await page.getByLabel("Causes").innerText());
   await page.screenshot({ path: "docs/debugger.png" });
   await page.setViewportSize({ width: 390, height: 844 });

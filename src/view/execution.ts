@@ -3,6 +3,8 @@ export interface Execution {
   readonly title: string;
   /** The unit of all times. A counter-example has an order of steps, but no clock. */
   readonly unit: "ms" | "step";
+  /** The wall time of time 0, in ms since 1970; absent in a simulated run. */
+  readonly wallMs?: number | undefined;
   /** Remarks on the recording, such as the wall time of its beginning. */
   readonly notes: readonly string[];
   /** Nodes first, then clients, then the world. */
@@ -10,7 +12,7 @@ export interface Execution {
   /** At least one, in the order of time. A cause always comes before its effect. */
   readonly moments: readonly Moment[];
   readonly states: readonly NodeState[];
-  /** The moment at which the page opens, if not at the first violation. */
+  /** The moment at which the page opens, if not at the one that the story is about. */
   readonly opensAt?: number;
 }
 

@@ -1,4 +1,5 @@
 import type { Filter } from "./filter.ts";
+import { storyOf } from "./summary.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** Everything that a link to the page restores. */
@@ -16,14 +17,14 @@ export function fragmentOf({ cursor, why, filter }: Place): string {
   return `#${new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== ""))}`;
 }
 
-/** Reads a fragment. Without a valid moment the cursor is at `opensAt`, the first violation, or the beginning. */
+/** Reads a fragment. Without a valid moment the cursor is at `opensAt`, or at what happened. */
 export function placeOf(fragment: string, timeline: Timeline): Place {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
   const text = (name: string): string => fields.get(name) ?? "";
   const moment = (name: string): number | undefined =>
     /^\d+$/.test(text(name)) && Number(text(name)) <= timeline.last ? Number(text(name)) : undefined;
   return {
-    cursor: moment("at") ?? timeline.execution.opensAt ?? timeline.marked("violation")[0] ?? 0,
+    cursor: moment("at") ?? timeline.execution.opensAt ?? storyOf(timeline).moment,
     why: moment("why"),
     filter: {
       node: text("node"),

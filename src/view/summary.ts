@@ -1,3 +1,6 @@
+import type { Timeline } from "./timeline.ts";
+import { explain } from "./why.ts";
+
 /** Joins as many whole effects as fit into `characters`, and counts the rest. */
 export function summaryOf(effects: readonly string[], characters: number): string {
   let summary = "";
@@ -7,4 +10,43 @@ export function summaryOf(effects: readonly string[], characters: number): strin
     if (text.length <= characters) summary = text;
   }
   return summary;
+}
+
+/** What happened in an execution, and the moment that shows it. */
+export interface Story {
+  readonly text: string;
+  readonly moment: number;
+}
+
+/** Tells of the first violation, else of the last election, else of the first fault. */
+export function storyOf(timeline: Timeline): Story {
+  const told = (index: number): string =>
+    `${timeline.who(index)} ${timeline.moment(index).title}`.replace(/^world |\.$/g, "");
+  const [violation] = timeline.marked("violation");
+  if (violation !== undefined)
+    return { text: `A rule broke at ${timeline.when(violation)}: ${told(violation)}.`, moment: violation };
+  const election = timeline.marked("election").at(-1);
+  if (election !== undefined) {
+    const count = timeline.marked("election").length;
+    const among = count > 1 ? `, in the last of ${count} elections` : "";
+    const { root } = explain(timeline, election);
+    const cause = root === election ? "" : ` That goes back to ${timeline.when(root)}: ${told(root)}.`;
+    const text = `${timeline.who(election)} became leader at ${timeline.when(election)}${among}.${cause}`;
+    return { text, moment: election };
+  }
+  const leader = timeline.nodes.find(
+    (_, lane) => timeline.stateAt(lane, timeline.last)?.replica?.role === "leader",
+  );
+  const calm =
+    leader === undefined ? "No leader was elected" : `${leader} was leader, and no other was elected`;
+  const [fault] = timeline.marked("fault");
+  if (fault !== undefined)
+    return {
+      text: `${calm}. The first fault came at ${timeline.when(fault)}: ${told(fault)}.`,
+      moment: fault,
+    };
+  const { unit, moments } = timeline.execution;
+  if (unit === "step") return { text: "No rule was broken.", moment: 0 };
+  const moment = moments.findLastIndex(({ isRoutine }) => !isRoutine);
+  return { text: `${calm}. No fault was recorded.`, moment: moment === -1 ? timeline.last : moment };
 }

@@ -42,10 +42,15 @@ export class Timeline {
     return present(this.execution.lanes[this.moment(index).lane], "each moment has a lane").name;
   }
 
-  /** The moment's time with its unit. */
+  /** The moment's time. That of real nodes is in UTC, like their logs. */
   when(index: number): string {
     const { at } = this.moment(index);
-    return this.execution.unit === "ms" ? `${at.toFixed(3)} ms` : `step ${at}`;
+    const { unit, wallMs } = this.execution;
+    if (unit === "step") return `step ${at}`;
+    if (wallMs === undefined) return `${at.toFixed(3)} ms`;
+    const microseconds = Math.round((wallMs + at) * 1000);
+    const time = new Date(Math.floor(microseconds / 1000)).toISOString().slice(-13, -1);
+    return `${time}${`${microseconds % 1000}`.padStart(3, "0")}`;
   }
 
   /** The last moment that is not later than `time`, or else the first one. */

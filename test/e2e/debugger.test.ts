@@ -33,6 +33,7 @@ t.test("the debugger works in a browser", { skip: CHROMIUM === undefined && NO_C
   };
   await page.goto(url.href);
   t.equal(await text("h1"), HOSTILE_KEY);
+  t.match(await text(".story"), /became leader/);
 
   await press("End");
   t.match(await text(".row[aria-current=true]"), `filler ${MOMENTS}`);
@@ -73,6 +74,10 @@ t.test("the debugger works in a browser", { skip: CHROMIUM === undefined && NO_C
   await page.setViewportSize({ width: 390, height: 844 });
   await page.locator(".narrow").waitFor();
   t.equal(await page.evaluate("document.documentElement.scrollWidth"), 390, "it fits a phone");
+  await press("End", "E");
+  await page.getByLabel("Why?").click();
+  const cause = await page.locator(".why li").first().boundingBox();
+  t.ok(cause !== null && cause.y > 0 && cause.y + cause.height <= 844, "the answer is in sight");
   t.strictSame(complaints, []);
   t.strictSame([...requests], [url.href]);
   t.equal(

@@ -5,7 +5,7 @@ import { type Filter, filtered, including, NO_FILTER } from "../../src/view/filt
 import { moveOf } from "../../src/view/moves.ts";
 import { fragmentOf, placeOf } from "../../src/view/place.ts";
 import { stateTable } from "../../src/view/state-table.ts";
-import { summaryOf } from "../../src/view/summary.ts";
+import { storyOf, summaryOf } from "../../src/view/summary.ts";
 import { Timeline } from "../../src/view/timeline.ts";
 import { explain } from "../../src/view/why.ts";
 import { HOSTILE_KEY, incident, linesOf, timelineOf } from "./executions.ts";
@@ -109,4 +109,20 @@ t.test("a row shows whole effects, and counts those that do not fit", async (t) 
     [30, 20, 10].map((room) => summaryOf(["chosen #1", "write 2: #2"], room)),
     ["chosen #1 · write 2: #2", "chosen #1 · +1 more", "+2 more"],
   );
+});
+
+t.test("the page opens on what happened, and tells it in a sentence", async (t) => {
+  t.match(storyOf(timeline).text, /^A rule broke at [\d.]+ ms: /);
+  const { execution } = timeline;
+  const without = (...hidden: readonly string[]): Timeline => {
+    const moments = execution.moments.map((moment) => ({
+      ...moment,
+      marks: moment.marks.filter((mark) => !hidden.includes(mark)),
+    }));
+    return new Timeline({ ...execution, moments });
+  };
+  t.equal(placeOf("", without("violation")).cursor, election);
+  t.match(storyOf(without("violation")).text, /^n[23] became leader at .* That goes back to .*: n1 pause/);
+  t.match(storyOf(without("violation", "election")).text, /The first fault came at .*: n1 pause/);
+  t.match(storyOf(without("violation", "election", "fault")).text, /^n[23] was leader.* No fault/);
 });

@@ -1,8 +1,9 @@
 import type { EventLine, HeaderLine, StepLine, TraceLine } from "../../node/trace/trace-line.ts";
 import type { Execution, Lane } from "../../view/execution.ts";
 import { TOLD_BY_STEPS } from "../report/event-text.ts";
+import { fieldText } from "../report/record-fields.ts";
 import { aligned } from "./aligned.ts";
-import { type Departure, type Entry, entriesOf } from "./entries.ts";
+import { type Departure, type Entry, entriesOf, type NameOf } from "./entries.ts";
 import { momentsOf } from "./moments.ts";
 import { withSilences } from "./silences.ts";
 
@@ -55,14 +56,28 @@ export class Recording {
     const tracedFromMs = new Map<string, number>();
     for (const { who, line, at } of entries)
       if (line.type === "step" && !tracedFromMs.has(who)) tracedFromMs.set(who, at);
-    const lanes = lanesOf(new Set([...members.values(), ...tracedFromMs.keys()]), entries);
+    // A header also names members that were removed long ago.
+    const seen = namesIn(entries, nameOf);
+    const nodes = [...members.values()].filter((name) => about.unit === "step" || seen.has(name));
+    const lanes = lanesOf(new Set([...nodes, ...tracedFromMs.keys()]), entries);
     const isObserved = ({ to, message, left }: Departure): boolean =>
       to !== undefined &&
       (!isReal || left.at >= (tracedFromMs.get(to) ?? Number.POSITIVE_INFINITY)) &&
       // The explorer usually answers pre-votes itself.
       !(about.unit === "step" && message["kind"] === "pre-vote");
-    return { ...about, lanes, ...momentsOf(entries, { lanes, nameOf, isObserved }) };
+    return { ...about, wallMs: this.wallMs, lanes, ...momentsOf(entries, { lanes, nameOf, isObserved }) };
   }
+}
+
+/** All that have recorded something, or have sent or been sent a message. */
+function namesIn(entries: readonly Entry[], nameOf: NameOf): ReadonlySet<string | undefined> {
+  const names = new Set<string | undefined>();
+  for (const { who, line, departures } of entries) {
+    names.add(who);
+    if (line.type === "step") names.add(nameOf(fieldText(line.input, "from")));
+    for (const { to } of departures) names.add(to);
+  }
+  return names;
 }
 
 function lanesOf(nodes: ReadonlySet<string>, entries: readonly Entry[]): readonly Lane[] {

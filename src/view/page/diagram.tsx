@@ -11,7 +11,7 @@ const SPARE_ROWS = 6;
 const NARROW_PX = 640;
 const CHARACTER_PX = 7.3;
 /** The time at the end of a wide row, with its margins. */
-const TIME_PX = 125;
+const TIME_PX = 140;
 
 /** A row for each moment, with time running down. Only the rows in sight exist in the document. */
 export function Diagram({ session }: SessionProps): VNode {

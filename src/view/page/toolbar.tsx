@@ -1,12 +1,15 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { JUMPS, moveOf } from "../moves.ts";
 import { fragmentOf } from "../place.ts";
+import { storyOf } from "../summary.ts";
 import type { SessionProps } from "./session.tsx";
 
 /** The title, and the buttons that do not move the cursor. */
 export function Header({ session }: SessionProps): VNode {
-  const { title, notes } = session.timeline.execution;
+  const { timeline } = session;
+  const { title, notes, wallMs } = timeline.execution;
+  const story = useMemo(() => storyOf(timeline), [timeline]);
   const link = new URL(fragmentOf(session), location.href).href;
   const [copied, setCopied] = useState("");
   const copy = async (): Promise<void> => {
@@ -21,7 +24,8 @@ export function Header({ session }: SessionProps): VNode {
     <header>
       <div class="about">
         <h1>{title}</h1>
-        <span class="muted">{notes.join(" · ")}</span>
+        <span class="muted">{[...(wallMs === undefined ? [] : ["times in UTC"]), ...notes].join(" · ")}</span>
+        <p class="story">{story.text}</p>
       </div>
       <button type="button" aria-keyshortcuts="c" onClick={copy}>
         {copied === link ? "Copied" : "Copy link"}

@@ -215,3 +215,12 @@ t.test("a counter-example shows its elections, and leads from the violation to a
     ["n1", "n2"],
   );
 });
+
+t.test("real nodes have the times of their logs, and a removed member has no lane", async (t) => {
+  const wallMs = Date.parse("2030-01-02T03:04:05.678Z");
+  const header = { ...HEADER, members: { ...HEADER.members, 4: "gone" }, wallMs };
+  const started = { type: "event", at: 0.12, who: "n1", kind: "started", detail: "" } as const;
+  const timeline = timelineOf([header, started, ...PAUSED.filter(({ type }) => type === "step")]);
+  t.strictSame(timeline.nodes, ["n1", "n2", "n3"]);
+  t.equal(timeline.when(timeline.execution.moments.findIndex(({ at }) => at === 0.12)), "03:04:05.678120");
+});
