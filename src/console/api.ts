@@ -5,6 +5,8 @@ import type { ClusterReport, HistoryReport, SessionReport } from "./reports.ts";
 const SLASH = 0x2f;
 const TREE_PAGE_KEYS = 200;
 const SCAN_PAGE_KEYS = 1_000;
+/** How far back the stream of changes begins. */
+export const RECENT_REVISIONS = 200;
 const HISTORY_PAGE_CHANGES = 20;
 /** Longer than the five seconds after which the node reports a time-out itself. */
 const REQUEST_MS = 15_000;
@@ -42,6 +44,8 @@ export interface Watched {
   readonly changes: readonly (Change & { readonly previous: Uint8Array | undefined })[];
   /** Opaque. A watch that is given it continues after these changes. */
   readonly cursor: string | undefined;
+  /** The changes up to this revision happened before the watch began. */
+  readonly pastRevision?: number;
 }
 
 /** A write that applies only if the store still is as the viewer saw it. An empty `ttl` keeps the lifetime. */
@@ -62,6 +66,8 @@ export interface Problem {
   readonly detail: string;
   readonly outcome: "not_applied" | "unknown";
   readonly retryable: boolean;
+  /** With `compacted`: the first revision that is left. */
+  readonly oldest?: number;
 }
 
 const UNREACHABLE: Problem = {
@@ -198,10 +204,31 @@ export class Api {
         const item: Item = JSON.parse(data);
         return { ...changeOf(item), previous: item.previous ? bytesIn(item.previous, "value") : undefined };
       });
-      cursor = events.findLast(({ id }) => id !== undefined)?.id ?? cursor;
-      yield { changes, cursor };
       const reset = events.find(({ event }) => event === "reset");
+      const last = events.findLast((event) => event !== reset);
+      if (last !== undefined) yield { changes, cursor: last.id };
       if (reset !== undefined) throw new ApiError(JSON.parse(reset.data ?? ""));
+    }
+  }
+
+  /** Like `watch`, but begins with the changes of the last revisions, as far as a revision can name them. */
+  async *watchRecent(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Watched> {
+    const path = pathOf("/v1/kv", { prefix, limit: 1, keys_only: true });
+    const { revision } = await this.#json<{ revision: number }>(path);
+    let isBegun = false;
+    for (let after = Math.max(0, revision - RECENT_REVISIONS); ; ) {
+      try {
+        for await (const watched of this.watch(prefix, `${after}`, signal)) {
+          isBegun = true;
+          yield { ...watched, pastRevision: revision };
+        }
+        return;
+      } catch (error) {
+        const { code, oldest = 0 } = problemOf(error);
+        if (!isBegun && code === "cross_shard") return yield* this.watch(prefix, undefined, signal);
+        if (isBegun || oldest <= after + 1) throw error;
+        after = oldest - 1;
+      }
     }
   }
 

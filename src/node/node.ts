@@ -202,6 +202,11 @@ export class KvdNode {
     return { get: (id) => principals.get(id), timeMs: time.timeMs, ageMs: queries.ageMs };
   }
 
+  /** Where the other members reach this node; undefined while it is not a member. */
+  get knownAt(): Address | undefined {
+    return this.#roster.hintOf(this.#deps.storage.identity.node);
+  }
+
   #openTransport(keyring: Keyring | undefined): TransportService {
     const { network, openTransport, random, crypto, isSameHost, unfragmentedBytes } = this.#deps;
     const options = {

@@ -1,7 +1,9 @@
 import t from "tap";
+import { ConsoleService } from "../../src/cli/console/console-service.ts";
 import type { Client } from "../../src/client/client.ts";
 import { Api, type Pages, problemOf, type Watched, type Write } from "../../src/console/api.ts";
 import { escaped, unescaped } from "../../src/console/bytes-text.ts";
+import { SystemTimers } from "../../src/io/system-timers.ts";
 import { withSharedCluster } from "../e2e/shared-cluster.ts";
 
 const ROOT = unescaped("");
@@ -108,6 +110,33 @@ t.test("a plain cluster reports all members without a token", (t) =>
     t.strictSame(
       (await api.cluster()).members.map(({ name }) => name),
       ["n1", "n2", "n3"],
+    );
+  }),
+);
+
+t.test("the stream begins with the last changes that are retained", (t) =>
+  withApi(async (api, client) => {
+    const { revision } = await client.put("a", "1");
+    const stop = new AbortController();
+    let last: Watched | undefined;
+    for await (last of api.watchRecent(ROOT, stop.signal))
+      if (last.changes.at(-1)?.revision === revision) break;
+    stop.abort();
+    t.equal(last?.pastRevision, revision);
+  }),
+);
+
+t.test("a node shows the address of its member, not the one at which it reaches itself", (t) =>
+  withSharedCluster(async (cluster, client) => {
+    const address = cluster.addresses()[0]!;
+    const status = await client.status(address);
+    const knownAt = () => ({ host: "db1.example", port: 7400 });
+    const node = { node: "n1", address, knownAt, status: () => status, key: undefined };
+    const service = new ConsoleService(node, new SystemTimers());
+    const { members } = await service.cluster(undefined).finally(() => service.close());
+    t.strictSame(
+      members.map(({ endpoint }) => endpoint),
+      ["db1.example:7400", ...cluster.endpoints().slice(1)],
     );
   }),
 );

@@ -141,11 +141,14 @@ t.test("the console works in a browser", { skip: CHROMIUM === undefined && NO_CH
   // The stream misses nothing in a pause, and keeps a bounded number of rows.
   await press("Tab", "3");
   await see(".pill", "Live");
+  await see(".changes li", /^earlier.*created.*secret/);
   await press("p");
   await Promise.all(Array.from({ length: 210 }, (_, index) => client.put(`many/${index}`, "")));
   await client.put(MARKUP.repeat(9), MARKUP.repeat(9));
+  const { revision } = await client.deleteRange({ prefix: "many/" });
   await press("p");
-  await see("main", "211 changes, the last 200 shown");
+  await see("main", `${revision} changes, the last 200 shown`);
+  await see(".changes li", /deletedmany\/0and 209 more keys: many\/1, /);
   await see(".changes li", MARKUP);
   await isTidy("the changes");
 

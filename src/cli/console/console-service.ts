@@ -1,5 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Address, Timer, Timers } from "../../base/seams.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { openClient } from "../../client/open.ts";
 import type { ClusterReport, HistoryReport } from "../../console/reports.ts";
 import type { ConsoleSource } from "../../gateway/console-routes.ts";
@@ -14,7 +15,12 @@ const ASSETS = new URL("../console/", import.meta.url);
 
 /** The node in this process. */
 export interface LocalNode {
+  /** Its name. */
+  readonly node: string;
+  /** Where this process reaches it, which is often loopback. */
   readonly address: Address;
+  /** Where the other members reach it; undefined while it is not a member. */
+  readonly knownAt: () => Address | undefined;
   readonly status: () => NodeStatus;
   /** Undefined for a plain node. */
   readonly key: string | undefined;
@@ -51,15 +57,23 @@ export class ConsoleService implements ConsoleSource {
     return readFile(new URL(name, ASSETS), "utf8");
   }
 
-  /** The other members of an encrypted cluster do not know the gateway's key, so it asks them with the viewer's. */
   async cluster(token: string | undefined): Promise<ClusterReport> {
-    const { key, address, status } = this.#node;
-    const isEncrypted = key !== undefined;
-    if (isEncrypted && token === undefined) return loneReport(status(), address);
-    return clusterReport(await this.#survey.latest(isEncrypted ? token : undefined));
+    const report = await this.#report(token);
+    const { node, address, knownAt } = this.#node;
+    const endpoint = formatEndpoint(knownAt() ?? address);
+    const members = report.members.map((member) => (member.name === node ? { ...member, endpoint } : member));
+    return { ...report, members };
   }
 
   history(): HistoryReport {
     return this.#history.report();
+  }
+
+  /** The other members of an encrypted cluster do not know the gateway's key, so it asks them with the viewer's. */
+  async #report(token: string | undefined): Promise<ClusterReport> {
+    const { key, address, status } = this.#node;
+    const isEncrypted = key !== undefined;
+    if (isEncrypted && token === undefined) return loneReport(status(), address);
+    return clusterReport(await this.#survey.latest(isEncrypted ? token : undefined));
   }
 }

@@ -29,6 +29,8 @@ export interface HttpServiceOptions {
   /** The name of the node in this process, and its UDP address. */
   readonly node: string;
   readonly address: Address;
+  /** The address that the membership gives it. */
+  readonly knownAt: () => Address | undefined;
   readonly log: Log;
   readonly loopDelays: Histogram;
   /** The principals known to the node in this process. */

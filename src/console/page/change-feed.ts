@@ -7,20 +7,26 @@ import { sleep } from "./polling.ts";
 import { useViewer } from "./viewer.ts";
 
 const ROWS_MAX = 200;
+const OTHERS_MAX = 8;
 const EXCERPT_BYTES = 120;
 const RETRY_MS = 1_000;
 /** The page is drawn at most this often, however fast the changes come. */
 const DRAW_MS = 200;
 
+/** One request: the change of its first key, and the other keys that it changed. */
 export interface Row {
-  /** Counts the changes of this feed from 1. */
+  /** Counts the rows of this feed from 1. */
   readonly number: number;
-  readonly arrivedAt: string;
+  /** Undefined if it happened before the feed began. */
+  readonly arrivedAt: string | undefined;
   readonly revision: number;
   readonly kind: Kind;
   readonly key: Uint8Array;
   readonly before: string | undefined;
   readonly after: string | undefined;
+  readonly otherCount: number;
+  /** The first few of the other keys. */
+  readonly others: readonly Uint8Array[];
 }
 
 export interface Feed {
@@ -42,8 +48,12 @@ export function useFeed(prefix: Uint8Array, isPaused: boolean): Feed {
     const follow = async (): Promise<void> => {
       while (!stop.signal.aborted && feed.current.problem?.retryable !== false) {
         try {
-          for await (const watched of api.watch(prefix, feed.current.cursor, stop.signal))
-            feed.current = extended(feed.current, watched);
+          const { cursor } = feed.current;
+          const stream =
+            cursor === undefined
+              ? api.watchRecent(prefix, stop.signal)
+              : api.watch(prefix, cursor, stop.signal);
+          for await (const watched of stream) feed.current = extended(feed.current, watched);
         } catch (error) {
           if (!stop.signal.aborted) feed.current = { ...feed.current, problem: problemOf(error) };
         }
@@ -60,18 +70,24 @@ export function useFeed(prefix: Uint8Array, isPaused: boolean): Feed {
   return shown;
 }
 
-function extended({ rows }: Feed, { changes, cursor }: Watched): Feed {
-  const count = (rows[0]?.number ?? 0) + changes.length;
-  const arrivedAt = timeOfDay();
-  const added = changes
-    .slice(-ROWS_MAX)
-    .toReversed()
-    .map((change, index): Row => {
-      const [before, after] = [change.previous, change.value].map(
-        (value) => value && excerpt(value, EXCERPT_BYTES),
-      );
-      const { key, revision } = change;
-      return { number: count - index, arrivedAt, revision, kind: kindOf(change), key, before, after };
-    });
-  return { rows: [...added, ...rows].slice(0, ROWS_MAX), cursor };
+function extended(feed: Feed, { changes, cursor, pastRevision = 0 }: Watched): Feed {
+  const rows = feed.rows.toReversed();
+  const now = timeOfDay();
+  for (const change of changes) {
+    const { key, revision } = change;
+    const kind = kindOf(change);
+    const last = rows.at(-1);
+    if (last?.revision === revision) {
+      const others = last.otherCount < OTHERS_MAX ? [...last.others, key] : last.others;
+      const both = last.kind === kind ? kind : "changed";
+      rows[rows.length - 1] = { ...last, kind: both, otherCount: last.otherCount + 1, others };
+      continue;
+    }
+    const [before, after] = [change.previous, change.value].map(
+      (value) => value && excerpt(value, EXCERPT_BYTES),
+    );
+    const [number, arrivedAt] = [(last?.number ?? 0) + 1, revision > pastRevision ? now : undefined];
+    rows.push({ number, arrivedAt, revision, kind, key, before, after, otherCount: 0, others: [] });
+  }
+  return { rows: rows.slice(-ROWS_MAX).reverse(), cursor };
 }

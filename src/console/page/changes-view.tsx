@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { RECENT_REVISIONS } from "../api.ts";
 import { escaped, unescaped } from "../bytes-text.ts";
 import { counted } from "../figures.ts";
 import { type Row, useFeed } from "./change-feed.ts";
@@ -61,7 +62,7 @@ function Stream({ prefix, isPaused }: { readonly prefix: Uint8Array; readonly is
       <Notice
         text={
           problem &&
-          `${problem.detail}. ${problem.retryable ? "Trying again…" : "Press Watch to begin again from now."}`
+          `${problem.detail}. ${problem.retryable ? "Trying again…" : "Press Watch to begin again."}`
         }
       />
       <ol class="changes" aria-label="Changes">
@@ -69,23 +70,38 @@ function Stream({ prefix, isPaused }: { readonly prefix: Uint8Array; readonly is
           <Line key={row.number} row={row} />
         ))}
       </ol>
-      {count === 0 && <p class="hint">Changes appear here as they happen.</p>}
+      {count === 0 && (
+        <p class="hint">
+          Changes appear here as they happen. Under a prefix that is not sharded, so do those of the last{" "}
+          {RECENT_REVISIONS} revisions.
+        </p>
+      )}
     </>
   );
 }
 
-function Line({ row: { arrivedAt, revision, kind, key, before, after } }: { readonly row: Row }): VNode {
+function Line({ row }: { readonly row: Row }): VNode {
+  const { arrivedAt = "earlier", revision, kind, key, before, after, otherCount, others } = row;
   return (
     <li>
       <time class="muted">{arrivedAt}</time>
       <span class="muted">rev {revision}</span>
       <ChangeKind kind={kind} />
       <a href={linkTo("keys", key)}>{escaped(key)}</a>
-      <span class="bar">
-        {before !== undefined && <del class="excerpt muted">{before}</del>}
-        {kind === "changed" && <span class="muted">→</span>}
-        <span class="excerpt">{after}</span>
-      </span>
+      {otherCount > 0 ? (
+        <span class="bar">
+          <span class="excerpt">
+            and {counted(otherCount, "more key")}: {others.map((other) => escaped(other)).join(", ")}
+            {otherCount > others.length && ", …"}
+          </span>
+        </span>
+      ) : (
+        <span class="bar">
+          {before !== undefined && <del class="excerpt muted">{before}</del>}
+          {kind === "changed" && <span class="muted">→</span>}
+          <span class="excerpt">{after}</span>
+        </span>
+      )}
     </li>
   );
 }

@@ -120,7 +120,7 @@ async function start(run: Run): Promise<ExitCode> {
   const moved = parseMoved(readMovedMembers(config.data_dir));
   const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
   // Only requests and timers call these, and none comes before the node is created in this turn.
-  const ofNode = { principals: () => node.principals(), status: () => node.measuredStatus() };
+  const ofNode = askingLater(() => node);
   const insider = newInsider(random);
   const key = keys && insider.key;
   const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
@@ -290,10 +290,18 @@ function reachable({ host, port }: Address): Address {
   return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
 }
 
-interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "status" | "key"> {
+interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "status" | "knownAt" | "key"> {
   readonly storage: Storage;
   readonly network: UdpNetwork;
   readonly loop: LoopDelays;
+}
+
+function askingLater(node: () => KvdNode): Pick<HttpParts, "principals" | "status" | "knownAt"> {
+  return {
+    principals: () => node().principals(),
+    status: () => node().measuredStatus(),
+    knownAt: () => node().knownAt,
+  };
 }
 
 /** Opens the HTTP port unless it is off. Any failure occurs before the node has sent a message. */
