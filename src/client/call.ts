@@ -120,13 +120,20 @@ export function verdictOnRepeat(final: Failure, { requestId, identity }: Named):
   return isOfAllCalls ? final : { ...final, outcome: "unknown" };
 }
 
+const SIGNS_OF_NO_MAJORITY = new Set<ErrorCode>(["timeout", "no_leader", "not_leader", "lost_leadership"]);
+
 /** The final failure of a call that has timed out. `reason` says why no answer came. */
 export function timeUp(call: Call, reason: string): Failure {
   const isDoubtful = call.isDoubtful || call.phase.kind === "sent";
   const within = `within ${Math.round(call.options.timeoutMs)} ms`;
-  if (call.options.changes && isDoubtful)
-    return failure("timeout", "unknown", `no answer ${within}${reason}`);
   const last = call.lastFailure;
-  if (last !== undefined) return { ...last, outcome: "not_applied", message: `${last.message} (${within})` };
-  return failure("unavailable", "not_applied", `no answer ${within}${reason}`);
+  const isGroupSilent = call.group !== GROUP_ZERO && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
+  const hint = isGroupSilent
+    ? `; if group ${call.group} has lost its majority, kvadm doctor names the way out`
+    : "";
+  if (call.options.changes && isDoubtful)
+    return failure("timeout", "unknown", `no answer ${within}${reason}${hint}`);
+  if (last !== undefined)
+    return { ...last, outcome: "not_applied", message: `${last.message} (${within})${hint}` };
+  return failure("unavailable", "not_applied", `no answer ${within}${reason}${hint}`);
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import t from "tap";
 import { present } from "../../src/base/assert.ts";
-import { GROUP_ZERO, type GroupId } from "../../src/base/ids.ts";
+import { GROUP_ZERO, type GroupId, nodeId } from "../../src/base/ids.ts";
 import { WholeFile } from "../../src/cli/files/whole-file.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { writeSnapshot } from "../../src/cli/recovery/snapshot-job.ts";
@@ -14,6 +14,8 @@ import { freePorts } from "../../src/dev/ports.ts";
 import { startDaemon } from "../../src/dev/programs.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { textBytes } from "../../src/kv/key-text.ts";
+import { ALL_HOME } from "../../src/kv/shards/map.ts";
 import { markFenced } from "../../src/storage/directory-contents.ts";
 import { groupPath } from "../../src/storage/group-directory.ts";
 import { decodeManifest } from "../../src/storage/snapshot-manifest.ts";
@@ -202,6 +204,50 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
     t.match(await kvadm("refetch n3 --group 1"), { status: 0 });
     await healthy();
   });
+
+  await t.test(
+    "a move to a lost group is cancelled, and lost groups are recovered or given up",
+    async (t) => {
+      // Three nodes keep home's majority only if the lost groups are smaller than those that kvadm makes.
+      const first = (await admin.shards.view()).map.nextGroup;
+      const [pair, lone, empty] = [first, first + 1, first + 2] as [GroupId, GroupId, GroupId];
+      const assign = (prefix: string, id: GroupId) =>
+        ({ kind: "assign", prefix: textBytes(prefix), targets: ALL_HOME.map(() => id) }) as const;
+      for (const key of ["pair/1", "lone/1", "stay/1"]) await admin.put(key, "kept");
+      await admin.shards.change(() => [
+        ...[[2, 3], [3], [3]].map(
+          (ids) => ({ kind: "add-group", members: ids.map(nodeId), isPinned: true }) as const,
+        ),
+        assign("pair/", pair),
+        assign("lone/", lone),
+      ]);
+      await admin.shards.settled();
+      await healthy();
+      t.match(await kvadm(`group abandon ${pair} --yes`), { status: 8, stderr: /is not lost/ });
+      await cluster.stop("n3");
+      await admin.shards.change(() => [assign("stay/", empty)]);
+      const { stdout } = await kvadm("doctor");
+      for (const way of ["shard cancel", `group recover ${pair}`, `group abandon ${lone}`])
+        t.match(stdout, way);
+      t.match(await json("shard cancel --yes"), { done: true, may_be_lost: { length: 0 }, removed: [empty] });
+      t.match(await kvadm(`group recover ${lone} --yes`), { status: 8, stderr: /nothing can be recovered/ });
+      t.match(await kvadm(`group abandon ${lone}`), {
+        status: 2,
+        stderr: /may be lost: all keys in 1024 .*--yes/s,
+      });
+      t.match(await json(`group recover ${pair} --dry-run`), { may_be_lost: [/n2 has not applied/] });
+      t.match(await kvadm(`group abandon ${lone} --yes --no-wait`), { status: 0 });
+      t.match(await json(`group recover ${pair} --yes`), { done: true });
+      cluster.start("n3");
+      for (const prefix of ["pair/", "lone/"]) t.match(await json(`shard merge ${prefix}`), { done: true });
+      const found = await Promise.all(["pair/1", "lone/1", "stay/1"].map((key) => admin.get(key)));
+      t.same(
+        found.map(({ record }) => record !== undefined),
+        [true, false, true],
+      );
+      for (const key of ["pair/1", "stay/1"]) await admin.delete(key);
+    },
+  );
 
   await t.test("recover joins the groups of one directory, and names the shards that are lost", async (t) => {
     await admin.put("users/late", "1");

@@ -18,6 +18,7 @@ import * as walk from "../../src/kv/shards/walk.ts";
 import * as refusals from "../../src/kv/shards/write-refusal.ts";
 import { ClusterClock } from "../../src/node/cluster-clock.ts";
 import { Group } from "../../src/node/group.ts";
+import { Groups } from "../../src/node/groups/groups.ts";
 import * as shardReads from "../../src/node/requests/shard-reads.ts";
 import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
@@ -74,6 +75,18 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
         step.move.epoch < epoch ? { ...step, move: { ...step.move, epoch: epoch + 1 } } : step,
       );
     },
+  },
+  {
+    name: "release-cancelled",
+    breaks: "a source group serves released shards again, although the target group is not lost",
+    detectors: [explorer("shard-cancel")],
+    apply: () => rewriteSteps((step) => (step.kind === "cancel" ? { ...step, kind: "reclaim" } : step)),
+  },
+  {
+    name: "lost-group-not-fenced",
+    breaks: "the shards of a lost group are served elsewhere while its members may still serve them",
+    detectors: [testFile("node/groups/lost-groups")],
+    apply: () => override(Groups.prototype, "isFenced", () => () => true),
   },
   {
     name: "results-left-behind",

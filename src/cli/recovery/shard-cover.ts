@@ -71,15 +71,18 @@ export class ShardCover {
 
 /**
  * Moves happen one at a time. So of two states that have a shard, the later holder has taken part in a later move, or
- * is the taker of the same one.
+ * is the taker of the same one. A source group that has reclaimed its shards comes after the lost group that adopted them.
  */
-function recencyOf({ part }: Holdings): number {
-  return part === undefined ? 0 : 2 * part.move.epoch + (part.kind === "adopted" ? 1 : 0);
+function recencyOf(holdings: Holdings): number {
+  const { part } = holdings;
+  if (part === undefined) return 0;
+  const hasKept = part.kind === "forgotten" && holdings.servesAll(part.move);
+  return 3 * part.move.epoch + (hasKept ? 2 : Number(part.kind === "adopted"));
 }
 
 /** Whether this is the move's taker before it adopts. */
 function awaits(holdings: Holdings, { to, epoch }: Move): boolean {
-  return holdings.group === to && recencyOf(holdings) <= 2 * epoch;
+  return holdings.group === to && recencyOf(holdings) <= 3 * epoch;
 }
 
 function hasKey({ holdings, scopes }: Copy, key: Uint8Array): boolean {

@@ -23,8 +23,7 @@ import type { Relay } from "./relay.ts";
 import { Standings } from "./standings.ts";
 
 export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
-  readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake"> &
-    Partial<Pick<Groups, "salvage">>;
+  readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
   readonly relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
   readonly transport: Pick<TransportService, "sendMessage" | "measure">;
   readonly counters: Pick<Counters, "add" | "addRequest">;
@@ -175,7 +174,7 @@ export class Router {
     if (request.kind === "copy-page" && survivor !== identity.node)
       return relay.send(origin, request, survivor);
     const page =
-      request.kind === "copy-page" ? groups.salvage?.(group, request.epoch, request.cursor) : undefined;
+      request.kind === "copy-page" ? groups.salvage(group, request.epoch, request.cursor) : undefined;
     if (page !== undefined)
       return relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
     const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if it lasts`;

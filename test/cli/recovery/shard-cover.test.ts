@@ -109,3 +109,15 @@ t.test("a salvage says when a former owner stands in for a lost one", async (t) 
   );
   t.same(cover.standIns, [{ prefix, shards, owner: 2, source: 1 }]);
 });
+
+t.test(
+  "a source group that has reclaimed a shard counts, not the lost group that had adopted it",
+  async (t) => {
+    const home = new Holdings(GROUP_ZERO, HOMES[2]?.holdings.encoded);
+    const lost = present(ONES[3], "the moment of the adoption").holdings;
+    home.undoRelease();
+    home.setPart({ kind: "forgotten", move: present(home.part, "the release").move });
+    const cover = new ShardCover(home, [lost], "salvage");
+    t.same([lost.serves(KEY), cover.filterOf(lost)(KEY), cover.filterOf(home)(KEY)], [true, false, true]);
+  },
+);

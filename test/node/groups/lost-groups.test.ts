@@ -1,6 +1,7 @@
 import t from "tap";
 import { present } from "../../../src/base/assert.ts";
 import { GROUP_ZERO, type GroupId, nodeId } from "../../../src/base/ids.ts";
+import { Client } from "../../../src/client/client.ts";
 import { keyText, textBytes } from "../../../src/kv/key-text.ts";
 import type { MovePart } from "../../../src/kv/shards/holdings.ts";
 import { ALL_HOME, groupOf } from "../../../src/kv/shards/map.ts";
@@ -126,6 +127,9 @@ t.test("a group that was given up serves nothing when its members return, and re
   await awaitMoves(cluster);
   const { revision } = await ended(client.put("p/{0}", "v"));
   killMajority();
+  await t.rejects(ended(client.put("p/{0}", "v")), {
+    message: /group 1 has lost its majority, kvadm doctor/,
+  });
   await lose();
   for (const id of [4, 5]) node(id).start();
   await t.rejects(ended(client.get("p/{0}", { timeoutMs: 3000 })), { message: /declared lost/ });
@@ -133,4 +137,37 @@ t.test("a group that was given up serves nothing when its members return, and re
   t.same(await entries(), []);
   t.ok((await ended(client.put("p/{0}", "new"))).revision > revision);
   await t.resolves(awaitOrder(cluster), "every node has deleted the group");
+});
+
+t.test("a group that is only cut off has stopped serving before another one starts", async (t) => {
+  const { cluster, client, ended, assign, lose } = await fiveNodes();
+  await ended(assign(ONE));
+  await awaitMoves(cluster);
+  const host = cluster.newHost("c2");
+  host.start(() => undefined);
+  const isolated = new Client(
+    { endpoints: cluster.members.map(({ address }) => address) },
+    cluster.seams(host),
+  );
+  await ended(isolated.put("p/{0}", "v"));
+  for (const one of ["n1", "n2", "n3", "c1"]) {
+    for (const other of ["n4", "n5", "c2"]) {
+      cluster.network.cut(one, other);
+      cluster.network.cut(other, one);
+    }
+  }
+  await cluster.runFor(1000);
+  await lose(3);
+  const isServed = (asker: Client) =>
+    asker.get("p/{0}", { timeoutMs: 1500 }).then(
+      () => true,
+      () => false,
+    );
+  const rounds: string[] = [];
+  while (rounds.length < 20 && rounds.at(-1) !== "new") {
+    const hasNew = await ended(isServed(client));
+    const hasOld = await ended(isServed(isolated));
+    rounds.push(`${hasNew ? "new" : ""}${hasOld ? "old" : ""}`);
+  }
+  t.same([...new Set(rounds)].filter(Boolean), ["old", "new"]);
 });

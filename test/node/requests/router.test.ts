@@ -139,7 +139,14 @@ class Bench {
       roster,
       peers,
       rights,
-      groups: { home: group, map: EMPTY_MAP, answering: [], isCurrent: false, wake: () => group },
+      groups: {
+        home: group,
+        map: EMPTY_MAP,
+        answering: [],
+        isCurrent: false,
+        salvage: () => undefined,
+        wake: () => group,
+      },
       relay: {
         replies,
         send: note("relay"),
