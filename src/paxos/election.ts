@@ -7,6 +7,11 @@ import type { VoterSet } from "./quorum.ts";
 /** The time-out doubles with each ballot that failed, at most this many times. */
 const BACK_OFFS_MAX = 2;
 
+/** A node that is far behind leaves the election to a better one for this long, which covers that one's longest time-out. */
+const GIVE_WAY_MS = (2 ** BACK_OFFS_MAX + 1) * ELECTION_TIMEOUT_MS_MAX;
+/** The better node may be unable to lead. So a node gives way only once in this time, and may lead in between. */
+const GIVE_WAY_EVERY_MS = 10 * GIVE_WAY_MS;
+
 interface PreVote {
   readonly ballot: Ballot;
   grantedBy: VoterSet;
@@ -31,6 +36,7 @@ export class Election {
   #leaderBallot: Ballot = BALLOT_ZERO;
   #leaderHeardMs = Number.NEGATIVE_INFINITY;
   #preVote: PreVote | undefined;
+  #gaveWayMs: number | undefined;
 
   constructor(configuration: Pick<Configuration, "quorum">, random: Random, nowMs: number) {
     this.#configuration = configuration;
@@ -53,6 +59,18 @@ export class Election {
 
   isDue(nowMs: number): boolean {
     return nowMs >= this.#deadlineMs;
+  }
+
+  /** Call when a voter that is far ahead has been heard. True: this node must give up its ballot, if it has one. */
+  giveWay(nowMs: number): boolean {
+    if (this.#sinceGivingWayMs(nowMs) < GIVE_WAY_EVERY_MS) return false;
+    this.#gaveWayMs = nowMs;
+    this.#preVote = undefined;
+    return true;
+  }
+
+  isGivingWay(nowMs: number): boolean {
+    return this.#sinceGivingWayMs(nowMs) < GIVE_WAY_MS;
   }
 
   /** Waits for a whole new time-out from now on, and gives up a pre-vote under way. */
@@ -121,5 +139,9 @@ export class Election {
   onPreVoteGranted(voter: NodeId, ballot: Ballot): void {
     if (this.#preVote?.ballot !== ballot) return;
     this.#preVote.grantedBy |= this.#configuration.quorum.bitOf(voter);
+  }
+
+  #sinceGivingWayMs(nowMs: number): number {
+    return nowMs - (this.#gaveWayMs ?? Number.NEGATIVE_INFINITY);
   }
 }

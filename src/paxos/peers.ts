@@ -1,4 +1,5 @@
 import type { NodeId, Slot } from "../base/ids.ts";
+import { CANDIDATE_LAG_SLOTS_MAX } from "../base/limits.ts";
 
 interface Peer {
   readonly id: NodeId;
@@ -31,6 +32,14 @@ export class Peers {
 
   learned(id: NodeId): number {
     return this.#peers.find((peer) => peer.id === id)?.learned ?? 0;
+  }
+
+  /** Whether a node at `learned` lacks many of the slots that this member has, or some that it has truncated. */
+  isFarAhead(id: NodeId, learned: Slot): boolean {
+    const peer = this.#peers.find((one) => one.id === id);
+    return (
+      peer !== undefined && (peer.learned > learned + CANDIDATE_LAG_SLOTS_MAX || peer.firstKept > learned)
+    );
   }
 
   isAnyAbove(slot: Slot): boolean {

@@ -221,8 +221,9 @@ export class Replica {
       case "received":
         // Any node of the cluster may send: an acceptor answers every request, and only proposers count
         // votes.
-        if (input.from !== this.#self) this.#onReceived(input.from, input.message);
-        return;
+        if (input.from === this.#self) return;
+        this.#onReceived(input.from, input.message);
+        return this.#giveWayTo(input.from);
       case "propose":
         return this.#onPropose(input.bytes);
       case "durable":
@@ -302,7 +303,19 @@ export class Replica {
     this.#remoteRead.onTick(leader, this.#nowMs);
     this.#truncation.onTick();
     if (this.#proposer.kind !== "idle" || !this.#mayStand()) return;
+    if (this.#election.isGivingWay(this.#nowMs) && this.#peers.isAnyAbove(this.#log.learned)) return;
     if (this.#election.isDue(this.#nowMs)) this.#startPreVote();
+  }
+
+  /**
+   * Members that are even further behind can elect this node, but it would serve only after it has caught up. So it
+   * leaves the election to a voter that is far ahead.
+   */
+  #giveWayTo(member: NodeId): void {
+    const isLed = this.#election.leader(this.#nowMs) !== NOBODY;
+    if (isLed || !this.#peers.isFarAhead(member, this.#log.learned)) return;
+    if (!this.#configuration.quorum.isVoter(member) || !this.#election.giveWay(this.#nowMs)) return;
+    this.#proposer.stepDown(`n${member} is far ahead`, this.#nowMs);
   }
 
   #mayStand(): boolean {

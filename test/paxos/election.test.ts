@@ -102,6 +102,31 @@ t.test("a pre-vote is refused to a node that is too far behind, or behind the tr
   t.equal(messagesOf(truncated.receive(3, preVote(49)), "pre-vote-reply")[0]?.granted, false);
 });
 
+t.test(
+  "a node that is far behind leaves the election to a voter that is ahead, but not for ever",
+  async (t) => {
+    const bench = new Bench();
+    const preVotes = (ms: number) => bench.run(ms).flatMap((effects) => messagesOf(effects, "pre-vote"));
+    const ballot = bench.lead([2]);
+    t.equal(bench.replica.view(bench.nowMs).role, "candidate");
+    const learned = s(CANDIDATE_LAG_SLOTS_MAX + 10);
+    const refusal = {
+      kind: "pre-vote-reply",
+      ballot,
+      granted: false,
+      promised: BALLOT_ZERO,
+      learned,
+    } as const;
+    bench.receive(3, refusal);
+    t.equal(bench.replica.view(bench.nowMs).role, "follower");
+    t.same(preVotes(4 * ELECTION_TIMEOUT_MS_MAX), [], "the other one has time to stand");
+    const again = preVotes(2 * ELECTION_TIMEOUT_MS_MAX).at(-1)?.ballot ?? BALLOT_ZERO;
+    bench.receive(3, { ...refusal, ballot: again });
+    bench.receive(2, { ...refusal, ballot: again, granted: true, learned: s(1) });
+    t.equal(bench.replica.view(bench.nowMs).role, "candidate", "it has not, so this node does");
+  },
+);
+
 t.test("the time-out restarts after a pause", async (t) => {
   const bench = new Bench();
   bench.run(200);
