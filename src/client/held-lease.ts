@@ -1,5 +1,6 @@
 import { failure, KvdError } from "../base/errors.ts";
 import type { Clock, Timer, Timers } from "../base/seams.ts";
+import { SuspensionClock } from "../base/suspension-clock.ts";
 
 /**
  * The share of its TTL for which a lease is trusted after a keep-alive was sent. Cluster time runs at most 1
@@ -39,7 +40,8 @@ export class HeldLease {
   /** `sentMs` is when the last confirmed keep-alive was sent. */
   constructor(deps: HeldLeaseDeps, sentMs: number) {
     this.leaseId = deps.leaseId;
-    this.#deps = deps;
+    // The lease runs out while this machine is suspended, too.
+    this.#deps = { ...deps, clock: new SuspensionClock(deps.clock) };
     this.#reliableUntilMs = sentMs + deps.ttlMs * RELIABLE_SHARE;
     this.#renewal = this.#renewAfter(deps.ttlMs / KEEP_ALIVES_PER_TTL);
     this.#deadline = this.#awaitDeadline();

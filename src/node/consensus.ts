@@ -1,5 +1,6 @@
 import type { GroupId, Slot } from "../base/ids.ts";
-import { ELECTION_TIMEOUT_MS_MAX } from "../base/limits.ts";
+import { ELECTION_TIMEOUT_MS_MAX, LEASE_MS_MAX } from "../base/limits.ts";
+import { SuspensionClock } from "../base/suspension-clock.ts";
 import type { ChangeRefusal } from "../paxos/change-refusal.ts";
 import type { Effects, Input, ReplicaView } from "../paxos/effects.ts";
 import type { LogEntry, LogReader } from "../paxos/log-reader.ts";
@@ -18,6 +19,8 @@ export class Consensus implements LogReader {
   readonly #replica: Replica;
   readonly clock: PausingClock;
   readonly #onStep: StepObserver | undefined;
+  readonly #suspensions: SuspensionClock;
+  #usesLeases = false;
   #view: ReplicaView;
 
   constructor(group: GroupId, deps: NodeDeps, tail: LogTailBounds) {
@@ -25,6 +28,7 @@ export class Consensus implements LogReader {
     const nowMs = clock.nowMs();
     this.group = group;
     this.clock = new PausingClock(clock);
+    this.#suspensions = new SuspensionClock(clock);
     this.#onStep = deps.onStep;
     const made: ReplicaArguments = [
       { self: storage.identity.node, tail, isRestarted: storage.identity.startCount > 1 },
@@ -67,6 +71,10 @@ export class Consensus implements LogReader {
   }
 
   step(input: Input): Effects {
+    this.#usesLeases ||= input.kind === "lease";
+    // A suspension ends a leader's lease. At any other member, a leap of the clock would end a grant too early.
+    const suspendedMs = this.#usesLeases ? this.#suspensions.notice() : 0;
+    if (this.#view.role === "leader") this.clock.advance(Math.min(suspendedMs, LEASE_MS_MAX));
     const nowMs = this.clock.nowMs();
     const effects = this.#replica.step(input, nowMs);
     this.#view = this.#replica.view(nowMs);

@@ -44,6 +44,11 @@ export class PausingClock {
     this.#pausedAtMs = this.nowMs();
   }
 
+  /** Adds time that has passed although the machine's clock has not counted it. */
+  advance(ms: number): void {
+    this.#skippedMs -= ms;
+  }
+
   resume(): void {
     if (this.#pause === undefined) return;
     const nowMs = this.#clock.nowMs();

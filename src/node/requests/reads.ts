@@ -1,6 +1,7 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
+import { SuspensionClock } from "../../base/suspension-clock.ts";
 import type { Freshness } from "../../wire/reply-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Origin, Replies } from "../replies.ts";
@@ -15,7 +16,7 @@ import { type Floor, type ReadRequest, type WaitingRead, WaitingReads } from "./
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 
 export interface ReadsDeps {
-  readonly clock: Pick<Clock, "nowMs">;
+  readonly clock: Clock;
   readonly state: Pick<State, "applied" | "refusal" | "machine" | "reader" | "events" | "prefetch">;
   readonly time: Pick<ClusterClock, "timeMs">;
   readonly replies: Pick<Replies, "answer" | "refuse">;
@@ -32,9 +33,12 @@ export class Reads {
   readonly #deps: ReadsDeps;
   readonly #waiting = new WaitingReads();
   readonly #staleness = new Staleness();
+  /** The state goes on ageing while the machine is suspended. */
+  readonly #ageClock: SuspensionClock;
 
   constructor(deps: ReadsDeps) {
     this.#deps = deps;
+    this.#ageClock = new SuspensionClock(deps.clock);
   }
 
   begin(origin: Origin, request: ReadRequest): void {
@@ -61,7 +65,7 @@ export class Reads {
   /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
   get ageMs(): number | undefined {
     this.#staleness.onApplied(this.#deps.state.applied);
-    return this.#staleness.ageMs(this.#deps.clock.nowMs());
+    return this.#staleness.ageMs(this.#ageClock.nowMs());
   }
 
   get isWaiting(): boolean {
@@ -70,7 +74,7 @@ export class Reads {
 
   /** The id under which to ask for an index now; undefined when no read needs one. */
   askFor(): number | undefined {
-    return this.#waiting.askFor(this.#deps.clock.nowMs());
+    return this.#waiting.askFor(this.#ageClock.nowMs());
   }
 
   /** The question `id` has an answer; `index` undefined: no leader confirms one. */
@@ -138,7 +142,7 @@ export class Reads {
   #answer(read: WaitingRead, isConfirmed: boolean): void {
     const { consistency } = read.request;
     if (consistency.level === "linearizable") return this.#tell(read, LINEARIZABLE);
-    const ageMs = this.#staleness.ageMs(this.#deps.clock.nowMs());
+    const ageMs = this.#staleness.ageMs(this.#ageClock.nowMs());
     if (consistency.level === "stale" && !isConfirmed && consistency.maxStalenessMs !== undefined) {
       if (ageMs === undefined || ageMs > consistency.maxStalenessMs) return this.#waiting.arrive(read);
     }

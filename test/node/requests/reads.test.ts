@@ -19,7 +19,7 @@ class Bench {
   /** The number of keys in each prefetch. */
   readonly prefetched: number[] = [];
   readonly reads = new Reads({
-    clock: { nowMs: () => this.nowMs },
+    clock: { nowMs: () => this.nowMs, wallMs: () => this.nowMs },
     state: this.#state(),
     time: { timeMs: 0 },
     replies: {

@@ -1,0 +1,40 @@
+import type { Clock } from "./seams.ts";
+
+/** A smaller difference between the two clocks is rounding or drift. A leader's lease has a larger margin. */
+const NOISE_MS = 5;
+
+/**
+ * A monotonic clock that also counts the time for which the machine was suspended. The system's monotonic clock stands
+ * still then, but the wall clock goes on. A wall clock that is set forward looks the same, so use this clock only where
+ * it is safe to overestimate the time that has passed: at the holder of a lease, never at its grantor.
+ */
+export class SuspensionClock implements Clock {
+  readonly #clock: Clock;
+  #offsetMs: number;
+  #suspendedMs = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#offsetMs = clock.wallMs() - clock.nowMs();
+  }
+
+  nowMs(): number {
+    const nowMs = this.#clock.nowMs();
+    this.notice();
+    return nowMs + this.#suspendedMs;
+  }
+
+  wallMs(): number {
+    return this.#clock.wallMs();
+  }
+
+  /** Returns for how long the machine was suspended since this clock was read last. */
+  notice(): number {
+    const offsetMs = this.#clock.wallMs() - this.#clock.nowMs();
+    const gapMs = offsetMs - this.#offsetMs;
+    this.#offsetMs = offsetMs;
+    if (gapMs < NOISE_MS) return 0;
+    this.#suspendedMs += gapMs;
+    return gapMs;
+  }
+}
