@@ -18,9 +18,10 @@ export interface Rights {
 
 /** The refusal for a principal that no longer exists; undefined while it does. */
 export function strangerRefusal({ id, role }: Rights): string | undefined {
-  return role === undefined
-    ? `principal ${id} was revoked, or its secret was rotated: use a valid key`
-    : undefined;
+  if (role !== undefined) return undefined;
+  return id === ""
+    ? "the sender is neither a principal nor a member that this node knows"
+    : `principal ${id} was revoked, or its secret was rotated: use a valid key`;
 }
 
 /** Why a principal may not do this to these keys, naming the right that is missing; undefined when it may. */

@@ -64,10 +64,10 @@ export class Replies {
     // While the cluster is not founded it does not help to wait for a leader.
     const unfounded = reason.code === "no_leader" ? founding.reason : undefined;
     const explained = unfounded === undefined ? reason : { ...reason, message: unfounded };
-    if (reason.code === "forbidden") refusals.add(reason.message);
     const body: ReplyBody = { kind: "failure", failure: explained };
     this.#measure(origin, body);
-    this.#send(origin, body);
+    // A request that outlives its link loses its rights with it, which is no news for an operator.
+    if (this.#send(origin, body) && reason.code === "forbidden") refusals.add(reason.message);
   }
 
   /** Gives a client the answer of the leader to which its request was forwarded. */
@@ -79,12 +79,13 @@ export class Replies {
     transport.sendMessage(origin.link, reply);
   }
 
-  #send(origin: Origin, body: ReplyBody, freshness?: Freshness): void {
-    if (origin.link === OWN_LINK || this.#isSent(origin, body, freshness)) return;
+  /** False when the link takes no answer at all. */
+  #send(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
+    if (origin.link === OWN_LINK || this.#isSent(origin, body, freshness)) return true;
     this.#deps.counters.add("reply_undeliverable");
     // Where there is no room for a long answer there may be for a short one.
     const message = "too many earlier replies are still waiting for delivery; try again later";
-    this.#isSent(origin, { kind: "failure", failure: failure("overloaded", "unknown", message) });
+    return this.#isSent(origin, { kind: "failure", failure: failure("overloaded", "unknown", message) });
   }
 
   /** False when the link has no room for it, or is gone. */

@@ -40,3 +40,15 @@ t.test("a follower goes on applying while its disk hangs", async (t) => {
   await cluster.runFor(100);
   t.ok(home.state.applied >= before + 100);
 });
+
+t.test("a change of the members is not logged or counted as an election", async (t) => {
+  const { cluster, client, ended, leader } = virtualCluster(4);
+  await cluster.runFor(3000);
+  await ended(client.put("key", "value"));
+  const counts = () => ["became_leader", "serving"].map((event) => cluster.trace.counts.get(event));
+  const before = counts();
+  const step = { kind: "remove", name: `n${(leader().id % 4) + 1}` } as const;
+  await ended(client.operator.changeMembers({ epoch: cluster.membership.epoch, step }));
+  await ended(client.put("key", "value"));
+  t.same(counts(), before);
+});

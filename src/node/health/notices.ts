@@ -1,4 +1,4 @@
-import { formatBallot, GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { type Ballot, formatBallot, GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Notice } from "../../paxos/effects.ts";
 import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";
@@ -19,12 +19,19 @@ export interface NoticesDeps {
 /** Tells people what the protocol does: each notice is counted, and gets a line in the log. */
 export class Notices {
   readonly #deps: NoticesDeps;
+  /** The last ballot of each kind of notice that marks an election. */
+  readonly #elected = new Map<"became-leader" | "serving", Ballot>();
 
   constructor(deps: NoticesDeps) {
     this.#deps = deps;
   }
 
   add(notice: Notice | FetchNotice): void {
+    if (notice.kind === "became-leader" || notice.kind === "serving") {
+      // After each change of the membership the leader repeats phase 1 at its ballot, which is no election.
+      if (this.#elected.get(notice.kind) === notice.ballot) return;
+      this.#elected.set(notice.kind, notice.ballot);
+    }
     const { group, log, alarms, counters, measures } = this.#deps;
     const isHome = group === GROUP_ZERO;
     // Alerts count home's elections, so those of other groups have names of their own.
