@@ -40,6 +40,8 @@ export interface DraftStart {
   readonly lastLeaseId: number;
   readonly compacted: number;
   readonly leaderLeaseMs: number;
+  /** Whether the log says that all members run 0.3.0 or later. */
+  readonly isUpgraded?: boolean;
   /** Cluster time of the slot, ms. */
   readonly timeMs: number;
   /** Changed along with the keys. */
@@ -69,6 +71,7 @@ export class Draft {
   readonly holdings: Holdings;
   readonly inheritResults: DraftStart["inheritResults"];
   readonly timeMs: number;
+  readonly isUpgraded: boolean;
   leaderLeaseMs: number;
   #revision: number;
   #keyCount: number;
@@ -87,6 +90,7 @@ export class Draft {
     this.#lastLeaseId = start.lastLeaseId;
     this.#compacted = start.compacted;
     this.timeMs = start.timeMs;
+    this.isUpgraded = start.isUpgraded === true;
     this.expiries = start.expiries;
     this.principals = start.principals;
     this.holdings = start.holdings;

@@ -171,6 +171,7 @@ export class Machine {
       expiries: this.#expiries,
       principals: this.#principals,
       holdings: this.holdings,
+      isUpgraded: this.#binds,
       inheritResults: (records) => this.#inherit(slot, records),
     };
     const draft = new Draft(this.#reader, start, batch.commands.length);

@@ -1,5 +1,6 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import { KEY_BYTES_MAX, ROTATION_GRACE_MS_MAX, VERIFIER_BYTES } from "../../base/limits.ts";
+import type { Draft } from "../draft.ts";
 import { type Field, field } from "../fields.ts";
 import { badRequest, tooLarge } from "../invalid-key-reason.ts";
 import { ownedBytes } from "../owned-bytes.ts";
@@ -24,8 +25,11 @@ export const principalCreate = operation({
   result: {},
   access: () => "admin",
   needsSpace: () => true,
-  apply({ id, role, prefix, verifier }, { principals, revision }) {
+  apply({ id, role, prefix, verifier }, draft) {
+    const { principals, revision } = draft;
     if (principals.get(id) !== undefined) return { kind: "failure", failure: exists(id) };
+    // Members before 0.3.0 would not do this, and diverge.
+    if (draft.isUpgraded) disownLeases(id, draft);
     principals.set(id, {
       role,
       prefix: ownedBytes(prefix),
@@ -71,6 +75,12 @@ export const principalRevoke = operation({
     return { kind: "result", result: { kind: "principal-revoke", revision } };
   },
 });
+
+/** Takes an id off the leases that an earlier principal has left. They keep their keys until they end. */
+function disownLeases(owner: string, { expiries, timeMs }: Draft): void {
+  const left = [...expiries.leasesFrom(0, timeMs)].filter(({ lease }) => lease.owner === owner);
+  for (const { id, lease } of left) expiries.setLease(id, { ttlMs: lease.ttlMs, expiresMs: lease.expiresMs });
+}
 
 function principalId(number: number): Field<"principalId"> {
   return field("principalId", number, "principal's id", (id) =>

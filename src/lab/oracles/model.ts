@@ -230,6 +230,7 @@ export class Model {
     const hasEnded = rest !== this.#store && keys.length > 0;
     this.#goOn(slot, rest);
     this.#binds ||= batch.binds === true;
+    this.#store.isUpgraded = this.#binds;
     if (!this.#binds)
       for (const command of batch.commands) this.#perform(slot, command, command.identity.client);
     else if (batch.bindings !== undefined)

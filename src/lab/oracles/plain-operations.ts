@@ -265,6 +265,9 @@ function setPrincipal(
   if (operation.kind === "principal-create") {
     if (present !== undefined) throw new Refused("principal_exists");
     const { role, prefix, verifier } = operation;
+    for (const [leaseId, { owner, ...unowned }] of [...store.leases])
+      if (store.isUpgraded && owner === id && unowned.expiresMs > store.timeMs)
+        store.setLease(leaseId, unowned);
     return store.setPrincipal(id, { role, prefix, verifier, former: undefined });
   }
   if (present === undefined) throw new Refused("principal_not_found");

@@ -51,6 +51,8 @@ export class PlainStore {
   /** The greatest revision whose changes are compacted. */
   compacted: number;
   leaderLeaseMs: number;
+  /** Whether a batch has said that all members run 0.3.0 or later. */
+  isUpgraded: boolean;
 
   /** A copy, as if its last change had been at `revision`. */
   constructor(from?: PlainStore, revision = from?.revision ?? 0) {
@@ -63,6 +65,7 @@ export class PlainStore {
     this.timeMs = from?.timeMs ?? 0;
     this.stampBallot = from?.stampBallot ?? 0;
     this.lastLeaseId = from?.lastLeaseId ?? 0;
+    this.isUpgraded = from?.isUpgraded ?? false;
     this.compacted = from?.compacted ?? 0;
     this.leaderLeaseMs = from?.leaderLeaseMs ?? 0;
   }
