@@ -398,8 +398,8 @@ export class Client {
     const startMs = this.#clock.nowMs();
     const target = endpoint === undefined ? REPLICA : nodeAt(endpoint);
     const reply = await this.#ask(target, (id) => ({ kind: "ping", id }), options);
-    expectBody(reply, "pong");
-    return { servedBy: reply.servedBy, elapsedMs: this.#clock.nowMs() - startMs };
+    const { prefix } = expectBody(reply, "pong");
+    return { servedBy: reply.servedBy, elapsedMs: this.#clock.nowMs() - startMs, ...(prefix && { prefix }) };
   }
 
   async status(endpoint: Address, options: RequestOptions = {}): Promise<NodeStatus> {

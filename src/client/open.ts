@@ -1,13 +1,7 @@
 import { environmentVariable } from "../io/environment.ts";
 import { readKeyFile, readKeyFileAgain } from "../io/key-file.ts";
+import { openSystem } from "../io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../io/principal-token.ts";
-import { SystemClock } from "../io/system-clock.ts";
-import { SystemCrypto } from "../io/system-crypto.ts";
-import { systemLookup } from "../io/system-lookup.ts";
-import { SystemRandom } from "../io/system-random.ts";
-import { SystemTimers } from "../io/system-timers.ts";
-import { EVERYWHERE, openUdpNetwork } from "../io/udp-network.ts";
-import { unfragmentedBytes } from "../io/unfragmented-bytes.ts";
 import { Endpoint } from "../transport/endpoint.ts";
 import type { Credentials } from "../transport/keyring.ts";
 import { withAccess } from "./access.ts";
@@ -40,17 +34,9 @@ export async function openClient(given: OpenOptions = {}): Promise<Client> {
   // Checked before the socket opens: a leaked socket would keep the process alive.
   const credentials = credentialsOf(tokenOf(options));
   const { keyFile } = options;
-  // Members discovered later may be on other machines or use another address family.
-  const network = await openUdpNetwork({ host: EVERYWHERE, port: 0 });
   return new Client(options, {
-    network,
+    ...(await openSystem()),
     openTransport: (options, deps) => new Endpoint(options, deps),
-    clock: new SystemClock(),
-    timers: new SystemTimers(),
-    random: new SystemRandom(),
-    crypto: new SystemCrypto(),
-    unfragmentedBytes,
-    lookup: systemLookup(network.families),
     credentials,
     readCredentials: () => credentialsOf(keyFile === undefined ? undefined : readKeyFileAgain(keyFile)),
   });

@@ -153,4 +153,6 @@ export interface PingReply {
   readonly servedBy: string;
   /** The round-trip time, including the handshake if the link was not up yet. */
   readonly elapsedMs: number;
+  /** Only if the client's key is confined to a prefix. */
+  readonly prefix?: Uint8Array;
 }

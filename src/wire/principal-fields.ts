@@ -9,7 +9,14 @@ const ID_CHARACTERS_MAX = 256;
 export function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
   const { id, prefix, graceLeftMs } = item;
   const role = wordNumber(ROLES, item.role);
-  return { id, role, prefix, rotated: graceLeftMs !== undefined, graceLeftMs: graceLeftMs ?? 0 };
+  return {
+    id,
+    role,
+    prefix,
+    rotated: graceLeftMs !== undefined,
+    graceLeftMs: graceLeftMs ?? 0,
+    hasKeyPair: item.format === 2,
+  };
 }
 
 export function principalField(body: kvd.PrincipalItem.$Properties): PrincipalItem {
@@ -18,6 +25,7 @@ export function principalField(body: kvd.PrincipalItem.$Properties): PrincipalIt
     role: wordField(ROLES, body.role ?? 0, "role"),
     prefix: bytesField(body.prefix),
     graceLeftMs: body.rotated === true ? countField(body.graceLeftMs ?? 0, "grace") : undefined,
+    format: body.hasKeyPair === true ? 2 : 1,
   };
 }
 

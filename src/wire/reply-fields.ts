@@ -1,6 +1,7 @@
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { type Conflict, ERROR_CODES, type Failure, type Outcome } from "../base/errors.ts";
 import {
+  bytesField,
   countField,
   isWord,
   malformed,
@@ -92,15 +93,16 @@ export function recordAnswerField(body: kvd.RecordReply): RecordAnswer {
   return { kind: "record", record, timeLeftMs: countField(body.timeLeftMs, "time left") };
 }
 
-export function pongBody(head: ReplyHead, { standing }: Pong): kvd.PongReply.$Properties {
-  if (standing === undefined) return head;
+export function pongBody(head: ReplyHead, { standing, prefix }: Pong): kvd.PongReply.$Properties {
+  if (standing === undefined) return prefix === undefined ? head : { ...head, prefix };
   const { id, applied, revision, servedBy, leader } = head;
   const { ballot, epoch, index = 0 } = standing;
   return { id, applied, revision, servedBy, leader, ballot, epoch, index };
 }
 
 export function pongField(body: kvd.PongReply): Pong {
-  if (body.ballot === 0) return { kind: "pong" };
+  if (body.ballot === 0)
+    return { kind: "pong", ...(body.prefix.length > 0 && { prefix: bytesField(body.prefix) }) };
   const ballot = usedBallotField(body.ballot, "ballot");
   const index = body.index === 0 ? undefined : slotField(body.index, "index");
   return { kind: "pong", standing: { ballot, epoch: countField(body.epoch, "epoch"), index } };

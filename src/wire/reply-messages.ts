@@ -1,5 +1,6 @@
 import type { Failure } from "../base/errors.ts";
 import type { Ballot, Slot } from "../base/ids.ts";
+import type { KeyFormat } from "../base/verifier.ts";
 import type { Result } from "../kv/command.ts";
 import type { KeyEvent } from "../kv/event.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
@@ -59,6 +60,8 @@ export interface PrincipalItem {
   readonly prefix: Uint8Array;
   /** The ms for which the secret from before the last rotation stays valid; undefined if it is no longer valid. */
   readonly graceLeftMs: number | undefined;
+  /** The format of its key. A node older than 0.3.0 always says 1. */
+  readonly format: KeyFormat;
 }
 
 export type ReplyBody =
@@ -88,7 +91,8 @@ export type ReplyBody =
   /** Newest first. */
   | { readonly kind: "history"; readonly events: readonly EventItem[]; readonly more: boolean }
   | { readonly kind: "status"; readonly status: NodeStatus }
-  | { readonly kind: "pong"; readonly standing?: Standing }
+  /** `prefix`: that of the principal that asks, if it has one. */
+  | { readonly kind: "pong"; readonly standing?: Standing; readonly prefix?: Uint8Array }
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }

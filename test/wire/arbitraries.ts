@@ -413,6 +413,7 @@ const body: fc.Arbitrary<ReplyBody> = fc.oneof(
         role: fc.constantFrom(...ROLES),
         prefix: bytes({ maxLength: 40 }),
         graceLeftMs: fc.option(count, { nil: undefined }),
+        format: fc.constantFrom(1 as const, 2 as const),
       }),
       { maxLength: 3 },
     ),

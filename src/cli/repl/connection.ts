@@ -1,6 +1,7 @@
 import type { Client } from "../../client/client.ts";
+import { hasPrefix } from "../../kv/shards/shard.ts";
 import type { Run } from "../program/command.ts";
-import { withClient } from "../session/session.ts";
+import { ownPrefix, withClient } from "../session/session.ts";
 import type { WordSource } from "./completer.ts";
 
 /** The longest that the prompt or a completion waits for the cluster. */
@@ -33,7 +34,8 @@ export class Connection implements WordSource {
     const timeoutMs = this.#state.kind === "connected" ? LOOK_MS : FIRST_LOOK_MS;
     try {
       this.#state = await withClient(this.#run, async (client) => {
-        const one = { limit: 1, keysOnly: true, consistency: "sequential", timeoutMs } as const;
+        const prefix = await ownPrefix(this.#run, client, { timeoutMs });
+        const one = { prefix, limit: 1, keysOnly: true, consistency: "sequential", timeoutMs } as const;
         const { revision, servedBy } = await client.range(one);
         return { kind: "connected", node: nodeText(client, servedBy), revision };
       });
@@ -43,10 +45,12 @@ export class Connection implements WordSource {
     return this.#state;
   }
 
-  async keys(prefix: Uint8Array): Promise<readonly Uint8Array[]> {
+  async keys(typed: Uint8Array): Promise<readonly Uint8Array[]> {
     try {
       return await withClient(this.#run, async (client) => {
         const options = { limit: COMPLETED_KEYS_MAX, keysOnly: true, consistency: "sequential" } as const;
+        const own = await ownPrefix(this.#run, client, { timeoutMs: LOOK_MS });
+        const prefix = hasPrefix(own, typed) ? own : typed;
         const { items } = await client.range({ prefix, ...options, timeoutMs: LOOK_MS });
         return items.map(({ key }) => key);
       });

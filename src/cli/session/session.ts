@@ -1,11 +1,12 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { KvdError } from "../../base/errors.ts";
 import type { Address } from "../../base/seams.ts";
 import type { Client } from "../../client/client.ts";
 import { DEFAULT_PORT } from "../../client/endpoint-text.ts";
 import { openClient } from "../../client/open.ts";
-import type { ClientOptions } from "../../client/options.ts";
+import type { ClientOptions, RequestOptions } from "../../client/options.ts";
 import type { Run, Session } from "../program/command.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
@@ -52,6 +53,12 @@ async function withShared<T>(
     if (interrupt.aborted && isCertain) throw interrupted(error);
     throw error;
   }
+}
+
+/** The prefix of all keys that the user may read: its principal's, or else the empty one. */
+export async function ownPrefix(run: Run, client: Client, options: RequestOptions = {}): Promise<Uint8Array> {
+  if ((await accessOf(run)).keyFile === undefined) return EMPTY_BYTES;
+  return (await client.ping(undefined, options)).prefix ?? EMPTY_BYTES;
 }
 
 /** The error of a command that Ctrl-C cancelled. */

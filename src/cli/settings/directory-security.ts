@@ -32,6 +32,11 @@ export function keysOf({ data_dir: directory, security }: Config): NodeKeys | un
       `${directory} has keys, and its cluster refuses plain nodes: take 'security: plain' out of the settings`,
     );
   }
+  return readNodeKeys(path);
+}
+
+/** Reads the file `keys` of a data directory. Throws a ProgramError. */
+export function readNodeKeys(path: string): NodeKeys {
   try {
     return parseNodeKeys(readPrivateFile(path));
   } catch (error) {

@@ -1,6 +1,7 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { Rights } from "../../kv/rights.ts";
+import type { Keyring } from "../../transport/keyring.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenRequest } from "../../wire/request-rights.ts";
@@ -15,6 +16,7 @@ export interface LinkRightsDeps {
   readonly transport: Pick<TransportService, "remoteOf">;
   readonly peers: Pick<PeerLinks, "provenMemberOf">;
   readonly principals: Pick<KnownPrincipals, "get" | "keysOf">;
+  readonly keyring?: Pick<Keyring, "pairs"> | undefined;
   /** Other parts of this process may do everything: they check the rights of those they work for. */
   readonly insider?: Pick<Insider, "id"> | undefined;
 }
@@ -38,6 +40,9 @@ export class LinkRights {
       const isKnown = principals.keysOf(remote.id)?.some((key) => equalBytes(key, remote.secret));
       return isKnown ? this.named(remote.id) : { id: remote.id, role: undefined, prefix: EMPTY_BYTES };
     }
+    // Whoever holds this node's own key can act as a member anyway. This is the way back when all admins' keys are lost.
+    const own = this.#deps.keyring?.pairs[0]?.publicKey;
+    if (remote?.kind === "node" && own !== undefined && equalBytes(own, remote.key)) return undefined;
     return this.isMember(link) ? undefined : { id: "", role: undefined, prefix: EMPTY_BYTES };
   }
 

@@ -2,6 +2,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
 import { encodeShape } from "../../base/shape.ts";
+import { formatOfVerifier } from "../../base/verifier.ts";
 import {
   badRequest,
   invalidIntervalReason,
@@ -12,10 +13,11 @@ import { isWithin } from "../../kv/key-access.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Machine } from "../../kv/machine.ts";
 import { readRange } from "../../kv/read-range.ts";
-import { leaseOwner, mayRead } from "../../kv/rights.ts";
-import type { ShardMap } from "../../kv/shards/map.ts";
+import { leaseOwner, mayRead, type Rights } from "../../kv/rights.ts";
+import type { Move, ShardMap } from "../../kv/shards/map.ts";
 import { COPY_PAGE } from "../../kv/shards/page.ts";
 import { type Giver, PageMaker } from "../../kv/shards/page-maker.ts";
+import { hasPrefix } from "../../kv/shards/shard.ts";
 import type { AppliedState, Expiry } from "../../kv/state.ts";
 import type { LeaseItem, PrincipalItem, ReplyBody } from "../../wire/reply-messages.ts";
 import { SHARD_VIEW } from "../../wire/shard-codec.ts";
@@ -95,12 +97,32 @@ function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: R
   return { kind: "range", items: timed, more, ...(nextKey && { nextKey }) };
 }
 
-function mapContent({ known, members }: Extract<ReadRequest, { kind: "map" }>, map: ShardMap): Uint8Array {
+function mapContent(
+  { known, members, rights }: Extract<ReadRequest, { kind: "map" }>,
+  map: ShardMap,
+): Uint8Array {
   if (known > 0 && known === map.epoch) return EMPTY_BYTES;
   return encodeShape(SHARD_VIEW, {
-    map,
+    map: rights === undefined ? map : visibleMap(rights, map),
     nodes: members.map(({ id, name, address }) => ({ id, name, ...address })),
   });
+}
+
+/**
+ * The map without the prefixes under which a principal has no keys. Moves under those stay, because a watch counts them,
+ * but they name a byte with which none of its keys begins.
+ */
+function visibleMap({ prefix: own }: Rights, map: ShardMap): ShardMap {
+  const isVisible = ({ prefix }: Pick<Move, "prefix">): boolean =>
+    hasPrefix(own, prefix) || hasPrefix(prefix, own);
+  const shown = <One extends Move>(move: One): One =>
+    isVisible(move) ? move : { ...move, prefix: Uint8Array.of(own[0] === 0 ? 1 : 0) };
+  return {
+    ...map,
+    prefixes: map.prefixes.filter(isVisible),
+    move: map.move && shown(map.move),
+    past: map.past.map(shown),
+  };
 }
 
 function lifetimeOf(key: Uint8Array, source: ReadSource): { readonly timeLeftMs?: number } {
@@ -142,9 +164,15 @@ function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
 function principalsAnswer(source: ReadSource): ReplyBody {
   const principals = source.machine.principals
     .entries()
-    .map(([id, { role, prefix, former }]): PrincipalItem => {
+    .map(([id, { role, prefix, verifier, former }]): PrincipalItem => {
       const graceLeftMs = former === undefined ? 0 : timeLeft(former.untilMs, source);
-      return { id, role, prefix, graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs };
+      return {
+        id,
+        role,
+        prefix,
+        graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs,
+        format: formatOfVerifier(verifier),
+      };
     });
   return { kind: "principals", principals };
 }

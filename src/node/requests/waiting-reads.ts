@@ -7,7 +7,10 @@ import type { Origin } from "../replies.ts";
 
 export type ReadRequest =
   | Extract<Request, { kind: "get" | "range" | "principals" | "watch" | "history" | "copy-page" }>
-  | (Extract<Request, { kind: "map" }> & { readonly members: readonly Member[] })
+  | (Extract<Request, { kind: "map" }> & {
+      readonly members: readonly Member[];
+      readonly rights?: Rights | undefined;
+    })
   | LeasesRead;
 
 /** Only the leases that these rights allow are shown; undefined: all. */

@@ -63,8 +63,8 @@ t.test("the list of principals has no verifiers", async (t) => {
   t.strictSame(readAnswer({ kind: "principals", ...READ }, source), {
     kind: "principals",
     principals: [
-      { id: "ada", role: "read-only", prefix: text("app/"), graceLeftMs: undefined },
-      { id: "zoe", role: "admin", prefix: text(""), graceLeftMs: 400 },
+      { id: "ada", role: "read-only", prefix: text("app/"), graceLeftMs: undefined, format: 1 },
+      { id: "zoe", role: "admin", prefix: text(""), graceLeftMs: 400, format: 1 },
     ],
   });
 });

@@ -4,7 +4,7 @@ import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { ProgramError } from "../../program/program-error.ts";
-import { withClient } from "../../session/session.ts";
+import { ownPrefix, withClient } from "../../session/session.ts";
 import { holds, parseCondition } from "../../syntax/condition.ts";
 import { showKey } from "../../syntax/key-text.ts";
 import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf, readValue } from "./data-options.ts";
@@ -49,7 +49,9 @@ async function assertRevision(run: Run, text: string): Promise<ExitCode> {
   const condition = await parseCondition(text, (word) => readValue(run, word));
   if (condition.kind !== "rev") throw notSo(`'${text}' needs a key, and none is named`, EXIT_CODES.usage);
   const one = { limit: 1, keysOnly: true, ...readOptionsOf(run) };
-  const { revision } = await withClient(run, (client) => client.range(one));
+  const { revision } = await withClient(run, async (client) =>
+    client.range({ ...one, prefix: await ownPrefix(run, client) }),
+  );
   const is: Relation = condition.is;
   if (related(revision - condition.number, is)) return EXIT_CODES.done;
   throw notSo(`not ${text}: the store is at rev=${revision}`);

@@ -1,6 +1,6 @@
 import type { Command, Run } from "../../program/command.ts";
 import type { Result } from "../../program/result.ts";
-import { withClient } from "../../session/session.ts";
+import { ownPrefix, withClient } from "../../session/session.ts";
 import {
   KEY_OPTIONS,
   keyBoundOf,
@@ -16,7 +16,9 @@ const PAGE_KEYS = 10_000;
 export const countCommand: Command = {
   usage: "count [prefix]",
   describe: "count keys",
-  positionals: { prefix: { type: "string", describe: "only keys with this prefix; by default all keys" } },
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION },
   examples: [
     ["$0 count app/", "counts page by page, so concurrent changes may affect the result"],
@@ -27,10 +29,11 @@ export const countCommand: Command = {
 
 async function count(run: Run): Promise<Result> {
   const prefixText = run.args.optionalText("prefix");
-  const prefix = prefixText === undefined ? {} : { prefix: keyBoundOf(run.args, prefixText) };
+  const named = prefixText ? keyBoundOf(run.args, prefixText) : undefined;
   const found = await withClient(run, async (client) => {
     let keys = 0;
-    const asked = { ...prefix, ...readOptionsOf(run), ...revisionOf(run.args) };
+    const prefix = named ?? (await ownPrefix(run, client));
+    const asked = { prefix, ...readOptionsOf(run), ...revisionOf(run.args) };
     const options = { ...asked, keysOnly: true, limit: PAGE_KEYS };
     for await (const _ of client.scan(options)) keys++;
     return keys;

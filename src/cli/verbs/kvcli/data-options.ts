@@ -1,5 +1,5 @@
 import type { Options } from "yargs";
-import { prefixEnd } from "../../../base/bytes.ts";
+import { EMPTY_BYTES, prefixEnd } from "../../../base/bytes.ts";
 import { choiceOf } from "../../../base/choice.ts";
 import { KvdError } from "../../../base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../base/limits.ts";
@@ -232,16 +232,17 @@ export function limitOf(args: Arguments): number {
   return args.integer("limit", 1, LIMIT_MAX) ?? Number.POSITIVE_INFINITY;
 }
 
-/** The interval that `[prefix]` and `--after` name together, and `--limit`. */
-export function pageOf(args: Arguments): IntervalOptions & { readonly limit: number } {
-  const prefix = args.optionalText("prefix");
+/** The interval that `[prefix]` and `--after` name together, and `--limit`. `own` stands in for an absent or empty prefix. */
+export function pageOf(
+  args: Arguments,
+  own: Uint8Array = EMPTY_BYTES,
+): IntervalOptions & { readonly limit: number } {
+  const text = args.optionalText("prefix");
+  const first = text ? keyBoundOf(args, text) : own;
   const after = args.optionalText("after");
   const limit = limitOf(args);
-  if (after === undefined)
-    return { ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }), limit };
+  if (after === undefined) return { prefix: first, limit };
   const from = keyAfter(keyBoundOf(args, after));
-  if (prefix === undefined) return { start: from, limit };
-  const first = keyBoundOf(args, prefix);
   const end = prefixEnd(first);
   return {
     start: Buffer.compare(from, first) > 0 ? from : first,

@@ -3,7 +3,7 @@ import { lineOfEntry } from "../../data/entry.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
-import { withClient } from "../../session/session.ts";
+import { ownPrefix, withClient } from "../../session/session.ts";
 import { ProgressLine } from "../../terminal/progress-line.ts";
 import {
   KEY_OPTIONS,
@@ -20,7 +20,9 @@ import { pagesUpTo } from "./pages-up-to.ts";
 export const exportCommand: Command = {
   usage: "export [prefix]",
   describe: "write keys, values and lifetimes as JSON lines, byte exact",
-  positionals: { prefix: { type: "string", describe: "only keys with this prefix; by default all keys" } },
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
   options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...PAGE_OPTIONS },
   examples: [
     ["$0 export > all.jsonl", "fields: key or key_b64, value or value_b64, ttl_ms (time left), lease"],
@@ -32,10 +34,14 @@ export const exportCommand: Command = {
 
 async function exportKeys(run: Run): Promise<ExitCode> {
   const { terminal } = run;
-  const { limit, ...interval } = pageOf(run.args);
+  const { args } = run;
+  const named = pageOf(args);
   const progress = new ProgressLine(terminal, () => performance.now());
   let count = 0;
   await withClient(run, async (client) => {
+    const { limit, ...interval } = args.optionalText("prefix")
+      ? named
+      : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args) };
     for await (const { items } of pagesUpTo(client, options, limit)) {
       for (const item of items) terminal.out(`${lineOf(item)}\n`);

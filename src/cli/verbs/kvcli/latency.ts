@@ -2,7 +2,7 @@ import { present } from "../../../base/assert.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { Result } from "../../program/result.ts";
-import { withClient } from "../../session/session.ts";
+import { ownPrefix, withClient } from "../../session/session.ts";
 import { formatTable } from "../../terminal/table.ts";
 
 const COUNT = 100;
@@ -29,7 +29,8 @@ async function latency(run: Run): Promise<Result> {
   const count = run.args.integer("count", 1, COUNT_MAX) ?? COUNT;
   const measured = await withClient(run, async (client) => {
     const all: Measured[] = [];
-    for (const [what, ask] of questionsOf(client)) all.push({ what, times: await timesOf(ask, count) });
+    for (const [what, ask] of questionsOf(client, await ownPrefix(run, client)))
+      all.push({ what, times: await timesOf(ask, count) });
     return all;
   });
   const rows = measured.map(({ what, times }) => [
@@ -54,8 +55,8 @@ async function latency(run: Run): Promise<Result> {
 
 type Question = readonly [what: string, ask: () => Promise<unknown>];
 
-function questionsOf(client: Client): readonly Question[] {
-  const one = { limit: 1, keysOnly: true } as const;
+function questionsOf(client: Client, prefix: Uint8Array): readonly Question[] {
+  const one = { prefix, limit: 1, keysOnly: true } as const;
   return [
     ["ping", () => client.ping()],
     ["sequential", () => client.range({ ...one, consistency: "sequential" })],

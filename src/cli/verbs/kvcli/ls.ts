@@ -7,7 +7,7 @@ import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { namedFormat } from "../../program/output.ts";
 import { usageError } from "../../program/program-error.ts";
-import { withClient } from "../../session/session.ts";
+import { ownPrefix, withClient } from "../../session/session.ts";
 import { jsonBytes, showKey } from "../../syntax/key-text.ts";
 import {
   KEY_OPTIONS,
@@ -27,7 +27,9 @@ export const lsCommand: Command = {
   usage: "ls [prefix]",
   aliases: ["keys"],
   describe: "list keys in byte order",
-  positionals: { prefix: { type: "string", describe: "only keys with this prefix; by default all keys" } },
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
   options: {
     ...KEY_OPTIONS,
     ...READ_OPTIONS,
@@ -51,8 +53,12 @@ async function ls(run: Run): Promise<ExitCode> {
   if (isLong && isTree) throw usageError("--long and --tree exclude each other; name one");
   if (isTree && (namedFormat(run) ?? "table") !== "table")
     throw usageError("--tree requires the table format; omit -o");
-  const { limit, ...interval } = pageOf(withoutStar(run));
+  const args = withoutStar(run);
+  const named = pageOf(args);
   const count = await withClient(run, async (client) => {
+    const { limit, ...interval } = args.optionalText("prefix")
+      ? named
+      : pageOf(args, await ownPrefix(run, client));
     const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args), keysOnly: !isLong };
     return printItems(run, pagesUpTo(client, options, limit), viewOf(isLong, isTree));
   });

@@ -1,0 +1,22 @@
+import { SystemClock } from "./system-clock.ts";
+import { SystemCrypto } from "./system-crypto.ts";
+import { systemLookup } from "./system-lookup.ts";
+import { SystemRandom } from "./system-random.ts";
+import { SystemTimers } from "./system-timers.ts";
+import { EVERYWHERE, openUdpNetwork } from "./udp-network.ts";
+import { unfragmentedBytes } from "./unfragmented-bytes.ts";
+
+/** Opens a UDP socket, and returns it with all else that a client needs of this machine. */
+export async function openSystem() {
+  // Members discovered later may be on other machines or use another address family.
+  const network = await openUdpNetwork({ host: EVERYWHERE, port: 0 });
+  return {
+    network,
+    clock: new SystemClock(),
+    timers: new SystemTimers(),
+    random: new SystemRandom(),
+    crypto: new SystemCrypto(),
+    unfragmentedBytes,
+    lookup: systemLookup(network.families),
+  };
+}
