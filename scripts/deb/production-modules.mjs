@@ -15,13 +15,17 @@ const LMDB_SOURCES = /^node_modules\/lmdb\/(?:dependencies|src)$/;
 const LICENSE = /^(?:licen[cs]e|notice|copying)/i;
 
 /**
- * The installed run-time packages of the lock file, by path. Throws if one is missing, unless it is for another
- * platform.
+ * The installed run-time packages of the lock file, by path. Those of other platforms are left out.
+ * Throws if one is missing that is not optional.
  */
 export function productionModules(root) {
   const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8"));
   return Object.entries(packages)
     .filter(([path, { dev }]) => path !== "" && dev !== true && !BUILD_ONLY.has(path))
+    .filter(
+      ([, { os = [process.platform], cpu = [process.arch] }]) =>
+        os.includes(process.platform) && cpu.includes(process.arch),
+    )
     .filter(([path, { optional }]) => {
       const isThere = existsSync(join(root, path, "package.json"));
       if (!isThere && optional !== true) throw new Error(`${path} is not installed: npm ci`);

@@ -1,6 +1,10 @@
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
+import { promisify } from "node:util";
 import t from "tap";
 import { withDirectory } from "./with-cluster.ts";
 
@@ -48,12 +52,21 @@ t.test("the npm package works in an empty folder, without a registry", { timeout
       execFileSync(program, args, { cwd: folder, env: { ...env, ...more }, encoding: "utf8" });
     // No scripts: the build that runs this test is up to date.
     const packed = run("npm", ["pack", process.cwd(), "--ignore-scripts", "--silent"]).trim();
-    const installed = spawnSync("npm", ["install", "--offline", "--no-audit", packed], {
-      cwd: folder,
-      env,
-      encoding: "utf8",
-    });
-    t.equal(installed.status, 0, installed.stderr);
+    const asked: string[] = [];
+    const registry = createServer(({ url = "" }, response) => {
+      asked.push(url);
+      response.writeHead(404).end();
+    }).listen(0, "127.0.0.1");
+    t.teardown(() => void registry.close());
+    await once(registry, "listening");
+    const flags = [
+      "--no-audit",
+      "--no-update-notifier",
+      "--registry",
+      `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
+    ];
+    const installed = await promisify(execFile)("npm", ["install", ...flags, packed], { cwd: folder, env });
+    t.strictSame(asked, [], "nothing is asked of a registry");
     t.equal(installed.stderr, "", "no warning");
     const bin = join(folder, "node_modules/.bin");
     for (const program of ["kvd", "kvadm", "kvcli", "kvlab"])

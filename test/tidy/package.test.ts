@@ -4,7 +4,10 @@ import t from "tap";
 const manifest = JSON.parse(readFileSync("package.json", "utf8"));
 
 t.test("the package brings what it depends on, as it was tested", async (t) => {
-  t.strictSame(manifest.bundleDependencies, Object.keys(manifest.dependencies));
+  t.strictSame(
+    manifest.bundleDependencies,
+    Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies }).sort(),
+  );
   const lmdb = JSON.parse(readFileSync("node_modules/lmdb/package.json", "utf8"));
   const { "sodium-native": sodium, ...binaries } = manifest.optionalDependencies;
   t.strictSame(binaries, lmdb.optionalDependencies, "and finds the binary of each platform");
