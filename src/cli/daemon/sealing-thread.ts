@@ -2,6 +2,7 @@ import { Worker } from "node:worker_threads";
 import { present } from "../../base/assert.ts";
 import type { Address, Network, Timer, Timers } from "../../base/seams.ts";
 import type { Sealer, Unsealed } from "../../transport/protection.ts";
+import { VERSION } from "../version.ts";
 import { addPacket, BATCH_BYTES, packetAt, type SealingBatch } from "./sealing-batch.ts";
 
 const WORKER = new URL("./sealing-worker.js", import.meta.url);
@@ -64,7 +65,11 @@ export class SealingThread implements Sealer {
   #start(): void {
     this.#phase = "starting";
     try {
-      this.#worker = new Worker(this.#script, { resourceLimits: WORKER_LIMITS, execArgv: [] });
+      this.#worker = new Worker(this.#script, {
+        workerData: { version: VERSION },
+        resourceLimits: WORKER_LIMITS,
+        execArgv: [],
+      });
     } catch (error) {
       return this.#fail(error);
     }

@@ -4,6 +4,7 @@ import { STORAGE_HANG_MS } from "../../base/limits.ts";
 import type { StateThread } from "../../storage/lazy-thread.ts";
 import type { EnvironmentOptions } from "../../storage/lmdb-environment.ts";
 import { type JobKind, StateDamage, type StateJobs } from "../../storage/state-jobs.ts";
+import { VERSION } from "../version.ts";
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 const WORKER = new URL("./state-worker.js", import.meta.url);
@@ -46,13 +47,14 @@ function enqueue(order: StateOrder): Promise<unknown> {
 }
 
 async function run(order: StateOrder): Promise<unknown> {
-  worker ??= new Worker(WORKER, { workerData: busy, resourceLimits: WORKER_LIMITS, execArgv: [] }).once(
-    "error",
-    (error) => {
-      process.emitWarning(`the thread that writes the state has ended: ${error}`);
-      worker = undefined;
-    },
-  );
+  worker ??= new Worker(WORKER, {
+    workerData: { version: VERSION, busy },
+    resourceLimits: WORKER_LIMITS,
+    execArgv: [],
+  }).once("error", (error) => {
+    process.emitWarning(`the thread that writes the state has ended: ${error}`);
+    worker = undefined;
+  });
   // A process that exits stops its threads, and lmdb would then wait for ever for the lock of an open transaction.
   const finishWork = (): unknown => Atomics.wait(busy, 0, 1, STORAGE_HANG_MS);
   process.once("exit", finishWork);

@@ -5,13 +5,15 @@ import { SystemClock } from "../../io/system-clock.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { LmdbEnvironment } from "../../storage/lmdb-environment.ts";
 import { type JobFiles, type JobKind, STATE_JOBS, StateDamage } from "../../storage/state-jobs.ts";
+import { expectOwnVersion } from "../version.ts";
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 // The thread that `openStateThread` starts. It gets one job at a time, and answers when that is done and durable.
 
 const port = present(parentPort ?? undefined, "this module runs in a worker thread");
 const crypto = new SystemCrypto();
-const busy = workerData as Int32Array;
+expectOwnVersion(workerData);
+const { busy } = workerData as { readonly busy: Int32Array };
 /** By path. lmdb shares one environment between all threads that open the same file. */
 const states = new Map<string, JobFiles>();
 const hasReadDisk = watchDiskReads();
