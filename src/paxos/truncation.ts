@@ -24,6 +24,8 @@ export class Truncation {
   #keptFrom = Number.POSITIVE_INFINITY;
   /** Slots below this one need not be kept for other members. */
   #unwanted = 0;
+  /** The log's `learnedBytes` at the last truncation. */
+  #truncatedAtBytes = 0;
 
   constructor(log: Log, outbox: Outbox, bounds: LogTailBounds) {
     this.#log = log;
@@ -70,10 +72,12 @@ export class Truncation {
     const unwanted = Math.min(this.#unwanted, allowed);
     const limit = Math.min(Math.max(this.#everywhere, tailFrom, unwanted), allowed);
     const step = Math.min(STEP_SLOTS_MAX, Math.max(1, Math.floor(this.#bounds.slots / STEPS_PER_TAIL)));
-    // Less than a step is dropped only on request, and then no more than was requested.
-    const worthIt = limit >= firstKept + step ? limit : unwanted;
+    // Less than a step, in slots and in bytes, is dropped only on request, and then no more than was requested.
+    const isLarge = learnedBytes - this.#truncatedAtBytes >= this.#bounds.bytes / STEPS_PER_TAIL;
+    const worthIt = isLarge || limit >= firstKept + step ? limit : unwanted;
     const below = Math.min(worthIt, firstKept + STEP_SLOTS_MAX);
     if (below <= firstKept) return;
+    this.#truncatedAtBytes = learnedBytes;
     this.#log.truncate(slot(below));
     this.#outbox.writeTruncate(slot(below));
   }

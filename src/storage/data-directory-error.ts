@@ -56,6 +56,7 @@ export function fileSystemError(path: string, error: unknown): unknown {
       cause: error,
     });
   }
+  if (isOutOfRoom(error)) return diskFull(path, error);
   if (code === "ENOTDIR") {
     return notADirectory(path, error);
   }
@@ -71,7 +72,21 @@ function notADirectory(path: string, cause: unknown): DataDirectoryError {
   return new DataDirectoryError("not_kvd", message, { cause });
 }
 
+export function diskFull(path: string, cause: unknown): DataDirectoryError {
+  const advice = "free some space on it or enlarge it, and delete nothing inside the data directory";
+  return new DataDirectoryError(
+    "unreadable",
+    `${path} cannot be written, because its disk is full: ${advice}`,
+    { cause },
+  );
+}
+
+export function isOutOfRoom(error: unknown): boolean {
+  return hasCode(error, "ENOSPC") || hasCode(error, "EDQUOT");
+}
+
 export function unwritable(path: string, cause: unknown): DataDirectoryError {
+  if (isOutOfRoom(cause)) return diskFull(path, cause);
   const reason = cause instanceof Error ? cause.message : String(cause);
   const advice = hasCode(cause, "EACCES")
     ? "check its owner and its permissions"

@@ -1,10 +1,16 @@
-import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../base/assert.ts";
 import type { GroupId } from "../base/ids.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
-import type { Crypto } from "../base/seams.ts";
-import { DataDirectoryError, fileSystemError, unwritable } from "./data-directory-error.ts";
+import type { Crypto, Fatal } from "../base/seams.ts";
+import {
+  DataDirectoryError,
+  diskFull,
+  fileSystemError,
+  isOutOfRoom,
+  unwritable,
+} from "./data-directory-error.ts";
 import { checkDataDirectory, FIRST_STATE, isUnfinished, listDirectory } from "./directory-contents.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { emptyState, type FoundingState } from "./founding-state.ts";
@@ -17,7 +23,7 @@ import { JOURNAL_FILE, JournalFile } from "./journal-file.ts";
 import { FIRST_POSITION } from "./journal-layout.ts";
 import { journalChecksums, journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
 import { DATA_FILE } from "./lmdb-check.ts";
-import { commitNew, LmdbEnvironment } from "./lmdb-environment.ts";
+import { COMMIT_FAILED, commitNew, LmdbEnvironment } from "./lmdb-environment.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
 import {
   countOperation,
@@ -46,6 +52,11 @@ import type { Identity, Storage } from "./storage.ts";
 
 const CLUSTER_ID_BYTES = 32;
 const INCARNATION_BYTES = 16;
+/** A disk that does not take a file of this size counts as full. */
+const PROBE_BYTES = 256 * 1024;
+const PROBE_FILE = "room-probe";
+/** With this much room the probe is skipped. */
+const ROOMY_BYTES = 64 * 1024 * 1024;
 
 /** The content of a new data directory, besides its identity. */
 export interface InitialContent {
@@ -165,13 +176,18 @@ export function openDataDirectory(directory: string, deps: StorageDeps): Promise
 /** `openDataDirectory` with an unsafe option, by which tests show that they would notice a missing sync. */
 export async function openStorage(
   directory: string,
-  deps: StorageDeps,
+  given: StorageDeps,
   options: { readonly unsafeNoSync?: boolean },
 ): Promise<Storage> {
   const path = resolve(directory);
+  const deps = { ...given, fatal: namingFullDisk(path, given.fatal) };
   checkDataDirectory(path);
-  const lock = await DirectoryLock.take(path);
+  const lock = await DirectoryLock.take(path).catch((error: unknown) => {
+    throw fileSystemError(path, error);
+  });
   try {
+    // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
+    if (isDiskFull(path)) throw diskFull(path, undefined);
     const log = await openLogDirectory({
       path: join(path, LOG_DIRECTORY),
       crypto: deps.crypto,
@@ -202,8 +218,38 @@ export async function openStorage(
       throw error;
     }
   } catch (error) {
+    const isOfLmdb = !(error instanceof DataDirectoryError) || error.code === "unreadable";
+    const problem = isOfLmdb && isDiskFull(path) ? diskFull(path, error) : fileSystemError(path, error);
     await lock.release();
-    throw fileSystemError(path, error);
+    throw problem;
+  }
+}
+
+/** LMDB reports a full disk as "Commit failed" or as an error of input and output. */
+function namingFullDisk(path: string, fatal: Fatal): Fatal {
+  return (reason, cause) =>
+    fatal(
+      reason.includes(COMMIT_FAILED) && isDiskFull(path)
+        ? `${diskFull(path, cause).message} (${reason})`
+        : reason,
+      cause,
+    );
+}
+
+/** Tries a write, because some users may write to a disk that reports no room. */
+function isDiskFull(path: string): boolean {
+  const probe = join(path, PROBE_FILE);
+  try {
+    const { bavail, bsize } = statfsSync(path);
+    if (bavail * bsize >= ROOMY_BYTES) return false;
+    try {
+      writeFileSync(probe, new Uint8Array(PROBE_BYTES));
+    } finally {
+      rmSync(probe, { force: true });
+    }
+    return false;
+  } catch (error) {
+    return isOutOfRoom(error);
   }
 }
 

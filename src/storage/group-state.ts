@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
-import { KEY_BYTES_MAX } from "../base/limits.ts";
+import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../base/limits.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
 import { NO_CHANGES } from "../kv/packed-rows.ts";
 import { releaseBlocks } from "../kv/spare-blocks.ts";
@@ -11,7 +11,7 @@ import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { failStop, type LmdbEnvironment, PAGE_BYTES } from "./lmdb-environment.ts";
 import { packSlice, withOwnBlocks } from "./packed-slice.ts";
 import { type OnDamage, PinnedState } from "./pinned-state.ts";
-import { userKey } from "./schema.ts";
+import { ROW_TABLES, userKey } from "./schema.ts";
 import { SliceCommit } from "./slice-commit.ts";
 import { QUEUES } from "./slice-pieces.ts";
 import type { StateMark } from "./snapshot.ts";
@@ -24,7 +24,8 @@ import {
   walkStep,
 } from "./snapshot-writer.ts";
 import { type FlushEnd, StateDamage } from "./state-jobs.ts";
-import type { RecoveredState, Slice, StateStorage } from "./storage.ts";
+import { StateScrub } from "./state-scrub.ts";
+import type { RecoveredState, Slice, StateRoom, StateStorage } from "./storage.ts";
 import { mapInTurns, type Turns } from "./turn-rows.ts";
 
 export interface GroupStateDeps {
@@ -48,8 +49,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   readonly isLost = false;
   readonly fence = undefined;
   readonly recovered: RecoveredState;
+  readonly scrub: StateScrub;
   readonly #deps: GroupStateDeps;
   readonly #pace = new DiskPace();
+  /** As of the last whole slice. */
+  #size: { readonly bytes: number; readonly rewrittenBytes: number };
   #isFlushing = false;
   #flushedPart = 0;
   /** No forgotten change was found since the last commit. */
@@ -64,6 +68,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   constructor(deps: GroupStateDeps, mark: StateMark) {
     super(deps, mark, deps.damaged);
     this.#deps = deps;
+    this.#size = this.#measure();
+    this.scrub = new StateScrub(this, deps.timers, deps.damaged);
     this.recovered = {
       watermark: mark.watermark,
       meta: mark.machine,
@@ -83,6 +89,15 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   get flushedPart(): number {
     return this.#flushedPart;
+  }
+
+  override bytes(): number {
+    return this.#size.bytes;
+  }
+
+  get room(): StateRoom {
+    const { bytes, rewrittenBytes } = this.#size;
+    return { spareBytes: this.#deps.environment.fileBytes() - bytes, rewrittenBytes };
   }
 
   prefetch(keys: () => readonly Uint8Array[]): void {
@@ -201,10 +216,21 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   #onCommitted(mark: StateMark, done: () => void): void {
     this.advance(mark);
+    this.#size = this.#measure();
     this.#flushedPart = 0;
     this.#isTrimmed = false;
     this.#isFlushing = false;
     done();
+  }
+
+  #measure() {
+    const { environment } = this.#deps;
+    const scattered = ROW_TABLES.filter((table) => !QUEUES.has(table));
+    const leaves = scattered.reduce((bytes, table) => bytes + environment.tableBytes(table).leaves, 0);
+    return {
+      bytes: super.bytes(),
+      rewrittenBytes: Math.min(leaves, SLICE_ROWS_MAX * PAGE_BYTES),
+    };
   }
 
   #whenRedone(commit: () => Promise<void>): void {

@@ -1,7 +1,13 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError, fileSystemError, hasCode } from "./data-directory-error.ts";
-import { findTreeDamage, readTreeRecord, type TreeFile, type TreeRecord } from "./lmdb-trees.ts";
+import {
+  findTreeDamage,
+  type RowCheck,
+  readTreeRecord,
+  type TreeFile,
+  type TreeRecord,
+} from "./lmdb-trees.ts";
 
 /**
  * LMDB opens a missing or empty file as an empty database, and a damaged file can end the process by a
@@ -35,12 +41,12 @@ export const DATA_FILE = "data.mdb";
  * Checks the environment in `directory`: both metas, and every page that the newer one reaches. Throws
  * DataDirectoryError `missing`, `unreadable` or `damaged`.
  */
-export function checkLmdbFile(directory: string): void {
+export function checkLmdbFile(directory: string, isSound?: RowCheck): void {
   const path = join(directory, DATA_FILE);
   try {
     const file = openSync(path, "r");
     try {
-      checkFile(path, file);
+      checkFile(path, file, isSound);
     } finally {
       closeSync(file);
     }
@@ -57,9 +63,9 @@ function unreadable(path: string, cause: unknown): unknown {
     : fileSystemError(path, cause);
 }
 
-function checkFile(path: string, file: number): void {
+function checkFile(path: string, file: number, isSound: RowCheck | undefined): void {
   const { treeFile, trees } = readTrees(path, file);
-  const why = findTreeDamage(treeFile, trees);
+  const why = findTreeDamage(treeFile, trees, isSound);
   if (why !== undefined) throw damaged(path, why);
 }
 

@@ -65,7 +65,7 @@ export interface RowOperation {
   /**
    * The key is above all keys of the table. LMDB then fills its pages. Without this flag each page would be
    * left without its last row, which for large rows is half of the page. LMDB leaves the row out when its
-   * key is not the highest, and `commit` then rejects.
+   * key is not the highest, and the commit then fails.
    */
   readonly isLast?: boolean;
 }
@@ -105,7 +105,10 @@ export interface TableBytes {
 
 /** The types of lmdb leave out these fields. */
 type Statistics = Readonly<
-  Record<"entryCount" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages", number>
+  Record<
+    "entryCount" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages" | "lastPageNumber",
+    number
+  >
 >;
 
 type Table = Database<Uint8Array, Uint8Array>;
@@ -117,6 +120,11 @@ interface FastReads {
     key: Uint8Array,
     options: { transaction: ReadTransaction | undefined },
   ): Uint8Array | undefined;
+}
+
+/** The types of lmdb leave out this result, which says whether the row was written. */
+interface SyncAppends {
+  putSync(key: Uint8Array, value: Uint8Array, options: PutOptions): boolean;
 }
 
 /** An LMDB environment with its tables. Reads throw the errors of lmdb; the caller decides what they mean. */
@@ -191,9 +199,15 @@ export class LmdbEnvironment {
   }
 
   /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
-  *range(table: string, bounds: RangeBounds, transaction?: ReadTransaction): Generator<Row> {
+  *range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row> {
     const at = transaction === undefined ? {} : { transaction };
     yield* this.#table(table).getRange({ ...bounds, ...at });
+  }
+
+  /** The row of `key`, or else the one before the place at which the search for it ends. */
+  rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined {
+    const [row] = this.#table(table).getRange({ start: key, reverse: true, limit: 1, transaction });
+    return row;
   }
 
   /** Keys in [start, end), ascending. Consume them within the turn. */
@@ -208,8 +222,8 @@ export class LmdbEnvironment {
   }
 
   /** Number of rows in [start, end), counted by walking them. */
-  count(table: string, bounds: Partial<RangeBounds>): number {
-    return this.#table(table).getKeysCount({ ...bounds });
+  count(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): number {
+    return this.#table(table).getKeysCount({ ...bounds, ...(transaction && { transaction }) });
   }
 
   /**
@@ -240,7 +254,9 @@ export class LmdbEnvironment {
   commit(operations: Iterable<RowOperation>): Promise<unknown> {
     const appends: Promise<boolean>[] = [];
     // The promises of other puts resolve before the commit, so that of the batch counts.
-    const durable = this.#root.batch(() => this.#write(operations, appends));
+    const durable = this.#root.batch(() =>
+      this.#write(operations, (table, key, value) => appends.push(table.put(key, value, APPEND))),
+    );
     // This empty batch starts the thread now. Only the outcome of the first one matters.
     this.#root.batch(ignore).catch(ignore);
     return appends.length === 0 ? durable : Promise.all([durable, ...appends]).then(refuseDropped);
@@ -249,7 +265,11 @@ export class LmdbEnvironment {
   /** Like `commit`, but blocks the thread until the commit is durable, and throws when it fails. */
   commitNow(operations: Iterable<RowOperation>): void {
     // The callback must return nothing: for a promise, lmdb would commit later.
-    this.#root.transactionSync(() => this.#write(operations, []));
+    this.#root.transactionSync(() =>
+      this.#write(operations, (table, key, value) =>
+        refuseDropped([(table as unknown as SyncAppends).putSync(key, value, { append: true })]),
+      ),
+    );
   }
 
   /** Number of rows in the table, from LMDB's own statistics. */
@@ -277,6 +297,11 @@ export class LmdbEnvironment {
     return bytes;
   }
 
+  /** Bytes of the file, which never shrinks. */
+  fileBytes(): number {
+    return ((this.#root.getStats() as Statistics).lastPageNumber + 1) * PAGE_BYTES;
+  }
+
   async close(): Promise<void> {
     for (const transaction of this.#pinned.splice(0)) transaction.done();
     closing++;
@@ -292,10 +317,13 @@ export class LmdbEnvironment {
     for (const [name, database] of OPENED) if (own.has(database)) OPENED.delete(name);
   }
 
-  #write(operations: Iterable<RowOperation>, appends: Promise<boolean>[]): void {
+  #write(
+    operations: Iterable<RowOperation>,
+    append: (table: Table, key: Uint8Array, value: Uint8Array) => void,
+  ): void {
     for (const { table, key, value, isLast } of operations) {
       if (value === undefined) this.#table(table).remove(key);
-      else if (isLast === true) appends.push(this.#table(table).put(key, value, APPEND));
+      else if (isLast === true) append(this.#table(table), key, value);
       else this.#table(table).put(key, value);
     }
   }
@@ -331,13 +359,15 @@ export async function createEnvironment(path: string, tables: readonly string[])
   return new LmdbEnvironment({ path, tables, mode: "write" });
 }
 
+export const COMMIT_FAILED = "a commit failed";
+
 /**
  * Ends the process after a failed commit, which is never tried again. Handles both promises of that commit
  * first.
  */
 export function failStop(what: string, fatal: Fatal, error: unknown): never {
   commitErrorOf(error)?.catch(() => undefined);
-  return fatal(`${what}: a commit failed: ${error instanceof Error ? error.message : String(error)}`, error);
+  return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
 }
 
 /**

@@ -27,6 +27,7 @@ interface Whole {
 
 /** The snapshots of group 0 in the environments `snapshot-N`. */
 export class LmdbSnapshots implements SnapshotStorage {
+  writtenBytes = 0;
   readonly #deps: LmdbSnapshotsDeps;
   #whole: Whole | undefined;
   #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
@@ -67,12 +68,18 @@ export class LmdbSnapshots implements SnapshotStorage {
     const { crypto, timers, clusterId } = this.#deps;
     const state = this.#deps.state();
     const directory = this.#create();
+    this.writtenBytes = 0;
+    const write = (chunks: readonly SealedChunk[], written: () => void): void =>
+      directory.commit(chunks.map(chunkOperation), () => {
+        for (const { chunk } of chunks) this.writtenBytes += chunk.length;
+        written();
+      });
     const writer = new SnapshotWriter({
       crypto,
       timers,
       clusterId,
       state,
-      sink: { write: (chunks, written) => directory.commit(chunks.map(chunkOperation), written) },
+      sink: { write },
       onEnd: (manifest) =>
         directory.commitWhole(manifest, () => {
           state.writer = undefined;

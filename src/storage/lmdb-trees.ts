@@ -23,6 +23,7 @@ const NODE_IS_LARGE = 1;
 const NODE_IS_TREE = 2;
 
 const TREE_RECORD_BYTES = 48;
+const TREE_FLAGS = 4;
 const LARGE_RECORD_BYTES = 24;
 const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
@@ -73,9 +74,19 @@ function readNumber(view: DataView, offset: number): number {
 
 class TreeDamage extends Error {}
 
-/** Says what is wrong with the pages of the trees, and of the tables in them. Undefined when nothing is. */
-export function findTreeDamage(file: TreeFile, trees: readonly TreeRecord[]): string | undefined {
-  const walk = new TreeWalk(file);
+/** Whether a row is as it was written. */
+export type RowCheck = (key: Uint8Array, value: Uint8Array) => boolean;
+
+/**
+ * Says what is wrong with the pages of the trees, and of the tables in them. Undefined when nothing is. `isSound` gets
+ * the rows of the tables, except for those whose values have pages of their own.
+ */
+export function findTreeDamage(
+  file: TreeFile,
+  trees: readonly TreeRecord[],
+  isSound?: RowCheck,
+): string | undefined {
+  const walk = new TreeWalk(file, isSound);
   try {
     // The first tree lists the free pages. Its keys are in the machine's own byte order, so their order is
     // not checked.
@@ -108,6 +119,7 @@ interface Found {
   overflows: number;
   entries: number;
   readonly isOrdered: boolean;
+  readonly isSound: RowCheck | undefined;
   readonly largeValues: { readonly number: number; readonly bytes: number }[];
 }
 
@@ -123,14 +135,17 @@ class TreeWalk {
   /** A bit for each page. */
   readonly #used: Uint8Array;
 
-  constructor(file: TreeFile) {
+  readonly #isSound: RowCheck | undefined;
+
+  constructor(file: TreeFile, isSound?: RowCheck) {
+    this.#isSound = isSound;
     this.#file = file;
     this.#used = new Uint8Array(Math.ceil(file.fileBytes / file.pageBytes / 8));
   }
 
   /** Goes level by level, so that the pages of a level can be read in the order of the file. */
-  visitTree(tree: TreeRecord, isOrdered: boolean): void {
-    const found = nothingFound(isOrdered);
+  visitTree(tree: TreeRecord, isOrdered: boolean, isSound?: RowCheck): void {
+    const found = nothingFound(isOrdered, isSound);
     let level = rootOf(tree);
     for (let depth = tree.depth; depth > 1 && level.pages.length > 0; depth--)
       level = this.#visitBranches(level, found);
@@ -211,6 +226,13 @@ class TreeWalk {
     switch (view.getUint16(node + NODE_FLAGS, true)) {
       case 0:
         check(page, bytes <= room, "has a value that runs past its end");
+        if (
+          found.isSound?.(
+            page.bytes.subarray(node + NODE_HEADER_BYTES, data),
+            page.bytes.subarray(data, data + bytes),
+          ) === false
+        )
+          check(page, false, "has a record with a wrong checksum");
         return;
       case NODE_IS_LARGE:
         check(page, LARGE_RECORD_BYTES <= room, "has a value that runs past its end");
@@ -218,7 +240,9 @@ class TreeWalk {
         return;
       case NODE_IS_TREE:
         check(page, bytes === TREE_RECORD_BYTES && bytes <= room, "has a table that runs past its end");
-        this.visitTree(readTreeRecord(view, data), true);
+        // Any flag would make LMDB compare the keys in another way.
+        check(page, view.getUint16(data + TREE_FLAGS, true) === 0, "has a table of an unknown type");
+        this.visitTree(readTreeRecord(view, data), true, this.#isSound);
         return;
       default:
         check(page, false, "has a value of an unknown type");
@@ -266,8 +290,8 @@ class TreeWalk {
   }
 }
 
-function nothingFound(isOrdered: boolean): Found {
-  return { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, largeValues: [] };
+function nothingFound(isOrdered: boolean, isSound?: RowCheck): Found {
+  return { branches: 0, leaves: 0, overflows: 0, entries: 0, isOrdered, isSound, largeValues: [] };
 }
 
 function rootOf({ root }: TreeRecord): Level {

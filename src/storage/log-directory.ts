@@ -13,7 +13,7 @@ import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";
 import { LogSummary } from "./log-summary.ts";
 import { membershipOperation } from "./membership-record.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
-import { makeRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
+import { isIntact, makeRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
   FORMAT_KEY,
   FORMAT_VERSION,
@@ -33,6 +33,8 @@ import {
 import type { StateMark } from "./snapshot.ts";
 import type { Identity, PeerRecord } from "./storage.ts";
 import { encodeSummary } from "./summary-record.ts";
+
+const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) };
 
 /** The verified content of `log/`. */
 export interface OpenedLog {
@@ -113,6 +115,10 @@ function readLog(
     );
     if (loss !== undefined && mode !== "salvage") throw lost(path, loss);
     rows.add(operations);
+    // A record of a peer or a group whose key is damaged would not be missed.
+    for (const table of ["meta", "groups"])
+      for (const { key, value } of rows.range(table, EVERY_KEY))
+        if (!isIntact(crypto, key, value)) throw lost(path, "has a record that fails its checks");
     const groups = readGroups(rows, crypto);
     const stateOf = (group: GroupId): number =>
       decodeCount(body(RECORD_TYPE.statePointer, statePointerKey(group)));

@@ -1,4 +1,4 @@
-import { concatBytes } from "../base/bytes.ts";
+import { compareBytes, concatBytes } from "../base/bytes.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
 import { decodeEvents } from "../kv/event-layout.ts";
@@ -13,9 +13,10 @@ import {
   PAGE_BYTES,
   type RangeBounds,
   type ReadTransaction,
+  type Row,
 } from "./lmdb-environment.ts";
 import { decodePrincipal } from "./principal-rows.ts";
-import { openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
+import { isIntact, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
 import {
   eventKey,
   groupKey,
@@ -51,12 +52,25 @@ export interface StateFiles {
 /** Ends the use of a state that is damaged. */
 export type OnDamage = (reason: string, cause?: unknown) => never;
 
-/** Reads and verifies the rows of a state as of one commit. Later commits stay hidden until `advance`. */
+/** Two neighbouring keys of a table. Undefined stands for the table's start or end. */
+interface Gap {
+  readonly after: Uint8Array | undefined;
+  readonly before: Uint8Array | undefined;
+}
+
+/**
+ * Reads and verifies the rows of a state as of one commit. Later commits stay hidden until `advance`.
+ *
+ * A damaged key hides its own row, and can send the search for other keys astray. Such a search always ends next to the
+ * damaged row, or between two rows that do not enclose its key. So a miss, and each end of a range, verifies those rows.
+ */
 export class PinnedState implements AppliedState {
   readonly references: ValueReferences;
   readonly #environment: LmdbEnvironment;
   readonly #crypto: Crypto;
   readonly #damaged: OnDamage;
+  /** The gap of each table's last miss. New keys often follow each other, and then need no further check. */
+  readonly #gaps = new Map<RowTable, Gap>();
   #snapshot: ReadTransaction;
   #mark: StateMark;
 
@@ -79,6 +93,7 @@ export class PinnedState implements AppliedState {
     this.release();
     this.#snapshot = this.#reading(() => this.#environment.pin("meta", MARK_KEY));
     this.#mark = mark;
+    this.#gaps.clear();
   }
 
   /** Lets LMDB reuse the pages of the pinned commit. */
@@ -102,6 +117,16 @@ export class PinnedState implements AppliedState {
       const row = this.references.whole({ table, key, value });
       yield isSoundRow(this.#crypto, row) ? row : this.#damaged("a record fails its checks");
     }
+  }
+
+  /** The rows of a table above a key, as they are stored. Each is verified. */
+  *storedRows(table: RowTable, after: Uint8Array | undefined): Generator<Row> {
+    for (const row of this.#rows(table, rowsAfter(after))) yield this.#intact(row);
+  }
+
+  /** Walks all pages of the table at once. */
+  countRows(table: RowTable): number {
+    return this.#reading(() => this.#environment.count(table, ALL_ROWS, this.#snapshot));
   }
 
   get(key: Uint8Array): KeyRecord | undefined {
@@ -184,10 +209,26 @@ export class PinnedState implements AppliedState {
       yield { key, body: this.#open(RECORD_TYPE.events, key, value) };
   }
 
-  *#rows(table: string, bounds: { start: Uint8Array; end: Uint8Array }) {
+  /** The caller verifies the rows that it gets. */
+  *#rows(table: RowTable, { start, end }: RangeBounds): Generator<Row> {
+    let last = this.#keyUpTo(table, start);
+    // A row at or above `start` must be the first of the range.
+    let isDue = last !== undefined && compareBytes(last, start) >= 0;
+    for (const row of this.#rowsFrom(table, start)) {
+      const order = last === undefined ? -1 : compareBytes(last, row.key);
+      this.#expectOrder((isDue ? order === 0 : order < 0) && compareBytes(start, row.key) <= 0);
+      if (compareBytes(row.key, end) >= 0) return void this.#intact(row);
+      last = row.key;
+      isDue = false;
+      yield row;
+    }
+    this.#expectOrder(!isDue);
+  }
+
+  *#rowsFrom(table: RowTable, start: Uint8Array): Generator<Row> {
     try {
       // An error of the caller's loop does not arrive here: it only closes the range.
-      yield* this.#environment.range(table, bounds, this.#snapshot);
+      yield* this.#environment.range(table, { start }, this.#snapshot);
     } catch (error) {
       this.#damaged("it cannot be read", error);
     }
@@ -195,7 +236,27 @@ export class PinnedState implements AppliedState {
 
   /** The next read overwrites the result. */
   #read(table: RowTable, key: Uint8Array): Uint8Array | undefined {
-    return this.#reading(() => this.#environment.peek(table, key, this.#snapshot));
+    if (isInGap(key, this.#gaps.get(table))) return undefined;
+    const record = this.#reading(() => this.#environment.peek(table, key, this.#snapshot));
+    if (record !== undefined) return record;
+    const [next] = this.#rowsFrom(table, key);
+    const gap = { after: this.#keyUpTo(table, key), before: next && this.#intact(next).key };
+    this.#expectOrder(isInGap(key, gap));
+    this.#gaps.set(table, gap);
+    return undefined;
+  }
+
+  #keyUpTo(table: RowTable, key: Uint8Array): Uint8Array | undefined {
+    const row = this.#reading(() => this.#environment.rowUpTo(table, key, this.#snapshot));
+    return row && this.#intact(row).key;
+  }
+
+  #intact(row: Row): Row {
+    return isIntact(this.#crypto, row.key, row.value) ? row : this.#damaged("a record fails its checks");
+  }
+
+  #expectOrder(isOrdered: boolean): void {
+    if (!isOrdered) this.#damaged("its keys are out of order");
   }
 
   #open(type: RecordType, key: Uint8Array, record: Uint8Array): Uint8Array {
@@ -215,4 +276,13 @@ export class PinnedState implements AppliedState {
 /** The range of the rows above a key; without a key, of all rows. */
 export function rowsAfter(key: Uint8Array | undefined): RangeBounds {
   return key === undefined ? ALL_ROWS : { start: concatBytes([key, new Uint8Array(1)]), end: ALL_ROWS.end };
+}
+
+function isInGap(key: Uint8Array, gap: Gap | undefined): boolean {
+  if (gap === undefined) return false;
+  const { after, before } = gap;
+  return (
+    (after === undefined || compareBytes(after, key) < 0) &&
+    (before === undefined || compareBytes(key, before) < 0)
+  );
 }

@@ -102,6 +102,11 @@ export function isSoundRecord(
   return crypto.crc32(record.subarray(LENGTH_OFFSET), crypto.crc32(key)) === checksumOf(record);
 }
 
+/** The same for a record of any type. */
+export function isIntact(crypto: Crypto, key: Uint8Array, record: Uint8Array): boolean {
+  return isSoundRecord(crypto, typeOf(record) as RecordType, key, record);
+}
+
 /** The type that a record claims to have. Only `openRecord` verifies it. */
 export function typeOf(record: Uint8Array): number | undefined {
   return record[TYPE_OFFSET];

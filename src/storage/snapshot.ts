@@ -46,6 +46,8 @@ export interface SnapshotStorage {
   /** The last complete snapshot. Its chunks can be read until another one replaces it. */
   readonly latest: SnapshotManifest | undefined;
   readonly isWriting: boolean;
+  /** How much of the snapshot that is being written is on disk, if the storage can tell. */
+  readonly writtenBytes?: number;
   /**
    * Writes a snapshot of the state as it is when the writing ends. One at a time, and not during an install.
    * `done` runs in a turn of its own, once the snapshot is the latest.

@@ -22,7 +22,7 @@ import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
 import { checkLmdbFile, DATA_FILE } from "./lmdb-check.ts";
 import { commitNew, createEnvironment, LmdbEnvironment } from "./lmdb-environment.ts";
 import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
-import { makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
+import { isIntact, makeRecord, openRecord, RECORD_TYPE } from "./record.ts";
 import { IDENTITY_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName } from "./schema.ts";
 import type { StateMark } from "./snapshot.ts";
 import { SnapshotFileError } from "./snapshot-file.ts";
@@ -94,7 +94,9 @@ export class StateDirectory {
       throw new Error(`it was found damaged before: ${readFileSync(condemned, "utf8").trim()}`);
     }
     if (!existsSync(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
-    checkLmdbFile(path);
+    checkLmdbFile(path, (key, value) => isIntact(deps.crypto, key, value));
+    // After a crash of the process the last commit may be only in the page cache, and the log is truncated behind it.
+    if (deps.unsafeNoSync !== true) await syncInBackground(join(path, DATA_FILE));
     const unsafe = deps.unsafeNoSync === true ? { unsafeNoSync: true } : {};
     const environment = new LmdbEnvironment({ path, tables: STATE_TABLES, mode: "write", ...unsafe });
     try {
@@ -116,6 +118,7 @@ export class StateDirectory {
 
   async close(): Promise<void> {
     this.#guard.stop();
+    this.state.scrub.stop();
     await this.state.walked;
     await this.#deps.thread.close();
     await this.#environment.close();
@@ -135,6 +138,9 @@ function statePath({ dataDirectory }: StateDirectoryDeps, number: number): strin
 /** The state's mark. Throws when it is lost, or belongs to another node. */
 function readMark(environment: LmdbEnvironment, deps: StateDirectoryDeps): StateMark {
   const { crypto } = deps;
+  // An undo row with a damaged key would not be missed.
+  for (const { key, value } of environment.range("meta", {}))
+    if (!isIntact(crypto, key, value)) throw new Error("a record fails its checks");
   const owner = environment.get("meta", IDENTITY_KEY);
   const identity = owner && openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
   if (identity === undefined || !equalBytes(identity, deps.identity))

@@ -74,6 +74,22 @@ export interface RecoveredState extends ExpiryRows {
   principals(): Iterable<{ readonly id: string; readonly principal: Principal }>;
 }
 
+/** Verifies the rows of a state that nothing else reads. It treats damage as a read does. */
+export interface Scrub {
+  /** Goes on with the slow pass that runs in the background. */
+  tick(nowMs: number): void;
+  /** Begins a pass that goes as fast as it can, unless one is under way. */
+  hurry(): void;
+  readonly isHurrying: boolean;
+}
+
+export interface StateRoom {
+  /** Free inside the state's file. Nothing else can use it. */
+  readonly spareBytes: number;
+  /** The old pages that one slice may replace. Deletes need that much room too. */
+  readonly rewrittenBytes: number;
+}
+
 /** The applied state of one group on disk. */
 export interface StateStorage extends AppliedState {
   /**
@@ -105,6 +121,8 @@ export interface StateStorage extends AppliedState {
    * several of their pages at once. Any other state does not call `keys`.
    */
   prefetch?(keys: () => readonly Uint8Array[]): void;
+  readonly scrub?: Scrub;
+  readonly room?: StateRoom;
   /** Bytes in use, for people and quotas. */
   bytes(): number;
   /** The room that a snapshot of this state may need. */

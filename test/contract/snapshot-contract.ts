@@ -206,8 +206,8 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     );
     await write(storage, truncate(50));
     await storage.close();
-    await source.damageKey(GROUP_ZERO, bytesOf("later"));
     const second = await source.open();
+    await source.damageKey(GROUP_ZERO, bytesOf("later"));
     t.throws(() => second.state(GROUP_ZERO).get(bytesOf("later")), /a record fails its checks/);
     await second.close();
     const third = await source.open();
@@ -229,8 +229,8 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
       await flush(copy.state(GROUP_ZERO), sliceOf(1, 55, [keyRow(keyAt(3), record(pattern(9)))], 1));
       await write(copy, truncate(50), promise(4));
       await copy.close();
-      await target.damageKey(GROUP_ZERO, keyAt(3));
       const second = await target.open();
+      await target.damageKey(GROUP_ZERO, keyAt(3));
       t.equal(second.state(GROUP_ZERO).isLost, false, "nobody has noticed");
       t.throws(() => second.state(GROUP_ZERO).get(keyAt(3)), /a record fails its checks/);
       await second.close();

@@ -223,9 +223,9 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const rows = [1, 2].map((at) => keyRow(Uint8Array.of(at), record(pattern(50, at))));
     await flush(first.state(GROUP_ZERO), sliceOf(1, 5, rows, 2));
     await first.close();
-    await subject.damageKey(GROUP_ZERO, Uint8Array.of(2));
 
     const second = await subject.open();
+    await subject.damageKey(GROUP_ZERO, Uint8Array.of(2));
     const state = second.state(GROUP_ZERO);
     t.equal(state.recovered.watermark, 5, "it is found only when it is read");
     t.type(state.get(Uint8Array.of(1)), "object");

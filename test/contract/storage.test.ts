@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -37,11 +37,14 @@ t.test("lmdb", async (t) => {
       damageKey: async (group, key) => {
         const [name = ""] = readdirSync(path).filter((one) => one.startsWith("state-"));
         const state = new LmdbEnvironment({ path: join(path, name), tables: STATE_TABLES, mode: "write" });
-        const rowKey = userKey(group, key);
-        const damaged = Uint8Array.from(state.get("keys", rowKey) ?? []);
-        damaged[damaged.length - 1] = (damaged[damaged.length - 1] ?? 0) ^ 1;
-        await state.commit([{ table: "keys", key: rowKey, value: damaged }]);
+        const row = Buffer.from(state.get("keys", userKey(group, key)) ?? []);
         await state.close();
+        // In place, because a storage that is open would not see a commit.
+        const file = join(path, name, "data.mdb");
+        const bytes = readFileSync(file);
+        for (let at = bytes.indexOf(row); at >= 0; at = bytes.indexOf(row, at + 1))
+          bytes.writeUint8(bytes.readUint8(at + row.length - 1) ^ 1, at + row.length - 1);
+        writeFileSync(file, bytes, { flag: "r+" });
       },
       damageChunk: async (_group, index) => {
         const [name = ""] = readdirSync(path).filter((one) => one.startsWith("snapshot-"));

@@ -28,6 +28,11 @@ t.test("a commit fails when LMDB drops an appended row", async (t) => {
     environment.commit([{ table: "a", key: Uint8Array.of(key), value: ROW, isLast: true }]);
   await append(2);
   await t.rejects(append(1), { message: /could not be appended/ });
+  const appendNow = (key: number) =>
+    environment.commitNow([{ table: "a", key: Uint8Array.of(key), value: ROW, isLast: true }]);
+  appendNow(4);
+  t.throws(() => appendNow(3), { message: /could not be appended/ });
+  t.equal(environment.rows("a"), 2);
   await environment.close();
 });
 

@@ -2,15 +2,12 @@ import { deepStrictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import t, { type Test } from "tap";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
-import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { openDataDirectory } from "../../src/storage/data-directory.ts";
 import type { GroupState } from "../../src/storage/group-state.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
 import { STATE_TABLES, userKey } from "../../src/storage/schema.ts";
 import { installFrom, snapshotOf } from "../contract/snapshot-contract.ts";
-import { deps } from "../contract/storage-fixture.ts";
 import { del, text } from "../kv/test-state.ts";
 import { contentOf, newStorage, put, setUp } from "./disk-machine.ts";
 
@@ -69,7 +66,6 @@ t.test("a storage closes in the middle of a step", async (t) => {
 
 t.test("damage that the thread finds ends the process, and condemns the state", async (t) => {
   const { path, storage } = await filled(t);
-  await storage.close();
   const environment = new LmdbEnvironment({
     path: join(path, "state-1"),
     tables: STATE_TABLES,
@@ -78,12 +74,11 @@ t.test("damage that the thread finds ends the process, and condemns the state", 
   const key = userKey(GROUP_ZERO, text("k5555"));
   await environment.commit([{ table: "keys", key, value: environment.get("keys", key)?.fill(0, 50) }]);
   await environment.close();
-  const again = await openDataDirectory(path, { ...deps, openStateThread });
-  const state = again.state(GROUP_ZERO) as GroupState;
+  const state = storage.state(GROUP_ZERO) as GroupState;
   state.walk({ table: "keys", after: userKey(GROUP_ZERO, text("k5550")) }, () =>
     t.fail("no step is returned"),
   );
   await t.rejects(state.walked, /fails its checks: it will be rebuilt/);
   state.walked = Promise.resolve();
-  await again.close();
+  await storage.close();
 });

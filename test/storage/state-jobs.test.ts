@@ -46,7 +46,12 @@ t.test(
         deepStrictEqual(state.get(text("k-1")), before);
       await written;
       t.equal(commits().length, length === 10 ? 1 : 0);
-      if (length > 10) t.equal(ranges().length, 0);
+      if (length > 10)
+        t.same(
+          ranges().filter(({ args }) => args[0] === "events"),
+          [],
+          "this thread reads no changes",
+        );
       deepStrictEqual(contentOf(state, model.meta.compacted), contentOf(model, model.meta.compacted));
     }
     await storage.close();

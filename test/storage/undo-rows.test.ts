@@ -163,12 +163,15 @@ t.test("a state whose undo rows are damaged or missing is not used", async (t) =
   const { halves } = await crashes(t);
   const key = undoKey(1);
   const flip = (record: Uint8Array | undefined) => record?.map((byte, at) => (at === 20 ? ~byte : byte));
-  for (const damage of [flip, () => undefined]) {
+  for (const [damage, why] of [
+    [flip, /has a record with a wrong checksum|a record fails its checks/],
+    [() => undefined, /the rows that undo it are damaged/],
+  ] as const) {
     const half = halves.pop() as string;
     await withState(half, (state) =>
       state.commitNow([{ table: "meta", key, value: damage(state.get("meta", key)) }]),
     );
-    t.match(await restart(half), /the rows that undo it are damaged/);
+    t.match(await restart(half), why);
     const storage = await openDataDirectory(half, deps);
     t.equal(storage.state(GROUP_ZERO).recovered.watermark, 1, "it is rebuilt from the log");
     await storage.close();

@@ -31,6 +31,8 @@ const FENCE_MS = HOME_AGE_MS_MAX + 2_000;
  */
 const REVISIONS_PER_MS_MAX = 1_000;
 
+const DISK_TICK_MS = 250;
+
 export const HOME_IS_AWAY = failure(
   "no_leader",
   "not_applied",
@@ -60,6 +62,7 @@ export class Groups {
   #lostSinceMs: ReadonlyMap<GroupId, number> = new Map();
   #principalChanges = 0;
   #tickedMs = Number.NEGATIVE_INFINITY;
+  #diskTickedMs = Number.NEGATIVE_INFINITY;
   /** No resting group needs anything before this cluster time. */
   #restUntilMs = 0;
 
@@ -70,6 +73,14 @@ export class Groups {
     this.#commands = new OwnRequests(shared.node.random);
     this.#chosenAtStart = home.consensus.view.chosen;
     for (const id of shared.node.storage.groups) this.#open(id);
+    shared.health.space.watch(() =>
+      this.all.map(({ id, state, writes, snapshots }) => ({
+        ...state.space,
+        group: id,
+        proposedBytes: writes.pendingBytes,
+        snapshotBytes: snapshots.unwrittenBytes,
+      })),
+    );
   }
 
   /** As of the last slot of home that this node has applied. */
@@ -169,6 +180,7 @@ export class Groups {
 
   /** Ticks the groups besides home. */
   tick(nowMs: number): void {
+    if (nowMs - this.#diskTickedMs >= DISK_TICK_MS) this.#lookAfterDisk(nowMs);
     if (this.map.groups !== this.#followed) {
       this.#noteLosses();
       this.#followMap();
@@ -305,6 +317,15 @@ export class Groups {
       health.alarms.clearGroup(id);
       node.log("info", "group_removed", { group: id });
     });
+  }
+
+  /** Scrubs the states, also of resting groups, and gives up the tail of a log that would stop the writes. */
+  #lookAfterDisk(nowMs: number): void {
+    this.#diskTickedMs = nowMs;
+    for (const group of this.all) {
+      group.state.scrub?.tick(nowMs);
+      if (this.#shared.health.space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
+    }
   }
 }
 

@@ -1,9 +1,16 @@
 import { type Failure, failure } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
 import type { Clock, DiskSpace } from "../../base/seams.ts";
+import type { StateRoom } from "../../storage/storage.ts";
 import type { Alarms } from "./alarms.ts";
 
 const LOOK_MS = 1_000;
-/** Kept free on the disk by default, or a twentieth of the disk when that is less. */
+/** A follower admits nothing, so it looks sooner when writes at this rate could use up its room before that. */
+const BYTES_PER_MS_MAX = 512 * 1024;
+const LOOK_MS_MIN = 50;
+/** A value takes up to twice its size in LMDB, since one just above half a page gets a whole page. */
+const PAGE_FACTOR = 2;
+/** Kept free on the disk by default, unless the disk is small. */
 const RESERVE_BYTES = 256 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
 /** Once the disk was low, this multiple of the reserve must be free, so that the state does not flap. */
@@ -16,10 +23,21 @@ const QUOTA_WARNINGS = [0.85, 0.7];
 const QUOTA_CLEARANCE = 0.98;
 
 export interface SpaceLimits {
-  /** Bytes of the disk to be kept free; undefined: 256 MiB or a twentieth of the disk, whichever is less. */
+  /** Bytes of the disk to be kept free; undefined: a twentieth of the disk and room for a slice, at most 256 MiB. */
   readonly reserveBytes: number | undefined;
   /** Bytes that log and state may use together; undefined: no limit. */
   readonly quotaBytes: number | undefined;
+}
+
+/** What one group has on the disk, and what it is about to write. */
+export interface GroupSpace extends StateRoom {
+  readonly group: GroupId;
+  /** Admitted, and not applied yet. */
+  readonly proposedBytes: number;
+  /** Applied, and not in the state's file yet. */
+  readonly unflushedBytes: number;
+  /** The rest of a snapshot that is being written. */
+  readonly snapshotBytes: number;
 }
 
 /** Bytes in use in the files of a node. */
@@ -28,7 +46,7 @@ export interface UsedSpace {
   readonly stateBytes: number;
 }
 
-/** Room on the disk. Space that is free inside the files counts as free. */
+/** Room on the disk once all pending writes are done. Space that is free inside the files counts as free. */
 export interface SeenSpace {
   readonly freeBytes: number;
   readonly totalBytes: number;
@@ -52,10 +70,16 @@ export class Space {
   readonly #limits: SpaceLimits;
   readonly #deps: SpaceDeps;
   readonly #trail = new FreeSpaceTrail();
+  #groups: () => readonly GroupSpace[] = () => [];
   #lookedMs = Number.NEGATIVE_INFINITY;
   #seen: SeenSpace | undefined;
   /** Free on the disk, not counting the space inside the files. */
   #unusedBytes = 0;
+  /** Free inside the log's file, and inside that of each group's state. */
+  #logSpareBytes = 0;
+  #stateSpareBytes = new Map<GroupId, number>();
+  /** The room that was promised to writes since the last look. */
+  #admittedBytes = 0;
   #isLow = false;
   #isFull = false;
   #isExhausted = false;
@@ -63,6 +87,11 @@ export class Space {
   constructor(limits: SpaceLimits, deps: SpaceDeps) {
     this.#limits = limits;
     this.#deps = deps;
+  }
+
+  /** Call before the first look. The groups are made after this object, because they use it. */
+  watch(groups: () => readonly GroupSpace[]): void {
+    this.#groups = groups;
   }
 
   /** The disk when it was last looked at; undefined before that. */
@@ -75,13 +104,15 @@ export class Space {
     return this.#trail.within(ageMs, this.#deps.clock.nowMs());
   }
 
-  /** Why a write that needs room is refused; undefined while there is room. */
-  get refusal(): Failure | undefined {
-    if (this.#isLow)
+  /** Why a write to this group that needs room is refused; undefined while there is room. */
+  refusal(group: GroupId): Failure | undefined {
+    // The free pages of another group may be all the room there is. This group may then use half of the reserve.
+    const isShort = this.#roomOf(group) - this.#admittedBytes < this.#reserveBytes / 2;
+    if (this.#isLow || (isShort && this.#seen !== undefined))
       return failure(
         "no_space",
         "not_applied",
-        "the leader's disk is nearly full; delete keys, or free space on it",
+        "the leader's disk is nearly full; delete keys and compact, or free space on it",
       );
     if (!this.#isFull) return undefined;
     return failure(
@@ -91,10 +122,28 @@ export class Space {
     );
   }
 
-  /** Whether new files of so many bytes would leave the reserve free. */
+  /** Call with the size of each command that is admitted. It will be in the log and in the state. */
+  onAdmitted(bytes: number): void {
+    this.#admittedBytes += 2 * PAGE_FACTOR * bytes;
+  }
+
+  /**
+   * Whether new files of so many bytes fit. Small ones may take a part of the reserve: files never shrink, so a disk that
+   * was full once stays near its reserve.
+   */
   hasRoomFor(bytes: number): boolean {
     if (this.#seen === undefined) return true;
-    return this.#unusedBytes - bytes >= this.#seen.reserveBytes;
+    return bytes <= Math.max(this.#unusedBytes - this.#reserveBytes, this.#unusedBytes * EXHAUSTED_PART);
+  }
+
+  /** Whether the log will soon have no room, unless it is truncated. */
+  get isLogShort(): boolean {
+    return this.#unusedBytes + this.#logSpareBytes < 2 * this.#reserveBytes && this.#seen !== undefined;
+  }
+
+  /** Whether only the log lacks room, so that truncating it lets the writes to this group go on. */
+  isLogInTheWay(group: GroupId): boolean {
+    return this.isLogShort && (this.#stateSpareBytes.get(group) ?? 0) > this.#reserveBytes;
   }
 
   /** Whether this node accepts no entries of other leaders any more. */
@@ -104,7 +153,12 @@ export class Space {
 
   /** Whether it is time to look at the disk again. */
   get isDue(): boolean {
-    return this.#deps.clock.nowMs() - this.#lookedMs >= LOOK_MS;
+    const marginBytes = (this.#seen?.freeBytes ?? 0) - this.#reserveBytes;
+    const periodMs =
+      marginBytes < 0 ? LOOK_MS : Math.min(LOOK_MS, LOOK_MS_MIN + marginBytes / BYTES_PER_MS_MAX);
+    return (
+      this.#deps.clock.nowMs() - this.#lookedMs >= periodMs || this.#admittedBytes > Math.abs(marginBytes) / 2
+    );
   }
 
   /** Looks at the disk. `used`: by this node's files. */
@@ -114,14 +168,49 @@ export class Space {
     this.#lookAtQuota(used);
   }
 
+  get #reserveBytes(): number {
+    return this.#seen?.reserveBytes ?? 0;
+  }
+
+  /** A write needs room in the log too. The log is truncated as it grows, so it needs only half as much. */
+  #roomOf(group: GroupId): number {
+    const logBytes = 2 * this.#logSpareBytes + Math.max(0, this.#unusedBytes);
+    return this.#unusedBytes + Math.min(this.#stateSpareBytes.get(group) ?? 0, logBytes);
+  }
+
+  /** Takes the pending writes from the free pages of their files, and the rest from the disk. */
+  #subtractPending(
+    { freeBytes, logFileBytes }: DiskSpace,
+    logBytes: number,
+    groups: readonly GroupSpace[],
+  ): void {
+    this.#admittedBytes = 0;
+    this.#unusedBytes = freeBytes - sum(groups, ({ snapshotBytes }) => snapshotBytes);
+    const spareAfter = (spareBytes: number, pendingBytes: number): number => {
+      const left = spareBytes - PAGE_FACTOR * pendingBytes;
+      this.#unusedBytes += Math.min(0, left);
+      return Math.max(0, left);
+    };
+    this.#logSpareBytes = spareAfter(
+      Math.max(0, logFileBytes - logBytes),
+      sum(groups, (one) => one.proposedBytes),
+    );
+    this.#stateSpareBytes = new Map(
+      groups.map((one) => [one.group, spareAfter(one.spareBytes, one.proposedBytes + one.unflushedBytes)]),
+    );
+  }
+
   #lookAtDisk(used: UsedSpace): void {
     const { alarms, disk } = this.#deps;
     const space = disk();
     const { totalBytes } = space;
-    const freeBytes = space.freeBytes + reusableBytes(space, used);
-    const reserve = this.#limits.reserveBytes ?? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART);
+    const groups = this.#groups();
+    this.#subtractPending(space, used.logBytes, groups);
+    const freeBytes = Math.max(0, ...groups.map(({ group }) => this.#roomOf(group)));
+    const rewritten = sum(groups, ({ rewrittenBytes }) => rewrittenBytes);
+    const reserve =
+      this.#limits.reserveBytes ?? Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART + rewritten);
     this.#seen = { freeBytes, totalBytes, reserveBytes: reserve };
-    this.#unusedBytes = space.freeBytes;
     this.#trail.note(freeBytes, this.#lookedMs);
     this.#isLow = freeBytes < (this.#isLow ? reserve * CLEARANCE : reserve);
     const floor = reserve * EXHAUSTED_PART;
@@ -152,9 +241,8 @@ export class Space {
   }
 }
 
-/** A write needs room in both files, so only what is free in each of them counts. */
-function reusableBytes({ logFileBytes, stateFileBytes }: DiskSpace, used: UsedSpace): number {
-  return Math.max(0, Math.min(logFileBytes - used.logBytes, stateFileBytes - used.stateBytes));
+function sum(groups: readonly GroupSpace[], bytesOf: (group: GroupSpace) => number): number {
+  return groups.reduce((bytes, group) => bytes + bytesOf(group), 0);
 }
 
 function mebibytes(bytes: number): string {

@@ -46,6 +46,13 @@ export class Proposals {
     return this.queued >= QUEUED_COMMANDS_MAX || this.#queuedBytes >= QUEUED_BYTES_MAX;
   }
 
+  /** The size of all that is queued or waits for its slot. */
+  get bytes(): number {
+    let bytes = this.#queuedBytes;
+    for (const batch of this.#bySlot.values()) bytes += batch.bytes.length;
+    return bytes;
+  }
+
   get queued(): number {
     return this.#queue.length - this.#head;
   }

@@ -25,7 +25,7 @@ export interface WritesDeps {
   readonly state: State;
   readonly time: GroupClock;
   readonly replies: Replies;
-  readonly space: Pick<Space, "refusal">;
+  readonly space: Pick<Space, "refusal" | "onAdmitted">;
   /** Becomes the first admin of a new cluster. */
   readonly founder: NodeKeys["founder"];
   readonly proposals: Proposals;
@@ -61,6 +61,11 @@ export class Writes {
     return this.#compaction.lastBefore(this.#deps.time.timeMs - ageMs);
   }
 
+  /** The size of the commands that are admitted and not applied yet. */
+  get pendingBytes(): number {
+    return this.#proposals.bytes;
+  }
+
   /** Whether commands wait for a batch. */
   get isGathering(): boolean {
     return this.#proposals.queued > 0;
@@ -78,10 +83,11 @@ export class Writes {
       results: machine.tableSize,
       expiries: machine.expiries.size,
       principals: machine.principals.size,
-      noSpace: space.refusal,
+      noSpace: space.refusal(this.#deps.consensus.group),
     });
-    if (refusal === undefined) this.#proposals.enqueue({ origin, bytes, command });
-    else replies.refuse(origin, refusal);
+    if (refusal !== undefined) return replies.refuse(origin, refusal);
+    space.onAdmitted(bytes.length);
+    this.#proposals.enqueue({ origin, bytes, command });
   }
 
   /** This node leads, and its own first entry, the last one below `chosen`, is chosen. */

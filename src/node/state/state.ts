@@ -14,9 +14,10 @@ import type { AppliedState } from "../../kv/state.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
 import type { LogReader } from "../../paxos/log-reader.ts";
 import type { Value } from "../../paxos/value.ts";
-import type { StateStorage, Storage } from "../../storage/storage.ts";
+import type { Scrub, StateStorage, Storage } from "../../storage/storage.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";
 import { scanPlainPuts } from "../../wire/plain-commands.ts";
+import type { GroupSpace } from "../health/space.ts";
 import { Backlog } from "./backlog.ts";
 import { Flusher } from "./flusher.ts";
 import { SliceMarks } from "./slice-marks.ts";
@@ -100,6 +101,17 @@ export class State {
   /** Bytes in use on disk. */
   get bytes(): number {
     return this.#loaded.disk.bytes();
+  }
+
+  /** The state's part in what its group needs of the disk. */
+  get space(): Omit<GroupSpace, "group" | "proposedBytes" | "snapshotBytes"> {
+    const { disk, overlay } = this.#loaded;
+    return { unflushedBytes: overlay.bytes, ...(disk.room ?? { spareBytes: 0, rewrittenBytes: 0 }) };
+  }
+
+  /** Undefined for a state that is not on a disk. */
+  get scrub(): Scrub | undefined {
+    return this.#loaded.disk.scrub;
   }
 
   get snapshotBytesMax(): number {

@@ -1,6 +1,7 @@
 import t from "tap";
+import { GROUP_ZERO, type GroupId } from "../../../src/base/ids.ts";
 import { Alarms } from "../../../src/node/health/alarms.ts";
-import { FreeSpaceTrail, Space, type SpaceLimits } from "../../../src/node/health/space.ts";
+import { FreeSpaceTrail, type GroupSpace, Space, type SpaceLimits } from "../../../src/node/health/space.ts";
 
 const MIB = 2 ** 20;
 
@@ -16,15 +17,31 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
       disk: () => ({ ...now, totalBytes }),
     },
   );
+  const idle = { rewrittenBytes: 0, proposedBytes: 0, unflushedBytes: 0, snapshotBytes: 0 };
+  const home: { -readonly [Name in keyof GroupSpace]?: GroupSpace[Name] } = {};
+  const others: Pick<GroupSpace, "group" | "spareBytes">[] = [];
+  space.watch(() => [
+    {
+      ...idle,
+      group: GROUP_ZERO,
+      spareBytes: Math.max(0, now.stateFileBytes - (now.usedBytes * 3) / 4),
+      ...home,
+    },
+    ...others.map((other) => ({ ...idle, ...other })),
+  ]);
   const tick = (): void => {
     if (space.isDue) space.look({ logBytes: now.usedBytes / 4, stateBytes: (now.usedBytes * 3) / 4 });
   };
   const look = (change: Partial<typeof now>) => {
     Object.assign(now, { ms: now.ms + 1_000 }, change);
     tick();
-    return { code: space.refusal?.code, exhausted: space.isExhausted, alarms: alarms.texts.length };
+    return {
+      code: space.refusal(GROUP_ZERO)?.code,
+      exhausted: space.isExhausted,
+      alarms: alarms.texts.length,
+    };
   };
-  return { look, tick, lines, space, now };
+  return { look, tick, lines, space, now, home, others };
 }
 
 t.test("below the reserve writes are refused, well above it they are taken again", async (t) => {
@@ -62,7 +79,7 @@ t.test("the quota warns twice before it refuses", async (t) => {
   t.match(used(0.7), { code: undefined, alarms: 1 });
   t.match(used(0.85), { code: undefined, alarms: 1 });
   t.match(used(1), { code: "no_space", alarms: 1 });
-  t.match(space.refusal?.message, /disk\.quota/);
+  t.match(space.refusal(GROUP_ZERO)?.message, /disk\.quota/);
   t.match(used(0.99), { code: "no_space" }, "it does not flap");
   t.match(used(0.97), { code: undefined, alarms: 1 });
   t.match(used(0.1), { code: undefined, alarms: 0 });
@@ -82,16 +99,51 @@ t.test("free pages in both files count as room", async (t) => {
   );
 });
 
+t.test("writes that are still on their way to the disk take their room at once", async (t) => {
+  for (const pending of ["proposedBytes", "unflushedBytes", "snapshotBytes"] as const) {
+    const { look, home } = watched({}, 200 * MIB);
+    t.equal(look({ freeBytes: 30 * MIB }).code, undefined);
+    home[pending] = 21 * MIB;
+    t.equal(look({}).code, "no_space", pending);
+  }
+  const { look, space } = watched({}, 200 * MIB);
+  look({ freeBytes: 30 * MIB });
+  space.onAdmitted(7 * MIB);
+  t.equal(space.refusal(GROUP_ZERO)?.code, "no_space", "also between two looks");
+  t.ok(space.isDue);
+});
+
+t.test(
+  "room in the state brings writes back while the log has none, and a small snapshot fits",
+  async (t) => {
+    const { look, space, home } = watched({}, 200 * MIB);
+    t.equal(look({ freeBytes: 9 * MIB }).code, "no_space");
+    t.notOk(space.isLogInTheWay(GROUP_ZERO), "a shorter log would not help");
+    home.spareBytes = 90 * MIB;
+    t.equal(look({}).code, undefined);
+    t.ok(space.isLogInTheWay(GROUP_ZERO));
+    t.same([space.hasRoomFor(MIB), space.hasRoomFor(5 * MIB)], [true, false]);
+  },
+);
+
+t.test("the free pages of one group are no room for another", async (t) => {
+  const { look, space, others } = watched({ reserveBytes: 100 * MIB });
+  const group = 1 as GroupId;
+  others.push({ group, spareBytes: 900 * MIB });
+  t.equal(look({ freeBytes: 40 * MIB, logFileBytes: 900 * MIB }).code, "no_space");
+  t.equal(space.refusal(group), undefined);
+});
+
 t.test("the disk is looked at once a second", async (t) => {
   const { look, tick, space, now } = watched({ reserveBytes: MIB });
   look({});
   now.freeBytes = 0;
   now.ms += 999;
   tick();
-  t.equal(space.refusal, undefined);
+  t.equal(space.refusal(GROUP_ZERO), undefined);
   now.ms += 1;
   tick();
-  t.equal(space.refusal?.code, "no_space");
+  t.equal(space.refusal(GROUP_ZERO)?.code, "no_space");
 });
 
 t.test("samples of free space are kept for a day", async (t) => {

@@ -65,6 +65,12 @@ export class SnapshotMaker {
     return space.hasRoomFor(state.snapshotBytesMax);
   }
 
+  /** Whether much more was applied since the last snapshot than a new one takes, and as much again would fill the disk. */
+  get savesRoom(): boolean {
+    const { space, state } = this.#deps;
+    return !space.hasRoomFor(this.#bytes) && this.#bytes > 2 * state.snapshotBytesMax;
+  }
+
   /** Begins a snapshot if one is due. The log begins at `firstKept`. */
   tick(nowMs: number, firstKept: Slot): void {
     const { snapshots } = this.#deps;

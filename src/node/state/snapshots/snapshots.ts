@@ -20,7 +20,7 @@ export interface SnapshotsDeps extends Pick<SnapshotFetchDeps, "notices"> {
   readonly state: State;
   readonly mail: Mail;
   readonly alarms: Pick<Alarms, "raise" | "clear">;
-  readonly space: Pick<Space, "hasRoomFor">;
+  readonly space: Pick<Space, "hasRoomFor" | "isLogShort" | "isLogInTheWay">;
 }
 
 /** The snapshots of one group at one node: those that it makes and serves, and the one that it needs itself. */
@@ -55,6 +55,12 @@ export class Snapshots {
     return this.#deps.snapshots.isWriting;
   }
 
+  /** The room that the snapshot being written may still take. */
+  get unwrittenBytes(): number {
+    const { snapshots, state } = this.#deps;
+    return snapshots.isWriting ? Math.max(0, state.snapshotBytesMax - (snapshots.writtenBytes ?? 0)) : 0;
+  }
+
   /** Whether a periodic snapshot waits on purpose. */
   get isPaused(): boolean {
     return this.#maker.isPaused;
@@ -64,7 +70,11 @@ export class Snapshots {
   logNeededFrom(nowMs: number): Slot | undefined {
     const asked = this.#server.neededFrom(nowMs);
     if (!this.#isAlone()) return asked;
-    const own = this.#deps.snapshots.latest?.watermark ?? (1 as Slot);
+    const { snapshots, consensus, space } = this.#deps;
+    const own = snapshots.latest?.watermark ?? (1 as Slot);
+    // Without room for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
+    if (this.#maker.lacksRoom && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
+      return asked;
     return asked !== undefined && asked < own ? asked : own;
   }
 
@@ -97,6 +107,7 @@ export class Snapshots {
     const { consensus, state } = this.#deps;
     this.#fetch.tick(this.#isFenced() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
+    if (this.#deps.space.isLogShort || this.#maker.savesRoom) this.#freeLog();
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
     const isServed = this.#server.isFetched(nowMs) || this.savers.isSaving(nowMs);
     if (this.ready === undefined && !isServed && !state.isLost)
@@ -122,6 +133,12 @@ export class Snapshots {
     if (this.#deps.state.fence === undefined) return false;
     this.#isRefetching = true;
     return true;
+  }
+
+  /** A node without others can truncate its log only behind a snapshot. Asks for one that the state on disk can give now. */
+  #freeLog(): void {
+    const { state, consensus } = this.#deps;
+    if (this.#isAlone() && state.durable > consensus.view.firstKept) this.#maker.want(state.durable);
   }
 
   /** Whether no other member votes, so that none could replace a lost state. */
