@@ -86,6 +86,16 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    name: "repeat-called-not-applied",
+    breaks:
+      "a call that repeats a request id fails as not applied, although the first call may have been applied",
+    invariants: [20],
+    detectors: [SWARM],
+    apply() {
+      override(call, "verdictOnRepeat", () => (final) => final);
+    },
+  },
+  {
     name: "watch-leaves-one-out",
     breaks: "a page of events claims to include the revision after them",
     invariants: [],

@@ -13,7 +13,7 @@ import * as requestRights from "../../src/wire/request-rights.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
 
-/** Rules of the transport, of its encryption and of rights. The lab does not simulate rights. */
+/** Rules of the transport, of its encryption and of rights. The lab does not check rights. */
 export const LINK_MUTANTS: readonly Mutant[] = [
   {
     name: "message-delivered-twice",
@@ -91,7 +91,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "moved-link-stalls",
     breaks: "a link that has followed its client acknowledges its packets, but delivers nothing any more",
     invariants: [42],
-    detectors: [testFile("transport/roaming")],
+    detectors: [SWARM, testFile("transport/roaming")],
     apply() {
       override(Link.prototype, "moveTo", (_, link) => (address) => {
         link.peer.address = address;

@@ -1,30 +1,20 @@
 import { unreachable } from "../../base/assert.ts";
-import { equalBytes, toHex } from "../../base/bytes.ts";
-import type { ErrorCode, Failure } from "../../base/errors.ts";
+import type { Failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
-import type { Batch, RequestIdentity, Result } from "../../kv/command.ts";
+import type { RequestId } from "../../client/request-id.ts";
+import type { Batch, Command } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
 import { decodeCommand } from "../../wire/command-codec.ts";
 import type { LeaseItem, PrincipalItem, RangeItem, Reply, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Consistency, ReadLevel, Request } from "../../wire/request-messages.ts";
+import { Changes } from "./changes.ts";
 import type { Asked, ClientListener } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
-import { checkForgetting } from "./forgetting.ts";
-import { equalRecords, executionKey, type Model } from "./model.ts";
+import { equalRecords, type Model } from "./model.ts";
 import { checkHistory, checkPastRefusal } from "./past-answers.ts";
 import type { StaleBounds } from "./stale-bounds.ts";
 import { demand } from "./violation.ts";
-
-/** Refusals that only the execution of an operation can give. */
-const EXECUTED_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  "condition_failed",
-  "bad_value",
-  "lease_not_found",
-  "lease_exists",
-  "principal_exists",
-  "principal_not_found",
-]);
 
 const FRESHNESS_RULES: Readonly<Record<ReadLevel, string>> = {
   linearizable: "I28 a linearizable read is fresh",
@@ -45,52 +35,40 @@ type RangeRequest = Extract<Request, { kind: "range" }>;
 export class Answers implements ClientListener {
   readonly #model: Model;
   readonly #bounds: StaleBounds;
-  /** The payload of each request, by execution key. */
-  readonly #payloads = new Map<string, Uint8Array>();
-  /** The execution keys of requests that the state machine refused for good. */
-  readonly #refused = new Set<string>();
+  readonly #changes: Changes;
 
   constructor(model: Model, bounds: StaleBounds) {
     this.#model = model;
     this.#bounds = bounds;
+    this.#changes = new Changes(model);
   }
 
   /** A batch was chosen. */
   onChosen(at: Slot, batch: Batch): void {
-    for (const { identity, operation, payload } of batch.commands) {
-      const asked = this.#payloads.get(executionKey(identity.client, identity.sequence));
-      if (asked === undefined && operation.kind === "compact") {
-        checkForgetting(this.#model, batch.stampMs, operation.revision);
-        continue;
-      }
-      demand(
-        asked !== undefined && equalBytes(asked, payload),
-        "I3 every chosen command comes from a client",
-        () =>
-          `slot ${at} holds ${nameOf(identity)}, which ${asked === undefined ? "no client sent" : "differs from what its client sent"}`,
-      );
-    }
+    this.#changes.onChosen(at, batch);
   }
 
-  onRequest(request: Request): Asked {
-    if (request.kind === "mutate") {
-      const command = decodeCommand(request.command);
-      if (typeof command !== "string") {
-        const { client, sequence } = command.identity;
-        this.#payloads.set(executionKey(client, sequence), command.payload);
-      }
-    }
+  /** A caller was told that its change has failed. */
+  onCallFailed(id: RequestId, principal: string, failure: Failure): void {
+    this.#changes.onCallFailed(id, principal, failure);
+  }
+
+  onRequest(request: Request, principal = ""): Asked {
+    const command = commandOf(request);
+    if (command !== undefined) this.#changes.onSent(command, principal);
     const { watermark } = this.#model;
     const mayBeStale = "consistency" in request && request.consistency.level !== "linearizable";
-    return { request, watermark, ...(mayBeStale ? { clocks: this.#bounds.readings() } : {}) };
+    return { request, principal, watermark, ...(mayBeStale ? { clocks: this.#bounds.readings() } : {}) };
   }
 
   onReply(asked: Asked, reply: Reply): void {
-    const { request } = asked;
+    const { request, principal = "" } = asked;
+    const command = commandOf(request);
     const { body } = reply;
     switch (body.kind) {
       case "result":
-        return this.#onResult(request, reply, body.result);
+        if (command !== undefined) this.#changes.onResult(command, principal, reply, body.result);
+        return;
       case "record":
         if (request.kind !== "get") return;
         this.#checkRead(asked, request.consistency, reply);
@@ -109,7 +87,8 @@ export class Answers implements ClientListener {
         return this.#checkPrincipals(reply, body.principals);
       case "failure":
         checkPastRefusal(this.#model, request, asked.watermark, body.failure);
-        return this.#onFailure(request, body.failure);
+        if (command !== undefined) this.#changes.onFailure(command, principal, body.failure);
+        return;
       case "history": {
         if (request.kind !== "history") return;
         this.#checkRead(asked, request.consistency, reply);
@@ -137,60 +116,7 @@ export class Answers implements ClientListener {
 
   /** Checks at the end that nothing that was refused for good was executed in a later slot. */
   finish(): void {
-    for (const key of this.#refused) this.#demandNeverExecuted(key);
-  }
-
-  #onResult(request: Request, reply: Reply, result: Result): void {
-    const identity = identityOf(request);
-    if (identity === undefined) return;
-    const execution = this.#model.executionOf(executionKey(identity.client, identity.sequence));
-    demand(
-      execution !== undefined,
-      "I20 an answered request was executed",
-      () => `${reply.servedBy} answered ${nameOf(identity)}, which was not executed`,
-    );
-    demand(
-      equalData({ kind: "result", result }, execution.outcome),
-      "I20 an answer matches its execution",
-      () =>
-        `${reply.servedBy} answered ${nameOf(identity)} with ${JSON.stringify(result)}, ` +
-        `but its execution gave ${JSON.stringify(execution.outcome)}`,
-    );
-    demand(
-      reply.applied > execution.slot,
-      "I21 an answered change is applied",
-      () =>
-        `${nameOf(identity)} is in slot ${execution.slot}, but was answered at watermark ${reply.applied}`,
-    );
-  }
-
-  #onFailure(request: Request, { code, outcome, conflict }: Failure): void {
-    const identity = identityOf(request);
-    if (identity === undefined) return;
-    const key = executionKey(identity.client, identity.sequence);
-    if (EXECUTED_REFUSALS.has(code)) {
-      const execution = this.#model.executionOf(key);
-      demand(
-        equalData({ kind: "failure", code, conflict }, execution?.outcome),
-        "I20 an answer matches its execution",
-        () =>
-          `${nameOf(identity)} was refused with ${code} ${JSON.stringify(conflict)}, ` +
-          `but its execution gave ${JSON.stringify(execution?.outcome)}`,
-      );
-    }
-    if (code !== "expired" || outcome !== "not_applied") return;
-    this.#refused.add(key);
-    this.#demandNeverExecuted(key);
-  }
-
-  #demandNeverExecuted(key: string): void {
-    const execution = this.#model.executionOf(key);
-    demand(
-      execution === undefined,
-      "I20 an expired request is never executed",
-      () =>
-        `${nameOf(execution?.command.identity)} was executed in slot ${execution?.slot}, but was reported as expired`,
-    );
+    this.#changes.finish();
   }
 
   /** Checks that the read is fresh enough, and that the revision it names is the one at its watermark. */
@@ -347,15 +273,10 @@ export class Answers implements ClientListener {
   }
 }
 
-function identityOf(request: Request): RequestIdentity | undefined {
+function commandOf(request: Request): Command | undefined {
   if (request.kind !== "mutate") return undefined;
   const command = decodeCommand(request.command);
-  return typeof command === "string" ? undefined : command.identity;
-}
-
-function nameOf(identity: RequestIdentity | undefined): string {
-  if (identity === undefined) return "a request";
-  return `request ${identity.sequence} of client ${toHex(identity.client).slice(0, 8)}`;
+  return typeof command === "string" ? undefined : command;
 }
 
 function describeRead(

@@ -7,20 +7,26 @@ import type { ClockReadings } from "./stale-bounds.ts";
 /** Observes the requests of one client, and the replies that it gets. */
 export interface ClientListener {
   /** Returns what `onReply` is to be given together with the reply. */
-  readonly onRequest: (request: Request) => Asked;
+  readonly onRequest: (request: Request, principal?: string) => Asked;
   readonly onReply: (asked: Asked, reply: Reply) => void;
 }
 
 /** A request under way, and the cluster's watermark when it was sent. */
 export interface Asked {
   readonly request: Request;
+  /** Who has sent it; absent or empty on a plain link. */
+  readonly principal?: string;
   readonly watermark: number;
   /** The members' clocks when it was sent, for a read that may be stale. */
   readonly clocks?: ClockReadings;
 }
 
 /** Wraps a client's transport so that `listener` sees the requests and replies. */
-export function tapped(open: TransportFactory, listener: ClientListener): TransportFactory {
+export function tapped(
+  open: TransportFactory,
+  listener: ClientListener,
+  principal?: string,
+): TransportFactory {
   return (options, deps) => {
     const asked = new Map<number, Asked>();
     const { handler } = deps;
@@ -36,7 +42,8 @@ export function tapped(open: TransportFactory, listener: ClientListener): Transp
     const service = open(options, { ...deps, handler: listening });
     return withRequests(service, (link, payload) => {
       const request = decodeRequest(payload);
-      if (typeof request !== "string") asked.set(keyOf(link, request.id), listener.onRequest(request));
+      if (typeof request !== "string")
+        asked.set(keyOf(link, request.id), listener.onRequest(request, principal));
     });
   };
 }

@@ -4,7 +4,6 @@ import type { Value } from "../../paxos/value.ts";
 import { decodeBatch } from "../../wire/command-codec.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { Answers } from "./answers.ts";
-import type { ClientListener } from "./client-tap.ts";
 import { checkEvents } from "./event-oracle.ts";
 import { Leases } from "./leases.ts";
 import { type Ended, Model } from "./model.ts";
@@ -59,8 +58,8 @@ export class ClusterOracle {
     });
   }
 
-  /** Must be given every request and reply of every client. */
-  get clients(): ClientListener {
+  /** Must be given every request, reply and failed call of every client. */
+  get clients(): Answers {
     return this.#answers;
   }
 

@@ -34,6 +34,16 @@ const REFUSALS = [
   "principal_not_found",
 ];
 
+const SITUATIONS = [
+  "repeat-under-its-id",
+  "told-not-applied",
+  "cluster-rests",
+  "fault-while-resting",
+  "fault-after-resting",
+  "change-behind-new-port",
+  "read-at-stranded-leader",
+];
+
 const payloads = (prefix: string): readonly string[] =>
   PAYLOAD_NAMES.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
 
@@ -46,6 +56,7 @@ type Expected = readonly {
 
 const GROUPS: Expected = [
   { title: "faults", prefix: "fault:", names: FAULTS },
+  { title: "rare situations", prefix: "situation:", names: SITUATIONS },
   { title: "crash points passed", prefix: "passed:", names: CRASH_POINTS },
   { title: "processes killed at", prefix: "killed:", names: CRASH_POINTS },
   { title: "messages between members", prefix: "message:", names: payloads("message:") },

@@ -7,7 +7,7 @@ import type { Membership } from "../../paxos/membership.ts";
 import { memberOf } from "../../paxos/membership-step.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import { demand } from "../oracles/violation.ts";
-import { type SwarmWorldOptions, transportsOf } from "../swarm/world.ts";
+import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";
 import { Trace } from "../trace.ts";
 import { Host } from "../world/host.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
@@ -50,7 +50,7 @@ export class ShardedCluster {
     const { scheduler } = this;
     const trace = new Trace(crypto, () => scheduler.nowMs, observer);
     const network = new SimulatedNetwork({ scheduler, trace, random: random.fork() }, plan.weather);
-    const transports = transportsOf(plan.transport, crypto);
+    const openTransport = transportOf(plan.transport);
     const genesis = genesisOf(plan.members, plan.isOneHost, plan.learners);
     const everybody = withJoiners(genesis, plan.joiners, plan.isOneHost);
     const clusterId = random.bytes(32);
@@ -58,7 +58,7 @@ export class ShardedCluster {
     this.#options = options;
     this.trace = trace;
     this.network = network;
-    this.#openClient = transports.client;
+    this.#openClient = openTransport;
     this.#membership = genesis;
     this.ledger = new Ledger({
       crypto,
@@ -70,7 +70,7 @@ export class ShardedCluster {
         ...world,
         oracle: { onLearned: () => undefined },
         random: random.fork(),
-        openTransport: transports.member,
+        openTransport,
         clockRate: plan.clockRates[index] ?? 1,
         onCrash: () => undefined,
         onStep: (_name, step) => this.#onStep(member, step),

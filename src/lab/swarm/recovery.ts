@@ -20,6 +20,12 @@ const ENDING_MS_MAX = 1000;
 /** After that all members must hold the same state, also on disk, within this time. */
 const CONVERGENCE_MS_MAX = 30_000;
 
+/** The longest time for which the watches have waited when their ports change. */
+const WATCH_IDLE_MS_MAX = 1000;
+const ROAMING_ROUNDS = 3;
+/** Time for a keep-alive from the new port. It is too short for a watch to give up its node and ask another. */
+const ROAMING_MS_MAX = 2500;
+
 /** The largest share by which a leader slows cluster time down so that it meets its wall clock. */
 const SLEW_MAX = 0.01;
 
@@ -29,7 +35,9 @@ export async function recover(world: SwarmWorld, answersMin: number): Promise<vo
   await awaitAnswers(world, answersMin);
   await awaitService(world);
   await awaitExpiries(world);
+  await awaitWatchers(world, SERVICE_MS_MAX);
   await awaitConvergence(world);
+  await changeBehindNat(world);
 }
 
 /** Lets the clients go on in the healed cluster until the run has as many answers as it needs. */
@@ -68,17 +76,38 @@ async function awaitService(world: SwarmWorld): Promise<void> {
 async function awaitExpiries(world: SwarmWorld): Promise<void> {
   const rateMin = Math.min(...world.plan.clockRates) * (1 - SLEW_MAX);
   await world.runFor(LIFETIME_MS_MAX / rateMin + ENDING_MS_MAX, () => world.cluster.hasEnded);
-  await world.runFor(SERVICE_MS_MAX, () => world.clients.areWatchersCurrent);
-  demand(
-    world.clients.areWatchersCurrent,
-    "I42 watchers receive every event",
-    () => "a watcher lacks events",
-  );
   demand(
     world.cluster.hasEnded,
     "I25 everything with a time to live expires",
     () => "a key or lease still exists after its time to live",
   );
+}
+
+async function awaitWatchers(world: SwarmWorld, withinMs: number): Promise<void> {
+  await world.runFor(withinMs, () => world.clients.areWatchersCurrent);
+  demand(
+    world.clients.areWatchersCurrent,
+    "I42 watchers receive every event",
+    () => `a watch stays silent for ${withinMs} ms, although a key has changed`,
+  );
+}
+
+/**
+ * Gives the waiting watchers other ports, and changes a key. Earlier in a run, other requests or the next fault would
+ * revive a link that this has stalled.
+ */
+async function changeBehindNat(world: SwarmWorld): Promise<void> {
+  const { clients, random, plan } = world;
+  if (!plan.faults.includes("new-port") || plan.workload.watchers === 0) return;
+  // An encrypted link follows its client. Any other falls silent, and the client opens a new one.
+  const isRoaming = plan.transport === "encrypted";
+  for (let left = isRoaming ? ROAMING_ROUNDS : 1; left > 0; left--) {
+    await world.runFor(random.below(WATCH_IDLE_MS_MAX));
+    world.changePorts();
+    clients.changeWatched();
+    await world.runFor(SERVICE_MS_MAX, () => clients.outstanding === 0);
+    await awaitWatchers(world, isRoaming ? ROAMING_MS_MAX : SERVICE_MS_MAX);
+  }
 }
 
 /**

@@ -14,7 +14,7 @@ import { SlotOracle } from "../oracles/slot-oracle.ts";
 import { SnapshotOracle } from "../oracles/snapshot-oracle.ts";
 import { Trace, type TraceObserver } from "../trace.ts";
 import { Clients } from "../workload/clients.ts";
-import { encryptedTransports } from "../world/encrypted-transport.ts";
+import { keysOfNodes, openEncrypted } from "../world/encrypted-transport.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
 import { PlainTransport } from "../world/plain-transport.ts";
@@ -32,15 +32,22 @@ const POLL_MS = 10;
 const LEADER_LEASES_MS = [0, 150, 250, 250, 250, 300] as const;
 const LEASE_STAYS_MS_MAX = 8000;
 
+/** How long the clients work between two silences. */
+const BUSY_MS = [5000, 20_000] as const;
+/** The time that a silence leaves for the requests that are under way. */
+const LAST_ANSWERS_MS = 500;
+/** A silence ends after this time even if the cluster does not rest, as when a member is away. */
+const SILENCE_MS_MAX = 10_000;
+/** The longest time from the beginning of a rest to its fault, and from there to the end of the silence. */
+const REST_MS_MAX = 2000;
+/** The longest time from the end of a silence to the fault that follows it. */
+const WAKING_MS_MAX = 500;
+
 /** How members and clients open their transports in a world of this kind. */
-export function transportsOf(
-  kind: SwarmPlan["transport"],
-  crypto: Crypto,
-): Readonly<Record<"member" | "client", TransportFactory>> {
-  if (kind === "encrypted") return encryptedTransports(crypto);
-  const open: TransportFactory = (options, deps) =>
+export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
+  if (kind === "encrypted") return openEncrypted;
+  return (options, deps) =>
     kind === "plain" ? new PlainTransport(options, deps) : new Endpoint(options, deps);
-  return { member: open, client: open };
 }
 
 export interface SwarmWorldOptions {
@@ -109,6 +116,7 @@ export class SwarmWorld {
       clients: this.clients.programs,
       handOver: (to) => this.clients.handOver(to),
       stand: (member) => this.clients.stand(member),
+      readAt: ({ address }) => this.clients.readAt(address),
     });
   }
 
@@ -138,6 +146,7 @@ export class SwarmWorld {
     this.#inspect();
     this.#nemesis.start();
     if (this.plan.hasLeases) this.#setLease();
+    if (this.plan.hasSilences) this.#workUntilSilence();
   }
 
   /** Runs until `ms` have passed or `isDone` holds. Throws the first failure. */
@@ -155,12 +164,19 @@ export class SwarmWorld {
     this.trace.add("lab", "heal");
     this.#network.weather = CALM;
     this.#nemesis.heal();
+    this.clients.isSilent = false;
+  }
+
+  /** Lets a NAT give all clients other ports. */
+  changePorts(): void {
+    for (const program of this.clients.programs) this.#nemesis.changePorts(program);
   }
 
   #makeMembers(everybody: Membership, genesis: Membership): readonly Member[] {
     const { crypto } = this.#options;
     const clusterId = this.random.bytes(32);
-    const transports = transportsOf(this.plan.transport, crypto);
+    const { transport } = this.plan;
+    const keys = transport === "encrypted" ? keysOfNodes(everybody.members.length, crypto) : [];
     return everybody.members.map(({ address }, index) => {
       const member = new Member(index, everybody, clusterId, {
         genesis,
@@ -170,7 +186,8 @@ export class SwarmWorld {
         crypto,
         oracle: this.slots,
         random: this.random.fork(),
-        openTransport: this.deliveries.tap(transports.member, address),
+        openTransport: this.deliveries.tap(transportOf(transport), address),
+        keys: keys[index],
         clockRate: this.plan.clockRates[index] ?? 1,
         keeping: keepingOf(this.plan),
         onDown: (down) => this.#nemesis.onDown(down),
@@ -239,7 +256,8 @@ export class SwarmWorld {
       random: this.random.fork(),
       trace: this.trace,
       crypto: this.#options.crypto,
-      openTransport: transportsOf(transport, this.#options.crypto).client,
+      openTransport: transportOf(transport),
+      hasPrincipals: transport === "encrypted",
       listener: this.cluster.clients,
       history: this.history,
       snapshots: this.snapshots,
@@ -255,10 +273,61 @@ export class SwarmWorld {
 
   /** While there are faults, an operator turns the leader's lease on and off, and changes its length. */
   #setLease(): void {
-    this.scheduler.after(this.random.between(1000, LEASE_STAYS_MS_MAX), () => {
-      if (this.#healedMs > 0) return;
-      this.clients.setLease(this.random.pick(LEADER_LEASES_MS));
+    this.#unlessHealed(this.random.between(1000, LEASE_STAYS_MS_MAX), () => {
+      if (!this.clients.isSilent) this.clients.setLease(this.random.pick(LEADER_LEASES_MS));
       this.#setLease();
+    });
+  }
+
+  #workUntilSilence(): void {
+    this.#unlessHealed(this.random.between(...BUSY_MS), () => {
+      this.#setSilent(true);
+      this.#unlessHealed(LAST_ANSWERS_MS, () => {
+        // A cluster does not rest while it has a watch, a lease, or history that ages.
+        this.clients.interruptWatches();
+        if (this.plan.hasLeases) this.clients.setLease(0);
+        this.clients.compactAll();
+        this.#awaitRest(SILENCE_MS_MAX);
+      });
+    });
+  }
+
+  /** Waits until the cluster rests, and causes a fault in the rest. */
+  #awaitRest(leftMs: number): void {
+    if (leftMs <= 0) return this.#endSilence();
+    if (!this.remaining.every(({ isResting }) => isResting))
+      return this.#unlessHealed(INSPECT_EVERY_MS, () => this.#awaitRest(leftMs - INSPECT_EVERY_MS));
+    this.trace.count("situation:cluster-rests");
+    this.#unlessHealed(this.random.below(REST_MS_MAX), () => {
+      if (this.random.isLucky(0.7)) this.#strike("situation:fault-while-resting");
+      this.#unlessHealed(this.random.below(REST_MS_MAX), () => {
+        this.#endSilence();
+        this.#unlessHealed(this.random.below(WAKING_MS_MAX), () =>
+          this.#strike("situation:fault-after-resting"),
+        );
+      });
+    });
+  }
+
+  #endSilence(): void {
+    this.#setSilent(false);
+    this.#workUntilSilence();
+  }
+
+  /** The usual incidents would keep the cluster awake, so they pause as well. */
+  #setSilent(isSilent: boolean): void {
+    this.trace.add("lab", isSilent ? "silence" : "silence-ends");
+    this.clients.isSilent = isSilent;
+    this.#nemesis.isHeldBack = isSilent;
+  }
+
+  #strike(counted: string): void {
+    if (this.#nemesis.strike(undefined)) this.trace.count(counted);
+  }
+
+  #unlessHealed(afterMs: number, action: () => void): void {
+    this.scheduler.after(afterMs, () => {
+      if (this.#healedMs === 0) action();
     });
   }
 

@@ -1,7 +1,7 @@
 import type { Address, Crypto } from "../../base/seams.ts";
 import type { TransportFactory } from "../../transport/service.ts";
+import type { Answers } from "../oracles/answers.ts";
 import type { CallLog } from "../oracles/call-log.ts";
-import type { ClientListener } from "../oracles/client-tap.ts";
 import type { History } from "../oracles/history.ts";
 import type { SnapshotOracle } from "../oracles/snapshot-oracle.ts";
 import type { Watching } from "../oracles/watch-log.ts";
@@ -29,7 +29,9 @@ export interface ClientsDeps {
   readonly trace: Trace;
   readonly crypto: Crypto;
   readonly openTransport: TransportFactory;
-  readonly listener: ClientListener;
+  readonly listener: Answers;
+  /** Whether links are encrypted. Each machine is then a principal of its own. */
+  readonly hasPrincipals: boolean;
   readonly history: History;
   readonly snapshots: SnapshotOracle;
   readonly calls: CallLog;
@@ -59,8 +61,11 @@ export class Clients {
   readonly #machines: readonly Machine[];
   readonly #keys: KeyRing;
   readonly #hot = new HotKeys();
+  readonly #principals = new Set<string>();
   #answered = 0;
   #isStopping = false;
+  /** While this is set, the programs begin nothing. */
+  isSilent = false;
 
   constructor(deps: ClientsDeps) {
     const { clients, hotKeys, hotShare } = deps.workload;
@@ -120,6 +125,24 @@ export class Clients {
     if (machine === undefined || worker === undefined) return;
     const keys = [...this.#deps.history.keys()];
     this.#ask(machine, (session) => session.readAll(worker, keys));
+  }
+
+  changeWatched(): void {
+    this.#ask(this.#deps.random.pick(this.#machines), (session) => session.changeWatched());
+  }
+
+  interruptWatches(): void {
+    for (const machine of this.#machines) this.#ask(machine, (session) => session.interruptWatch());
+  }
+
+  compactAll(): void {
+    const machine = this.#machines.find(({ host }) => host.state === "running");
+    if (machine !== undefined) this.#ask(machine, (session) => session.compactAll());
+  }
+
+  readAt(address: Address): void {
+    const machine = this.#deps.random.pick(this.#machines);
+    if (machine.host.state === "running") this.#ask(machine, (session) => session.readAt(address));
   }
 
   handOver(to: string): void {
@@ -202,6 +225,8 @@ export class Clients {
       network,
       openTransport: this.#deps.trace.observed(machine.host.name, openTransport),
       listener,
+      principal: this.#deps.hasPrincipals ? machine.host.name : "",
+      principals: this.#principals,
       nextAddress: () => {
         const port = PORT_FIRST + PORTS_PER_CLIENT * machine.index + (machine.sockets % PORTS_PER_CLIENT);
         machine.sockets++;
@@ -218,6 +243,7 @@ export class Clients {
       hot: this.#hot,
       watching: machine.watching,
       workload,
+      isSilent: () => this.isSilent,
       onAnswered: () => {
         this.#answered++;
       },

@@ -10,7 +10,7 @@ const SHORT_TIMEOUT_MS = 200;
 /** About as long as an answer takes. */
 const HASTY_TIMEOUT_MS_MAX = 20;
 const REPEATS_MAX = 4;
-const CHANCE = { short: 0.2, repeat: 0.6, elsewhere: 0.4 } as const;
+const CHANCE = { short: 0.2, repeat: 0.6, elsewhere: 0.4, hastyRepeat: 0.3 } as const;
 
 /** The outcome of a change: it was executed, it surely was not, or that is unknown. */
 export type ChangeOutcome<Answer> =
@@ -20,59 +20,49 @@ export type ChangeOutcome<Answer> =
 
 /**
  * Requests a change, and often retries it under the same request id, also through other members, until its outcome is
- * known. `ask` sends the request through the given client.
+ * known. It believes every `not_applied`. `ask` sends the request through the given client.
  */
 export async function insist<Answer>(
   program: Program,
   ask: (client: Client, options: ChangeOptions) => Promise<Answer>,
 ): Promise<ChangeOutcome<Answer>> {
-  const { random, workload } = program.deps;
+  const { random, workload, count } = program.deps;
   const isImpatient = random.isLucky(workload.impatientChance);
   const repeats = isImpatient || random.isLucky(CHANCE.repeat) ? REPEATS_MAX : 0;
-  const usualMs = random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS;
-  const timeoutMs = isImpatient ? random.between(1, HASTY_TIMEOUT_MS_MAX) : usualMs;
   let refusal: KvdError;
   try {
-    return { kind: "answered", answer: await ask(program.client, { timeoutMs }) };
+    return { kind: "answered", answer: await ask(program.client, patience(program, isImpatient)) };
   } catch (thrown) {
     refusal = asRefusal(thrown);
   }
-  for (let repeat = 0; repeat < repeats && refusal.failure.outcome === "unknown"; repeat++) {
-    const requestId = parseRequestId(refusal.requestId ?? "");
-    if (requestId === undefined) break;
-    const options = { timeoutMs: TIMEOUT_MS, requestId };
+  const requestId = parseRequestId(refusal.requestId ?? "");
+  for (let left = repeats; left > 0 && requestId && refusal.failure.outcome === "unknown"; left--) {
+    // A hasty repeat through a new client may end before it has sent anything.
+    const isHasty = random.isLucky(CHANCE.hastyRepeat);
+    const options = { ...patience(program, isHasty), requestId };
+    count("situation:repeat-under-its-id");
     try {
-      const isHere = !random.isLucky(CHANCE.elsewhere);
+      const isHere = !isHasty && !random.isLucky(CHANCE.elsewhere);
       const answer = isHere ? ask(program.client, options) : program.briefly((other) => ask(other, options));
       return { kind: "answered", answer: await answer };
     } catch (thrown) {
-      const { failure } = asRefusal(thrown);
-      if (isFinalRefusal(failure)) return { kind: "refused", failure };
+      refusal = asRefusal(thrown);
     }
   }
   const { failure } = refusal;
   return failure.outcome === "unknown" ? { kind: "unknown" } : { kind: "refused", failure };
 }
 
+/** How long a call may take. A hasty caller aborts it, because a client checks its time-outs only now and then. */
+function patience({ deps: { random, host } }: Program, isHasty: boolean): ChangeOptions {
+  if (!isHasty) return { timeoutMs: random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS };
+  const caller = new AbortController();
+  host.after(HASTY_TIMEOUT_MS_MAX * random.fraction() ** 3, () => caller.abort("too late"));
+  return { timeoutMs: HASTY_TIMEOUT_MS_MAX, signal: caller.signal };
+}
+
 /** Returns the refusal that was thrown. Anything else is a bug, and is thrown again. */
 export function asRefusal(thrown: unknown): KvdError {
   if (thrown instanceof KvdError) return thrown;
   throw thrown;
-}
-
-/** Whether the log itself gave this refusal of a repeat. Any other refusal is about the repeat only. */
-function isFinalRefusal({ code, outcome }: Failure): boolean {
-  switch (code) {
-    case "expired":
-      return outcome === "not_applied";
-    case "condition_failed":
-    case "bad_value":
-    case "lease_not_found":
-    case "lease_exists":
-    case "principal_exists":
-    case "principal_not_found":
-      return true;
-    default:
-      return false;
-  }
 }

@@ -1,12 +1,17 @@
+import { KvdError } from "../../base/errors.ts";
 import type { Address, Crypto } from "../../base/seams.ts";
 import { Client } from "../../client/client.ts";
 import type { LinksDeps } from "../../client/links.ts";
+import { parseRequestId, type RequestId } from "../../client/request-id.ts";
 import type { TransportFactory } from "../../transport/service.ts";
+import { decodeCommand } from "../../wire/command-codec.ts";
+import type { Answers } from "../oracles/answers.ts";
 import type { CallLog } from "../oracles/call-log.ts";
-import { type ClientListener, tapped } from "../oracles/client-tap.ts";
+import { tapped } from "../oracles/client-tap.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history.ts";
 import type { SnapshotOracle } from "../oracles/snapshot-oracle.ts";
 import type { Watching } from "../oracles/watch-log.ts";
+import { credentialsOf } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { SimulatedNetwork } from "../world/simulated-network.ts";
@@ -15,12 +20,19 @@ import type { KeyRing } from "./key-ring.ts";
 import { RepeatedChanges } from "./repeated-changes.ts";
 import type { Workload } from "./workload.ts";
 
+/** How often a silent program checks whether it may go on. */
+const SILENT_POLL_MS = 250;
+
 export interface ProgramDeps {
   readonly host: Host;
   readonly network: SimulatedNetwork;
   readonly openTransport: TransportFactory;
-  /** Observes every request and reply. */
-  readonly listener: ClientListener;
+  /** Checks every request, reply and failed call. */
+  readonly listener: Answers;
+  /** The principal that this program is; empty if links are plain. */
+  readonly principal: string;
+  /** The principals that some program has created. */
+  readonly principals: Set<string>;
   /** An address that no socket of this host has had before. */
   readonly nextAddress: () => Address;
   readonly members: readonly Address[];
@@ -36,6 +48,8 @@ export interface ProgramDeps {
   readonly hot: HotKeys;
   readonly watching: Watching;
   readonly workload: Workload;
+  /** Whether the program is to begin nothing for now. */
+  readonly isSilent: () => boolean;
   /** Called when a request got an answer. */
   readonly onAnswered: () => void;
   /** Counts an event for the report. */
@@ -69,17 +83,32 @@ export class Program {
     return this.#calls > 0;
   }
 
+  /** The id of the change that was answered last. */
+  get lastRequestId(): RequestId | undefined {
+    const command = this.#echoes.last && decodeCommand(this.#echoes.last);
+    return typeof command === "object" ? command.identity : undefined;
+  }
+
   /** A value's tag that no other put has. */
   nextTag(): string {
     this.#puts += 1;
     return `${this.name}.${this.#puts}`;
   }
 
-  /** Waits for the answer to a request. */
-  async call<T>(answer: Promise<T>): Promise<T> {
-    const value = await this.wait(answer);
-    this.deps.onAnswered();
-    return value;
+  /** Waits for the answer to a request. A failure is held against the log before it is thrown. */
+  async call<T>(answer: Promise<T>, principal = this.deps.principal): Promise<T> {
+    try {
+      const value = await this.wait(answer);
+      this.deps.onAnswered();
+      return value;
+    } catch (thrown) {
+      if (!(thrown instanceof KvdError)) throw thrown;
+      const id = parseRequestId(thrown.requestId ?? "");
+      if (id === undefined) throw thrown;
+      if (thrown.failure.outcome === "not_applied") this.deps.count("situation:told-not-applied");
+      this.deps.listener.onCallFailed(id, principal, thrown.failure);
+      throw thrown;
+    }
   }
 
   /** Waits for an event other than a reply, which may take long. */
@@ -92,10 +121,14 @@ export class Program {
     }
   }
 
+  async untilSilenceEnds(): Promise<void> {
+    while (this.deps.isSilent()) await this.deps.host.sleep(SILENT_POLL_MS);
+  }
+
   /** Runs `work` with a client that knows one member, does one thing and is closed, as in a shell script. */
-  async briefly<T>(work: (client: Client) => Promise<T>): Promise<T> {
+  async briefly<T>(work: (client: Client) => Promise<T>, principal?: string): Promise<T> {
     const endpoint = this.deps.random.pick(this.deps.present());
-    const client = new Client({ endpoints: [endpoint] }, this.seams());
+    const client = new Client({ endpoints: [endpoint] }, this.seams(principal));
     try {
       return await work(client);
     } finally {
@@ -110,11 +143,14 @@ export class Program {
   }
 
   /** Everything that a client needs from its surroundings, with a socket of its own. */
-  seams(): LinksDeps {
+  seams(principal = this.deps.principal): LinksDeps {
     const { host, network, nextAddress, random, crypto, openTransport } = this.deps;
+    // The echo of another principal's change would be a new request.
+    const listener = principal === this.deps.principal ? this.#echoes : this.deps.listener;
     return {
       network: network.open({ host, local: nextAddress() }),
-      openTransport: tapped(openTransport, this.#echoes),
+      openTransport: tapped(openTransport, listener, principal),
+      credentials: principal === "" ? undefined : credentialsOf(principal, crypto),
       clock: host,
       timers: host,
       random: random.fork(),

@@ -25,8 +25,13 @@ export class RepeatedChanges implements ClientListener {
     this.#listener = listener;
   }
 
-  onRequest(request: Request): Asked {
-    return this.#listener.onRequest(request);
+  /** The change that was answered last. */
+  get last(): Uint8Array | undefined {
+    return this.#answered[(this.#next - 1) % REMEMBERED_MAX];
+  }
+
+  onRequest(request: Request, principal?: string): Asked {
+    return this.#listener.onRequest(request, principal);
   }
 
   onReply(asked: Asked, reply: Reply): void {

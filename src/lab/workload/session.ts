@@ -1,6 +1,9 @@
 import type { Address } from "../../base/seams.ts";
+import { bytesOf } from "../../client/key-bytes.ts";
+import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import { HotWork } from "./hot-work.ts";
 import { asRefusal } from "./insistence.ts";
+import { readAtNode } from "./node-read.ts";
 import { Program, type ProgramDeps } from "./program.ts";
 import { Reads } from "./reads.ts";
 import { Watcher } from "./watcher.ts";
@@ -16,8 +19,12 @@ const READS_AT_ONCE = 16;
 const HURRY = 5;
 const OWN_KEY_CHANCE = 0.4;
 const ECHO_CHANCE = 0.03;
+const ENROLL_TIMEOUT_MS = 1000;
+const ENROLL_PAUSE_MS = 100;
 /** How often a change of the hot keys has another one beside it. */
 const PAIR_CHANCE = 0.3;
+/** More than a node may send to an address that it has not proven, and at times more than one datagram holds. */
+const WATCHED_BYTES = [300, 2000] as const;
 
 /**
  * One client program at work: several workers that share a real client, and a record of everything they were
@@ -28,6 +35,9 @@ export class Session {
   readonly #reads: Reads;
   readonly #writes: Writes;
   readonly #hotWork: HotWork;
+  readonly #watcher: Watcher;
+  /** Resolves when the principals of this program exist. */
+  readonly #enrolled: Promise<unknown>;
   #isStopping = false;
   #isHurried = false;
 
@@ -37,6 +47,9 @@ export class Session {
     this.#reads = new Reads(this.#program);
     this.#writes = new Writes(this.#program);
     this.#hotWork = new HotWork(this.#program);
+    this.#watcher = new Watcher(this.#program, () => !this.#isStopping);
+    const principals = deps.principal === "" ? [] : [deps.principal];
+    this.#enrolled = Promise.all(principals.map((id) => this.#enroll(id)));
   }
 
   /** Whether this process waits for an answer, so that any of its events may be one. */
@@ -64,8 +77,10 @@ export class Session {
     const { random, keys, workload, host } = this.#program.deps;
     const { clients, workersPerClient, ratePerSecond, readShare, burstChance, mixedChance } = workload;
     const pauseMsMax = (2 * 1000 * clients * workersPerClient) / ratePerSecond / (1 - burstChance);
+    await this.#enrolled;
     await host.sleep(random.fraction() * pauseMsMax);
     while (!this.#isStopping) {
+      await this.#program.untilSilenceEnds();
       const isRead = random.isLucky(readShare);
       if (random.isLucky(mixedChance)) {
         if (isRead) await this.#hotWork.read(worker).catch(asRefusal);
@@ -82,8 +97,13 @@ export class Session {
   }
 
   /** Watches for as long as the process lives. */
-  watch(): Promise<never> {
-    return new Watcher(this.#program).run();
+  async watch(): Promise<never> {
+    await this.#enrolled;
+    return this.#watcher.run();
+  }
+
+  async interruptWatch(): Promise<void> {
+    this.#watcher.interrupt();
   }
 
   /** Makes a put that must succeed, and a read that must see it. */
@@ -112,6 +132,31 @@ export class Session {
     }
   }
 
+  /** Changes a key that all watches cover, through another client, so that the watching one sends nothing. */
+  async changeWatched(): Promise<void> {
+    const program = this.#program;
+    const { hot, random } = program.deps;
+    const value = new Uint8Array(random.between(...WATCHED_BYTES));
+    await program
+      .briefly((client) => program.call(client.put(`${hot.prefix}last`, value)))
+      .then(() => program.deps.count("situation:change-behind-new-port"), asRefusal);
+  }
+
+  /** A linearizable read at one member. Its answer is checked where it arrives. */
+  async readAt(address: Address): Promise<void> {
+    const program = this.#program;
+    const { hot, random, count } = program.deps;
+    const read = { key: bytesOf(random.pick(hot.keys)), timeoutMs: 1000 };
+    count("situation:read-at-stranded-leader");
+    await program.call(readAtNode(address, read, program.seams())).catch(asRefusal);
+  }
+
+  /** Discards the history, which the leader would otherwise do bit by bit as it ages. */
+  async compactAll(): Promise<void> {
+    const { client, deps } = this.#program;
+    await this.#program.call(client.compact(deps.calls.revisionMax)).catch(asRefusal);
+  }
+
   async handOver(to: string): Promise<void> {
     await this.#program
       .call(this.#program.client.operator.handOver(to, { timeoutMs: 1000 }))
@@ -128,5 +173,24 @@ export class Session {
 
   async stand(at: Address): Promise<void> {
     await this.#program.call(this.#program.client.operator.stand(at, { timeoutMs: 1000 })).catch(asRefusal);
+  }
+
+  /** Has the founder create a principal, unless an earlier program has done that. */
+  async #enroll(id: string): Promise<void> {
+    const program = this.#program;
+    const { principals, host, crypto } = program.deps;
+    const role = id === program.deps.principal ? "admin" : "read-write";
+    const options = {
+      role,
+      verifier: credentialsOf(id, crypto).secret,
+      timeoutMs: ENROLL_TIMEOUT_MS,
+    } as const;
+    while (!principals.has(id)) {
+      const refusal = await program
+        .briefly((client) => program.call(client.createPrincipal(id, options), FOUNDER), FOUNDER)
+        .then(() => undefined, asRefusal);
+      if (refusal === undefined || refusal.failure.code === "principal_exists") principals.add(id);
+      else await host.sleep(ENROLL_PAUSE_MS);
+    }
   }
 }

@@ -19,15 +19,26 @@ const SLOW_MS_MAX = 2000;
 export class Watcher {
   readonly #program: Program;
   readonly #random: SeededRandom;
+  readonly #mayBeSlow: () => boolean;
+  #present: Watch | undefined;
 
-  constructor(program: Program) {
+  constructor(program: Program, mayBeSlow: () => boolean) {
+    this.#mayBeSlow = mayBeSlow;
     this.#program = program;
     this.#random = program.deps.random.fork();
   }
 
   /** Does not end by itself. */
   async run(): Promise<never> {
-    for (;;) await this.#watch();
+    for (;;) {
+      await this.#program.untilSilenceEnds();
+      await this.#watch();
+    }
+  }
+
+  /** Ends the present watch. The next one begins where it ended. */
+  interrupt(): void {
+    this.#present?.close();
   }
 
   async #watch(): Promise<void> {
@@ -40,6 +51,7 @@ export class Watcher {
     const options = { prefix, previous: true, progress: true, timeoutMs: TIMEOUT_MS };
     try {
       const watch = program.client.watch(from === undefined ? options : { ...options, from });
+      this.#present = watch;
       await this.#follow(watch, track);
     } catch (thrown) {
       if (!(thrown instanceof KvdError)) throw thrown;
@@ -58,7 +70,8 @@ export class Watcher {
       if (event.done === true) return;
       track.onEvent(event.value);
       this.#program.deps.count(`watch:${event.value.kind}`);
-      if (random.isLucky(CHANCE.slow)) await this.#program.deps.host.sleep(random.below(SLOW_MS_MAX));
+      if (this.#mayBeSlow() && random.isLucky(CHANCE.slow))
+        await this.#program.deps.host.sleep(random.below(SLOW_MS_MAX));
       if (random.isLucky(CHANCE.again)) return watch.close();
     }
   }

@@ -1,33 +1,38 @@
+import { nodeId } from "../../base/ids.ts";
 import { type Crypto, KEY_BYTES } from "../../base/seams.ts";
+import { verifierOfKey } from "../../base/verifier.ts";
+import type { NodeKeys } from "../../node/access/node-keys.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
-import type { Credentials, Keyring } from "../../transport/keyring.ts";
+import type { Credentials } from "../../transport/keyring.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 
 /** So short that both ends of a link change their keys all the time, also while packets are lost or late. */
 const KEY_LIFETIME = { packets: 200, ms: 3000 };
 
-/**
- * Real endpoints with encrypted links. All members share one key pair and all clients share one secret, so
- * only the hello says who is who, as on plain links.
- */
-export function encryptedTransports(crypto: Crypto): Readonly<Record<"member" | "client", TransportFactory>> {
-  const pair = crypto.keyPair(new Uint8Array(KEY_BYTES).fill(1));
-  const secret = new Uint8Array(KEY_BYTES).fill(2);
-  const keyring: Keyring = {
-    pairs: [pair],
-    clusterKeys: [new Uint8Array(KEY_BYTES).fill(3)],
-    principalKeys: () => [secret],
+/** The admin with which an encrypted cluster begins. */
+export const FOUNDER = "founder";
+
+/** Opens a real endpoint. Its links are encrypted with the keys of its node, or the credentials of its client. */
+export const openEncrypted: TransportFactory = (options, deps) =>
+  new Endpoint(options, { ...deps, keyLifetime: KEY_LIFETIME });
+
+/** A principal's key, which follows from its name. The founder's has format 1, and all others have format 2. */
+export function credentialsOf(id: string, crypto: Crypto): Extract<Credentials, { kind: "principal" }> {
+  const secret = new TextEncoder().encode(id.padEnd(KEY_BYTES));
+  if (id === FOUNDER) return { kind: "principal", id, secret };
+  const pair = crypto.keyPair(crypto.sha256(secret));
+  return { kind: "principal", id, secret: verifierOfKey(pair.publicKey, crypto), pair };
+}
+
+/** The keys of the nodes 1 to `count`. */
+export function keysOfNodes(count: number, crypto: Crypto): readonly NodeKeys[] {
+  const pairs = Array.from({ length: count }, (_, at) =>
+    crypto.keyPair(new Uint8Array(KEY_BYTES).fill(at + 1)),
+  );
+  const shared = {
+    clusterKeys: [new Uint8Array(KEY_BYTES).fill(255)],
+    founder: { id: FOUNDER, verifier: credentialsOf(FOUNDER, crypto).secret },
+    memberKeys: new Map(pairs.map(({ publicKey }, at) => [nodeId(at + 1), publicKey])),
   };
-  const factory = (credentials: Credentials, keyring?: Keyring): TransportFactory => {
-    return (options, deps) => {
-      const endpoint = new Endpoint(options, { ...deps, keyring, keyLifetime: KEY_LIFETIME });
-      const connect = endpoint.connect.bind(endpoint);
-      endpoint.connect = (to, hello, nowMs) => connect(to, hello, nowMs, credentials);
-      return endpoint;
-    };
-  };
-  return {
-    member: factory({ kind: "node", key: pair.publicKey }, keyring),
-    client: factory({ kind: "principal", id: "lab", secret }),
-  };
+  return pairs.map((pair) => ({ ...shared, pairs: [pair] }));
 }

@@ -3,6 +3,7 @@ import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { type NodeId, nodeId, type Slot } from "../../base/ids.ts";
 import type { Address, Crypto, DiskSpace, Network } from "../../base/seams.ts";
 import { isLoopback } from "../../client/links.ts";
+import type { NodeKeys } from "../../node/access/node-keys.ts";
 import { KvdNode } from "../../node/node.ts";
 import type { NodeOptions } from "../../node/node-deps.ts";
 import type { NodeRecorder } from "../../node/trace/node-recorder.ts";
@@ -33,6 +34,9 @@ import { watchedTransport } from "./watched-transport.ts";
 /** Always enough space. A full disk is simulated by failing commits, a nearly full one not at all. */
 const ROOMY: DiskSpace = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
 
+/** So short that encrypted links are made anew within a run. */
+const LINK_AGE_MS_MAX = 20_000;
+
 export interface MemberDeps {
   readonly scheduler: Scheduler;
   readonly network: SimulatedNetwork;
@@ -41,6 +45,8 @@ export interface MemberDeps {
   readonly oracle: Pick<SlotOracle, "onLearned">;
   readonly random: SeededRandom;
   readonly openTransport: TransportFactory;
+  /** Absent if links are plain. */
+  readonly keys?: NodeKeys | undefined;
   readonly clockRate: number;
   /** The first membership, when some members join later; by default all of them are in it. */
   readonly genesis?: Membership;
@@ -145,6 +151,11 @@ export class Member {
    */
   get isServing(): boolean {
     return !this.host.awaitsPromises && this.#node?.status().serving === true;
+  }
+
+  /** Whether it has slowed down because the cluster has no work. */
+  get isResting(): boolean {
+    return this.groups[0]?.consensus.clock.isPaused === true;
   }
 
   /** The other members' statements about their disks that the present process has heard. */
@@ -259,6 +270,7 @@ export class Member {
       {
         version: "lab",
         history: LAB_WINDOW,
+        linkAgeMsMax: LINK_AGE_MS_MAX,
         space: { reserveBytes: undefined, quotaBytes: undefined },
         ...this.#deps.keeping,
       },
@@ -278,6 +290,7 @@ export class Member {
           if (event === "alarm") this.alarms.add(String(fields["text"]));
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
+        keys: this.#deps.keys,
         isSameHost: isLoopback,
         disk: () => ROOMY,
         onStep: (step) => this.#onStep(step),

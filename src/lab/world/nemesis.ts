@@ -63,6 +63,8 @@ export interface NemesisDeps {
   readonly handOver: (to: string) => void;
   /** Asks the member to stand for election, whether there is a leader or not. */
   readonly stand: (member: Member) => void;
+  /** Asks this very member for a linearizable read. */
+  readonly readAt?: (member: Member) => void;
 }
 
 /**
@@ -95,6 +97,8 @@ export class Nemesis {
   #next: Timer | undefined;
   #isHealing = false;
   #absent: Member | undefined;
+  /** While this is set, only `strike` causes incidents. */
+  isHeldBack = false;
 
   constructor(deps: NemesisDeps) {
     this.#deps = deps;
@@ -109,6 +113,9 @@ export class Nemesis {
       clients: clients.map(({ host }) => host.name),
       leader: () => this.#leader().name,
       drawMs: () => this.#drawMs(),
+      onStranded: (name) => {
+        for (const member of members) if (member.name === name) deps.readAt?.(member);
+      },
     });
   }
 
@@ -121,16 +128,26 @@ export class Nemesis {
     this.#goOn();
   }
 
-  /** Causes an incident now. If it is one that hits a single member, it hits `victim`. */
-  strike(victim: Member | undefined): void {
-    if (this.#incidents.length > 0) this.#cause(this.#pick(), victim);
+  /** Causes an incident now. If it is one that hits a single member, it hits `victim`. False if the plan has none. */
+  strike(victim: Member | undefined): boolean {
+    if (this.#incidents.length === 0) return false;
+    this.#cause(this.#pick(), victim);
+    return true;
+  }
+
+  /** Lets a NAT give the client's sockets other ports. */
+  changePorts({ host }: ClientProgram): void {
+    if (host.state === "down") return;
+    this.#occurred("new-port");
+    this.#deps.trace.add(host.name, "new-port");
+    this.#deps.network.changePorts(host);
   }
 
   #goOn(): void {
     const { random, plan, scheduler } = this.#deps;
     if (this.#incidents.length === 0) return;
     this.#next = scheduler.after(this.#pauseMs(2 * random.fraction() * plan.faultEveryMs), () => {
-      this.#cause(this.#pick());
+      if (!this.isHeldBack) this.#cause(this.#pick());
       this.#goOn();
     });
   }
@@ -235,6 +252,8 @@ export class Nemesis {
         return this.#halt(incident, random.pick(clients).host);
       case "kill-client":
         return this.#killClient(random.pick(clients));
+      case "new-port":
+        return this.changePorts(random.pick(clients));
       case "wall-jump":
         return this.#jumpWallClock(someone);
       case "hand-over":
@@ -246,6 +265,7 @@ export class Nemesis {
       case "partition":
       case "one-way":
       case "isolate-leader":
+      case "strand-leader":
       case "bridge":
       case "cut-clients":
       case "slow-path":

@@ -1,4 +1,5 @@
 import { unreachable } from "../../base/assert.ts";
+import { HEARTBEAT_MS } from "../../base/limits.ts";
 import type { Timer } from "../../base/seams.ts";
 import type { Trace } from "../trace.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -12,6 +13,13 @@ import type { NetworkFault } from "./swarm-plan.ts";
  */
 const FLAP_MS_MAX = 400;
 const SLOW_PATH_MS_MAX = 2000;
+/**
+ * The answers to a stranded leader come this much later with each heartbeat, so that it never misses them for a whole
+ * time-out. They end up so late that the others can elect a leader before the last one arrives.
+ */
+const STRAND_STEP_MS = 100;
+const STRAND_DELAY_MS = 1500;
+const STRAND_MS = 2200;
 
 export interface NetworkNemesisDeps {
   readonly scheduler: Scheduler;
@@ -23,14 +31,18 @@ export interface NetworkNemesisDeps {
   readonly clients: readonly string[];
   readonly leader: () => string;
   readonly drawMs: () => number;
+  /** Called again and again while this member is cut off and may still believe that it leads. */
+  readonly onStranded?: (member: string) => void;
 }
 
-/** Disturbs the network: one disturbance at a time, the next one replaces it. */
+/** Disturbs the network: one disturbance at a time, the next one replaces it. Only a stranded leader is waited for. */
 export class NetworkNemesis {
   readonly #deps: NetworkNemesisDeps;
   readonly #everybody: readonly string[];
   #healing: Timer | undefined;
-  #flapping: Timer | undefined;
+  /** The next step of a disturbance that has several. */
+  #step: Timer | undefined;
+  #isStranding = false;
 
   constructor(deps: NetworkNemesisDeps) {
     this.#deps = deps;
@@ -38,7 +50,9 @@ export class NetworkNemesis {
   }
 
   cause(fault: NetworkFault): void {
+    if (this.#isStranding) return;
     this.heal();
+    this.#isStranding = fault === "strand-leader";
     const { random, members } = this.#deps;
     const sides = new Map(this.#everybody.map((name) => [name, random.isLucky(0.5)]));
     const isLeft = (name: string): boolean => sides.get(name) === true;
@@ -54,6 +68,13 @@ export class NetworkNemesis {
         const isWithLeader = (name: string): boolean =>
           name === leader || (!members.includes(name) && isLeft(name));
         this.#split(fault, isWithLeader, random.isLucky(0.3));
+        break;
+      }
+      case "strand-leader": {
+        const leader = this.#deps.leader();
+        const others = members.filter((name) => name !== leader);
+        this.#note(fault, `${leader} | ${others.join(" ")}`);
+        this.#strand(leader, others, STRAND_STEP_MS);
         break;
       }
       case "bridge":
@@ -77,7 +98,8 @@ export class NetworkNemesis {
       default:
         unreachable(fault);
     }
-    this.#healing = this.#deps.scheduler.after(this.#deps.drawMs(), () => {
+    const forMs = this.#isStranding ? STRAND_MS : this.#deps.drawMs();
+    this.#healing = this.#deps.scheduler.after(forMs, () => {
       this.#deps.trace.add("net", "healed");
       this.heal();
     });
@@ -85,7 +107,8 @@ export class NetworkNemesis {
 
   heal(): void {
     this.#healing?.cancel();
-    this.#flapping?.cancel();
+    this.#step?.cancel();
+    this.#isStranding = false;
     this.#deps.network.heal();
   }
 
@@ -101,6 +124,19 @@ export class NetworkNemesis {
     if (left.length === 0 || right.length === 0) return;
     this.#note(fault, `${left.join(" ")} | ${right.join(" ")}`);
     for (const one of left) for (const other of right) this.#cut(one, other, isOneWay);
+  }
+
+  /** A leader that is simply cut off steps down before another is elected, so its lease is never put to the test. */
+  #strand(leader: string, others: readonly string[], delayMs: number): void {
+    const { network, scheduler, onStranded } = this.#deps;
+    const isCutOff = delayMs > STRAND_DELAY_MS;
+    for (const other of others) {
+      if (isCutOff) network.cut(leader, other);
+      else network.slowDown(other, leader, delayMs);
+    }
+    if (isCutOff) onStranded?.(leader);
+    const pauseMs = isCutOff ? 5 * HEARTBEAT_MS : HEARTBEAT_MS;
+    this.#step = scheduler.after(pauseMs, () => this.#strand(leader, others, delayMs + STRAND_STEP_MS));
   }
 
   /** Splits the members into two sides, with one member that reaches both. */
@@ -132,7 +168,7 @@ export class NetworkNemesis {
       network.mend(from, to);
       network.mend(to, from);
     }
-    this.#flapping = scheduler.after(random.below(FLAP_MS_MAX), () => this.#flap(from, to, !isDown));
+    this.#step = scheduler.after(random.below(FLAP_MS_MAX), () => this.#flap(from, to, !isDown));
   }
 
   #cut(one: string, other: string, isOneWay: boolean): void {

@@ -31,6 +31,9 @@ interface Socket {
   readonly host: Host;
   readonly life: number;
   readonly handler: DatagramHandler;
+  /** The address at which others see it, and the same as text. A NAT may change it. */
+  address: Address;
+  key: string;
   /** Bytes that wait for a paused process, as the kernel charges them. */
   waitingBytes: number;
 }
@@ -59,6 +62,7 @@ export class SimulatedNetwork {
   readonly #clogged = new Map<string, (() => void)[]>();
   /** Additional delay in ms, by directed pair. */
   readonly #slow = new Map<string, number>();
+  #natPorts = 0;
   weather: Weather;
 
   constructor(
@@ -91,6 +95,18 @@ export class SimulatedNetwork {
     this.#slow.set(`${from}>${to}`, byMs);
   }
 
+  /** Gives each socket of the host another port, as a NAT does that has forgotten it. The process is not told. */
+  changePorts(host: Host): void {
+    for (const socket of [...this.#sockets.values()]) {
+      if (socket.host !== host || socket.life !== host.life) continue;
+      this.#sockets.delete(socket.key);
+      socket.address = { ...socket.address, port: NAT_PORT_FIRST + (this.#natPorts++ % NAT_PORTS) };
+      socket.key = addressText(socket.address);
+      this.#sockets.set(socket.key, socket);
+      this.#names.set(socket.key, host.name);
+    }
+  }
+
   heal(): void {
     this.#cut.clear();
     this.#slow.clear();
@@ -110,22 +126,27 @@ export class SimulatedNetwork {
     const { life } = host;
     this.#names.set(key, host.name);
     const routes = new Map<Address, Route>();
-    const isOpen = (): boolean => this.#sockets.get(key)?.life === life && host.life === life;
+    let socket: Socket | undefined;
     return {
       receiveBufferBytes: RECEIVE_BUFFER_BYTES,
       local,
       send: (to, datagram) => {
         onSend?.(to);
-        if (!isOpen()) return;
+        if (socket === undefined || host.life !== life) return;
         this.#trace.addBytes(datagram);
-        const route = routes.get(to) ?? this.#route(local, host.name, to);
+        const known = routes.get(to);
+        const route = known?.from === socket.address ? known : this.#route(socket.address, host.name, to);
         if (route === undefined) return;
         routes.set(to, route);
         this.#send(route, datagram);
       },
-      onDatagram: (handler) => void this.#sockets.set(key, { host, life, handler, waitingBytes: 0 }),
+      onDatagram: (handler) => {
+        socket = { host, life, handler, address: local, key, waitingBytes: 0 };
+        this.#sockets.set(key, socket);
+      },
       close: () => {
-        if (isOpen()) this.#sockets.delete(key);
+        if (socket !== undefined && host.life === life) this.#sockets.delete(socket.key);
+        socket = undefined;
       },
     };
   }
@@ -191,6 +212,10 @@ export class SimulatedNetwork {
     });
   }
 }
+
+/** The ports that a NAT hands out, above those that the lab's processes listen on. */
+const NAT_PORT_FIRST = 56_000;
+const NAT_PORTS = 9000;
 
 /** The most datagrams that wait on a clogged path. More are dropped, as by a router whose queue is full. */
 const CLOGGED_MAX = 2000;

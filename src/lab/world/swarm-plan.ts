@@ -19,6 +19,7 @@ export const NETWORK_FAULTS = [
   "partition", // two sides, nothing passes
   "one-way", // two sides, one of them is not heard
   "isolate-leader", // the leader is cut off, by itself or with some of the clients
+  "strand-leader", // the leader is cut off, but late answers go on reaching it, and clients read there
   "bridge", // two sides, and one member that reaches both
   "cut-clients", // each client cannot reach one of the members
   "slow-path", // one direction of one path takes up to two seconds longer
@@ -63,6 +64,7 @@ export const FAULTS = [
   "silent-acceptor", // everything that a member's acceptor sends is lost, and nothing else
   "pause-client", // a client program stands still
   "kill-client", // a client program is killed, and another started
+  "new-port", // a NAT gives the sockets of a client other ports
   "wall-jump", // a wall clock jumps, by a minute up to years
   "hand-over", // an operator asks the leader to hand over
   "change-members", // a node joins, a learner gets its vote, or a member is removed
@@ -79,6 +81,7 @@ const ENCRYPTED_CHANCE = 0.4;
 /** Faults that need another member. */
 const NEED_TWO: ReadonlySet<Fault> = new Set<Fault>([
   "isolate-leader",
+  "strand-leader",
   "bridge",
   "silent-acceptor",
   "hand-over",
@@ -100,6 +103,8 @@ const FINAL_CHANCE = 0.3;
 /** The share of the seeds in which the members change. */
 const CHANGE_CHANCE = 0.25;
 const JOINERS_MAX = 3;
+/** The share of the seeds in which the clients fall silent now and then. */
+const SILENCES_CHANCE = 0.3;
 
 /** How large a run is, and how much must have happened in it for it to prove anything. */
 export interface RunSize {
@@ -154,6 +159,8 @@ export interface SwarmPlan {
   readonly snapshotSlots: number;
   /** Whether an operator turns the leader's lease on, off and on again. */
   readonly hasLeases: boolean;
+  /** Whether the clients fall silent now and then, until the cluster rests. */
+  readonly hasSilences: boolean;
 }
 
 /** How much of its log a member keeps, and how often it makes a snapshot. */
@@ -195,7 +202,7 @@ export function drawPlan(
     learners,
     isOneHost: random.isLucky(0.5),
     transport,
-    workload: drawWorkload(random),
+    workload: drawWorkload(random, transport),
     weather: drawWeather(random, faults),
     pace: random.pick<DiskPace>([
       [0.02, 0.2],
@@ -213,6 +220,7 @@ export function drawPlan(
     tailSlots: random.pick([5, 50, 50, 10_000]),
     snapshotSlots: random.pick([100, 400, 100_000]),
     hasLeases: areClocksTrue && (!faults.includes("drift") || driftMax <= LEASE_DRIFT_MAX),
+    hasSilences: random.isLucky(SILENCES_CHANCE),
   };
   const joiners = faults.includes("change-members") ? random.below(JOINERS_MAX + 1) : 0;
   return { ...plan, joiners, clockRates: [...rates, ...drawRates(joiners)] };
@@ -249,10 +257,13 @@ function drawFaults(
     const [fault] = rest.splice(random.below(rest.length), 1);
     if (fault !== undefined) drawn.add(fault);
   }
+  // Few worlds have leases, or links that follow an address. They all get the fault that tests these.
+  if (members > 2 && !CLOCKS_WRONG.some((fault) => drawn.has(fault))) drawn.add("strand-leader");
+  if (transport === "encrypted") drawn.add("new-port");
   return FAULTS.filter((fault) => drawn.has(fault));
 }
 
-function drawWorkload(random: SeededRandom): Workload {
+function drawWorkload(random: SeededRandom, transport: SwarmPlan["transport"]): Workload {
   const hotKeys = random.pick([0, 0, 1, 3]);
   return {
     clients: random.between(1, 3),
@@ -260,7 +271,7 @@ function drawWorkload(random: SeededRandom): Workload {
     ratePerSecond: random.pick([20, 25, 30]),
     readShare: random.pick([0.3, 0.5, 0.5, 0.7]),
     hotKeys,
-    watchers: random.pick([0, 1, 1, 3]),
+    watchers: random.pick([transport === "encrypted" ? 1 : 0, 1, 1, 3]),
     mixedChance: random.pick([0.1, 0.3, 0.6]),
     mix: drawMix(random),
     hotShare: hotKeys === 0 ? 0 : random.pick([0.2, 0.5, 0.9]),

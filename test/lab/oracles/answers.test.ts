@@ -8,7 +8,7 @@ import { Model } from "../../../src/lab/oracles/model.ts";
 import { StaleBounds } from "../../../src/lab/oracles/stale-bounds.ts";
 import type { Freshness, Reply, ReplyBody } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";
-import { apply, commandBytes, type RequestShape } from "./commands.ts";
+import { apply, command, commandBytes, type RequestShape } from "./commands.ts";
 
 const encoder = new TextEncoder();
 const PUT = { kind: "put", previous: undefined } as const;
@@ -34,14 +34,17 @@ class World {
     for (const [index, value] of ["a", "b"].entries()) this.choose({ sequence: index + 1, value });
   }
 
-  ask(shape: RequestShape): Asked {
-    return this.answers.onRequest({
-      kind: "mutate",
-      id: shape.sequence,
-      timeoutMs: 1,
-      command: commandBytes(shape),
-      forwarded: false,
-    });
+  ask(shape: RequestShape, principal = ""): Asked {
+    return this.answers.onRequest(
+      {
+        kind: "mutate",
+        id: shape.sequence,
+        timeoutMs: 1,
+        command: commandBytes(shape),
+        forwarded: false,
+      },
+      principal,
+    );
   }
 
   choose(shape: RequestShape): void {
@@ -130,6 +133,32 @@ t.test("expired is never executed, before or after", async (t) => {
   t.doesNotThrow(() => world.answers.finish());
   world.choose({ sequence: 9, value: "z" });
   t.throws(() => world.answers.finish(), /^I20 an expired/);
+});
+
+t.test("a call that ends as not applied takes no effect, before or after", async (t) => {
+  let world = new World();
+  const end = (sequence: number, outcome: Outcome) => () =>
+    world.answers.onCallFailed(command({ sequence }).identity, "", failure("unavailable", outcome, ""));
+  t.doesNotThrow(end(1, "unknown"));
+  t.throws(end(1, "not_applied"), /^I20 not applied means not applied/);
+  world = new World();
+  t.doesNotThrow(end(9, "not_applied"));
+  world.choose({ sequence: 9, value: "z" });
+  t.throws(() => world.answers.finish(), /^I20 not applied means not applied/);
+});
+
+t.test("no principal is answered or refused for the request of another", async (t) => {
+  const world = new World();
+  const first: ReplyBody = { kind: "result", result: FIRST };
+  t.doesNotThrow(world.answer(world.asked[0], first));
+  const other = world.ask({ sequence: 1, value: "z" }, "p1");
+  t.throws(world.answer(other, first), /^I20 an answered request was executed/);
+  t.throws(world.answer(world.ask({ sequence: 1, value: "a" }, "p2"), first), /^I20 a result goes only/);
+  t.throws(world.fail(other, "sequence_reused", "not_applied"), /^I20 no request is refused/);
+  t.throws(world.fail(other, "acknowledged", "unknown"), /^I20 no request is refused/);
+  const reusing = world.ask({ sequence: 1, value: "y", acknowledged: 1 }, "p1");
+  t.doesNotThrow(world.fail(reusing, "sequence_reused", "not_applied"));
+  t.doesNotThrow(world.fail(reusing, "acknowledged", "unknown"));
 });
 
 t.test("a read shows what its revision holds", async (t) => {

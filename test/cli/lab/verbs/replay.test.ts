@@ -15,7 +15,7 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
   const file = join(dir, "trace.jsonl");
   const { status, stdout, stderr } = await kvlab(
     "replay",
-    "6",
+    "4",
     "--from",
     "0",
     "--to",
@@ -34,9 +34,9 @@ t.test("a stretch of a seed is shown in columns, and all of it goes to the file"
     rows.some((row) => row.includes("★ leads")),
     "what a node became",
   );
-  t.match(rows.at(-1), /^seed 6: nothing was broken in \d+ ms, \d+ events, \d+ operations$/);
+  t.match(rows.at(-1), /^seed 4: nothing was broken in \d+ ms, \d+ events, \d+ operations$/);
   const lines = readFileSync(file, "utf8").trimEnd().split("\n").map(parseTraceLine);
-  t.match(lines[0], { type: "trace", version: 1, seed: 6, members: { 1: "n1", 2: "n2", 3: "n3" } });
+  t.match(lines[0], { type: "trace", version: 1, seed: 4, members: { 1: "n1", 2: "n2", 3: "n3" } });
   t.strictSame(
     lines.filter((line) => "reason" in line),
     [],

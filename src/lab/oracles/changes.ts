@@ -1,0 +1,201 @@
+import { equalBytes, toHex } from "../../base/bytes.ts";
+import type { ErrorCode, Failure } from "../../base/errors.ts";
+import { type Slot, slot } from "../../base/ids.ts";
+import type { RequestId } from "../../client/request-id.ts";
+import type { Batch, Command, Result } from "../../kv/command.ts";
+import { keyText } from "../../kv/key-text.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import { equalData } from "./equal-data.ts";
+import { checkForgetting } from "./forgetting.ts";
+import type { Execution, Model } from "./model.ts";
+import { demand } from "./violation.ts";
+
+/** Refusals that only the execution of an operation can give. */
+const EXECUTED_REFUSALS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  "condition_failed",
+  "bad_value",
+  "lease_not_found",
+  "lease_exists",
+  "principal_exists",
+  "principal_not_found",
+]);
+
+type Id = Pick<RequestId, "client" | "sequence">;
+
+/** What one principal has sent under a request id, and what it was told. */
+interface Sender {
+  readonly payloads: Uint8Array[];
+  /** The execution whose outcome it was given. */
+  answeredFrom: Execution | undefined;
+  /** The code with which it was told that its request is not applied. */
+  deniedWith: ErrorCode | undefined;
+}
+
+/** Everything that has happened under one request id. */
+interface Use {
+  readonly name: string;
+  /** By principal; the empty name stands for a plain link. */
+  readonly senders: Map<string, Sender>;
+  readonly executions: Execution[];
+}
+
+/**
+ * Holds what clients are told about their changes against the log (I3, I20, I21). Each principal that sends a request id
+ * makes a request of its own. This class goes by who has sent what, not by the principal that the log names.
+ */
+export class Changes {
+  readonly #model: Model;
+  readonly #uses = new Map<string, Use>();
+  /** The highest sequence that a principal has acknowledged, by principal and client. */
+  readonly #acknowledged = new Map<string, number>();
+  /** The executions of the slots below this one are in `#uses`. */
+  #watermark = 1;
+
+  constructor(model: Model) {
+    this.#model = model;
+  }
+
+  onSent({ identity, payload }: Command, principal: string): void {
+    const { payloads } = this.#senderOf(identity, principal);
+    if (!payloads.some((sent) => equalBytes(sent, payload))) payloads.push(payload);
+    const client = `${principal} ${keyText(identity.client)}`;
+    this.#acknowledged.set(client, Math.max(this.#acknowledged.get(client) ?? 0, identity.acknowledged));
+  }
+
+  /** Checks that some client has asked for each command, unless it is one that leaders make. */
+  onChosen(at: Slot, batch: Batch): void {
+    for (const { identity, operation, payload } of batch.commands) {
+      const { name, senders } = this.#useOf(identity);
+      if (senders.size === 0 && operation.kind === "compact") {
+        checkForgetting(this.#model, batch.stampMs, operation.revision);
+        continue;
+      }
+      // The first batch of a cluster with keys makes an admin of its founder.
+      const isFirst = this.#model.metaAt(at).timeMs === 0;
+      if (senders.size === 0 && operation.kind === "principal-create" && isFirst) continue;
+      demand(
+        [...senders.values()].some(({ payloads }) => payloads.some((sent) => equalBytes(sent, payload))),
+        "I3 every chosen command comes from a client",
+        () =>
+          `slot ${at} holds ${name}, which ${senders.size === 0 ? "no client sent" : "differs from what its client sent"}`,
+      );
+    }
+  }
+
+  onResult(command: Command, principal: string, reply: Reply, result: Result): void {
+    const execution = this.#source(command, principal, { kind: "result", result });
+    demand(
+      reply.applied > execution.slot,
+      "I21 an answered change is applied",
+      () => `a change is in slot ${execution.slot}, but was answered at watermark ${reply.applied}`,
+    );
+  }
+
+  /** A node has refused one attempt. */
+  onFailure(command: Command, principal: string, refusal: Failure): void {
+    const { identity } = command;
+    const { code, conflict } = refusal;
+    if (EXECUTED_REFUSALS.has(code)) this.#source(command, principal, { kind: "failure", code, conflict });
+    if (code === "expired") this.onCallFailed(identity, principal, refusal);
+    if (code !== "sequence_reused" && code !== "acknowledged") return;
+    const isOwnDoing =
+      code === "sequence_reused"
+        ? this.#senderOf(identity, principal).payloads.length > 1
+        : identity.sequence <= (this.#acknowledged.get(`${principal} ${keyText(identity.client)}`) ?? 0);
+    demand(
+      isOwnDoing,
+      "I20 no request is refused for that of another principal",
+      () => `${this.#useOf(identity).name} was refused to '${principal}' with ${code}`,
+    );
+  }
+
+  /** A call has ended with this failure. After `not_applied`, its caller must not send the request again. */
+  onCallFailed(id: Id, principal: string, { code, outcome }: Failure): void {
+    // A reused sequence says nothing about the other command that has it.
+    if (outcome !== "not_applied" || code === "sequence_reused") return;
+    this.#senderOf(id, principal).deniedWith = code;
+    this.#catchUp();
+    checkExecutions(this.#useOf(id));
+  }
+
+  /** Checks the slots that were chosen after the last answer. */
+  finish(): void {
+    this.#catchUp();
+  }
+
+  /** Finds the execution that an answer comes from. */
+  #source({ identity, payload }: Command, principal: string, told: unknown): Execution {
+    this.#catchUp();
+    const { name, senders, executions } = this.#useOf(identity);
+    const sender = this.#senderOf(identity, principal);
+    const what = (): string => `${name} of '${principal}' was answered with ${JSON.stringify(told)}`;
+    const same = executions.filter(({ command }) => equalBytes(command.payload, payload));
+    demand(same.length > 0, "I20 an answered request was executed", () => `${what()}, but was not executed`);
+    const matching = same.filter(({ outcome }) => equalData(told, outcome));
+    demand(
+      matching.length > 0,
+      "I20 an answer matches its execution",
+      () => `${what()}, but its execution gave ${JSON.stringify(same.map(({ outcome }) => outcome))}`,
+    );
+    const others = [...senders.values()].filter((other) => other !== sender);
+    const own = matching.find((execution) => others.every(({ answeredFrom }) => answeredFrom !== execution));
+    demand(
+      own !== undefined,
+      "I20 a result goes only to its own principal",
+      () => `${what()}, which another principal was given too`,
+    );
+    sender.answeredFrom = own;
+    return own;
+  }
+
+  #catchUp(): void {
+    for (; this.#watermark < this.#model.watermark; this.#watermark++) {
+      for (const execution of this.#model.executions.get(slot(this.#watermark)) ?? []) {
+        const use = this.#useOf(execution.command.identity);
+        use.executions.push(execution);
+        checkExecutions(use);
+      }
+    }
+  }
+
+  #useOf({ client, sequence }: Id): Use {
+    const key = `${keyText(client)}:${sequence}`;
+    const known = this.#uses.get(key);
+    if (known !== undefined) return known;
+    const name = `request ${sequence} of client ${toHex(client.subarray(0, 4))}`;
+    const use: Use = { name, senders: new Map(), executions: [] };
+    this.#uses.set(key, use);
+    return use;
+  }
+
+  #senderOf(id: Id, principal: string): Sender {
+    const { senders } = this.#useOf(id);
+    const sender = senders.get(principal) ?? { payloads: [], answeredFrom: undefined, deniedWith: undefined };
+    senders.set(principal, sender);
+    return sender;
+  }
+}
+
+/** An id is executed at most once for each sender, and takes no effect for one that was told `not_applied`. */
+function checkExecutions({ name, senders, executions }: Use): void {
+  if (senders.size === 0) return;
+  const slots = (): string => executions.map((execution) => execution.slot).join(" and ");
+  demand(
+    executions.length <= senders.size,
+    "I20 a request is executed once",
+    () => `${name} was executed in slots ${slots()}`,
+  );
+  const denials = [...senders.values()].flatMap(({ deniedWith }) => deniedWith ?? []);
+  const expired = denials.filter((code) => code === "expired");
+  demand(
+    executions.length <= senders.size - expired.length,
+    "I20 an expired request is never executed",
+    () => `${name} was executed in slot ${slots()}, but was reported as expired`,
+  );
+  demand(
+    executions.filter(({ outcome }) => outcome.kind === "result").length <= senders.size - denials.length,
+    "I20 not applied means not applied",
+    () =>
+      `${name} took effect in slot ${slots()}, but its caller was told: ${denials.join(", ")}, not applied`,
+  );
+}
