@@ -1,4 +1,4 @@
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { openClient } from "../../src/client/open.ts";
@@ -43,13 +43,13 @@ t.test(
           await makeAnew(cluster, name);
           cluster.start(name);
         }
-        await until("they say for whom they wait", async () => {
-          const alarms = [...(await statusOf(0)).alarms, ...(await statusOf(1)).alarms];
-          return (
-            alarms.filter((alarm) => /nothing is served.*n3.*do not initialise that member again/.test(alarm))
-              .length === 2
-          );
-        });
+        const logs = () => cluster.list().map(({ log }) => readFileSync(log, "utf8"));
+        const waiting = /info waiting_for_founders missing=n3 .*never run kvd init on them/;
+        await until(
+          "they say for whom they wait",
+          async () => logs().filter((log) => waiting.test(log)).length >= 2,
+        );
+        t.same((await statusOf(0)).alarms, [], "a first start looks the same, and must not warn");
         for (const attempt of [
           client.put("precious", "other", SHORT_TIMEOUT),
           client.get("precious", SHORT_TIMEOUT),

@@ -4,8 +4,6 @@ import type { RunSize } from "../world/swarm-plan.ts";
 
 import type { SwarmWorld } from "./world.ts";
 
-/** Expected alarm: a new cluster waits for a founder that is down. */
-const UNFOUNDED = /^nothing is served: this disk knows of no founded cluster/;
 /** Expected alarm of a member whose state was damaged on purpose. */
 const STATE_LOST = /^the state is lost/;
 /**
@@ -33,7 +31,6 @@ export function judge(world: SwarmWorld, size: RunSize): void {
     const alarm = [...member.alarms].find(
       (text) =>
         !STALE_HELLO.test(text) &&
-        !UNFOUNDED.test(text) &&
         !isAboutReplaced(world, text) &&
         !(member.storage.isStateDamaged && STATE_LOST.test(text)),
     );

@@ -7,14 +7,16 @@ import type { Identity } from "../../storage/storage.ts";
 import { MEMBERSHIP_CODEC } from "../../wire/membership-codec.ts";
 import type { Consensus } from "../consensus.ts";
 import type { Alarms } from "../health/alarms.ts";
+import type { Log } from "../log.ts";
 import type { Retire } from "../node-deps.ts";
 import type { PeerDisks } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import type { Roster } from "./roster.ts";
 
-/** Members that are started together have met long before this, so no alarm is raised earlier. */
-const ALARM_AFTER_MS = 3_000;
-const SUBJECT = "founding";
+/** Members that are started together have met long before this, so the log names no missing one earlier. */
+const TELL_AFTER_MS = 3_000;
+const ADVICE =
+  "start them; if this cluster has held data before, never run kvd init on them: they may have the last copy";
 
 export interface FoundingDeps {
   readonly identity: Identity;
@@ -23,6 +25,7 @@ export interface FoundingDeps {
   readonly peers: Pick<PeerLinks, "linkTo">;
   readonly disks: Pick<PeerDisks, "incarnationOf">;
   readonly alarms: Alarms;
+  readonly log: Log;
   readonly retire: Retire;
   readonly consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
     readonly view: Pick<Consensus["view"], "role">;
@@ -35,12 +38,14 @@ export interface FoundingDeps {
  */
 export class Founding {
   readonly #deps: FoundingDeps;
-  readonly #alarmAtMs: number;
+  readonly #tellAtMs: number;
+  /** The missing members that the log has named last. */
+  #told = "";
   #isOver: boolean;
 
   constructor(deps: FoundingDeps) {
     this.#deps = deps;
-    this.#alarmAtMs = deps.clock.nowMs() + ALARM_AFTER_MS;
+    this.#tellAtMs = deps.clock.nowMs() + TELL_AFTER_MS;
     // A node that joins comes to a cluster that was founded before.
     this.#isOver = deps.identity.joined !== undefined;
   }
@@ -57,14 +62,17 @@ export class Founding {
   /** The membership with all disks, when this node is to propose it now. */
   tick(): Membership | undefined {
     if (this.#isOver) return undefined;
-    const { alarms, clock, roster, disks, consensus } = this.#deps;
+    const { log, clock, roster, disks, consensus } = this.#deps;
     if (consensus.isFounded) {
       this.#end();
       return undefined;
     }
     const missing = this.#missing();
-    if (missing === "") alarms.clear(SUBJECT);
-    else if (clock.nowMs() >= this.#alarmAtMs) alarms.raise(SUBJECT, waitingText(missing));
+    // The first members of every new cluster wait for the others, so this is no alarm.
+    if (missing !== "" && missing !== this.#told && clock.nowMs() >= this.#tellAtMs) {
+      this.#told = missing;
+      log("info", "waiting_for_founders", { missing, advice: ADVICE });
+    }
     if (consensus.view.role !== "leader") return undefined;
     const membership = withDisks(roster.membership, (node) => disks.incarnationOf(node));
     const isAllowed = membership !== undefined && consensus.changeRefusal(membership) === undefined;
@@ -95,8 +103,7 @@ export class Founding {
   /** Retires this node if the cluster was founded with another disk of it. */
   #end(): void {
     this.#isOver = true;
-    const { alarms, identity, retire, roster } = this.#deps;
-    alarms.clear(SUBJECT);
+    const { identity, retire, roster } = this.#deps;
     const disk = roster.diskOf(identity.node);
     if (disk === undefined || equalBytes(disk, identity.incarnation)) return;
     retire("forgotten", `the cluster was founded with a different disk of ${roster.nameOf(identity.node)}`);
@@ -109,12 +116,4 @@ export class Founding {
     const names = others.filter(({ id }) => peers.linkTo(id) === undefined).map(({ name }) => name);
     return names.join(", ");
   }
-}
-
-function waitingText(missing: string): string {
-  return (
-    `nothing is served: this disk knows of no founded cluster, and founding needs all members once; ${missing} did ` +
-    "not answer, start it. If the cluster held data before, this disk was wiped, and the missing member may have the " +
-    "last copy: do not initialise that member again"
-  );
 }

@@ -54,7 +54,7 @@ export class Members {
     this.disks = disks;
     this.peers = peers;
     this.vouching = new Vouching(node, disks, roster, alarms);
-    this.founding = new Founding({ identity, clock, roster, peers, disks, alarms, retire, consensus });
+    this.founding = new Founding({ identity, clock, roster, peers, disks, alarms, log, retire, consensus });
     this.upkeep = new MembershipUpkeep({ clock, roster, consensus });
     this.handshakes = new Handshakes({
       name: ownMember(identity).name,

@@ -20,6 +20,7 @@ function world(met: readonly number[], joined?: Membership) {
   leader.isFounded = false;
   const { roster } = leader;
   const retired: string[] = [];
+  const logged: unknown[] = [];
   const alarms = new Alarms(() => undefined);
   const identity = {
     clusterId: EMPTY_BYTES,
@@ -33,6 +34,7 @@ function world(met: readonly number[], joined?: Membership) {
     clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
     roster,
     alarms,
+    log: (...line) => void logged.push(line),
     retire: (_why, reason) => {
       retired.push(reason);
       throw new Error("ended");
@@ -45,7 +47,7 @@ function world(met: readonly number[], joined?: Membership) {
     },
     consensus: leader,
   });
-  return { leader, linked, founding, roster, alarms, retired };
+  return { leader, linked, founding, roster, alarms, logged, retired };
 }
 
 t.test("the leader proposes the disks of all members once it has met them", async (t) => {
@@ -61,18 +63,21 @@ t.test("the leader proposes the disks of all members once it has met them", asyn
   t.equal(founding.reason, undefined);
 });
 
-t.test("a waiting node names the missing member, and says that it may hold the data", async (t) => {
-  const { leader, linked, founding, alarms } = world([2]);
+t.test("a waiting node names the missing member once, without a warning", async (t) => {
+  const { leader, linked, founding, alarms, logged } = world([2]);
   founding.tick();
-  t.same(alarms.texts, [], "the others may be about to start");
+  t.same(logged, [], "the others may be about to start");
   leader.nowMs = 10_000;
   founding.tick();
-  t.match(alarms.texts, [/^nothing is served: .*n3 did not answer.*do not initialise that member again/]);
+  t.match(logged, [
+    ["info", "waiting_for_founders", { missing: "n3", advice: /never run kvd init on them/ }],
+  ]);
+  t.same(alarms.texts, []);
   t.match(founding.reason, /not founded yet: .* n3 did not answer/);
   t.equal(founding.tick(), undefined);
   linked.add(3);
   founding.tick();
-  t.same(alarms.texts, []);
+  t.equal(logged.length, 1);
   t.match(founding.reason, /about to be founded/);
 });
 
