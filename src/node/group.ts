@@ -129,8 +129,7 @@ export class Group {
     this.#members = members;
     this.#agreement = agreement;
     this.#notices = new Notices({ group, log, alarms, counters, measures, roster });
-    const binding = { crypto: node.crypto, disks: shared.members.disks };
-    this.writes = new Writes({ ...parts, ...binding, random, founder });
+    this.writes = new Writes({ ...parts, crypto: node.crypto, disks: shared.members.disks, random, founder });
     this.queries = new Queries({ ...parts, rights });
     this.snapshots = new Snapshots({
       ...parts,

@@ -156,14 +156,18 @@ export class Router {
       const message = "the request was forwarded to a node that is not the leader";
       return group.replies.refuse(origin, failure("not_leader", "not_applied", message));
     }
-    const rights = forwarded && principal !== undefined ? known.named(principal) : linkRights;
+    // The leader of another group may not have learned of a new principal yet. The first node has checked its rights.
+    const isChecked = !forwarded || principal === undefined || group.id !== GROUP_ZERO;
+    const rights = isChecked ? linkRights : known.named(principal);
+    const sender = known.senderOf(linkRights, principal);
     if (isLeading) {
       const permitted = this.#permitted(origin, request, rights);
       if (origin.link !== OWN_LINK) group.requests++;
-      if (permitted !== undefined) group.writes.admit(origin, permitted);
+      if (permitted !== undefined)
+        group.writes.admit(origin, { bytes: permitted.bytes, command: permitted.command, principal: sender });
     } else if (this.#mayPass(origin, request, rights)) {
-      if (group.id === GROUP_ZERO) this.#forwards.send(origin, request, rights?.id);
-      else relay.send(origin, { ...request, forwarded: true }, leader);
+      if (group.id === GROUP_ZERO) this.#forwards.send(origin, request, sender);
+      else relay.send(origin, { ...request, forwarded: true, principal: sender ?? "" }, leader);
     }
   }
 
@@ -185,7 +189,9 @@ export class Router {
   #relay(origin: Origin, request: Request, rights: Rights | undefined): void {
     const { relay } = this.#deps;
     if (request.kind === "cancel") return relay.cancel(origin);
-    if (request.kind !== "mutate" || this.#mayPass(origin, request, rights)) relay.send(origin, request);
+    if (request.kind !== "mutate") return relay.send(origin, request);
+    const principal = this.#deps.rights.senderOf(rights, request.principal) ?? "";
+    if (this.#mayPass(origin, request, rights)) relay.send(origin, { ...request, principal });
   }
 
   /** Without limits to its rights, a command that goes on to another node need not be decoded here. */

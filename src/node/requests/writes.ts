@@ -2,14 +2,16 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
 import { HOME_STAMP_MS } from "../../base/limits.ts";
-import type { Clock, Random } from "../../base/seams.ts";
-import type { Command, Operation } from "../../kv/command.ts";
+import type { Clock, Crypto, Random } from "../../base/seams.ts";
+import { encodeBindings } from "../../kv/bindings.ts";
+import type { Batch, Command, Operation } from "../../kv/command.ts";
 import type { Principal } from "../../kv/principal.ts";
 import { encodeBatch } from "../../wire/command-codec.ts";
 import type { NodeKeys } from "../access/node-keys.ts";
 import type { GroupClock } from "../cluster-clock.ts";
 import type { Consensus } from "../consensus.ts";
 import type { Space } from "../health/space.ts";
+import type { PeerDisks } from "../members/peer-disks.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
 import { admissionRefusal } from "./admission.ts";
@@ -21,6 +23,8 @@ import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
 export interface WritesDeps {
   readonly clock: Clock;
   readonly random: Random;
+  readonly crypto: Pick<Crypto, "sha256Text">;
+  readonly disks: Pick<PeerDisks, "areAllUpgraded">;
   readonly consensus: Consensus;
   readonly state: State;
   readonly time: GroupClock;
@@ -72,7 +76,7 @@ export class Writes {
   }
 
   /** Admits a command, or answers why not. */
-  admit(origin: Origin, { bytes, command }: EncodedCommand): void {
+  admit(origin: Origin, { bytes, command, principal }: EncodedCommand): void {
     const { state, time, space, replies } = this.#deps;
     const { machine } = state;
     this.#turnTimeMs ??= time.timeMs;
@@ -87,7 +91,7 @@ export class Writes {
     });
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length);
-    this.#proposals.enqueue({ origin, bytes, command });
+    this.#proposals.enqueue({ origin, bytes, principal, command });
   }
 
   /** This node leads, and its own first entry, the last one below `chosen`, is chosen. */
@@ -194,7 +198,21 @@ export class Writes {
       encoded.push(bytes);
     }
     const { stampMs, wallMs, stampBallot } = stamp;
-    return { batch: { stampMs, wallMs, stampBallot, commands }, origins, bytes: encodeBatch(stamp, encoded) };
+    const batch = { stampMs, wallMs, stampBallot, commands, ...this.#bindingsOf(admitted) };
+    return { batch, origins, bytes: encodeBatch(batch, encoded) };
+  }
+
+  /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
+  #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings" | "binds"> {
+    if (admitted.length === 0) return {};
+    const { crypto, state, disks } = this.#deps;
+    const bindings = encodeBindings(
+      admitted.map(({ principal = "", command }) => ({
+        principal,
+        hash: crypto.sha256Text(command.payload),
+      })),
+    );
+    return !state.machine.binds && disks.areAllUpgraded ? { bindings, binds: true } : { bindings };
   }
 }
 
