@@ -23,6 +23,11 @@ security: auto
 # IP:PORT; by default all addresses at this node's port, or a plain node's address in the cluster.
 # listen: 127.0.0.1:7400
 
+# The longest UDP payload on this node's links, in both directions. kvd finds the size of each path by itself, so set
+# it only where large packets arrive but do harm, as in a tunnel that splits them.
+# A size from 1200 to 60KiB; by default 60KiB.
+# datagram_max: 60KiB
+
 # The lowest level that is logged (standard error).
 # debug, info, warning or error; by default info.
 # log_level: info

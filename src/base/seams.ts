@@ -84,6 +84,8 @@ export interface Aead {
 export interface Address {
   readonly host: string;
   readonly port: number;
+  /** In the source of a datagram: the IP address of this machine that it was sent to, if known. Answers leave from there. */
+  readonly via?: string;
 }
 
 /**
@@ -93,6 +95,16 @@ export interface Address {
 export type Lookup = (host: string, done: (addresses: readonly string[]) => void) => void;
 
 export type DatagramHandler = (datagram: Uint8Array, from: Address) => void;
+
+/**
+ * Sends datagrams from a socket of their own, and soon reports the answers. `error` is the system's code, such as
+ * ECONNREFUSED, if it has learned why they did not arrive.
+ */
+export type Probe = (
+  to: Address,
+  datagrams: readonly Uint8Array[],
+  done: (answers: readonly Uint8Array[], error: string | undefined) => void,
+) => void;
 
 export interface Network {
   /** The caller may reuse the buffer when this returns. A lost datagram is not reported. */

@@ -371,7 +371,7 @@ export class Dispatcher implements LinksHandler {
     for (const call of waiting) {
       if (call.phase.kind !== "backing-off") continue;
       // An attempt after the time-out would only make the outcome unknown.
-      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
+      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
       else if (call.phase.untilMs > nowMs) this.#backingOff.push(call);
       else this.#dispatch(call, nowMs);
     }
@@ -379,7 +379,7 @@ export class Dispatcher implements LinksHandler {
 
   #sweep(nowMs: number): void {
     for (const call of this.#unsettledCalls()) {
-      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason()));
+      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
       else if (call.phase.kind === "sent") {
         if (nowMs - call.phase.atMs >= call.phase.timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
       }
@@ -407,14 +407,18 @@ export class Dispatcher implements LinksHandler {
     return calls;
   }
 
-  #silenceReason(): string {
+  #silenceReason({ options: { target } }: Call): string {
+    const asked = target.kind === "node" ? [this.directory.add(target.address)] : [...this.directory.nodes()];
     const refusal = this.links.lastRefusal;
+    if (refusal !== undefined && target.kind !== "node") return `: ${refusal}`;
+    const known = asked.flatMap(({ endpoint, obstacle }) =>
+      obstacle ? [`${endpoint} ${obstacle.text}`] : [],
+    );
+    if (known.length > 0) return `: ${known.join("; ")}`;
     if (refusal !== undefined) return `: ${refusal}`;
     if (this.directory.members.length > 0) return "";
-    const asked = [...this.directory.nodes()].map((node) => node.endpoint).join(", ");
-    // A node does not answer a key that it does not know.
-    const isKeyed = this.#deps.credentials !== undefined;
-    return ` from ${asked}: is kvd running there${isKeyed ? ", and is your key still valid" : ""}?`;
+    const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
+    return ` from ${endpoints}: is kvd running there? The network has to pass UDP packets of 1,200 bytes`;
   }
 }
 

@@ -1,9 +1,11 @@
 import { EMPTY_BYTES, equalBytes } from "../base/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../base/limits.ts";
 import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../base/seams.ts";
+import { type Silence, silenceText } from "../transport/echo.ts";
 import { HINT, hintText, isOfOtherCluster } from "../transport/hint.ts";
 import { HostNames } from "../transport/host-names.ts";
 import type { Credentials } from "../transport/keyring.ts";
+import { DATAGRAM_BYTES_SAFE } from "../transport/packet.ts";
 import { RTT_INITIAL_MS } from "../transport/rtt.ts";
 import type {
   Admission,
@@ -227,12 +229,13 @@ export class Links implements LinkHandler {
     const nowMs = this.#deps.clock.nowMs();
     const reply = decodeHelloReply(body);
     if (typeof reply === "string" || reply.kind !== "welcome" || !this.#isOurCluster(reply)) {
-      this.lastRefusal = `${node.endpoint} ${typeof reply === "string" ? "is not a kvd node" : "belongs to another cluster"}`;
+      this.#noteRefusal(node, typeof reply === "string" ? "is not a kvd node" : "belongs to another cluster");
       this.#close(node, link, nowMs + REFUSED_MS);
       return;
     }
     node.phase = { kind: "up", link };
     node.refusals = 0;
+    node.obstacle = undefined;
     this.#mayBeOlder.delete(node);
     node.quietSinceMs = nowMs;
     this.#learn(reply, node, nowMs);
@@ -242,6 +245,7 @@ export class Links implements LinkHandler {
   onPayload(link: LinkId, payload: Uint8Array): void {
     const node = this.#byLink.get(link);
     if (node === undefined) return;
+    if (payload.length >= DATAGRAM_BYTES_SAFE) node.obstacle = undefined;
     const reply = decodeReply(payload);
     if (typeof reply === "string") {
       this.lastRefusal = `${node.endpoint} answers in a form that this version does not know: ${reply}`;
@@ -262,14 +266,24 @@ export class Links implements LinkHandler {
     // A node closes a link that has reached its greatest age, and takes the next one at once.
     if (isWorthRetry || reason === "closed_by_peer") return this.#forget(node, link, 0);
     if (reason === "no_answer" || reason === "silent") this.#names.doubt(node.address);
-    if (reason === "refused") this.lastRefusal = `${node.endpoint} refused: ${refusalText(detail)}`;
-    if (reason === "hint") this.lastRefusal = `${node.endpoint} ${hintText(detail)}`;
-    if (isForeign) this.lastRefusal = `${node.endpoint} ${OTHER_CLUSTER}`;
+    if (reason === "refused") this.#noteRefusal(node, `refused: ${refusalText(detail)}`);
+    if (reason === "hint") this.#noteRefusal(node, hintText(detail));
+    if (isForeign) this.#noteRefusal(node, OTHER_CLUSTER);
     // A node that has just joined refuses every client until it has learned the principals.
     const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);
     if (isRefusal) node.refusals++;
     if (isRefusal) this.refusalCode = isForeign ? "foreign_cluster" : "forbidden";
     this.#forget(node, link, this.#deps.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
+  }
+
+  onSilence(link: LinkId, cause: Silence): void {
+    const node = this.#byLink.get(link);
+    if (node !== undefined) node.obstacle = { kind: "network", text: silenceText(cause) };
+  }
+
+  #noteRefusal(node: KnownNode, text: string): void {
+    node.obstacle = { kind: "refusal", text };
+    this.lastRefusal = `${node.endpoint} ${text}`;
   }
 
   /**
@@ -317,6 +331,7 @@ export class Links implements LinkHandler {
   #onNameFound(node: KnownNode): void {
     if (node.phase.kind !== "closed") return;
     if (this.#names.at(node.address) === undefined) {
+      node.obstacle = { kind: "network", text: "has a host name that is not known here" };
       this.lastRefusal = `the host '${node.address.host}' is not known`;
       return;
     }

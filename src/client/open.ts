@@ -34,9 +34,10 @@ export async function openClient(given: OpenOptions = {}): Promise<Client> {
   // Checked before the socket opens: a leaked socket would keep the process alive.
   const credentials = credentialsOf(tokenOf(options));
   const { keyFile } = options;
+  const { probe, fragmentedPackets, ...system } = await openSystem();
   return new Client(options, {
-    ...(await openSystem()),
-    openTransport: (options, deps) => new Endpoint(options, deps),
+    ...system,
+    openTransport: (options, deps) => new Endpoint(options, { ...deps, probe, fragmentedPackets }),
     credentials,
     readCredentials: () => credentialsOf(keyFile === undefined ? undefined : readKeyFileAgain(keyFile)),
   });

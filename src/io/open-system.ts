@@ -3,8 +3,8 @@ import { SystemCrypto } from "./system-crypto.ts";
 import { systemLookup } from "./system-lookup.ts";
 import { SystemRandom } from "./system-random.ts";
 import { SystemTimers } from "./system-timers.ts";
-import { EVERYWHERE, openUdpNetwork } from "./udp-network.ts";
-import { unfragmentedBytes } from "./unfragmented-bytes.ts";
+import { EVERYWHERE, openUdpNetwork, probeUdp } from "./udp-network.ts";
+import { fragmentedPackets, unfragmentedBytes } from "./unfragmented-bytes.ts";
 
 /** Opens a UDP socket, and returns it with all else that a client needs of this machine. */
 export async function openSystem() {
@@ -17,6 +17,8 @@ export async function openSystem() {
     random: new SystemRandom(),
     crypto: new SystemCrypto(),
     unfragmentedBytes,
+    fragmentedPackets,
+    probe: probeUdp,
     lookup: systemLookup(network.families),
   };
 }

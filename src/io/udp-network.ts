@@ -1,6 +1,8 @@
 import { createSocket, type Socket } from "node:dgram";
+import { once } from "node:events";
+import { networkInterfaces } from "node:os";
 import { copyBytes } from "../base/bytes.ts";
-import type { Address, DatagramHandler, Network } from "../base/seams.ts";
+import type { Address, DatagramHandler, Network, Probe } from "../base/seams.ts";
 import type { Families } from "./system-lookup.ts";
 
 /** The size that is asked for. The system grants at most net.core.rmem_max, and does not say so. */
@@ -18,6 +20,14 @@ const OUTGOING_BYTES = 64 * 1024;
 export const EVERYWHERE = "::";
 /** The prefix with which a socket for both families writes an IPv4 address. */
 const MAPPED = "::ffff:";
+const LOOPBACK = "127.0.0.1";
+
+/** How often a listener looks for addresses that the machine has gained or lost. */
+const ADDRESSES_MS = 2000;
+/** Further addresses get no socket of their own, and the system chooses the source of their answers. */
+const ADDRESSES_MAX = 256;
+/** How long a probe waits for answers. */
+const PROBE_MS = 400;
 
 /** A socket could not be opened. `code` is the system's (EADDRINUSE, EADDRNOTAVAIL, EACCES, ...). */
 export class BindError extends Error {
@@ -43,7 +53,7 @@ export interface UdpNetworkCounters {
 }
 
 /**
- * One UDP socket. An error of a single datagram is counted and treated as loss, which the transport handles.
+ * One UDP port. An error of a single datagram is counted and treated as loss, which the transport handles.
  */
 export class UdpNetwork implements Network {
   readonly receiveBufferBytes: number;
@@ -52,6 +62,10 @@ export class UdpNetwork implements Network {
   /** The kinds of addresses that it can send to. */
   readonly families: Families;
   readonly #socket: Socket;
+  /** Sockets at the same port, by the address of this machine that each is bound to. */
+  readonly #byAddress = new Map<string, Socket>();
+  #addressTimer: NodeJS.Timeout | undefined;
+  #handler: DatagramHandler | undefined;
   /**
    * Holds the datagram that is being sent. The system may keep this memory for a while, but not the caller's.
    */
@@ -71,9 +85,7 @@ export class UdpNetwork implements Network {
     this.sendBufferBytes = socket.getSendBufferSize();
     const { address, port } = socket.address();
     this.local = { host: address, port };
-    socket.on("error", () => {
-      this.#socketErrors++;
-    });
+    socket.on("error", this.#onError);
   }
 
   get counters(): UdpNetworkCounters {
@@ -87,7 +99,7 @@ export class UdpNetwork implements Network {
 
   send(to: Address, datagram: Uint8Array): void {
     if (this.#state === "closed") return;
-    const socket = this.#socket;
+    const socket = (to.via === undefined ? undefined : this.#byAddress.get(to.via)) ?? this.#socket;
     const isWaiting = socket.getSendQueueCount() > 0;
     if (isWaiting && socket.getSendQueueSize() + datagram.length > SEND_QUEUE_BYTES_MAX) {
       this.#sendErrors++;
@@ -107,21 +119,75 @@ export class UdpNetwork implements Network {
   }
 
   onDatagram(handler: DatagramHandler): void {
+    this.#handler = handler;
     const isMapping = this.families === "both";
     this.#socket.on("message", (datagram, { address, port }) => {
-      this.#receivedBytes += datagram.length;
       const isMapped = isMapping && address.startsWith(MAPPED);
-      // A plain array: each view of a Buffer is another Buffer, which takes several times as long to make.
-      const bytes = new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length);
-      handler(bytes, { host: isMapped ? address.slice(MAPPED.length) : address, port });
+      this.#deliver(datagram, { host: isMapped ? address.slice(MAPPED.length) : address, port });
     });
+  }
+
+  /**
+   * Makes a socket that listens at all addresses answer from the one that was asked, as stateful firewalls demand. Node
+   * tells neither where a datagram went nor lets a sender choose its source, so each address gets a socket of its own.
+   */
+  async followAddresses(): Promise<void> {
+    try {
+      const addresses = ownAddresses(this.families);
+      for (const [address, socket] of this.#byAddress) {
+        if (addresses.includes(address)) continue;
+        this.#byAddress.delete(address);
+        socket.close();
+      }
+      const added = addresses.filter((address) => !this.#byAddress.has(address));
+      if (added.length > 0) await this.#bindBeside(added);
+    } catch {
+      // A sandbox may hide the addresses. The first socket then serves them all.
+    }
+    if (this.#state === "open")
+      this.#addressTimer = setTimeout(() => void this.followAddresses(), ADDRESSES_MS).unref();
   }
 
   close(): void {
     if (this.#state === "closed") return;
     this.#state = "closed";
-    this.#socket.close();
+    clearTimeout(this.#addressTimer);
+    for (const socket of [this.#socket, ...this.#byAddress.values()]) socket.close();
   }
+
+  /**
+   * Linux binds no socket beside one for all addresses, except with SO_REUSEADDR, which would let any local user do the
+   * same. But a connected socket holds only one address, and gets all others back when it disconnects. The event loop
+   * does not turn in between.
+   */
+  async #bindBeside(addresses: readonly string[]): Promise<void> {
+    const { port } = this.local;
+    this.#socket.connect(port, LOOPBACK);
+    await once(this.#socket, "connect");
+    // A new IPv6 address cannot be bound for a second or two, so failures are left to the next round.
+    await Promise.allSettled(
+      addresses.map(async (via) => {
+        const socket = await openSocket({ host: via, port }, familyOf(via));
+        if (this.#state === "closed") return void socket.close();
+        socket.on("error", this.#onError);
+        socket.on("message", (datagram, from) =>
+          this.#deliver(datagram, { host: from.address, port: from.port, via }),
+        );
+        this.#byAddress.set(via, socket);
+      }),
+    );
+    this.#socket.disconnect();
+  }
+
+  #deliver(datagram: Uint8Array, from: Address): void {
+    this.#receivedBytes += datagram.length;
+    // A plain array: each view of a Buffer is another Buffer, which takes several times as long to make.
+    this.#handler?.(new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length), from);
+  }
+
+  readonly #onError = (): void => {
+    this.#socketErrors++;
+  };
 
   #copyOut(datagram: Uint8Array): Uint8Array {
     if (datagram.length > OUTGOING_BYTES) return datagram;
@@ -139,20 +205,63 @@ export class UdpNetwork implements Network {
  * IPv4 on a machine without IPv6. Rejects with a BindError.
  */
 export async function openUdpNetwork(bind: Address): Promise<UdpNetwork> {
-  const families: Families = bind.host === EVERYWHERE ? "both" : bind.host.includes(":") ? "ipv6" : "ipv4";
+  const families: Families = bind.host === EVERYWHERE ? "both" : familyOf(bind.host);
   if (families === "ipv4" && !/^[0-9.]+$/.test(bind.host)) throw new BindError(bind, "EINVAL", undefined);
   try {
-    return await openSocket(bind, families);
+    return await openNetwork(bind, families);
   } catch (error) {
     const hasNoIpv6 = error instanceof BindError && /^(EAFNOSUPPORT|EADDRNOTAVAIL)$/.test(error.code);
     if (families !== "both" || !hasNoIpv6) throw error;
-    return openSocket({ host: "0.0.0.0", port: bind.port }, "ipv4");
+    return openNetwork({ host: "0.0.0.0", port: bind.port }, "ipv4");
   }
 }
 
-async function openSocket(bind: Address, families: Families): Promise<UdpNetwork> {
+/** Only a connected socket is told of the ICMP errors that its datagrams cause. */
+export const probeUdp: Probe = (to, datagrams, done) => {
+  const socket = newSocket(familyOf(to.host)).unref();
+  const answers: Uint8Array[] = [];
+  let isDone = false;
+  const finish = (error?: NodeJS.ErrnoException): void => {
+    if (isDone) return;
+    isDone = true;
+    socket.close();
+    done(answers, error?.code);
+  };
+  setTimeout(finish, PROBE_MS).unref();
+  socket.on("error", finish);
+  socket.on("message", (answer) => answers.push(answer) === datagrams.length && finish());
+  socket.on("connect", () => {
+    for (const datagram of datagrams) socket.send(datagram, (error) => error && finish(error));
+  });
+  socket.connect(to.port, to.host);
+};
+
+async function openNetwork(bind: Address, families: Families): Promise<UdpNetwork> {
+  const network = new UdpNetwork(await openSocket(bind, families), families);
+  const isListener = bind.port !== 0 && (bind.host === EVERYWHERE || bind.host === "0.0.0.0");
+  if (isListener && process.platform === "linux") await network.followAddresses();
+  return network;
+}
+
+/** Leaves out loopback's usual address and link-local ones, for which the system chooses the right source. */
+function ownAddresses(families: Families): readonly string[] {
+  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  const served = all.filter(
+    ({ family, scopeid }) => family === "IPv4" || (families === "both" && scopeid === 0),
+  );
+  const addresses = new Set(served.map(({ address }) => address));
+  return [...addresses]
+    .filter((address) => address !== LOOPBACK && address !== "::1")
+    .slice(0, ADDRESSES_MAX);
+}
+
+function familyOf(host: string): Families {
+  return host.includes(":") ? "ipv6" : "ipv4";
+}
+
+function newSocket(families: Families): Socket {
   const isV6 = families !== "ipv4";
-  const socket = createSocket({
+  return createSocket({
     type: isV6 ? "udp6" : "udp4",
     ipv6Only: families === "ipv6",
     recvBufferSize: RECEIVE_BUFFER_BYTES,
@@ -163,6 +272,10 @@ async function openSocket(bind: Address, families: Families): Promise<UdpNetwork
       done(null, isMapped ? `${MAPPED}${host}` : host, isV6 ? 6 : 4);
     },
   });
+}
+
+async function openSocket(bind: Address, families: Families): Promise<Socket> {
+  const socket = newSocket(families);
   await new Promise<void>((resolve, reject) => {
     socket.once("error", (error: NodeJS.ErrnoException) => {
       socket.close();
@@ -171,7 +284,7 @@ async function openSocket(bind: Address, families: Families): Promise<UdpNetwork
     socket.bind(bind.port, bind.host, resolve);
   });
   socket.removeAllListeners("error");
-  return new UdpNetwork(socket, families);
+  return socket;
 }
 
 function explain(code: string): string {

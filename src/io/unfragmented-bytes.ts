@@ -37,6 +37,22 @@ export function unfragmentedBytes({ host }: Address): number {
   }
 }
 
+/**
+ * How many packets of this address's family the machine has split into IP fragments since it started; 0 when the system
+ * does not tell. It also splits those that fit the interface, once a router has reported a narrower path.
+ */
+export function fragmentedPackets({ host }: Address): number {
+  try {
+    if (host.includes(":")) return Number(/^Ip6FragOKs\s+(\d+)/m.exec(readText("/proc/net/snmp6"))?.[1] ?? 0);
+    const [names = [], counts = []] = readText("/proc/net/snmp")
+      .split("\n", 2)
+      .map((line) => line.split(" "));
+    return Number(counts[names.indexOf("FragOKs")] ?? 0);
+  } catch {
+    return 0;
+  }
+}
+
 /** The most specific route to the host. */
 export function routeTo(host: string, routes: readonly Route[]): Route | undefined {
   let best: Route | undefined;

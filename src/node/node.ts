@@ -230,6 +230,7 @@ export class KvdNode {
           this.#members.handshakes.onUp(link, body, initiator);
         },
         onPayload: (link, payload) => this.#onPayload(link, payload),
+        onSilence: (link, cause) => this.#members.handshakes.onSilence(link, cause),
         onDown: (link, reason, detail) => {
           this.#members.handshakes.onDown(link, reason, detail);
           for (const { queries } of this.#groups.all) queries.onLinkDown(link);

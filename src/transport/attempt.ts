@@ -4,6 +4,8 @@ import type { LinkId } from "./service.ts";
 
 /** Bounds the extra hellos that forged cookies can cause. */
 const RENEWALS_MAX = 2;
+/** After this long without an answer, a probe looks for the cause. */
+const SUSPECT_MS = 300;
 
 /** A handshake that this side started: when to repeat the hello, and when to give up. `Opening` reads the answer. */
 export class Attempt<Opening extends { readonly hello: Uint8Array }> {
@@ -11,6 +13,7 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
   readonly connection: number;
   readonly to: Address;
   readonly opening: Opening;
+  #isProbed = false;
   readonly #startedMs: number;
   #dueMs: number;
   #repeatMs = HELLO_REPEAT_MS;
@@ -40,6 +43,13 @@ export class Attempt<Opening extends { readonly hello: Uint8Array }> {
   /** Call when the hello has got a cookie. The next flush sends it again, at most RENEWALS_MAX times. */
   renew(): void {
     if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** True once, when the answer is overdue. */
+  takeEcho(nowMs: number): boolean {
+    if (this.#isProbed || nowMs - this.#startedMs < SUSPECT_MS) return false;
+    this.#isProbed = true;
+    return true;
   }
 
   isExpired(nowMs: number): boolean {

@@ -7,6 +7,7 @@ import { Attempt } from "./attempt.ts";
 import { KEY_LIFETIME } from "./cipher-protection.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import { Drops } from "./drops.ts";
+import { explainSilence, type Silence } from "./echo.ts";
 import { Fifo } from "./fifo.ts";
 import { type Greeting, isRefusal, type Opening } from "./handshake.ts";
 import type { Credentials, Remote } from "./keyring.ts";
@@ -78,6 +79,7 @@ export class Endpoint implements TransportService {
   readonly #busy = new Set<Link>();
   #sweptMs = Number.NEGATIVE_INFINITY;
   #endings: Ending[] = [];
+  readonly #silences = new Map<LinkId, Silence>();
   #linkIdNext = 1;
   #tickedMs = Number.NEGATIVE_INFINITY;
   #wasLate = false;
@@ -101,6 +103,7 @@ export class Endpoint implements TransportService {
       idleTimeoutMs: options.idleTimeoutMs,
       messageBytesMax: options.messageBytesMax,
       unfragmentedBytes: options.unfragmentedBytes ?? (() => DATAGRAM_BYTES_SAFE),
+      fragmentedPackets: deps.fragmentedPackets ?? (() => 0),
       stalledUntilMs: Number.NEGATIVE_INFINITY,
     };
     this.#reception = new Reception({
@@ -177,6 +180,8 @@ export class Endpoint implements TransportService {
         return this.#onHint(datagram);
       case PACKET_TYPE.cookie:
         return this.#onCookie(datagram);
+      case PACKET_TYPE.echoRequest:
+        return this.#reception.onEcho(datagram, from, nowMs);
       default:
         return this.#drops.count("unknown_type");
     }
@@ -195,7 +200,9 @@ export class Endpoint implements TransportService {
     this.#wasLate = isLate;
     if (isLate) return;
     this.#reception.tick(nowMs);
+    this.#reportSilences();
     for (const attempt of this.#attempts.values()) {
+      if (attempt.takeEcho(nowMs)) this.#explain(attempt.id, attempt.to);
       if (!attempt.isExpired(nowMs)) continue;
       this.#attempts.delete(attempt.connection);
       this.#deps.handler.onDown(attempt.id, "no_answer", EMPTY_BYTES);
@@ -242,6 +249,21 @@ export class Endpoint implements TransportService {
     if (sinceMs > LATE_TICK_MS && sinceMs < Number.POSITIVE_INFINITY) this.#context.stalledUntilMs = nowMs;
   }
 
+  /** Asks why nothing, or nothing large, comes from an address. The next tick tells the handler. */
+  #explain(id: LinkId, to: Address): void {
+    const { probe } = this.#deps;
+    if (probe !== undefined)
+      explainSilence(to, probe, this.#checksum, (cause) => this.#silences.set(id, cause));
+  }
+
+  #reportSilences(): void {
+    for (const [id, cause] of this.#silences) {
+      this.#silences.delete(id);
+      const isCurrent = this.#byId.has(id) ? cause === "narrow_path" : this.#attemptOf(id) !== undefined;
+      if (isCurrent) this.#deps.handler.onSilence?.(id, cause);
+    }
+  }
+
   /** Handles a packet of another protocol version. Only hints and hellos are recognised. */
   #onForeign(datagram: Uint8Array, from: Address, nowMs: number): void {
     this.#drops.count("unknown_version");
@@ -268,6 +290,7 @@ export class Endpoint implements TransportService {
     this.#busy.add(link);
     const reason = link.receive(datagram, nowMs);
     if (reason !== undefined && this.#byId.has(link.id)) return this.#bringDown(link, reason);
+    if (link.takeEcho(nowMs)) this.#explain(link.id, peer.address);
     if (peer.protection.newestOpened <= newest) return;
     // The packet is authentic and the newest so far.
     const { ackBlock } = this.#context;
@@ -314,6 +337,7 @@ export class Endpoint implements TransportService {
     if (roundTripMs !== undefined && nowMs - roundTripMs >= this.#context.stalledUntilMs) {
       link.onHandshakeRoundTrip(roundTripMs);
     }
+    link.allowEchoes();
     // Proves to the responder that its reply arrived.
     link.ping();
     this.#deps.handler.onUp(link.id, greeting.body, from, true);
@@ -380,7 +404,7 @@ export class Endpoint implements TransportService {
     return {
       sender,
       windowBytes: windowOffered(this.#options.receiveBufferBytes),
-      datagramBytesMax: DATAGRAM_BYTES_MAX,
+      datagramBytesMax: this.#options.datagramBytesMax ?? DATAGRAM_BYTES_MAX,
       knowsChaCha: isSealed,
       messageBytesMax: this.#options.messageBytesMax,
       body,
@@ -392,7 +416,11 @@ export class Endpoint implements TransportService {
     address: Address,
     proven: Pick<LinkPeer, "remote" | "protection" | "mayMove">,
   ): LinkPeer {
-    const { windowBytes, datagramBytesMax, messageBytesMax, sender } = greeting;
+    const { windowBytes, messageBytesMax, sender } = greeting;
+    const datagramBytesMax = Math.min(
+      greeting.datagramBytesMax,
+      this.#options.datagramBytesMax ?? DATAGRAM_BYTES_MAX,
+    );
     const { remote, protection, mayMove } = proven;
     const isSameHost = this.#options.isSameHost(address);
     const datagramBytes = datagramBytesFor({ isSameHost, windowBytes, datagramBytesMax });

@@ -48,6 +48,7 @@ const KEEP_ALIVES_PER_TIMEOUT = 3;
 const SKIP_MAX = 2 ** 24;
 /** A link ends if its new address has not answered a challenge after this long. */
 const UNPROVEN_MS_MAX = 3000;
+const ECHO_AGAIN_MS = 30_000;
 
 /** On a path that reorders packets, loss detection waits this much longer. */
 const REORDERING_FACTOR = 1.5;
@@ -65,6 +66,7 @@ export interface LinkContext extends PackerContext {
   readonly messageBytesMax: number;
   /** The largest datagram that leaves this machine in one piece. */
   readonly unfragmentedBytes: (to: Address) => number;
+  readonly fragmentedPackets: (to: Address) => number;
   /** When the last pause of this process ended. Packets sent earlier give no round-trip sample. */
   stalledUntilMs: number;
 }
@@ -72,7 +74,7 @@ export interface LinkContext extends PackerContext {
 export interface LinkPeer extends Addressee {
   /** How much the peer's buffer takes from us, in charged bytes. */
   readonly windowBytes: number;
-  /** The largest datagram that the peer takes. */
+  /** The largest datagram that both sides allow. */
   readonly datagramBytesMax: number;
   readonly messageBytesMax: number;
   readonly remote: Remote;
@@ -107,6 +109,7 @@ export class Link {
   /** When the link left its last proven address. */
   #movedMs = 0;
   #isChallengeDue = false;
+  #echoFromMs = Number.POSITIVE_INFINITY;
   readonly #tally: PathTally;
   #nowMs: number;
 
@@ -123,8 +126,10 @@ export class Link {
     const path = { sent: this.#sent, rtt: this.#rtt, tally: this.#tally };
     this.#windows = new Windows(path, peer.windowBytes, peer.datagramBytes);
     this.#inbox = new Inbox(context.messageBytesMax, (reason) => context.drops.count(reason));
-    this.#size = new PathSize(peer.datagramBytes, () =>
-      Math.min(context.unfragmentedBytes(peer.address), datagramBytesWithin(peer)),
+    this.#size = new PathSize(
+      peer.datagramBytes,
+      () => Math.min(context.unfragmentedBytes(peer.address), datagramBytesWithin(peer)),
+      () => context.fragmentedPackets(peer.address),
     );
     this.#outbox = new Outbox(cutFor(peer.datagramBytes), {
       messageBytesMax: Math.min(context.messageBytesMax, peer.messageBytesMax),
@@ -203,6 +208,18 @@ export class Link {
     this.#context.wantsFlush(this);
   }
 
+  /** Call on the initiator's side. A node does not probe its thousands of clients. */
+  allowEchoes(): void {
+    this.#echoFromMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Whether to check now that the path carries large packets, because only small ones arrive. */
+  takeEcho(nowMs: number): boolean {
+    if (nowMs < this.#echoFromMs || !this.#tally.missesLarge) return false;
+    this.#echoFromMs = nowMs + ECHO_AGAIN_MS;
+    return true;
+  }
+
   /** Uses the handshake's round trip as the first sample. */
   onHandshakeRoundTrip(roundTripMs: number): void {
     this.#rtt.sample(roundTripMs, 0, this.#nowMs);
@@ -237,7 +254,7 @@ export class Link {
     this.#nowMs = nowMs;
     if (ackBlock.count > 0) this.#onAckBlock(ackBlock, nowMs);
     const isEliciting = kind === "eliciting";
-    this.#tally.onReceived(number > this.#acknowledger.largest + 1);
+    this.#tally.onReceived(number > this.#acknowledger.largest + 1, datagram.length);
     this.#acknowledger.onReceived(number, { bytes: datagram.length, isEliciting }, nowMs);
     if (this.#acknowledger.isDue(nowMs)) this.#context.wantsFlush(this);
     return this.#deliver(payload, frames);
@@ -253,7 +270,7 @@ export class Link {
     this.#nowMs = nowMs;
     const { idleTimeoutMs } = this.#context;
     const silenceMs = nowMs - this.#heardMs;
-    if (silenceMs >= idleTimeoutMs || this.#size.isBlackHole) return "silent";
+    if (silenceMs >= idleTimeoutMs || this.#size.isTooLarge) return "silent";
     // Millions of moves would use up the packet numbers.
     if (this.#sent.next > U48_LIMIT / 2) return "silent";
     if (!this.isProven) return nowMs - this.#movedMs >= UNPROVEN_MS_MAX ? "silent" : undefined;

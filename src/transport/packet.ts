@@ -30,6 +30,8 @@ export const PACKET_TYPE = {
   sealedReply: 6,
   hint: 7,
   cookie: 8,
+  echoRequest: 9,
+  echoReply: 10,
 } as const;
 export const PHASE_BIT = 0x80;
 export type PacketType = (typeof PACKET_TYPE)[keyof typeof PACKET_TYPE];

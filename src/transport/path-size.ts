@@ -3,10 +3,7 @@
  * Source: RFC 8899.
  */
 const SIZES = [1232, 1400, 1452, 8952];
-/**
- * Several probes guard against random loss. They leave together: after a router has reported the first as too
- * long, the kernel would fragment later ones, and they would arrive.
- */
+/** Several probes guard against random loss. */
 const PROBES_PER_SIZE = 3;
 /** A search starts after this many well-filled packets have arrived. */
 const FULL_MIN = 32;
@@ -14,6 +11,9 @@ const SEARCH_AGAIN_MS = 600_000;
 /** Large packets lost for this many round trips in a row, and for LOST_MS_MAX, mean a black hole. */
 const LOST_ROUNDS_MAX = 8;
 const LOST_MS_MAX = 1000;
+/** After this many large packets, and at most once in CHECK_MS, a link checks that they left in one piece. */
+const CHECK_PACKETS = 64;
+const CHECK_MS = 1000;
 
 /** The part of a packet's record that counts here. */
 export interface Sized {
@@ -27,6 +27,12 @@ export interface Sized {
 export class PathSize {
   readonly #firstBytes: number;
   readonly #limitBytes: () => number;
+  readonly #fragmented: () => number;
+  /** The machine's count of fragmented packets when the present probes left, or at the last check. */
+  #fragmentedBefore = 0;
+  #checkedMs = 0;
+  #largeSinceCheck = 0;
+  #isFragmented = false;
   #bytes: number;
   #full = 0;
   #searchAtMs = Number.NEGATIVE_INFINITY;
@@ -39,8 +45,12 @@ export class PathSize {
   #lostSinceMs = 0;
   #lostMs = Number.NEGATIVE_INFINITY;
 
-  /** `limitBytes` is asked when a search begins: nothing larger is tried. */
-  constructor(firstBytes: number, limitBytes: () => number) {
+  /**
+   * `limitBytes` is asked when a search begins: nothing larger is tried. `fragmented` counts the packets that this machine has
+   * split. Node cannot forbid that, and a split packet arrives although it does not fit the path.
+   */
+  constructor(firstBytes: number, limitBytes: () => number, fragmented: () => number = () => 0) {
+    this.#fragmented = fragmented;
     this.#firstBytes = firstBytes;
     this.#limitBytes = limitBytes;
     this.#bytes = firstBytes;
@@ -56,8 +66,9 @@ export class PathSize {
     return this.#bytes > this.#firstBytes;
   }
 
-  /** The path has changed: packets above the first size vanish, others arrive. */
-  get isBlackHole(): boolean {
+  /** The path has changed: packets above the first size vanish while others arrive, or they travel as fragments. */
+  get isTooLarge(): boolean {
+    if (this.#isFragmented) return true;
     return this.#lostRounds >= LOST_ROUNDS_MAX && this.#lostMs - this.#lostSinceMs >= LOST_MS_MAX;
   }
 
@@ -73,15 +84,23 @@ export class PathSize {
     if (bytes > this.#firstBytes) this.#lostRounds = 0;
     if (triesPath) {
       if (bytes !== this.#trying) return false;
+      // The count may have risen for another reason. That costs only speed, until the next search.
+      if (this.#takeFragmented(nowMs) > 0) {
+        this.#trying = undefined;
+        this.#unsent = 0;
+        return false;
+      }
       this.#bytes = bytes;
       this.#tryNext();
       return true;
     }
+    if (bytes > this.#firstBytes && this.#trying === undefined) this.#checkFragments(nowMs);
     if (bytes * 2 < this.#bytes || this.#trying !== undefined || nowMs < this.#searchAtMs) return false;
     if (++this.#full < FULL_MIN) return false;
     this.#full = 0;
     this.#searchAtMs = nowMs + SEARCH_AGAIN_MS;
     this.#limit = this.#limitBytes();
+    this.#takeFragmented(nowMs);
     this.#tryNext();
     return false;
   }
@@ -93,6 +112,21 @@ export class PathSize {
       this.#lostMs = nowMs;
       if (this.#lostRounds++ === 0) this.#lostSinceMs = nowMs;
     }
+  }
+
+  #checkFragments(nowMs: number): void {
+    const large = ++this.#largeSinceCheck;
+    if (large < CHECK_PACKETS || nowMs - this.#checkedMs < CHECK_MS) return;
+    if (this.#takeFragmented(nowMs) * 2 >= large) this.#isFragmented = true;
+  }
+
+  /** The packets that were split since the last call. */
+  #takeFragmented(nowMs: number): number {
+    const before = this.#fragmentedBefore;
+    this.#fragmentedBefore = this.#fragmented();
+    this.#checkedMs = nowMs;
+    this.#largeSinceCheck = 0;
+    return this.#fragmentedBefore - before;
   }
 
   #tryNext(): void {

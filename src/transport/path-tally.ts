@@ -1,3 +1,4 @@
+import { ACK_BLOCK_BYTES_MAX } from "./ack-ranges.ts";
 import { DATAGRAM_BYTES_SAFE } from "./packet.ts";
 import type { SentPacket } from "./retransmit.ts";
 import type { LinkStats } from "./service.ts";
@@ -19,6 +20,7 @@ export class PathTally {
   #loss = 0;
   /** Smoothed share of the peer's packets that arrived behind a gap. */
   #gaps = 0;
+  #gapsSinceFull = 0;
   #lossyPackets = 0;
   #acked = 0;
   #lost = 0;
@@ -51,7 +53,14 @@ export class PathTally {
     return { loss: this.#loss, acked: this.#acked, lost: this.#lost, largeLost: this.#largeLost };
   }
 
-  onReceived(isBehindGap: boolean): void {
+  /** Whether packets of the peer have gone missing more than once since a full one arrived. */
+  get missesLarge(): boolean {
+    return this.#gapsSinceFull > 1;
+  }
+
+  onReceived(isBehindGap: boolean, bytes: number): void {
+    if (bytes >= DATAGRAM_BYTES_SAFE - ACK_BLOCK_BYTES_MAX) this.#gapsSinceFull = 0;
+    else if (isBehindGap) this.#gapsSinceFull++;
     this.#gaps += ((isBehindGap ? 1 : 0) - this.#gaps) * LOSS_SMOOTHING;
     if (Math.max(this.#loss, this.#gaps) > LOSSY_SHARE) this.#lossyPackets = LOSSY_PACKETS;
     else if (this.#lossyPackets > 0) this.#lossyPackets--;

@@ -3,6 +3,7 @@ import { copyBytes } from "../base/bytes.ts";
 import { type Address, TAG_BYTES } from "../base/seams.ts";
 import { COOKIE_BYTES, Cookies } from "./cookies.ts";
 import type { Drops } from "./drops.ts";
+import { echoPacket } from "./echo.ts";
 import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
 import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
 import { HINT, type Hint, hintPayload } from "./hint.ts";
@@ -66,6 +67,7 @@ export class Reception {
   readonly #hellos = new TokenBucket(HELLOS_MAX, 0);
   readonly #calm = new TokenBucket(HELLOS_CALM, 0);
   readonly #hints = new TokenBucket(HINTS_MAX, 0);
+  readonly #echoes = new TokenBucket(HINTS_MAX, 0);
   #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
 
   constructor(deps: ReceptionDeps) {
@@ -94,6 +96,14 @@ export class Reception {
   onForeignHello(datagram: Uint8Array, from: Address, nowMs: number): void {
     const isSound = this.#deps.sealing.checksum.open(datagram) !== undefined;
     if (isSound && datagram.length === HELLO_BYTES) this.#hint(HINT.version, datagram, from, nowMs);
+  }
+
+  onEcho(datagram: Uint8Array, from: Address, nowMs: number): void {
+    const { drops, sealing } = this.#deps;
+    if (datagram.length > HELLO_BYTES || sealing.checksum.open(datagram) === undefined)
+      return drops.count("bad_tag");
+    if (!this.#echoes.take(nowMs)) return drops.count("echo_limited");
+    this.#answer(from, echoPacket(PACKET_TYPE.echoReply, datagram.length, sealing.checksum));
   }
 
   /** Charges a packet without a link to its host, whose hellos then need a cookie sooner. */

@@ -1,5 +1,6 @@
-import type { Address, Crypto, Random } from "../base/seams.ts";
+import type { Address, Crypto, Probe, Random } from "../base/seams.ts";
 import type { KeyLifetime } from "./cipher-protection.ts";
+import type { Silence } from "./echo.ts";
 import type { Credentials, Keyring, Remote } from "./keyring.ts";
 import type { Sealer } from "./protection.ts";
 
@@ -61,6 +62,8 @@ export interface LinkHandler {
    */
   onPayload(link: LinkId, payload: Uint8Array): void;
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void;
+  /** Echoes have shown why a handshake gets no answer, or a link no large packet. Both go on. The cause can be forged. */
+  onSilence?(link: LinkId, cause: Silence): void;
 }
 
 export interface EndpointOptions {
@@ -74,6 +77,8 @@ export interface EndpointOptions {
   readonly isSameHost: (address: Address) => boolean;
   /** The largest datagram that leaves this machine in one piece; absent: the 1,200 bytes that every path carries. */
   readonly unfragmentedBytes?: ((to: Address) => number) | undefined;
+  /** No link sends a longer datagram in either direction; at least 1,200. */
+  readonly datagramBytesMax?: number | undefined;
   /** A link that has heard nothing for this long is down; keep-alives go out at a third of it. */
   readonly idleTimeoutMs: number;
 }
@@ -83,6 +88,10 @@ export interface EndpointDeps {
   readonly crypto: Crypto;
   /** Hands one datagram to the network; the buffer is reused after the call. */
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
+  /** Absent, nobody asks why a handshake gets no answer. */
+  readonly probe?: Probe | undefined;
+  /** How many packets this machine has split into IP fragments so far. */
+  readonly fragmentedPackets?: ((to: Address) => number) | undefined;
   /** Absent, all packets are encrypted in this thread. */
   readonly sealer?: Sealer | undefined;
   readonly handler: LinkHandler;

@@ -2,13 +2,16 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { present } from "../../src/base/assert.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import { runProgram } from "../../src/cli/program/program.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { UdpRelay } from "../../src/dev/udp-relay.ts";
+import { openUdpNetwork, type UdpNetwork } from "../../src/io/udp-network.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
 import { runAt } from "../cli/run-at.ts";
+import { sharedCluster } from "./shared-cluster.ts";
 
 // The members know each other by the relay's ports, which let no client through. Their own ports stand for published ones.
 const dir = mkdtempSync(join(tmpdir(), "kvd-networks-test-"));
@@ -54,4 +57,38 @@ t.test("members that only this host cannot reach are not called down", async (t)
     [],
     "and doctor fits a terminal",
   );
+});
+
+t.test("endpoints of two clusters are named", async (t) => {
+  const both = at(...published, ...(await sharedCluster(1)).endpoints());
+  const { status, stdout } = await runAt(both, KVADM, ["doctor"], "20s");
+  t.equal(status, 7);
+  t.match(stdout, /endpoints: \S+ belongs to another cluster/);
+});
+
+/** A port that passes datagrams to n1 and back, up to these lengths. */
+async function narrowPath(t: { teardown(action: () => void): unknown }, there: number, back: number) {
+  const open = async (): Promise<UdpNetwork> => {
+    const network = await openUdpNetwork({ host: "127.0.0.1", port: 0 });
+    t.teardown(() => network.close());
+    return network;
+  };
+  const [front, node] = [await open(), present(cluster.addresses()[0], "n1")];
+  const ways = new Map<number, Promise<UdpNetwork>>();
+  front.onDatagram(async (datagram, client) => {
+    const way = ways.get(client.port) ?? open();
+    if (!ways.has(client.port)) {
+      ways.set(client.port, way);
+      (await way).onDatagram((answer) => answer.length <= back && front.send(client, answer));
+    }
+    if (datagram.length <= there) (await way).send(node, datagram);
+  });
+  return `127.0.0.1:${front.local.port}`;
+}
+
+t.test("an error names a path that drops large packets, in either direction", async (t) => {
+  await runAt(cluster, KVCLI, ["put", "large", "x".repeat(1500)], "60s");
+  const paths = [await narrowPath(t, 1100, 65_000), await narrowPath(t, 65_000, 1100)];
+  const gets = paths.map((path) => runAt(at(path), KVCLI, ["get", "large"], "4s"));
+  for (const { stderr } of await Promise.all(gets)) t.match(stderr, /the path drops those of 1,200 bytes/);
 });

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import type { Socket } from "node:dgram";
 import { EventEmitter } from "node:events";
 import t from "tap";
@@ -108,3 +109,43 @@ t.test("an address that cannot be had is refused with its reason", async (t) => 
     t.match(error, { code, address });
   }
 });
+
+/** Runs in a network namespace, where it may change addresses. Prints who answered, and who else could bind the port. */
+const TWO_ADDRESSES = `
+  import { execFileSync } from "node:child_process";
+  import { createSocket } from "node:dgram";
+  import { once } from "node:events";
+  import { openUdpNetwork } from ${JSON.stringify(new URL("../../src/io/udp-network.js", import.meta.url))};
+  const ip = (words) => execFileSync("ip", words.split(" "));
+  ip("link set lo up");
+  ip("address add 10.9.0.1/32 dev lo");
+  const node = await openUdpNetwork({ host: "::", port: 7400 });
+  node.onDatagram((bytes, from) => node.send(from, bytes));
+  const client = createSocket("udp4");
+  await once(client.bind(0, "127.0.0.1"), "listening");
+  const ask = async (host) => {
+    client.send("?", 7400, host);
+    return (await once(client, "message"))[1].address;
+  };
+  const seen = [await ask("10.9.0.1")];
+  ip("address add 10.9.0.2/32 dev lo");
+  await node.followAddresses();
+  seen.push(await ask("10.9.0.2"), await ask("127.0.0.1"));
+  for (const host of ["10.9.0.2", "127.0.0.2", "0.0.0.0"]) {
+    const rival = createSocket({ type: "udp4", reuseAddr: true }).bind(7400, host);
+    seen.push(await once(rival, "listening").then(() => "taken", ({ code }) => code));
+  }
+  console.log(seen.join(" "));
+  process.exit();
+`;
+const hasNamespaces = spawnSync("unshare", ["-rn", "ip", "link"]).status === 0;
+
+t.test(
+  "a listener answers from the address that was asked, also a new one, and shares its port with nobody",
+  { skip: !hasNamespaces && "unshare and ip cannot make a network namespace here" },
+  async (t) => {
+    const argv = ["-rn", process.execPath, "--input-type=module", "-e", TWO_ADDRESSES];
+    const { stdout, stderr } = spawnSync("unshare", argv, { encoding: "utf8", timeout: 60_000 });
+    t.equal(stdout + stderr, "10.9.0.1 10.9.0.2 127.0.0.1 EADDRINUSE EADDRINUSE EADDRINUSE\n");
+  },
+);

@@ -341,3 +341,19 @@ t.test("requests sent one at a time take two packets each, and one acknowledgeme
   world.run(1000);
   t.equal(world.transmitted - before, 201);
 });
+
+t.test("the largest datagram of one side binds both", async (t) => {
+  const world = new LossyWorld(1);
+  const a = world.host({ isSameHost: () => true });
+  const b = world.host({ isSameHost: () => true, datagramBytesMax: 1300 });
+  let longest = 0;
+  world.filter = (_from, _to, { length }) => {
+    longest = Math.max(longest, length);
+    return true;
+  };
+  a.endpoint.connect(b.address, Uint8Array.of(1), world.nowMs);
+  world.run(10);
+  for (const { endpoint, link } of [a, b]) endpoint.sendMessage(link, numbered(0, 100_000));
+  t.ok(world.runUntil(() => a.payloads.length + b.payloads.length === 2, 1000));
+  t.ok(longest > 1200 && longest <= 1300, `${longest} bytes`);
+});

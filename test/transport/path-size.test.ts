@@ -65,10 +65,45 @@ t.test("packets above the first size that vanish again and again make a black ho
       size.onLost(full(size, nowMs), nowMs + 5);
       size.onLost(full(size, nowMs), nowMs + 5);
     }
-    return size.isBlackHole;
+    return size.isTooLarge;
   };
   t.notOk(lose(0, 2100, 300), "seven times");
   size.onArrived(full(size, 2100), 2105);
   t.notOk(lose(2200, 3100, 10), "not for long");
   t.ok(lose(3100, 3300, 10));
 });
+
+t.test("a probe that arrives only as IP fragments does not count", async (t) => {
+  let fragmented = 7;
+  const size = new PathSize(
+    1200,
+    () => 1472,
+    () => fragmented,
+  );
+  for (let count = 0; count < 32; count++) size.onArrived(full(size, 0), 0);
+  for (let bytes = size.takeProbe(); bytes !== undefined; bytes = size.takeProbe()) {
+    if (bytes > 1300) fragmented++;
+    size.onArrived({ bytes, sentMs: 0, triesPath: true }, 0);
+  }
+  t.equal(size.bytes, 1232);
+});
+
+t.test(
+  "a size is given up when the machine begins to split its packets, but not for a few others",
+  async (t) => {
+    let fragmented = 0;
+    const size = new PathSize(
+      1200,
+      () => 1472,
+      () => fragmented,
+    );
+    search(size, 1472, 0);
+    for (let nowMs = 0; nowMs < 3000; nowMs += 10) {
+      if (nowMs % 100 === 0) fragmented++;
+      size.onArrived(full(size, nowMs), nowMs);
+    }
+    t.notOk(size.isTooLarge);
+    for (let nowMs = 3000; nowMs < 6000; nowMs += 10, fragmented++) size.onArrived(full(size, nowMs), nowMs);
+    t.ok(size.isTooLarge);
+  },
+);

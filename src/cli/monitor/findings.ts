@@ -1,6 +1,6 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
-import { hasMajority, leaderOf, outageOf, type Surveyed } from "./survey.ts";
+import { hasMajority, leaderOf, linkOf, outageOf, type Surveyed } from "./survey.ts";
 
 /**
  * `critical`: data or service is at risk now. `warning`: the next fault may do more harm than it should. `advice`:
@@ -71,6 +71,13 @@ export function doctorText(findings: readonly Finding[]): string {
 function serviceFindings(members: readonly Surveyed[], isEnough: boolean): readonly Finding[] {
   const outage = outageOf(members);
   if (outage === undefined) return [];
+  if (answeredOf(members).length === 0) {
+    const consequence = "the cluster may well serve others";
+    const remedy = "repeat it on a member's host, or with a longer --timeout";
+    return [{ severity: "warning", subject: "cluster", evidence: outage, consequence, remedy }];
+  }
+  // Silence towards this host is no reason to give a member up while another one has a link to it.
+  const isLinked = members.some(({ name, status }) => !status && members.some((one) => linkOf(one, name)));
   const start = "start the members that do not answer: systemctl status kvd; journalctl -u kvd";
   const recover = "if the disks of a majority are lost for good, kvadm recover salvages the remaining data";
   return [
@@ -79,20 +86,30 @@ function serviceFindings(members: readonly Surveyed[], isEnough: boolean): reado
       subject: "cluster",
       evidence: outage,
       consequence: "all writes and linearizable reads fail",
-      remedy: isEnough ? start : `${start}; ${recover}`,
+      remedy: isEnough || isLinked ? start : `${start}; ${recover}`,
     },
   ];
 }
 
 function silent(member: Surveyed, isEnough: boolean): Finding {
+  const { name, endpoint, cause, reachedBy } = member;
+  const evidence = `no answer from ${endpoint}${cause === undefined ? "" : `, which ${cause}`}`;
+  if (reachedBy !== undefined)
+    return {
+      severity: "warning",
+      subject: name,
+      evidence: `it runs and answers ${reachedBy}, but this host gets ${evidence}`,
+      consequence: "it takes part in the cluster, but its own state cannot be checked from here",
+      remedy: "add an address of it that this host reaches to --endpoints, or repeat this on a member's host",
+    };
   return {
     severity: "warning",
-    subject: member.name,
-    evidence: `no answer from ${member.endpoint}`,
+    subject: name,
+    evidence,
     consequence: isEnough
       ? "the cluster may become unavailable if another member fails"
       : "the cluster is unavailable until a majority answers",
-    remedy: `on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${member.endpoint}/udp`,
+    remedy: `on its host: systemctl status kvd; journalctl -u kvd; check that the firewall allows ${endpoint}/udp`,
   };
 }
 

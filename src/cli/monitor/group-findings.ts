@@ -22,7 +22,9 @@ export function groupFindings(survey: GroupSurvey | undefined): readonly Finding
 
 function outage(map: ShardMap, group: SurveyedGroup): readonly Finding[] {
   const { id, hasMajority, leader } = group;
-  if (leader !== undefined && !isLost(map, id)) return [];
+  // Without any report, its members run but this host cannot reach them.
+  const isUnseen = hasMajority && group.best === undefined;
+  if ((leader !== undefined || isUnseen) && !isLost(map, id)) return [];
   const [evidence, remedy] = !hasMajority
     ? [`no majority: no answer from ${awayNames(group)}`, wayOut(map, group)]
     : isLost(map, id)

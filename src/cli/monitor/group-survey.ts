@@ -6,7 +6,7 @@ import type { RequestOptions } from "../../client/options.ts";
 import { groupOf, isInUse, type ShardMap } from "../../kv/shards/map.ts";
 import type { ShardView } from "../../wire/shard-codec.ts";
 import type { GroupStatus } from "../../wire/status-messages.ts";
-import { outageOf, type Surveyed, surveyAgain, votersOf } from "./survey.ts";
+import { isRunning, outageOf, type Surveyed, surveyAgain, votersOf } from "./survey.ts";
 
 /** A member of a group, and its report on that group. */
 export interface Replica {
@@ -121,6 +121,8 @@ export function groupSurvey(view: ShardView, members: readonly Surveyed[]): Grou
 
 function surveyedGroup(id: GroupId, names: readonly string[], members: readonly Surveyed[]): SurveyedGroup {
   const nodeOf = (name: string) => members.find((member) => member.name === name)?.status;
+  const running = members.filter((member) => names.includes(member.name) && isRunning(member));
+  const hidden = running.filter(({ status }) => status === undefined);
   const replicas = names.map((name) => ({
     name,
     isRemoved: members.every((member) => member.name !== name),
@@ -128,15 +130,17 @@ function surveyedGroup(id: GroupId, names: readonly string[], members: readonly 
   }));
   const reports = replicas.flatMap(({ status }) => status ?? []);
   const isMajority = ({ length }: readonly unknown[]): boolean => 2 * length > names.length;
-  const leader = replicas.find(
-    ({ name, status }) => status?.leader === name && isMajority(reports.filter((one) => one.leader === name)),
-  );
+  // A member that only this host cannot reach is taken to follow the leader that the others name.
+  const leader = running.find(({ name, status }) => {
+    const followers = reports.filter((one) => one.leader === name);
+    const own = replicas.find((one) => one.name === name)?.status;
+    const claims = status === undefined ? followers.length > 0 : own?.leader === name;
+    return claims && isMajority([...followers, ...hidden]);
+  });
   return {
     id,
     replicas,
-    hasMajority:
-      (id !== GROUP_ZERO && names.length === 0) ||
-      isMajority(names.filter((name) => nodeOf(name) !== undefined)),
+    hasMajority: (id !== GROUP_ZERO && names.length === 0) || isMajority(running),
     leader: leader?.name,
     best: reports.toSorted((left, right) => right.applied - left.applied)[0],
   };

@@ -15,6 +15,7 @@ import { HISTORY_WINDOW, type HistoryWindow } from "../../node/requests/compacti
 import { SNAPSHOT_PERIOD, type SnapshotPeriod } from "../../node/state/snapshots/snapshot-maker.ts";
 import type { RecorderSettings } from "../../node/trace/recorder.ts";
 import { LOG_TAIL, type LogTailBounds } from "../../paxos/log-tail.ts";
+import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE } from "../../transport/packet.ts";
 import { LOG_FORMATS, LOG_LEVELS } from "../daemon/log-lines.ts";
 import { readYaml } from "../files/yaml-file.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
@@ -28,6 +29,8 @@ export interface Config {
   readonly name: string | undefined;
   readonly data_dir: string;
   readonly listen: Address | undefined;
+  /** The longest UDP payload on this node's links, in both directions. */
+  readonly datagramBytesMax: number | undefined;
   /** `auto` follows the data directory: encrypted if it has keys. */
   readonly security: "encrypted" | "plain" | "auto";
   readonly log_level: (typeof LOG_LEVELS)[number];
@@ -104,6 +107,9 @@ const SETTINGS = {
   name: z.string({ error: "a name is needed" }).min(1, "a name is needed").optional(),
   data_dir: path("a directory is needed: the one that kvd init made"),
   listen: endpoint("IP:PORT is needed").optional(),
+  datagram_max: setting("a size from 1200 to 60KiB is needed", (text) =>
+    isBetween(sizeBytes(text), DATAGRAM_BYTES_SAFE, DATAGRAM_BYTES_MAX) ? text : undefined,
+  ).default("60KiB"),
   security: choice(SECURITY).default("encrypted"),
   log_level: choice(LOG_LEVELS, LEVEL_NAMES).default("info"),
   log_format: choice(LOG_FORMATS).default("text"),
@@ -241,6 +247,7 @@ function toConfig(checked: Checked): Config {
     name: checked.name,
     data_dir: checked.data_dir,
     listen: checked.listen === undefined ? undefined : parseEndpoint(checked.listen),
+    datagramBytesMax: sizeBytes(checked.datagram_max),
     security: checked.security,
     log_level: checked.log_level,
     log_format: checked.log_format,

@@ -1,5 +1,6 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { Clock } from "../../base/seams.ts";
+import { type Silence, silenceText } from "../../transport/echo.ts";
 import { hintText } from "../../transport/hint.ts";
 import type { Remote } from "../../transport/keyring.ts";
 import { SEALED_BODY_BYTES_MAX } from "../../transport/sealed-handshake.ts";
@@ -34,6 +35,8 @@ export interface HandshakesDeps {
 /** Decides who may open a link to this node, and tells clients what they need to know of the cluster. */
 export class Handshakes {
   readonly #deps: HandshakesDeps;
+  /** The cause that was logged for each silent member, by name. */
+  readonly #silences = new Map<string, Silence>();
 
   constructor(deps: HandshakesDeps) {
     this.#deps = deps;
@@ -70,6 +73,19 @@ export class Handshakes {
     // A link that was renewed has a successor.
     else if (reason !== "no_answer" && this.#deps.peers.linkTo(node) === undefined)
       this.#deps.log("info", "peer_down", { peer, reason });
+  }
+
+  /** A member that is merely down is no fault of this node, so only a narrow path raises an alarm. */
+  onSilence(link: LinkId, cause: Silence): void {
+    const { peers, roster, alarms, log } = this.#deps;
+    const node = peers.memberOf(link);
+    if (node === undefined || peers.linkTo(node) !== undefined) return;
+    const peer = roster.nameOf(node);
+    if (this.#silences.get(peer) === cause) return;
+    this.#silences.set(peer, cause);
+    const text = `${peer} ${silenceText(cause)}`;
+    if (cause === "narrow_path") alarms.raise(peer, text);
+    else log("info", "peer_unreachable", { peer, cause, text });
   }
 
   #admitClient(clusterId: Uint8Array): Admission {
@@ -117,6 +133,7 @@ export class Handshakes {
   #onPeerUp(link: LinkId, hello: PeerHello, initiator: boolean): void {
     const verdict = this.#deps.peers.onUp(link, hello, initiator);
     if (verdict === undefined) {
+      this.#silences.delete(this.#deps.roster.nameOf(hello.node));
       this.#deps.alarms.clear(this.#deps.roster.nameOf(hello.node));
       this.#deps.log("info", "peer_up", {
         peer: this.#deps.roster.nameOf(hello.node),

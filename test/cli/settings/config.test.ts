@@ -41,6 +41,7 @@ t.test(
       name: "default",
       data_dir: "--data-dir",
       listen: "default",
+      datagram_max: "default",
       security: "kvd.yaml:2",
       log_level: "KVD_SERVER_LOG_LEVEL",
       log_format: "default",
@@ -72,6 +73,8 @@ t.test("the log's tail and the snapshot interval are set in slots and bytes", as
   const { config } = load(`${GOOD}tail:\n  slots: 7\n  bytes: 1KiB\nsnapshot:\n  slots: 9\n  bytes: 2KiB\n`);
   t.match(config, { tail: { slots: 7, bytes: 1024 }, snapshotPeriod: { slots: 9, bytes: 2048 } });
   t.match(errorOf(`${GOOD}tail.slots: 0\n`), /kvd\.yaml:3: tail\.slots: a .*number/);
+  t.equal(load(`${GOOD}datagram_max: 1300\n`).config.datagramBytesMax, 1300);
+  t.match(errorOf(`${GOOD}datagram_max: 1100\n`), /datagram_max: a size from 1200 to 60KiB/);
   t.match(errorOf(`${GOOD}snapshot.bytes: many\n`), /kvd\.yaml:3: snapshot\.bytes: a size/);
 });
 

@@ -7,7 +7,7 @@ import { groupTable, jsonGroups } from "../../monitor/group-table.ts";
 import { jsonMember } from "../../monitor/member-json.ts";
 import { statusTable } from "../../monitor/status-table.ts";
 import type { Surveyed } from "../../monitor/survey.ts";
-import { leaderOf, outageOf } from "../../monitor/survey.ts";
+import { bestInformed, leaderNameOf, leaderOf, outageOf } from "../../monitor/survey.ts";
 import type { Command, Run } from "../../program/command.ts";
 import type { ExitCode } from "../../program/exit-codes.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
@@ -17,6 +17,7 @@ import type { Result } from "../../program/result.ts";
 import { withClient } from "../../session/session.ts";
 import { askNamedGroup, GROUP_OPTION } from "../../shards/group-option.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../terminal/live-view.ts";
+import { wrapped } from "../../terminal/physical-lines.ts";
 import { columnsOf } from "../../terminal/table.ts";
 
 const WATCH_MS = 1_000;
@@ -77,7 +78,7 @@ function textOf(seen: Seen, columns: number): string {
     ...(groups === undefined ? [] : [groupTable(groups, columns)]),
   ];
   const { verdict, reason } = verdictOn(seen);
-  return [...tables, `${verdict}: ${reason}\n`].join("\n");
+  return [...tables, wrapped(`${verdict}: ${reason}\n`, columns)].join("\n");
 }
 
 /** How the cluster is. It is degraded while it serves although a member is silent or has an alarm. */
@@ -94,9 +95,10 @@ function verdictOn({ members, groups }: Seen): {
   const down = groups && groupsInUse(groups).find(({ hasMajority }) => !hasMajority);
   const outage = outageOf(members) ?? (down && `group ${down.id} has no majority: see kvadm doctor`);
   if (outage !== undefined) return { verdict: "unavailable", reason: outage };
-  const leader = leaderOf(members);
-  const leading = `${leader?.name} leads at revision ${leader?.status?.revision}`;
-  const troubles = members.flatMap(({ name, status }) => {
+  const { revision } = leaderOf(members)?.status ?? bestInformed(members) ?? {};
+  const leading = `${leaderNameOf(members)} leads at revision ${revision}`;
+  const troubles = members.flatMap(({ name, status, reachedBy }) => {
+    if (reachedBy !== undefined) return [`this host cannot reach ${name}`];
     if (status === undefined) return [`${name} does not answer`];
     return status.alarms.length === 0 ? [] : [`${name} has an alarm`];
   });
@@ -132,12 +134,12 @@ function resultOf(run: Run, seen: Seen): Result {
     kind: "status",
     json: {
       verdict: verdictOn(seen).verdict,
-      leader: leader?.name ?? null,
+      leader: leaderNameOf(members) ?? null,
       revision: leader?.status?.revision ?? null,
       nodes: members.map(jsonMember),
       ...(groups && { groups: jsonGroups(groups) }),
     },
     text: textOf(seen, columnsOf(run.terminal)),
-    value: `${leader?.name ?? ""}\n`,
+    value: `${leaderNameOf(members) ?? ""}\n`,
   };
 }

@@ -13,8 +13,8 @@ import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { systemLookup } from "../../../io/system-lookup.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
-import { BindError, EVERYWHERE, openUdpNetwork, type UdpNetwork } from "../../../io/udp-network.ts";
-import { unfragmentedBytes } from "../../../io/unfragmented-bytes.ts";
+import { BindError, EVERYWHERE, openUdpNetwork, probeUdp, type UdpNetwork } from "../../../io/udp-network.ts";
+import { fragmentedPackets, unfragmentedBytes } from "../../../io/unfragmented-bytes.ts";
 import type { Insider } from "../../../node/access/node-keyring.ts";
 import type { Log } from "../../../node/log.ts";
 import { type MovedMember, ownMember, placeOf } from "../../../node/members/roster.ts";
@@ -92,6 +92,15 @@ const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
   unfragmentedBytes,
 };
 
+function transportOf(
+  { keyLog, datagramBytesMax }: Config,
+  log: Log,
+  sealer: SealingThread | undefined,
+): NodeDeps["openTransport"] {
+  const system = { probe: probeUdp, fragmentedPackets, onSecret: secretLogger(keyLog, log), sealer };
+  return (options, deps) => new Endpoint({ ...options, datagramBytesMax }, { ...deps, ...system });
+}
+
 async function start(run: Run): Promise<ExitCode> {
   const { config } = await configOf(run);
   const clock = new SystemClock();
@@ -124,7 +133,6 @@ async function start(run: Run): Promise<ExitCode> {
   const insider = newInsider(random);
   const key = keys && insider.key;
   const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
-  const onSecret = secretLogger(config.keyLog, log);
   const sealer = keys && new SealingThread(network, timers);
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
@@ -133,7 +141,7 @@ async function start(run: Run): Promise<ExitCode> {
       marks: openMarks(config.data_dir),
       network,
       lookup: systemLookup(network.families),
-      openTransport: (options, deps) => new Endpoint(options, { ...deps, onSecret, sealer }),
+      openTransport: transportOf(config, log, sealer),
       clock,
       timers: optimisingWhenBusy(loop),
       random,

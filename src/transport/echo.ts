@@ -1,0 +1,71 @@
+import { unreachable } from "../base/assert.ts";
+import { type Address, type Probe, TAG_BYTES } from "../base/seams.ts";
+import {
+  DATAGRAM_BYTES_SAFE,
+  PACKET_BYTES_MIN,
+  PACKET_TYPE,
+  type PacketType,
+  writeHeader,
+} from "./packet.ts";
+import type { Protection } from "./protection.ts";
+
+/** Why a node does not answer a hello. */
+export type Silence = "closed_port" | "no_route" | "forbidden" | "narrow_path" | "busy";
+
+/** Several pairs, so that random loss does not look like a narrow path. */
+const PAIRS = 4;
+
+const SILENCE_BY_ERROR: Readonly<Record<string, Silence>> = {
+  ECONNREFUSED: "closed_port",
+  ENETUNREACH: "no_route",
+  EHOSTUNREACH: "no_route",
+  EADDRNOTAVAIL: "no_route",
+  EAFNOSUPPORT: "no_route",
+  EPERM: "forbidden",
+  EACCES: "forbidden",
+};
+
+/** An echo request or reply: a plain packet of zeros. A reply is as long as its request, so it amplifies nothing. */
+export function echoPacket(type: PacketType, length: number, checksum: Protection): Uint8Array {
+  const packet = new Uint8Array(length);
+  writeHeader(packet, { type, receiver: 0, number: 0 });
+  return checksum.seal(packet, length - TAG_BYTES);
+}
+
+/** Sends small echo requests, and others as long as a hello. Calls `found` only if the result shows a cause. */
+export function explainSilence(
+  to: Address,
+  probe: Probe,
+  checksum: Protection,
+  found: (cause: Silence) => void,
+): void {
+  const pair = [DATAGRAM_BYTES_SAFE, PACKET_BYTES_MIN].map((length) =>
+    echoPacket(PACKET_TYPE.echoRequest, length, checksum),
+  );
+  probe(to, Array.from({ length: PAIRS }, () => pair).flat(), (answers, error) => {
+    const large = answers.filter(({ length }) => length === DATAGRAM_BYTES_SAFE).length;
+    const small = answers.length - large;
+    const cause = SILENCE_BY_ERROR[error ?? ""];
+    if (cause !== undefined) found(cause);
+    else if (small === PAIRS && large === 0) found("narrow_path");
+    else if (small === PAIRS && large === PAIRS) found("busy");
+  });
+}
+
+/** Cause and remedy, as a sentence that follows the name or address of the node. */
+export function silenceText(cause: Silence): string {
+  switch (cause) {
+    case "closed_port":
+      return "has nothing on that UDP port, or a firewall rejects it: is kvd running there?";
+    case "no_route":
+      return "cannot be reached from here: there is no route to it, or its host is off";
+    case "forbidden":
+      return "cannot be reached from here: a firewall forbids it";
+    case "narrow_path":
+      return "answers small packets, but the path drops those of 1,200 bytes: kvd needs an MTU of 1,228 (1,248 with IPv6) in both directions";
+    case "busy":
+      return "is running, but takes no new link: it is overloaded, or has as many links as it allows";
+    default:
+      return unreachable(cause);
+  }
+}
