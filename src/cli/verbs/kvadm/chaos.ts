@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Chaos, type ChaosReport } from "../../../dev/chaos.ts";
 import { DevCluster, type DevOptions } from "../../../dev/cluster.ts";
+import { pause } from "../../../io/system-timers.ts";
 import type { Run } from "../../program/command.ts";
 import { EXIT_CODES } from "../../program/exit-codes.ts";
 import { formatOf, print } from "../../program/output.ts";
@@ -33,7 +34,10 @@ export async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
     tell(`seed ${seed}; the cluster is in ${dir}`);
     if (DevCluster.exists(dir)) DevCluster.open({ dir }).resumeAll();
     const cluster = await DevCluster.up({ ...wanted, dir });
-    setTimeout(() => over.abort(), durationMs).unref();
+    pause(durationMs, over.signal).then(
+      () => over.abort(),
+      () => undefined,
+    );
     report = await new Chaos(cluster, {
       seed,
       tell,
@@ -46,6 +50,7 @@ export async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
       if (DevCluster.exists(dir)) await DevCluster.open({ dir }).down();
       if (report?.violation === undefined) await rm(dir, { recursive: true, force: true });
     }
+    over.abort();
     signals.release();
   }
 }
