@@ -216,6 +216,9 @@ export function outageOf(members: readonly Surveyed[]): string | undefined {
   const majority = Math.floor(voters.length / 2) + 1;
   if (!hasMajority(members)) return `no majority: ${answering}, and ${majority} are needed`;
   if (leaderNameOf(members) !== undefined) return undefined;
+  const copy = members.find(({ status }) => status?.alarms.some((text) => text.startsWith("copied: ")));
+  if (copy !== undefined)
+    return `no leader: ${copy.name} runs from a copy and does not vote yet; see its alarm`;
   return `no leader: ${answering}; a majority elects a leader within a second`;
 }
 

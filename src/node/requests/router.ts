@@ -27,6 +27,7 @@ export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
   readonly relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
   readonly transport: Pick<TransportService, "sendMessage" | "measure">;
   readonly counters: Pick<Counters, "add" | "addRequest">;
+  readonly members: { readonly vouching: { readonly mayVote: boolean } };
 }
 
 /** What all requests of one packet share. */
@@ -138,8 +139,10 @@ export class Router {
   }
 
   #pong({ link }: Origin, { wantsStanding }: Extract<Request, { kind: "ping" }>): ReplyBody {
-    const standing = wantsStanding && this.#standings.askedAt(link, this.#deps.clock.nowMs());
-    return standing === undefined ? { kind: "pong" } : { kind: "pong", standing };
+    // A standing says that this node has promised nothing higher, which an old copy cannot know.
+    const isGiven = wantsStanding && this.#deps.members.vouching.mayVote;
+    const standing = isGiven && this.#standings.askedAt(link, this.#deps.clock.nowMs());
+    return standing ? { kind: "pong", standing } : { kind: "pong" };
   }
 
   /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */

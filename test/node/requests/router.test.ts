@@ -131,6 +131,7 @@ class Bench {
     });
     const { rights } = this;
     this.router = new Router({
+      members: { vouching: { mayVote: true } },
       identity,
       name: "n1",
       clock,
