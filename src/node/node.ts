@@ -101,7 +101,14 @@ export class KvdNode {
     const { peers, founding } = members;
     const refusals = new Refusals({ clock, counters, log });
     const replying = { name, transport, counters, measures, refusals, founding };
-    const rights = new LinkRights({ isEncrypted: keys !== undefined, transport, peers, principals, insider });
+    const rights = new LinkRights({
+      isEncrypted: keys !== undefined,
+      transport,
+      peers,
+      principals,
+      keyring,
+      insider,
+    });
     const shared = { ...base, members, rights, replying };
     const groups = new Groups(new Group(core, shared), time, shared);
     const status = new Status({ ...base, name, version: options.version, peers, founding, groups });
