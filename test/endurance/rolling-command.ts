@@ -21,8 +21,9 @@ A lock takes some requests, one after the other: it is shown by itself, and must
 Exit codes: 0 no request failed, none took longer than two seconds, no write was lost; 1 otherwise; 2 usage.
 
 With --from, DIR is a built checkout of an earlier release. An encrypted, sharded cluster of that release is
-upgraded to this build, one node after the other, while shards move. Clients of both versions, and HTTP, repeat
-every write under its id on every mix of versions. Exit code 0: each ran exactly once, and the replicas are equal.`;
+upgraded to this build, one node after the other, while shards move. Clients of both versions, and HTTP,
+repeat every write under its id on every mix of versions.
+Exit code 0: each ran exactly once, and the replicas are equal.`;
 
 const SLOWEST_MS_MAX = 2_000;
 const VERSIONS = ["0.1.0-old", "0.1.0-new"] as const;
