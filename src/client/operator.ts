@@ -142,10 +142,28 @@ export class Operator {
   }
 
   /** The hash of a node's state at the watermark `at`, or at its current watermark if `at` is 0. */
-  async stateHash(address: Address, at: Slot, options: RequestOptions = {}): Promise<HashAnswer> {
+  stateHash(address: Address, at: Slot, options: RequestOptions = {}): Promise<HashAnswer> {
+    return this.#askHash(address, { at }, options);
+  }
+
+  /** Makes a node verify all rows of its state. `stateHash` tells when it has finished. A node that finds damage exits. */
+  scrub(address: Address, options: RequestOptions = {}): Promise<HashAnswer> {
+    return this.#askHash(address, { at: 0 as Slot, scrub: true }, options);
+  }
+
+  async #askHash(
+    address: Address,
+    what: { at: Slot; scrub?: true },
+    options: RequestOptions,
+  ): Promise<HashAnswer> {
     const target = nodeAt(address);
     refuseUnfit("option", options, REQUEST_NAMES);
-    const request = (id: number, timeoutMs: number): Request => ({ kind: "state-hash", id, timeoutMs, at });
+    const request = (id: number, timeoutMs: number): Request => ({
+      kind: "state-hash",
+      id,
+      timeoutMs,
+      ...what,
+    });
     const { kind, ...answer } = expectBody(await this.#caller.ask(target, request, options), "state-hash");
     return answer;
   }

@@ -6,8 +6,8 @@ import type { kvd } from "./schema.generated.js";
 type HashBody = Extract<ReplyBody, { kind: "state-hash" }>;
 
 export function hashBody(head: ReplyHead, body: HashBody): kvd.StateHashReply.$Properties {
-  const { watermark, at, state } = body;
-  return { ...head, watermark, at, known: state !== undefined, ...(state ?? {}) };
+  const { watermark, at, state, isScrubbing = false } = body;
+  return { ...head, watermark, at, isScrubbing, known: state !== undefined, ...(state ?? {}) };
 }
 
 export function hashField(body: kvd.StateHashReply): HashBody {
@@ -17,5 +17,6 @@ export function hashField(body: kvd.StateHashReply): HashBody {
     watermark: slotField(body.watermark, "watermark"),
     at: slotField(body.at, "requested watermark"),
     state: body.known ? state : undefined,
+    ...(body.isScrubbing && { isScrubbing: true }),
   };
 }

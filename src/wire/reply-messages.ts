@@ -117,6 +117,8 @@ export interface HashAnswer {
   readonly at: Slot;
   /** The state at `at`; undefined if the node has not reached it yet, or no longer remembers it. */
   readonly state: { readonly hash: number; readonly keys: number } | undefined;
+  /** The node is still verifying its rows, as `scrub` has asked. */
+  readonly isScrubbing?: true;
 }
 
 /** A part of a node's log. */

@@ -224,6 +224,7 @@ export function readStateHash(reader: protobuf.Reader): Request {
     id: countField(body.id, "id"),
     timeoutMs: amountField(body.timeoutMs, "time-out"),
     at: slotField(body.at, "watermark"),
+    ...(body.scrub && { scrub: true }),
   };
 }
 

@@ -123,7 +123,13 @@ type Question =
   | { readonly kind: "refetch"; readonly id: number; readonly timeoutMs: number }
   | ChangeKeysRequest
   /** Asks for the hash of the state at the watermark `at`; 0 means the applied watermark. */
-  | { readonly kind: "state-hash"; readonly id: number; readonly timeoutMs: number; readonly at: Slot }
+  | {
+      readonly kind: "state-hash";
+      readonly id: number;
+      readonly timeoutMs: number;
+      readonly at: Slot;
+      readonly scrub?: true;
+    }
   /** Asks for one page of what the node's recorder holds; answered with a chunk. */
   | { readonly kind: "recording"; readonly id: number; readonly timeoutMs: number; readonly page: number }
   | SnapshotRequest

@@ -39,6 +39,31 @@ export const FULL_FAULTS: readonly Fault[] = [
       }),
   },
   {
+    name: "a disk that the store fills, then deletes",
+    promised: "no_space in time; writes come back after a compaction",
+    run: (bench) =>
+      onSmallDisk(bench, async ({ name }) => {
+        const { client } = bench;
+        const options = { timeoutMs: 60_000 };
+        const isTaken = (key: string): Promise<boolean> =>
+          client.put(key, new Uint8Array(MIB / 4), { timeoutMs: 15_000 }).then(
+            () => true,
+            (error: unknown) => {
+              if (error instanceof KvdError && error.failure.code === "no_space") return false;
+              throw error;
+            },
+          );
+        await bench.handOverTo(name);
+        let count = 0;
+        while (await isTaken(`filler/${count}`))
+          if (++count > 1000 || !bench.daemon(name).isRunning)
+            throw new Deviation("no put was refused in time");
+        await client.compact((await client.deleteRange({ prefix: "filler/", ...options })).revision, options);
+        await bench.until("a put is taken again", () => isTaken("filler/last"));
+        return `refused after ${count / 4} MiB; came back; ${await bench.returns(name)}`;
+      }),
+  },
+  {
     name: "a full disk, then freed",
     promised: "goes on or ends with why, the others go on; after it equal",
     run: (bench) =>
@@ -53,6 +78,8 @@ export const FULL_FAULTS: readonly Fault[] = [
         await bench.kill(name);
         const again = start();
         const ending = await again.endingWithin(5000);
+        if (ending !== undefined && !/its disk is full/.test(ending.text))
+          throw new Deviation(`a start does not say that the disk is full: ${lastLine(ending.text)}`);
         const second = ending === undefined ? "starts" : lastLine(ending.text);
         ballast.free();
         await bench.kill(name);

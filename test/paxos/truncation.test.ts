@@ -39,6 +39,21 @@ t.test("the log is dropped in steps, below what every state and the watermark al
   t.ok(log.firstKept > 4000 && log.firstKept <= 5000, "never above the learned watermark");
 });
 
+t.test("a few large slots are worth a truncation too", async (t) => {
+  for (const [learnedBytes, firstKept] of [
+    [49, 1],
+    [50, 10],
+  ]) {
+    const log = new Log({ read: () => undefined }, { ...FRESH_LOG, learned: s(10), end: s(10) });
+    const truncation = new Truncation(log, new Outbox(), { slots: 10_000, bytes: 1000 });
+    Object.defineProperty(log, "learnedBytes", { value: learnedBytes });
+    truncation.onStateDurable(s(10));
+    truncation.onEverywhere(s(10));
+    truncation.onTick();
+    t.equal(log.firstKept, firstKept);
+  }
+});
+
 t.test("a truncation by itself is not an urgent write", async (t) => {
   const log = new Log({ read: () => undefined }, { ...FRESH_LOG, learned: s(5000), end: s(5000) });
   const outbox = new Outbox();

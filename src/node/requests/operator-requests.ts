@@ -110,6 +110,7 @@ export class OperatorRequests {
       case "change-keys":
         return this.#changeKeys(origin, request.change);
       case "state-hash":
+        if (request.scrub) group.state.scrub?.hurry();
         return this.#tellHash(origin, request.at);
       case "recording":
         return this.#serveRecording(origin, request.page);
@@ -166,7 +167,8 @@ export class OperatorRequests {
     const { hashes } = state;
     const { watermark } = hashes;
     const asked = at === 0 ? watermark : at;
-    replies.answer(origin, { kind: "state-hash", watermark, at: asked, state: hashes.at(asked) });
+    const scrub = state.scrub?.isHurrying === true && { isScrubbing: true as const };
+    replies.answer(origin, { kind: "state-hash", watermark, at: asked, state: hashes.at(asked), ...scrub });
   }
 
   #serveSnapshot(origin: Origin, request: Extract<Request, { kind: "snapshot" | "chunk" }>): void {

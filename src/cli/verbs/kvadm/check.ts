@@ -27,12 +27,14 @@ import { checkHistoryCommand } from "./check-history.ts";
 /** The default time to wait for lagging members. */
 const TIMEOUT_MS = 30_000;
 const POLL_MS = 50;
+/** The part of the time that may pass while the members verify their rows. The rest is for the comparison. */
+const SCRUB_PART = 3 / 4;
 
 /** `kvadm check`: verifies that all members derived the same state from the log. */
 export const checkCommand: Command = {
   usage: "check",
   describe:
-    "compare the hash of every member's state at one slot, in each group; exit status 1 when two differ",
+    "have every member verify its rows, and compare the hashes of their states at one slot, in each group; exit status 1 when two differ",
   examples: [
     ["$0 check", "a line for each member: slot, hash, keys, verdict"],
     ["$0 check --timeout 10m -o json", "wait up to ten minutes for a member that is catching up"],
@@ -71,9 +73,34 @@ function check(run: Run): Promise<Result> {
 }
 
 async function compare(run: Run, group: AskedGroup, endMs: number): Promise<Checked> {
-  const asked = await settle(run, group, endMs);
+  const members = await scrub(run, group, endMs);
+  const asked = await settle(run, { ...group, members }, endMs);
   const hashed = asked.map(({ member: { name }, answer }) => ({ name, hash: answer?.state?.hash }));
   return { ...compareStates(hashed), id: group.id, asked };
+}
+
+/** Has the members verify their rows, and waits for that. Returns them, without the status of those that fell silent. */
+async function scrub(run: Run, { id, operator, members }: AskedGroup, endMs: number): Promise<Surveyed[]> {
+  const untilMs = performance.now() + (endMs - performance.now()) * SCRUB_PART;
+  const limits = { timeoutMs: timeoutOf(run) };
+  const scrubOne = async (member: Surveyed): Promise<Surveyed> => {
+    if (member.status === undefined) return member;
+    let answer = await operator.scrub(member.address, limits).catch(noAnswer);
+    while (answer?.isScrubbing && performance.now() < untilMs) {
+      await pause(POLL_MS);
+      ({ answer } = await askOne(run, operator, { member, at: slot(0) }));
+    }
+    const rows = `its rows of ${groupName(id)}`;
+    if (answer?.isScrubbing)
+      print(run, {
+        note: `kvadm: ${member.name} is still verifying ${rows}; a longer --timeout waits for that\n`,
+      });
+    if (answer !== undefined) return member;
+    const why = "a node that finds damage exits, and repairs its state at the next start; see its log";
+    print(run, { note: `kvadm: ${member.name} fell silent while it verified ${rows}: ${why}\n` });
+    return { ...member, status: undefined };
+  };
+  return Promise.all(members.map(scrubOne));
 }
 
 /**

@@ -1,10 +1,11 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { openClient } from "../../../../src/client/open.ts";
 import { DevCluster } from "../../../../src/dev/cluster.ts";
+import { until } from "../../../until.ts";
 import { runAt } from "../../run-at.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-check-test-"));
@@ -53,4 +54,18 @@ t.test("a member that does not answer leaves the question open", async (t) => {
   t.equal(status, 7);
   t.match(stdout, /^NODE +SLOT +HASH +KEYS +VERDICT\nn1 +\d+ +[0-9a-f]{14} +\d+ +equal\n/);
   t.match(stdout, /\nn3 +- +- +- +no answer\n$/);
+});
+
+t.test("a flipped bit in a row that nobody reads is found", async (t) => {
+  const { dir: data = "", log = "" } = cluster.list()[1] ?? {};
+  const file = join(data, "state-1", "data.mdb");
+  await client.put("resting/key", "1");
+  await until("the key is on disk", async () => readFileSync(file).includes("resting/key"));
+  // Only the name changes, and it stays in order.
+  const bytes = readFileSync(file);
+  for (let at = bytes.indexOf("resting/key"); at >= 0; at = bytes.indexOf("resting/key"))
+    bytes.write("resting/kex", at);
+  writeFileSync(file, bytes, { flag: "r+" });
+  await until("n2 is reported", async () => /\nn2 .* no answer\n/.test((await kvadm("check")).stdout));
+  t.match(readFileSync(log, "utf8"), /a record fails its checks: it will be rebuilt/);
 });
