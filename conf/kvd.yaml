@@ -90,7 +90,7 @@ security: auto
 # disk:
   # Space to keep free. Below it, the leader refuses writes that need space (no_space), but allows deletes.
   # Below a quarter of it, a node accepts nothing. Both recover once space is freed.
-  # A size such as 512MiB; by default 256MiB or a twentieth of the disk, whichever is less.
+  # A size such as 512MiB; by default 256MiB. A small disk keeps a twentieth, and more as the keys grow.
   # reserve: 256MiB
 
   # The limit for log plus state. An alarm starts at 70 %; at the limit, writes are refused as above.
