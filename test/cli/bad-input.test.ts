@@ -23,7 +23,7 @@ const OF_KVCLI: readonly Row[] = [
   [["get", "a", "-E", ""], 2, /--endpoints names no endpoint; write HOST:PORT/],
   [["get", "a", "-E", "127.0.0.1:0"], 2, /'127\.0\.0\.1:0' is not HOST:PORT/],
   [["get", "a", "-E", "127.0.0.1:99999"], 2, /is not HOST:PORT/],
-  [["get", "a", ...NOBODY], 3, /no answer within 200 ms from 127\.0\.0\.1:9: is kvd running there\?/],
+  [["get", "a", ...NOBODY], 3, /no answer within 200 ms.* 127\.0\.0\.1:9\b.*: is kvd running there\?/],
   [["put", "a", "1", ...NOBODY], 3, /no answer within 200 ms/],
   [["put", "a"], 2, /argument is missing/],
   [["put", "", "1", ...NOBODY], 2, /the key is empty; keys have at least 1 byte/],

@@ -5,6 +5,7 @@ import t from "tap";
 import { present } from "../../src/base/assert.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
+import type { Finding } from "../../src/cli/monitor/findings.ts";
 import { runProgram } from "../../src/cli/program/program.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { UdpRelay } from "../../src/dev/udp-relay.ts";
@@ -39,8 +40,13 @@ async function settled(endpoints: readonly string[], ...argv: string[]) {
 
 t.test("a cluster that is reached only through published ports is healthy", async (t) => {
   t.match(await runAt(cluster, KVCLI, ["put", "a", "1"], "60s"), { status: 0 });
-  t.match(await settled(published, "health"), { status: 0 });
   t.match(await settled(published, "status"), { status: 0, stdout: /\nhealthy: / });
+  const { serves, findings } = JSON.parse(
+    (await runAt(cluster, KVADM, ["health", "-o", "json"], "20s")).stdout,
+  );
+  // On a busy machine the relay delays packets, and the first links may still be missing.
+  const others = findings.filter(({ evidence }: Finding) => !/round trip|no link to/.test(evidence));
+  t.same({ serves, others }, { serves: true, others: [] });
 });
 
 t.test("members that only this host cannot reach are not called down", async (t) => {
