@@ -5,6 +5,7 @@ import { countBefore } from "./sorted.ts";
 
 /** The style sheet has this many colours for ballots. */
 const COLOURS = 7;
+const TIME_OF_DAY = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23", timeZone: "UTC" });
 
 /** An execution with indexes, so that no move of the cursor has to read all moments. */
 export class Timeline {
@@ -49,8 +50,8 @@ export class Timeline {
     if (unit === "step") return `step ${at}`;
     if (wallMs === undefined) return `${at.toFixed(3)} ms`;
     const microseconds = Math.round((wallMs + at) * 1000);
-    const time = new Date(Math.floor(microseconds / 1000)).toISOString().slice(-13, -1);
-    return `${time}${`${microseconds % 1000}`.padStart(3, "0")}`;
+    const time = TIME_OF_DAY.format(Math.floor(microseconds / 1e6) * 1000);
+    return `${time}.${`${microseconds % 1e6}`.padStart(6, "0")}`;
   }
 
   /** The last moment that is not later than `time`, or else the first one. */
