@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import t from "tap";
+import t, { type Test } from "tap";
 import { present } from "../../src/base/assert.ts";
 import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
@@ -9,6 +9,7 @@ import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.
 import { markFenced } from "../../src/storage/directory-contents.ts";
 import { until } from "../until.ts";
 import { EncryptedCluster } from "./encrypted-cluster.ts";
+import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 const codeOf = (promise: Promise<unknown>): Promise<string> =>
@@ -16,6 +17,32 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     () => "done",
     (error: unknown) => (error instanceof KvdError ? error.failure.code : String(error)),
   );
+
+/** What the programs do for a principal with a prefix, for an old key, and for root without an admin's key. */
+async function administer(t: Test, cluster: EncryptedCluster, directory: string): Promise<void> {
+  const at = ["-E", `127.0.0.1:${cluster.endpoints[0]?.port}`, "--timeout", "30s"];
+  const run = (program: "kvcli" | "kvadm", ...args: readonly string[]) =>
+    runProgram(program, [...args, ...at], { timeoutMs: 60_000 });
+  const keyFile = join(directory, "app.key");
+  await cluster.kvadm("key", "create", "--id", "app", "--prefix", "app/", "--format", "1", "--out", keyFile);
+  t.match(await cluster.kvadm("key", "rotate", "app", "--out", keyFile), { stderr: /has format 1/ });
+  t.match(await run("kvcli", "ls", "--key-file", keyFile), { status: 0, stdout: /^app\/a\n$/ });
+  t.match(await run("kvcli", "ls"), { status: 5, stderr: /--context/ });
+  const asRoot = [
+    "--data-dir",
+    cluster.dataOf("n1"),
+    "--id",
+    "root",
+    "--role",
+    "admin",
+    "--out",
+    join(directory, "root.key"),
+  ];
+  t.match(await run("kvadm", "key", "create", ...asRoot), { status: 0 });
+  t.match(await run("kvadm", "key", "ls", "--key-file", join(directory, "root.key")), {
+    stdout: /\broot +admin +- +- +2\n/,
+  });
+}
 
 t.test("an encrypted cluster does for each key what its principal may, and rotates its own", async (t) => {
   await withDirectory(async (directory) => {
@@ -42,6 +69,7 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
       t.equal(await codeOf(web.operator.recording(web.members[0]!, 0)), "forbidden");
       t.match(await cluster.kvadm("cluster", "rotate-key"), { status: 0 });
       t.match(await cluster.kvadm("member", "rotate-key", "n1"), { status: 0 });
+      await administer(t, cluster, directory);
       const watching = codeOf(web.watch({ prefix: "app/", from: 1_000 })[Symbol.asyncIterator]().next());
       await admin.revokePrincipal("web");
       t.equal(await watching, "forbidden", "a watch that waits is ended");

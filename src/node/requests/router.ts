@@ -11,6 +11,7 @@ import { decodeCommand } from "../../wire/command-codec.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request, Routing } from "../../wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
+import { LastAdmin } from "../access/last-admin.ts";
 import type { Group } from "../group.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
 import type { Counters } from "../health/counters.ts";
@@ -45,6 +46,7 @@ export class Router {
   readonly #deps: RouterDeps;
   readonly #forwards: Forwards;
   readonly #standings: Standings;
+  readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
 
@@ -126,23 +128,28 @@ export class Router {
       case "leases":
         return group.queries.read(origin, { ...request, rights });
       case "map":
-        return group.queries.read(origin, { ...request, members: roster.members });
+        return group.queries.read(origin, { ...request, members: roster.members, rights });
       case "watch":
         return group.queries.watch(origin, request);
       case "cancel":
         return group.queries.cancelWatch(origin);
       case "ping":
-        return group.replies.answer(origin, this.#pong(origin, request));
+        return group.replies.answer(origin, this.#pong(origin, request, rights));
       default:
         return this.#operatorOf(group).begin(origin, request);
     }
   }
 
-  #pong({ link }: Origin, { wantsStanding }: Extract<Request, { kind: "ping" }>): ReplyBody {
+  #pong(
+    { link }: Origin,
+    { wantsStanding }: Extract<Request, { kind: "ping" }>,
+    rights: Rights | undefined,
+  ): ReplyBody {
     // A standing says that this node has promised nothing higher, which an old copy cannot know.
     const isGiven = wantsStanding && this.#deps.members.vouching.mayVote;
     const standing = isGiven && this.#standings.askedAt(link, this.#deps.clock.nowMs());
-    return standing ? { kind: "pong", standing } : { kind: "pong" };
+    if (standing) return { kind: "pong", standing };
+    return rights?.prefix.length ? { kind: "pong", prefix: rights.prefix } : { kind: "pong" };
   }
 
   /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */
@@ -166,12 +173,21 @@ export class Router {
     if (isLeading) {
       const permitted = this.#permitted(origin, request, rights);
       if (origin.link !== OWN_LINK) group.requests++;
-      if (permitted !== undefined)
+      if (permitted !== undefined && this.#keepsAdmin(group, origin, permitted))
         group.writes.admit(origin, { bytes: permitted.bytes, command: permitted.command, principal: sender });
     } else if (this.#mayPass(origin, request, rights)) {
       if (group.id === GROUP_ZERO) this.#forwards.send(origin, request, sender);
       else relay.send(origin, { ...request, forwarded: true, principal: sender ?? "" }, leader);
     }
+  }
+
+  /** Refuses the revocation of an encrypted cluster's last admin. */
+  #keepsAdmin({ state, time, replies }: Group, origin: Origin, { command }: EncodedCommand): boolean {
+    if (command.operation.kind !== "principal-revoke" || this.#deps.keyring === undefined) return true;
+    const leaving = { id: command.operation.id, untilMs: command.identity.deadlineMs };
+    const refusal = this.#lastAdmin.admit(leaving, state.machine.principals, time.timeMs);
+    if (refusal !== undefined) replies.refuse(origin, refusal);
+    return refusal === undefined;
   }
 
   /** A lost group serves nothing but the copy of its shards, even if its members are back. */

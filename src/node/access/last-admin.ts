@@ -1,0 +1,31 @@
+import { type Failure, failure } from "../../base/errors.ts";
+import type { Principal } from "../../kv/principal.ts";
+import type { Principals } from "../../kv/principals.ts";
+import { isUnrestricted } from "../../kv/rights.ts";
+
+/**
+ * Keeps the leader of an encrypted cluster from admitting the revocation of its last admin. The state machine cannot,
+ * because it does not know whether links are encrypted.
+ */
+export class LastAdmin {
+  /** The admins whose revocation was admitted, and the cluster time until which it may be applied. */
+  readonly #leaving = new WeakMap<Principal, number>();
+
+  /** Why this revocation must not be admitted. If it may, it counts as admitted. */
+  admit(
+    { id, untilMs }: { readonly id: string; readonly untilMs: number },
+    principals: Pick<Principals, "get" | "entries">,
+    timeMs: number,
+  ): Failure | undefined {
+    const target = principals.get(id);
+    if (target === undefined || !isUnrestricted({ id, ...target })) return undefined;
+    const isStaying = ([other, one]: readonly [string, Principal]): boolean =>
+      other !== id && isUnrestricted({ id: other, ...one }) && timeMs > (this.#leaving.get(one) ?? -1);
+    if (!principals.entries().some(isStaying)) {
+      const message = `${id} is the last admin, and the cluster cannot be managed without one; create another admin first, or rotate this one's key`;
+      return failure("unsafe", "not_applied", message);
+    }
+    this.#leaving.set(target, untilMs);
+    return undefined;
+  }
+}
