@@ -1,6 +1,7 @@
 import { slot } from "../../src/base/ids.ts";
 import * as call from "../../src/client/call.ts";
 import { Round } from "../../src/client/quorum-reads.ts";
+import * as bindings from "../../src/kv/bindings.ts";
 import { PastRecord } from "../../src/kv/past-record.ts";
 import { Replies } from "../../src/node/replies.ts";
 import { Reads } from "../../src/node/requests/reads.ts";
@@ -93,6 +94,28 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     detectors: [SWARM],
     apply() {
       override(call, "verdictOnRepeat", () => (final) => final);
+    },
+  },
+  {
+    name: "request-id-of-any-principal",
+    breaks: "the requests of two principals count as one if they have the same id",
+    invariants: [20],
+    detectors: [SWARM],
+    apply() {
+      override(bindings, "boundClient", () => (client) => client);
+    },
+  },
+  {
+    name: "fingerprints-collide",
+    breaks: "another command under a used id is taken for a repeat, and so acknowledged but never applied",
+    invariants: [20],
+    detectors: [SWARM],
+    apply() {
+      override(
+        bindings,
+        "encodeBindings",
+        (encode) => (senders) => encode(senders.map((sender) => ({ ...sender, hash: "" }))),
+      );
     },
   },
   {

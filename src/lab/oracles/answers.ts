@@ -43,6 +43,11 @@ export class Answers implements ClientListener {
     this.#changes = new Changes(model);
   }
 
+  /** Whether requests are bound to their principals. That begins when a leader has met all members. */
+  get binds(): boolean {
+    return this.#model.metaAt(this.#model.watermark).binds === true;
+  }
+
   /** A batch was chosen. */
   onChosen(at: Slot, batch: Batch): void {
     this.#changes.onChosen(at, batch);

@@ -37,6 +37,10 @@ const REFUSALS = [
 const SITUATIONS = [
   "repeat-under-its-id",
   "told-not-applied",
+  "borrowed-id-same-command",
+  "borrowed-id-other-command",
+  "borrowed-id-colliding-command",
+  "borrowed-id-colliding-own-command",
   "cluster-rests",
   "fault-while-resting",
   "fault-after-resting",

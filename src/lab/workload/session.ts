@@ -1,6 +1,7 @@
 import type { Address } from "../../base/seams.ts";
 import { bytesOf } from "../../client/key-bytes.ts";
 import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
+import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
 import { asRefusal } from "./insistence.ts";
 import { readAtNode } from "./node-read.ts";
@@ -19,6 +20,7 @@ const READS_AT_ONCE = 16;
 const HURRY = 5;
 const OWN_KEY_CHANCE = 0.4;
 const ECHO_CHANCE = 0.03;
+const BORROW_CHANCE = 0.02;
 const ENROLL_TIMEOUT_MS = 1000;
 const ENROLL_PAUSE_MS = 100;
 /** How often a change of the hot keys has another one beside it. */
@@ -36,6 +38,7 @@ export class Session {
   readonly #writes: Writes;
   readonly #hotWork: HotWork;
   readonly #watcher: Watcher;
+  readonly #borrowedIds: BorrowedIds;
   /** Resolves when the principals of this program exist. */
   readonly #enrolled: Promise<unknown>;
   #isStopping = false;
@@ -48,7 +51,8 @@ export class Session {
     this.#writes = new Writes(this.#program);
     this.#hotWork = new HotWork(this.#program);
     this.#watcher = new Watcher(this.#program, () => !this.#isStopping);
-    const principals = deps.principal === "" ? [] : [deps.principal];
+    this.#borrowedIds = new BorrowedIds(this.#program);
+    const principals = deps.principal === "" ? [] : [deps.principal, ...GUESTS];
     this.#enrolled = Promise.all(principals.map((id) => this.#enroll(id)));
   }
 
@@ -74,7 +78,7 @@ export class Session {
 
   /** Makes one request after the other. After `stop` it ends with the one under way. */
   async work(worker: string): Promise<void> {
-    const { random, keys, workload, host } = this.#program.deps;
+    const { random, keys, workload, host, principal } = this.#program.deps;
     const { clients, workersPerClient, ratePerSecond, readShare, burstChance, mixedChance } = workload;
     const pauseMsMax = (2 * 1000 * clients * workersPerClient) / ratePerSecond / (1 - burstChance);
     await this.#enrolled;
@@ -91,6 +95,7 @@ export class Session {
         await this.#reads.read(worker, key).catch(asRefusal);
       } else await this.#writes.write(worker, keys.writable(worker, random));
       if (random.isLucky(ECHO_CHANCE)) await this.#program.echo();
+      if (principal !== "" && random.isLucky(BORROW_CHANCE)) await this.#borrowedIds.borrow();
       const pauseMs = random.fraction() * pauseMsMax;
       if (!random.isLucky(burstChance)) await host.sleep(this.#isHurried ? pauseMs / HURRY : pauseMs);
     }

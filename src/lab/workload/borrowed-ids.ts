@@ -1,0 +1,49 @@
+import type { RequestId } from "../../client/request-id.ts";
+import { asRefusal, TIMEOUT_MS } from "./insistence.ts";
+import type { Program } from "./program.ts";
+
+/** Two principals. Their names have the same CRC-32, and so have two commands that differ only in these names. */
+export const GUESTS = ["plumless", "buckeroo"] as const;
+const FORMS = ["same-command", "other-command", "colliding-command", "colliding-own-command"] as const;
+
+/**
+ * Lets other principals send puts under the request ids of a program's client: those that it has used, and those that it
+ * will use next. The answers are checked where they arrive.
+ */
+export class BorrowedIds {
+  readonly #program: Program;
+  /** The sequence that was borrowed last. None is borrowed twice. */
+  #sequence = 0;
+
+  constructor(program: Program) {
+    this.#program = program;
+  }
+
+  /** Sends two puts under one id, one after the other. */
+  async borrow(): Promise<void> {
+    const { random, count, listener } = this.#program.deps;
+    const last = this.#program.lastRequestId;
+    if (last === undefined || !listener.binds) return;
+    this.#sequence = Math.max(this.#sequence + 1, last.sequence + random.between(-2, 20));
+    const id = { client: last.client, sequence: this.#sequence, deadlineMs: last.deadlineMs };
+    const form = random.pick(FORMS);
+    const [first, second] = random.isLucky(0.5) ? GUESTS : [GUESTS[1], GUESTS[0]];
+    const value = this.#program.nextTag();
+    await this.#put(first, id, `${first}/k`, value);
+    await this.#put(
+      form === "colliding-own-command" ? first : second,
+      id,
+      `${form === "same-command" ? first : second}/k`,
+      form === "other-command" ? this.#program.nextTag() : value,
+    );
+    count(`situation:borrowed-id-${form}`);
+  }
+
+  async #put(principal: string, requestId: RequestId, key: string, value: string): Promise<void> {
+    const program = this.#program;
+    const options = { requestId, previous: true, timeoutMs: TIMEOUT_MS };
+    await program
+      .briefly((client) => program.call(client.put(key, value, options), principal), principal)
+      .catch(asRefusal);
+  }
+}
