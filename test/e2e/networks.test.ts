@@ -38,12 +38,18 @@ async function settled(endpoints: readonly string[], ...argv: string[]) {
   }
 }
 
+/** A busy machine causes elections, so this asks again during one. */
+async function healthWithLeader() {
+  for (let left = 10; ; left--) {
+    const health = JSON.parse((await runAt(cluster, KVADM, ["health", "-o", "json"], "20s")).stdout);
+    if (health.serves || left === 0) return health;
+  }
+}
+
 t.test("a cluster that is reached only through published ports is healthy", async (t) => {
   t.match(await runAt(cluster, KVCLI, ["put", "a", "1"], "60s"), { status: 0 });
   t.match(await settled(published, "status"), { status: 0, stdout: /\nhealthy: / });
-  const { serves, findings } = JSON.parse(
-    (await runAt(cluster, KVADM, ["health", "-o", "json"], "20s")).stdout,
-  );
+  const { serves, findings } = await healthWithLeader();
   // On a busy machine the relay delays packets, and the first links may still be missing.
   const others = findings.filter(({ evidence }: Finding) => !/round trip|no link to/.test(evidence));
   t.same({ serves, others }, { serves: true, others: [] });
