@@ -72,6 +72,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "src/io/sd-notify.ts": { folders: [], outside: ["node:child_process"] },
       "src/io/disk-space.ts": { folders: [], outside: ["node:fs", "node:child_process"] },
       "src/io/private-file.ts": { folders: [], outside: ["node:fs"] },
+      "src/io/system-timers.ts": { folders: [], outside: ["node:fs"] },
       "src/io/udp-network.ts": { folders: [], outside: ["node:events", "node:os"] },
       "src/io/unfragmented-bytes.ts": { folders: [], outside: ["node:fs"] },
     },

@@ -107,7 +107,7 @@ export class Space {
   /** Why a write to this group that needs room is refused; undefined while there is room. */
   refusal(group: GroupId): Failure | undefined {
     // The free pages of another group may be all the room there is. This group may then use half of the reserve.
-    const isShort = this.#roomOf(group) - this.#admittedBytes < this.#reserveBytes / 2;
+    const isShort = this.#roomOf(group) - this.#admittedBytes < this.#reserveBytes() / 2;
     if (this.#isLow || (isShort && this.#seen !== undefined))
       return failure(
         "no_space",
@@ -133,17 +133,17 @@ export class Space {
    */
   hasRoomFor(bytes: number): boolean {
     if (this.#seen === undefined) return true;
-    return bytes <= Math.max(this.#unusedBytes - this.#reserveBytes, this.#unusedBytes * EXHAUSTED_PART);
+    return bytes <= Math.max(this.#unusedBytes - this.#reserveBytes(), this.#unusedBytes * EXHAUSTED_PART);
   }
 
   /** Whether the log will soon have no room, unless it is truncated. */
   get isLogShort(): boolean {
-    return this.#unusedBytes + this.#logSpareBytes < 2 * this.#reserveBytes && this.#seen !== undefined;
+    return this.#unusedBytes + this.#logSpareBytes < 2 * this.#reserveBytes() && this.#seen !== undefined;
   }
 
   /** Whether only the log lacks room, so that truncating it lets the writes to this group go on. */
   isLogInTheWay(group: GroupId): boolean {
-    return this.isLogShort && (this.#stateSpareBytes.get(group) ?? 0) > this.#reserveBytes;
+    return this.isLogShort && (this.#stateSpareBytes.get(group) ?? 0) > this.#reserveBytes();
   }
 
   /** Whether this node accepts no entries of other leaders any more. */
@@ -153,7 +153,7 @@ export class Space {
 
   /** Whether it is time to look at the disk again. */
   get isDue(): boolean {
-    const marginBytes = (this.#seen?.freeBytes ?? 0) - this.#reserveBytes;
+    const marginBytes = (this.#seen?.freeBytes ?? 0) - this.#reserveBytes();
     const periodMs =
       marginBytes < 0 ? LOOK_MS : Math.min(LOOK_MS, LOOK_MS_MIN + marginBytes / BYTES_PER_MS_MAX);
     return (
@@ -168,7 +168,7 @@ export class Space {
     this.#lookAtQuota(used);
   }
 
-  get #reserveBytes(): number {
+  #reserveBytes(): number {
     return this.#seen?.reserveBytes ?? 0;
   }
 
