@@ -92,7 +92,7 @@ t.test("a new cluster key ends the links of strangers, and members renew theirs 
     startCount: 1,
     nonce: new Uint8Array(8),
   };
-  const newcomer = encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, identity);
+  const newcomer = encodePayload(MESSAGE_TYPE.peerHello, kvd.PeerHello, { ...identity, knowsBindings: true });
   const strangers = [newcomer, CLIENT_HELLO].map((hello) => linkTo(cluster, hello, n1, keyring));
   await cluster.runFor(2_000);
   t.same(strangers, [["up"], ["up"]]);
