@@ -74,6 +74,7 @@ const GROUPS: Expected = [
 /** These cannot occur without shards. */
 const OF_SHARDS = [
   "operation:change-map",
+  "operation:repair-map",
   "operation:move-step",
   "operation:delete-shards",
   "message:rest",
