@@ -75,6 +75,8 @@ t.test("damage that the thread finds ends the process, and condemns the state", 
   await environment.commit([{ table: "keys", key, value: environment.get("keys", key)?.fill(0, 50) }]);
   await environment.close();
   const state = storage.state(GROUP_ZERO) as GroupState;
+  // A start would have found the damage, so the running state moves on to that commit.
+  state.advance(state.mark);
   state.walk({ table: "keys", after: userKey(GROUP_ZERO, text("k5550")) }, () =>
     t.fail("no step is returned"),
   );
