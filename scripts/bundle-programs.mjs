@@ -9,7 +9,7 @@ import { rolldown } from "rolldown";
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 const TARGET = join(ROOT, "build/programs/cli");
 const CACHE = join(ROOT, "build/code-cache");
-const ENTRIES = ["kvd", "kvcli", "kvadm", "exec/held-guard", "daemon/state-worker", "daemon/sealing-worker"];
+const ENTRIES = ["cli/kvd", "cli/kvcli", "cli/kvadm", "cli/kvcli/exec/held-guard", "daemon/state-worker", "daemon/sealing-worker"];
 /** A program started before this build may still load its old parts. `--package` keeps none of them. */
 const KEPT_MS = process.argv.includes("--package") ? 0 : 24 * 3600 * 1000;
 
@@ -56,7 +56,7 @@ function place(path, content) {
 }
 
 const bundle = await rolldown({
-  input: ENTRIES.map((name) => join(ROOT, "build/src/cli", `${name}.js`)),
+  input: ENTRIES.map((name) => join(ROOT, "build/src", `${name}.js`)),
   platform: "node",
   // lmdb looks for its native part at run time.
   external: ["lmdb"],

@@ -18,7 +18,7 @@ const files = (folder) =>
 
 /**
  * In the protocol each `#name` becomes the plain property `_name`, once the compiler has checked its privacy. The
- * recorder can then copy a replica's whole state, and no class has to list its fields (node/trace/checkpoint.ts).
+ * recorder can then copy a replica's whole state, and no class has to list its fields (recorder/checkpoint.ts).
  */
 function contentOf(path) {
   const content = readFileSync(path);

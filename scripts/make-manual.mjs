@@ -1,7 +1,7 @@
 // Writes the programs' manual pages to build/man, from the compiled programs' own descriptions.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { manPages } from "../build/src/cli/program/man-pages.js";
+import { manPages } from "../build/src/cli/man-pages.js";
 
 const to = fileURLToPath(new URL("../build/man/", import.meta.url));
 mkdirSync(to, { recursive: true });

@@ -9,8 +9,8 @@ import { open } from "lmdb";
 import type { Clock } from "../../src/base/seams.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { JournalFile } from "../../src/storage/journal-file.ts";
-import { commitSectors, FIRST_POSITION } from "../../src/storage/journal-layout.ts";
+import { JournalFile } from "../../src/storage/log/journal-file.ts";
+import { commitSectors, FIRST_POSITION } from "../../src/storage/log/journal-layout.ts";
 import { scratchDirectory } from "../systems/processes.ts";
 
 export const ECHO_PROGRAM = fileURLToPath(new URL("./udp-echo.js", import.meta.url));

@@ -1,7 +1,7 @@
 import { ballot, nodeId, type Slot, slot } from "../../src/base/ids.ts";
 import { Acceptor } from "../../src/paxos/acceptor.ts";
 import { BallotCeiling } from "../../src/paxos/ballot-ceiling.ts";
-import { Log } from "../../src/paxos/log.ts";
+import { Log } from "../../src/paxos/log/log.ts";
 import { Outbox } from "../../src/paxos/outbox.ts";
 import type { MicroCase, MicroSuite } from "./micro-case.ts";
 

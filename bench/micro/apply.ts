@@ -2,7 +2,7 @@ import { BALLOT_ZERO, offsetSlot, type Slot, slot } from "../../src/base/ids.ts"
 import type { Batch, Command } from "../../src/kv/command.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { Machine } from "../../src/kv/machine.ts";
-import { Overlay } from "../../src/kv/overlay.ts";
+import { Overlay } from "../../src/kv/memtable/overlay.ts";
 import { type AppliedState, FRESH_META } from "../../src/kv/state.ts";
 import type { MicroCase, MicroSuite } from "./micro-case.ts";
 import { CRYPTO, fixedRandom } from "./seams.ts";

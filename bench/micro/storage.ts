@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ballot, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
 import { SystemTimers } from "../../src/io/system-timers.ts";
-import { NO_CHANGES } from "../../src/kv/packed-rows.ts";
+import { NO_CHANGES } from "../../src/kv/memtable/packed-rows.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import type { Write } from "../../src/paxos/effects.ts";

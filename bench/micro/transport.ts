@@ -1,7 +1,7 @@
 import { MESSAGE_BYTES_MAX } from "../../src/base/limits.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { Credentials, Keyring } from "../../src/transport/keyring.ts";
+import type { Credentials, Keyring } from "../../src/transport/handshake/keyring.ts";
 import type { LinkHandler, LinkId } from "../../src/transport/service.ts";
 import type { MicroCase, MicroSuite } from "./micro-case.ts";
 import { CRYPTO, fixedRandom } from "./seams.ts";

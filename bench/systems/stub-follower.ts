@@ -2,7 +2,7 @@
 import { STORAGE_HANG_MS } from "../../src/base/limits.ts";
 import { main } from "../../src/cli/kvd.ts";
 import { State } from "../../src/node/state/state.ts";
-import { WriteAge } from "../../src/paxos/write-age.ts";
+import { WriteAge } from "../../src/paxos/leader/write-age.ts";
 import { LmdbStorage } from "../../src/storage/lmdb-storage.ts";
 
 LmdbStorage.prototype.writeLog = (_writes, done) => void setImmediate(done);

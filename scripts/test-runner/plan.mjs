@@ -4,12 +4,14 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 export const TESTS = new URL("../../build/test/", import.meta.url);
 /** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
 const LONG = /^(?:compat|e2e|lab\/(?:explore|swarm)|runbook)\b/;
+/** Tests of verbs that start daemons. */
+const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */
 const USUAL_SECONDS = [
   [/^lab\/swarm\./, 300],
   [/^(?:runbook|e2e\/(?:package|prompt|snapshots|torture))/, 70],
   [LONG, 20],
-  [/\/verbs\/|^(?:contract|hosts)\//, 8],
+  [/\/verbs\/|^(?:cli\/kvd|contract|hosts)\//, 8],
   [/./, 0.7],
 ];
 const TIMES = new URL("../test-seconds.json", TESTS);
@@ -37,8 +39,8 @@ export const sharesClusters = (file) =>
  */
 function jobNameOf(file) {
   if (sharesClusters(file)) return "shared clusters";
-  if (LONG.test(file) || file.startsWith("cli/verbs/")) return file;
-  return file.startsWith("cli/lab/") ? "lab" : file.split("/")[0];
+  if (LONG.test(file) || VERBS.test(file)) return file;
+  return file.startsWith("cli/kvlab/") ? "lab" : file.split("/")[0];
 }
 
 /** The files of each job. The longest jobs go first, so that none is left at the end. */

@@ -1,17 +1,17 @@
-import type { Run } from "./program/command.ts";
-import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./program/exit-codes.ts";
-import { tableText } from "./program/output.ts";
-import type { Program } from "./program/program.ts";
-import { runProgram } from "./program/program.ts";
-import { usageError } from "./program/program-error.ts";
-import type { Result } from "./program/result.ts";
-import { obeySignalsAsFirstProcess } from "./program/signals.ts";
-import { processTerminal } from "./terminal/terminal.ts";
-import { configOf, SETTING_OPTIONS } from "./verbs/kvd/config-options.ts";
-import { initCommand } from "./verbs/kvd/init.ts";
-import { moveCommand } from "./verbs/kvd/move.ts";
-import { nodeKeyCommand } from "./verbs/kvd/node-key.ts";
-import { startCommand } from "./verbs/kvd/start.ts";
+import type { Run } from "./shared/program/command.ts";
+import { DAEMON_EXIT_TABLE, EXIT_CODES } from "./shared/program/exit-codes.ts";
+import { tableText } from "./shared/program/output.ts";
+import type { Program } from "./shared/program/program.ts";
+import { runProgram } from "./shared/program/program.ts";
+import { usageError } from "./shared/program/program-error.ts";
+import type { Result } from "./shared/program/result.ts";
+import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
+import { processTerminal } from "./shared/terminal/terminal.ts";
+import { configOf, SETTING_OPTIONS } from "./shared/settings/config-options.ts";
+import { initCommand } from "./kvd/init.ts";
+import { moveCommand } from "./kvd/move.ts";
+import { nodeKeyCommand } from "./kvd/node-key.ts";
+import { startCommand } from "./kvd/start.ts";
 
 /** The daemon. */
 export const KVD: Program = {

@@ -1,16 +1,16 @@
 import { setFlagsFromString } from "node:v8";
-import { labBlameCommand } from "./lab/verbs/blame.ts";
-import { labChiCommand } from "./lab/verbs/chi.ts";
-import { labExploreCommand } from "./lab/verbs/explore.ts";
-import { labReplayCommand } from "./lab/verbs/replay.ts";
-import { labRunCommand } from "./lab/verbs/run.ts";
-import { labTraceCommand } from "./lab/verbs/trace.ts";
-import { labViewCommand } from "./lab/verbs/view.ts";
-import { LAB_EXIT_TABLE } from "./program/exit-codes.ts";
-import type { Program } from "./program/program.ts";
-import { runProgram } from "./program/program.ts";
-import { obeySignalsAsFirstProcess } from "./program/signals.ts";
-import { processTerminal } from "./terminal/terminal.ts";
+import { labBlameCommand } from "./kvlab/verbs/blame.ts";
+import { labChiCommand } from "./kvlab/verbs/chi.ts";
+import { labExploreCommand } from "./kvlab/verbs/explore.ts";
+import { labReplayCommand } from "./kvlab/verbs/replay.ts";
+import { labRunCommand } from "./kvlab/verbs/run.ts";
+import { labTraceCommand } from "./kvlab/verbs/trace.ts";
+import { labViewCommand } from "./kvlab/verbs/view.ts";
+import { LAB_EXIT_TABLE } from "./shared/program/exit-codes.ts";
+import type { Program } from "./shared/program/program.ts";
+import { runProgram } from "./shared/program/program.ts";
+import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
+import { processTerminal } from "./shared/terminal/terminal.ts";
 
 /** The program that runs kvd's own code in a simulation with faults. */
 export const KVLAB: Program = {

@@ -1,7 +1,7 @@
 import type { KvdError } from "../base/errors.ts";
 import type { Address } from "../base/seams.ts";
-import type { Role } from "../kv/principal.ts";
-import type { RequestId } from "./request-id.ts";
+import type { Role } from "../kv/access/principal.ts";
+import type { RequestId } from "./arguments/request-id.ts";
 
 /** Keys and values; text is encoded as UTF-8. */
 export type Bytes = Uint8Array | string;

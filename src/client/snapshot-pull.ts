@@ -4,8 +4,8 @@ import { CHUNKS_ASKED_MAX } from "../base/limits.ts";
 import type { Address, Timers } from "../base/seams.ts";
 import type { OfferedSnapshot } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
-import type { Caller } from "./caller.ts";
-import { expectBody } from "./exchange.ts";
+import type { Caller } from "./calls/caller.ts";
+import { expectBody } from "./calls/exchange.ts";
 import type { RequestOptions } from "./options.ts";
 
 /** The polling interval while the node makes a snapshot. */

@@ -1,7 +1,7 @@
 import swagger from "@fastify/swagger";
 import swaggerUi from "@fastify/swagger-ui";
 import type { FastifyInstance } from "fastify";
-import type { HealthOptions } from "./health-routes.ts";
+import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { openApiDocument } from "./openapi.ts";
 
 /**

@@ -1,5 +1,5 @@
 import { equalBytes } from "../base/bytes.ts";
-import { KeyIndex, NOWHERE, type NumberedKeys } from "./key-index.ts";
+import { KeyIndex, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
 import type { KeyRecord } from "./key-record.ts";
 import type { KeyRow } from "./state.ts";
 

@@ -3,9 +3,9 @@ import { type FieldReader, type FieldWriter, LayoutError } from "../base/layout.
 import type { Shape } from "../base/shape.ts";
 import { BOOLEAN, BYTES, listOf, optional, WHOLE } from "../base/shape.ts";
 import type { Result } from "./command.ts";
-import type { FieldTypes, StoredType } from "./fields.ts";
+import type { FieldTypes, StoredType } from "./arguments/fields.ts";
 import type { KeyRecord } from "./key-record.ts";
-import type { StepAnswer } from "./operation-parts.ts";
+import type { StepAnswer } from "./arguments/operation-parts.ts";
 import { OPERATIONS } from "./operations/all.ts";
 
 /** Results of executed commands as they lie in the exactly-once rows. Readers throw LayoutError; arrays are views. */

@@ -1,7 +1,7 @@
 import type { Failure } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
 import type { Result } from "./command.ts";
-import type { PlainChanges } from "./plain-puts.ts";
+import type { PlainChanges } from "./history/plain-puts.ts";
 import type { MachineMeta, StateRow } from "./state.ts";
 
 /** The outcome of an executed command, as it is kept for a repeat. */

@@ -1,8 +1,8 @@
 import type { Crypto } from "../base/seams.ts";
 import { SNAPSHOT_PERIOD } from "../node/state/snapshots/snapshot-maker.ts";
-import { LOG_TAIL } from "../paxos/log-tail.ts";
-import { MemoryDisk } from "../storage/memory-disk.ts";
-import { OneFounding } from "./oracles/one-founding.ts";
+import { LOG_TAIL } from "../paxos/log/log-tail.ts";
+import { MemoryDisk } from "../storage/memory/memory-disk.ts";
+import { OneFounding } from "./oracles/protocol/one-founding.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
 import { genesisOf, Member } from "./world/member.ts";

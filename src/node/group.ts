@@ -4,7 +4,7 @@ import { ELECTION_TIMEOUT_MS_MAX } from "../base/limits.ts";
 import type { Clock } from "../base/seams.ts";
 import type { Effects, Input, Write } from "../paxos/effects.ts";
 import type { TransportService } from "../transport/service.ts";
-import type { Received } from "../wire/received.ts";
+import type { Received } from "../wire/members/received.ts";
 import type { LinkRights } from "./access/link-rights.ts";
 import { Applier } from "./applier.ts";
 import type { GroupClock } from "./cluster-clock.ts";

@@ -5,3 +5,7 @@ export type LogFields = Readonly<Record<string, string | number | boolean>>;
 
 /** Writes one event as one line: a name and its fields. */
 export type Log = (level: LogLevel, event: string, fields: LogFields) => void;
+
+export const LOG_LEVELS = ["debug", "info", "warning", "error"] as const satisfies readonly LogLevel[];
+
+export const LOG_FORMATS = ["text", "json"] as const;

@@ -1,6 +1,6 @@
 import type { GroupId } from "../base/ids.ts";
 import type { Address, Clock, Crypto, DiskSpace, Lookup, Network, Random, Timers } from "../base/seams.ts";
-import type { LogTailBounds } from "../paxos/log-tail.ts";
+import type { LogTailBounds } from "../paxos/log/log-tail.ts";
 import type { DirectoryMarks, Storage } from "../storage/storage.ts";
 import type { TransportFactory } from "../transport/service.ts";
 import type { PrincipalsFile } from "./access/known-principals.ts";
@@ -11,8 +11,8 @@ import type { Log } from "./log.ts";
 import type { MovedMember } from "./members/roster.ts";
 import type { HistoryWindow } from "./requests/compaction.ts";
 import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
-import type { NodeRecorder } from "./trace/node-recorder.ts";
-import type { StepObserver } from "./trace/step.ts";
+import type { NodeRecorder } from "./node-recorder.ts";
+import type { StepObserver } from "./step.ts";
 
 /** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */
 export type Retire = (why: "forgotten" | "removed", reason: string) => never;

@@ -8,7 +8,7 @@ import type { Refusals } from "./access/refusals.ts";
 import type { Counters } from "./health/counters.ts";
 import type { Measures } from "./health/measures.ts";
 import type { Founding } from "./members/founding.ts";
-import type { AnswerObserver } from "./trace/node-recorder.ts";
+import type { AnswerObserver } from "./node-recorder.ts";
 
 /** The link of a request that this node makes itself. Its answer goes only to `onAnswer`. */
 export const OWN_LINK = -1 as LinkId;

@@ -2,8 +2,8 @@ import { assert } from "../base/assert.ts";
 import { type Ballot, type NodeId, offsetSlot, type Slot } from "../base/ids.ts";
 import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../base/limits.ts";
 import type { BallotCeiling } from "./ballot-ceiling.ts";
-import type { Log } from "./log.ts";
-import type { LogEntry, RecoveredLog } from "./log-reader.ts";
+import type { Log } from "./log/log.ts";
+import type { LogEntry, RecoveredLog } from "./log/log-reader.ts";
 import type {
   AcceptMessage,
   PrepareMessage,

@@ -1,8 +1,8 @@
 import { assert } from "../base/assert.ts";
 import type { Ballot, NodeId, Slot } from "../base/ids.ts";
 import type { Broadcast, ChosenEntry, Effects, Envelope, Notice, ReadOutcome, Write } from "./effects.ts";
-import type { LogEntry } from "./log-reader.ts";
-import type { GoverningMembership } from "./membership.ts";
+import type { LogEntry } from "./log/log-reader.ts";
+import type { GoverningMembership } from "./membership/membership.ts";
 import type { Message } from "./messages.ts";
 import type { Value } from "./value.ts";
 

@@ -13,19 +13,19 @@ import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS_MIN, TICK_MS } from "../ba
 import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
 import { BallotCeiling } from "./ballot-ceiling.ts";
-import { CatchUp } from "./catch-up.ts";
-import type { ChangeRefusal } from "./change-refusal.ts";
-import { Configuration } from "./configuration.ts";
+import { CatchUp } from "./log/catch-up.ts";
+import type { ChangeRefusal } from "./membership/change-refusal.ts";
+import { Configuration } from "./membership/configuration.ts";
 import type { Effects, Input, ReplicaView } from "./effects.ts";
-import { Election } from "./election.ts";
-import { TakeOver } from "./hand-over.ts";
-import { Learner } from "./learner.ts";
-import { LeaseGrants } from "./lease.ts";
-import { Log } from "./log.ts";
-import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
-import type { LogTailBounds } from "./log-tail.ts";
-import type { Membership } from "./membership.ts";
-import type { MembershipCodec } from "./membership-entry.ts";
+import { Election } from "./leader/election.ts";
+import { TakeOver } from "./leader/hand-over.ts";
+import { Learner } from "./log/learner.ts";
+import { LeaseGrants } from "./leader/lease.ts";
+import { Log } from "./log/log.ts";
+import type { LogEntry, LogReader, RecoveredLog } from "./log/log-reader.ts";
+import type { LogTailBounds } from "./log/log-tail.ts";
+import type { Membership } from "./membership/membership.ts";
+import type { MembershipCodec } from "./membership/membership-entry.ts";
 import type {
   AcceptMessage,
   HandOverMessage,
@@ -40,11 +40,11 @@ import type {
 } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
-import { Proposer } from "./proposer.ts";
-import { RemoteRead } from "./remote-read.ts";
-import { SlowDisk } from "./slow-disk.ts";
-import { Truncation } from "./truncation.ts";
-import { WriteAge } from "./write-age.ts";
+import { Proposer } from "./leader/proposer.ts";
+import { RemoteRead } from "./leader/remote-read.ts";
+import { SlowDisk } from "./leader/slow-disk.ts";
+import { Truncation } from "./log/truncation.ts";
+import { WriteAge } from "./leader/write-age.ts";
 
 const WITHOUT_BOUNDS: LogTailBounds = { slots: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
 /**

@@ -15,10 +15,10 @@ import {
   fileSystemError,
   NOTHING_THERE_ADVICE,
   REPLACE_NODE_ADVICE,
-} from "./data-directory-error.ts";
-import { DATA_FILE } from "./lmdb-check.ts";
-import { replaceFile, unfinished } from "./replaced-file.ts";
-import { LOG_DIRECTORY, LOG_DIRECTORY_UNFINISHED, SECRETS_FILE, stateDirectoryName } from "./schema.ts";
+} from "./directory/data-directory-error.ts";
+import { DATA_FILE } from "./lmdb/lmdb-check.ts";
+import { replaceFile, unfinished } from "./directory/replaced-file.ts";
+import { LOG_DIRECTORY, LOG_DIRECTORY_UNFINISHED, SECRETS_FILE, stateDirectoryName } from "./format/schema.ts";
 import type { DirectoryMarks } from "./storage.ts";
 
 /** Number of the state directory that `init` makes. */

@@ -1,15 +1,15 @@
 import { assert, present } from "../base/assert.ts";
 import { equalBytes } from "../base/bytes.ts";
 import type { Timers } from "../base/seams.ts";
-import type { GroupState } from "./group-state.ts";
-import { failStop } from "./lmdb-environment.ts";
-import { type NewStateDeps, NewStateDirectory } from "./new-state-directory.ts";
+import type { GroupState } from "./state/group-state.ts";
+import { failStop } from "./lmdb/lmdb-environment.ts";
+import { type NewStateDeps, NewStateDirectory } from "./state/new-state-directory.ts";
 import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./received-snapshot.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "./snapshot.ts";
-import { chunkKey, type SealedChunk } from "./snapshot-chunks.ts";
-import { type FoundSnapshots, SnapshotDirectory } from "./snapshot-directory.ts";
-import { manifestOf } from "./snapshot-manifest.ts";
-import { SnapshotWriter } from "./snapshot-writer.ts";
+import { chunkKey, type SealedChunk } from "./format/snapshot-chunks.ts";
+import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
+import { manifestOf } from "./format/snapshot-manifest.ts";
+import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
 
 export interface LmdbSnapshotsDeps extends NewStateDeps {
   readonly dataDirectory: string;

@@ -1,6 +1,6 @@
 import type { Slot } from "../base/ids.ts";
 import type { MachineMeta } from "../kv/state.ts";
-import type { Membership } from "../paxos/membership.ts";
+import type { Membership } from "../paxos/membership/membership.ts";
 
 /** Numbers of rows on disk, including those of forgotten changes. */
 export interface ChangeCounts {

@@ -1,12 +1,12 @@
 import type { GroupId, NodeId, Slot } from "../base/ids.ts";
-import type { Principal } from "../kv/principal.ts";
-import type { StateSlice } from "../kv/slice.ts";
+import type { Principal } from "../kv/access/principal.ts";
+import type { StateSlice } from "../kv/memtable/slice.ts";
 import type { ExecutedRecord } from "../kv/slot-effects.ts";
 import type { AppliedState, ExpiryRows, MachineMeta } from "../kv/state.ts";
 import type { Write } from "../paxos/effects.ts";
-import type { LogReader, RecoveredLog } from "../paxos/log-reader.ts";
-import type { Membership } from "../paxos/membership.ts";
-import type { Witness } from "../wire/hello-messages.ts";
+import type { LogReader, RecoveredLog } from "../paxos/log/log-reader.ts";
+import type { Membership } from "../paxos/membership/membership.ts";
+import type { Witness } from "../wire/members/hello-messages.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 
 /** The identity of a data directory. `init` writes it once, and every start raises `startCount`. */

@@ -6,8 +6,8 @@ import {
   PACKET_TYPE,
   type PacketType,
   writeHeader,
-} from "./packet.ts";
-import type { Protection } from "./protection.ts";
+} from "./packets/packet.ts";
+import type { Protection } from "./packets/protection.ts";
 
 /** Why a node does not answer a hello. */
 export type Silence = "closed_port" | "no_route" | "forbidden" | "narrow_path" | "busy";

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import type { Address, Random } from "../base/seams.ts";
-import type { AckBlock } from "./ack-ranges.ts";
-import { Acknowledger } from "./acknowledger.ts";
+import type { AckBlock } from "./packets/ack-ranges.ts";
+import { Acknowledger } from "./delivery/acknowledger.ts";
 import {
   ABANDON_OFFSET,
   DATAGRAM_OFFSET,
@@ -11,22 +11,22 @@ import {
   inspectFrames,
   readFragmentPlace,
   WHOLE_OFFSET,
-} from "./frame.ts";
-import { Inbox } from "./inbox.ts";
-import type { Remote } from "./keyring.ts";
-import { readU32, readU48, U48_LIMIT } from "./octets.ts";
-import { Outbox } from "./outbox.ts";
+} from "./packets/frame.ts";
+import { Inbox } from "./delivery/inbox.ts";
+import type { Remote } from "./handshake/keyring.ts";
+import { readU32, readU48, U48_LIMIT } from "./packets/octets.ts";
+import { Outbox } from "./delivery/outbox.ts";
 import { type Addressee, CHALLENGE_BYTES, cutFor, Packer, type PackerContext } from "./packer.ts";
-import { DATAGRAM_BYTES_SAFE, numberOf } from "./packet.ts";
-import { datagramBytesWithin } from "./path.ts";
-import { PathSize } from "./path-size.ts";
-import { PathTally } from "./path-tally.ts";
-import { type SentPacket, SentPackets } from "./retransmit.ts";
-import { RttEstimator } from "./rtt.ts";
-import type { SendMemory } from "./send-memory.ts";
+import { DATAGRAM_BYTES_SAFE, numberOf } from "./packets/packet.ts";
+import { datagramBytesWithin } from "./path/path.ts";
+import { PathSize } from "./path/path-size.ts";
+import { PathTally } from "./path/path-tally.ts";
+import { type SentPacket, SentPackets } from "./delivery/retransmit.ts";
+import { RttEstimator } from "./delivery/rtt.ts";
+import type { SendMemory } from "./delivery/send-memory.ts";
 import type { DownReason, LinkHandler, LinkId, LinkStats, Urgency, Withdrawable } from "./service.ts";
-import { SlidingWindow } from "./sliding-window.ts";
-import { Windows } from "./windows.ts";
+import { SlidingWindow } from "./delivery/sliding-window.ts";
+import { Windows } from "./path/windows.ts";
 
 /** Source: RFC 6479; larger than any reordering that a path shows. */
 const REPLAY_PACKETS = 2048;

@@ -1,8 +1,8 @@
 import type { Address, Crypto, Probe, Random } from "../base/seams.ts";
-import type { KeyLifetime } from "./cipher-protection.ts";
+import type { KeyLifetime } from "./packets/cipher-protection.ts";
 import type { Silence } from "./echo.ts";
-import type { Credentials, Keyring, Remote } from "./keyring.ts";
-import type { Sealer } from "./protection.ts";
+import type { Credentials, Keyring, Remote } from "./handshake/keyring.ts";
+import type { Sealer } from "./packets/protection.ts";
 
 declare const brand: unique symbol;
 /** One connection to one remote process, numbered by this endpoint; never used again within a process. */

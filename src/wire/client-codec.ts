@@ -2,7 +2,7 @@ import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../base/assert.ts";
 import { LEASES_PAGE_MAX, PRINCIPALS_MAX } from "../base/limits.ts";
 import { KEY_BYTES } from "../base/seams.ts";
-import { eventsBody, historyBody, readEvents, readHistoryReply } from "./event-fields.ts";
+import { eventsBody, historyBody, readEvents, readHistoryReply } from "./clients/event-fields.ts";
 import {
   bytesField,
   countField,
@@ -12,16 +12,16 @@ import {
   slotField,
   textField,
 } from "./fields.ts";
-import { freshnessBody } from "./freshness-fields.ts";
-import { hashBody, hashField } from "./hash-fields.ts";
+import { freshnessBody } from "./clients/freshness-fields.ts";
+import { hashBody, hashField } from "./clients/hash-fields.ts";
 import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
-import { leaseBody, leaseField } from "./lease-fields.ts";
-import { logBody, readLog } from "./log-fields.ts";
-import { membersBody, membersField } from "./member-fields.ts";
+import { leaseBody, leaseField } from "./clients/lease-fields.ts";
+import { logBody, readLog } from "./clients/log-fields.ts";
+import { membersBody, membersField } from "./clients/member-fields.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "./payload.ts";
-import { readPlainReply, writePlainReply } from "./plain-replies.ts";
-import { readPlainRequest, writePlainRequest } from "./plain-requests.ts";
-import { principalBody, principalField } from "./principal-fields.ts";
+import { readPlainReply, writePlainReply } from "./fast-path/plain-replies.ts";
+import { readPlainRequest, writePlainRequest } from "./fast-path/plain-requests.ts";
+import { principalBody, principalField } from "./clients/principal-fields.ts";
 import {
   failureBody,
   failureField,
@@ -34,15 +34,15 @@ import {
   recordBody,
   withFreshness,
   withHead,
-} from "./reply-fields.ts";
+} from "./clients/reply-fields.ts";
 import type { Reply } from "./reply-messages.ts";
 import type { Request } from "./request-messages.ts";
 import { declarationOf, REQUESTS } from "./requests.ts";
-import { RESULT_REPLY, readResultReply } from "./result-fields.ts";
+import { RESULT_REPLY, readResultReply } from "./commands/result-fields.ts";
 import { kvd } from "./schema.generated.js";
-import { readRouted, routedPayload } from "./shard-codec.ts";
-import { chunkBody, chunkField, snapshotBody, snapshotField } from "./snapshot-reply-fields.ts";
-import { statusBody, statusField } from "./status-fields.ts";
+import { readRouted, routedPayload } from "./clients/shard-codec.ts";
+import { chunkBody, chunkField, snapshotBody, snapshotField } from "./clients/snapshot-reply-fields.ts";
+import { statusBody, statusField } from "./clients/status-fields.ts";
 
 /** Fields of a reply besides its items. */
 const REPLY_FIELDS_MAX = 11;

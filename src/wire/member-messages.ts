@@ -1,5 +1,5 @@
 import type { Address } from "../base/seams.ts";
-import type { Membership } from "../paxos/membership.ts";
+import type { Membership } from "../paxos/membership/membership.ts";
 
 /** One change of the membership. Members are given by name. */
 export type MemberStep =

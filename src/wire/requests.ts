@@ -1,8 +1,8 @@
 import type protobuf from "protobufjs/minimal.js";
-import { keyAccess } from "../kv/key-access.ts";
+import { keyAccess } from "../kv/access/key-access.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
-import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/rights.ts";
-import { changeMembersBody, readChangeMembers } from "./member-fields.ts";
+import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/access/rights.ts";
+import { changeMembersBody, readChangeMembers } from "./clients/member-fields.ts";
 import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
 import {
   changeKeysBody,
@@ -28,10 +28,10 @@ import {
   readTimed,
   readWatch,
   watchBody,
-} from "./request-fields.ts";
+} from "./clients/request-fields.ts";
 import type { Request } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
-import { copyPageBody, readCopyPageRequest, readMapRequest } from "./shard-codec.ts";
+import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
 
 type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
 

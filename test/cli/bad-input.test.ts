@@ -2,8 +2,8 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import { KVD } from "../../src/cli/kvd.ts";
-import type { Program } from "../../src/cli/program/program.ts";
-import { runProgram } from "../../src/cli/program/program.ts";
+import type { Program } from "../../src/cli/shared/program/program.ts";
+import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { FakeTerminal } from "./fake-terminal.ts";
 
 /** An endpoint without a node. */

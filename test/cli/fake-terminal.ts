@@ -1,4 +1,4 @@
-import type { Terminal } from "../../src/cli/terminal/terminal.ts";
+import type { Terminal } from "../../src/cli/shared/terminal/terminal.ts";
 
 interface FakeTerminalOptions {
   readonly isErrorTty?: boolean;

@@ -1,13 +1,13 @@
 import { BALLOT_ZERO, GROUP_ZERO, nodeId, offsetSlot, type Slot, slot } from "../../src/base/ids.ts";
 import { Replay } from "../../src/node/state/replay.ts";
-import { ChainDigest } from "../../src/paxos/digest.ts";
-import type { Membership } from "../../src/paxos/membership.ts";
+import { ChainDigest } from "../../src/paxos/log/digest.ts";
+import type { Membership } from "../../src/paxos/membership/membership.ts";
 import type { Value } from "../../src/paxos/value.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
-import type { FoundingIdentity } from "../../src/storage/identity-record.ts";
+import type { FoundingIdentity } from "../../src/storage/format/identity-record.ts";
 import type { Storage } from "../../src/storage/storage.ts";
-import { encodeBatch, encodeCommand } from "../../src/wire/command-codec.ts";
-import { MEMBERSHIP_CODEC } from "../../src/wire/membership-codec.ts";
+import { encodeBatch, encodeCommand } from "../../src/wire/commands/command-codec.ts";
+import { MEMBERSHIP_CODEC } from "../../src/wire/members/membership-codec.ts";
 import { bal, bytesOf, crypto, deps, promise, truncate, write } from "../contract/storage-fixture.ts";
 
 /** The base of the batches' cluster time, in ms. Each batch adds an offset for its slot. */

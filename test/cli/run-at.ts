@@ -1,5 +1,5 @@
-import type { Program } from "../../src/cli/program/program.ts";
-import { runProgram } from "../../src/cli/program/program.ts";
+import type { Program } from "../../src/cli/shared/program/program.ts";
+import { runProgram } from "../../src/cli/shared/program/program.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 import { FakeTerminal } from "./fake-terminal.ts";
 

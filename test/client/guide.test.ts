@@ -10,8 +10,8 @@ import {
   DELETE_RANGE_NAMES,
   LOCK_NAMES,
   READ_NAMES,
-} from "../../src/client/option-names.ts";
-import { parseRequestId } from "../../src/client/request-id.ts";
+} from "../../src/client/arguments/option-names.ts";
+import { parseRequestId } from "../../src/client/arguments/request-id.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { threeNodes } from "./world.ts";
 

@@ -1,7 +1,7 @@
 import t from "tap";
 import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
-import type { Rights } from "../../src/kv/rights.ts";
+import type { Rights } from "../../src/kv/access/rights.ts";
 import { forbiddenChange, forbiddenRequest } from "../../src/wire/request-rights.ts";
 import { text } from "../kv/test-state.ts";
 import { threeNodes } from "./world.ts";

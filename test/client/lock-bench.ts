@@ -1,8 +1,8 @@
 import { toHex } from "../../src/base/bytes.ts";
 import { failure, KvdError } from "../../src/base/errors.ts";
-import { contenderOf } from "../../src/client/contenders.ts";
-import { HeldLease } from "../../src/client/held-lease.ts";
-import { Locks, type LocksDeps } from "../../src/client/locks.ts";
+import { contenderOf } from "../../src/client/locks/contenders.ts";
+import { HeldLease } from "../../src/client/locks/held-lease.ts";
+import { Locks, type LocksDeps } from "../../src/client/locks/locks.ts";
 
 interface Stored {
   readonly key: Uint8Array;

@@ -5,7 +5,7 @@ import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
-import type { Program } from "../../src/cli/program/program.ts";
+import type { Program } from "../../src/cli/shared/program/program.ts";
 import { startDaemon } from "../../src/dev/programs.ts";
 import { runAt } from "../cli/run-at.ts";
 import { withDirectory } from "../e2e/with-cluster.ts";

@@ -4,8 +4,8 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
-import { type Command, nameOf } from "../../src/cli/program/command.ts";
-import { completionCommand } from "../../src/cli/verbs/completion.ts";
+import { type Command, nameOf } from "../../src/cli/shared/program/command.ts";
+import { completionCommand } from "../../src/cli/shared/words/completion-verb.ts";
 import * as library from "../../src/client/open.ts";
 import { openApiDocument } from "../../src/gateway/openapi.ts";
 

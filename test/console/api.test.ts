@@ -1,5 +1,5 @@
 import t from "tap";
-import { ConsoleService } from "../../src/cli/console/console-service.ts";
+import { ConsoleService } from "../../src/daemon/console/console-service.ts";
 import type { Client } from "../../src/client/client.ts";
 import { Api, type Pages, problemOf, type Watched, type Write } from "../../src/console/api.ts";
 import { escaped, unescaped } from "../../src/console/bytes-text.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import t from "tap";
 import { concatBytes, equalBytes } from "../../src/base/bytes.ts";
-import { parseKey } from "../../src/cli/syntax/key-text.ts";
+import { parseKey } from "../../src/cli/shared/syntax/key-text.ts";
 import { escaped, excerpt, unescaped, valueBytes, valueText } from "../../src/console/bytes-text.ts";
 import { difference } from "../../src/console/difference.ts";
 import { indentedJson } from "../../src/console/indented-json.ts";

@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
-import type { KeyEvent } from "../../src/kv/event.ts";
+import type { KeyEvent } from "../../src/kv/history/event.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import type { StateStorage, Storage } from "../../src/storage/storage.ts";

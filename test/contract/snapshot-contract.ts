@@ -1,11 +1,11 @@
 import type { Test } from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
-import type { KeyEvent } from "../../src/kv/event.ts";
+import type { KeyEvent } from "../../src/kv/history/event.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import type { MachineMeta } from "../../src/kv/state.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { AbsentState } from "../../src/storage/absent-state.ts";
+import { AbsentState } from "../../src/storage/state/absent-state.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/storage/snapshot.ts";
 import type { Slice, StateStorage, Storage } from "../../src/storage/storage.ts";
 import {

@@ -1,8 +1,8 @@
 import type { Test } from "tap";
 import { GROUP_ZERO, type GroupId, nodeId, type Slot, slot } from "../../src/base/ids.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
-import type { LogEntry } from "../../src/paxos/log-reader.ts";
-import { without } from "../../src/paxos/membership-step.ts";
+import type { LogEntry } from "../../src/paxos/log/log-reader.ts";
+import { without } from "../../src/paxos/membership/membership-step.ts";
 import type { Storage } from "../../src/storage/storage.ts";
 import { changeContract } from "./change-contract.ts";
 import { stateContract } from "./state-contract.ts";

@@ -2,13 +2,13 @@ import { type Ballot, ballot, GROUP_ZERO, nodeId, type Slot, slot } from "../../
 import type { Fatal, Timers } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
-import { NO_CHANGES } from "../../src/kv/packed-rows.ts";
+import { NO_CHANGES } from "../../src/kv/memtable/packed-rows.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import type { Write } from "../../src/paxos/effects.ts";
-import type { LogEntry } from "../../src/paxos/log-reader.ts";
+import type { LogEntry } from "../../src/paxos/log/log-reader.ts";
 import type { ValueKind } from "../../src/paxos/value.ts";
-import type { FoundingIdentity } from "../../src/storage/identity-record.ts";
+import type { FoundingIdentity } from "../../src/storage/format/identity-record.ts";
 import type { LogWrite, Slice, StateStorage, Storage } from "../../src/storage/storage.ts";
 
 export const crypto = new SystemCrypto();

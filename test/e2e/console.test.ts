@@ -5,7 +5,7 @@ import t from "tap";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
-import type { Role } from "../../src/kv/principal.ts";
+import type { Role } from "../../src/kv/access/principal.ts";
 import { CHROMIUM, NO_CHROMIUM, openBrowser } from "./browser.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>";

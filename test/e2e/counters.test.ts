@@ -7,7 +7,7 @@ import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { parseEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
-import { formatRequestId, parseRequestId } from "../../src/client/request-id.ts";
+import { formatRequestId, parseRequestId } from "../../src/client/arguments/request-id.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { UdpRelay } from "../../src/dev/udp-relay.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";

@@ -1,7 +1,7 @@
 import t from "tap";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { readLogOffline } from "../../src/storage/offline-log.ts";
+import { readLogOffline } from "../../src/storage/offline/offline-log.ts";
 import { withCluster } from "./with-cluster.ts";
 
 const ROUNDS = 5;

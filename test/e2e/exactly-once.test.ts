@@ -3,7 +3,7 @@ import t from "tap";
 import { present } from "../../src/base/assert.ts";
 import { KvdError } from "../../src/base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../src/base/limits.ts";
-import type { RequestId } from "../../src/client/request-id.ts";
+import type { RequestId } from "../../src/client/arguments/request-id.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import { NodeCaller } from "../torture/node-caller.ts";
 import { withCluster } from "./with-cluster.ts";

@@ -5,7 +5,7 @@ import t from "tap";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { withDirectory } from "./with-cluster.ts";
 
-const KVD = join(import.meta.dirname, "..", "..", "..", "bin", "kvd");
+const KVD = join(import.meta.dirname, "../../../bin/kvd");
 const PRIVATE = ["--map-root-user", "--mount"];
 const canMount = spawnSync("unshare", [...PRIVATE, "mount", "-t", "tmpfs", "tmpfs", "/mnt"]).status === 0;
 

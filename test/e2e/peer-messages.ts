@@ -1,11 +1,11 @@
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { Message } from "../../src/paxos/messages.ts";
-import { AckBlock } from "../../src/transport/ack-ranges.ts";
-import { FRAME_TYPE, frameEnd, WHOLE_OFFSET } from "../../src/transport/frame.ts";
-import { PACKET_OFFSET, PACKET_TYPE } from "../../src/transport/packet.ts";
-import { ChecksumProtection } from "../../src/transport/protection.ts";
+import { AckBlock } from "../../src/transport/packets/ack-ranges.ts";
+import { FRAME_TYPE, frameEnd, WHOLE_OFFSET } from "../../src/transport/packets/frame.ts";
+import { PACKET_OFFSET, PACKET_TYPE } from "../../src/transport/packets/packet.ts";
+import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
 import { payloadKind } from "../../src/wire/payload.ts";
-import { decodePeer } from "../../src/wire/peer-codec.ts";
+import { decodePeer } from "../../src/wire/members/peer-codec.ts";
 
 const protection = new ChecksumProtection(new SystemCrypto());
 

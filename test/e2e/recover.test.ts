@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVADM } from "../../src/cli/kvadm.ts";
-import { runProgram } from "../../src/cli/program/program.ts";
+import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";

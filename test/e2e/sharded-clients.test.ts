@@ -1,7 +1,7 @@
 import t from "tap";
 import type { Client } from "../../src/client/client.ts";
 import type { RangeOptions } from "../../src/client/options.ts";
-import type { Watch } from "../../src/client/watch.ts";
+import type { Watch } from "../../src/client/watches/watch.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster } from "./with-cluster.ts";
 

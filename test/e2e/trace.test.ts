@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KVLAB } from "../../src/cli/kvlab.ts";
-import { runProgram } from "../../src/cli/program/program.ts";
+import { runProgram } from "../../src/cli/shared/program/program.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
-import { parseTraceLine } from "../../src/node/trace/trace-line.ts";
+import { parseTraceLine } from "../../src/recorder/trace-line.ts";
 import { FakeTerminal } from "../cli/fake-terminal.ts";
 import { withDirectory } from "./with-cluster.ts";
 

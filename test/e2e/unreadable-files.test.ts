@@ -5,8 +5,8 @@ import t from "tap";
 import { present } from "../../src/base/assert.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
-import { unfinished } from "../../src/storage/replaced-file.ts";
-import { SECRETS_FILE } from "../../src/storage/schema.ts";
+import { unfinished } from "../../src/storage/directory/replaced-file.ts";
+import { SECRETS_FILE } from "../../src/storage/format/schema.ts";
 import { withDirectory } from "./with-cluster.ts";
 
 t.test("a node keeps serving when files that it does not store data in fail", (t) =>

@@ -4,7 +4,7 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import type { WatchOptions } from "../../src/client/options.ts";
 import type { KeyChange, WatchEvent } from "../../src/client/replies.ts";
-import type { Watch } from "../../src/client/watch.ts";
+import type { Watch } from "../../src/client/watches/watch.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
 import { withCluster } from "./with-cluster.ts";
 

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { createHistogram } from "node:perf_hooks";
 import t from "tap";
 import { parse } from "yaml";
-import { ProcessMetrics } from "../../src/gateway/process-metrics.ts";
+import { ProcessMetrics } from "../../src/gateway/monitoring/process-metrics.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 
 const ALERTS = "conf/prometheus-alerts.yaml";

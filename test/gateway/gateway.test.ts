@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Admission } from "../../src/gateway/access.ts";
+import type { Admission } from "../../src/gateway/access/access.ts";
 import { allowedMethods, allRoutes } from "../../src/gateway/routes.ts";
 import { simulatedGateway } from "./simulated-gateway.ts";
 

@@ -1,9 +1,9 @@
 import type { Test } from "tap";
 import t from "tap";
-import { Authenticator } from "../../src/gateway/authenticator.ts";
+import { Authenticator } from "../../src/gateway/access/authenticator.ts";
 import { allRoutes, methodsOf } from "../../src/gateway/routes.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
-import type { Principal, Role } from "../../src/kv/principal.ts";
+import type { Principal, Role } from "../../src/kv/access/principal.ts";
 import { type Asked, simulatedGateway } from "./simulated-gateway.ts";
 
 /** A request about the keys that start with what it is given. */

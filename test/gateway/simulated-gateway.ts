@@ -1,6 +1,6 @@
 import type { Test } from "tap";
-import type { Authenticate } from "../../src/gateway/access.ts";
-import { admitAnonymous } from "../../src/gateway/access.ts";
+import type { Authenticate } from "../../src/gateway/access/access.ts";
+import { admitAnonymous } from "../../src/gateway/access/access.ts";
 import { Gateway } from "../../src/gateway/gateway.ts";
 import type { FakeNode, World } from "../client/world.ts";
 import { threeNodes } from "../client/world.ts";

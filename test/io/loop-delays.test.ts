@@ -1,5 +1,5 @@
 import t from "tap";
-import { ProcessMetrics } from "../../src/gateway/process-metrics.ts";
+import { ProcessMetrics } from "../../src/gateway/monitoring/process-metrics.ts";
 import { LoopDelays } from "../../src/io/loop-delays.ts";
 
 t.test("a late timer shows in the next metrics, and in the status for ten to twenty minutes", async (t) => {

@@ -3,7 +3,7 @@ import type { Slot } from "../../src/base/ids.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { encodeBindings } from "../../src/kv/bindings.ts";
 import type { Command } from "../../src/kv/command.ts";
-import { decodeExecuted, encodeExecuted } from "../../src/kv/executed-layout.ts";
+import { decodeExecuted, encodeExecuted } from "../../src/kv/exactly-once/executed-layout.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import type { CommandOutcome } from "../../src/kv/outcome.ts";
 import { Bench, code } from "./test-bench.ts";

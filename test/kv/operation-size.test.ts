@@ -3,7 +3,7 @@ import t from "tap";
 import type { Operation } from "../../src/kv/command.ts";
 import { changedKeysMax, needsSpace } from "../../src/kv/operation-size.ts";
 import { txnBytes } from "../../src/kv/operations/invalid-txn-reason.ts";
-import { encodeOperation } from "../../src/wire/operation-codec.ts";
+import { encodeOperation } from "../../src/wire/commands/operation-codec.ts";
 import { operation } from "../wire/operation-arbitraries.ts";
 import { del, delRange, modify, put, putAll, text, txn } from "./test-state.ts";
 

@@ -1,14 +1,14 @@
 import type { Slot } from "../../src/base/ids.ts";
 import type { Operation } from "../../src/kv/command.ts";
-import { Effort } from "../../src/kv/effort.ts";
-import type { EventReader, KeyEvent } from "../../src/kv/event.ts";
-import { EventHistory } from "../../src/kv/event-history.ts";
+import { Effort } from "../../src/kv/history/effort.ts";
+import type { EventReader, KeyEvent } from "../../src/kv/history/event.ts";
+import { EventHistory } from "../../src/kv/history/event-history.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { keyText } from "../../src/kv/key-text.ts";
 import { Machine } from "../../src/kv/machine.ts";
-import { Overlay } from "../../src/kv/overlay.ts";
-import { PastChanges } from "../../src/kv/past-changes.ts";
-import { sliceRows } from "../../src/kv/slice.ts";
+import { Overlay } from "../../src/kv/memtable/overlay.ts";
+import { PastChanges } from "../../src/kv/history/past-changes.ts";
+import { sliceRows } from "../../src/kv/memtable/slice.ts";
 import { batch, command, TestState, testCrypto, text } from "./test-state.ts";
 
 /** A state machine on an overlay and plain tables, with a record of all its changes. */

@@ -1,6 +1,6 @@
 import type { Slot } from "../../src/base/ids.ts";
 import type { Command, Operation } from "../../src/kv/command.ts";
-import { EventHistory } from "../../src/kv/event-history.ts";
+import { EventHistory } from "../../src/kv/history/event-history.ts";
 import { type AppliedSlot, Machine } from "../../src/kv/machine.ts";
 import type { CommandOutcome } from "../../src/kv/outcome.ts";
 import { batch, command, TestState, testCrypto } from "./test-state.ts";

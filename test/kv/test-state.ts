@@ -5,8 +5,8 @@ import type { Batch, Command, Operation, OperationOf } from "../../src/kv/comman
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { keyText, textBytes } from "../../src/kv/key-text.ts";
 import type { RecoveredMachine } from "../../src/kv/machine.ts";
-import type { Change, Extent } from "../../src/kv/operation-parts.ts";
-import type { Principal } from "../../src/kv/principal.ts";
+import type { Change, Extent } from "../../src/kv/arguments/operation-parts.ts";
+import type { Principal } from "../../src/kv/access/principal.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "../../src/kv/slot-effects.ts";
 import {
   type AppliedState,

@@ -1,5 +1,5 @@
 import t from "tap";
-import { runSeed } from "../../src/cli/lab/seed.ts";
+import { runSeed } from "../../src/cli/kvlab/seed.ts";
 import { blame, type Sample } from "../../src/lab/blame.ts";
 import type { Branch } from "../../src/lab/simulation.ts";
 

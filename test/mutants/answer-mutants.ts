@@ -1,8 +1,8 @@
 import { slot } from "../../src/base/ids.ts";
-import * as call from "../../src/client/call.ts";
-import { Round } from "../../src/client/quorum-reads.ts";
+import * as call from "../../src/client/calls/call.ts";
+import { Round } from "../../src/client/calls/quorum-reads.ts";
 import * as bindings from "../../src/kv/bindings.ts";
-import { PastRecord } from "../../src/kv/past-record.ts";
+import { PastRecord } from "../../src/kv/history/past-record.ts";
 import { Replies } from "../../src/node/replies.ts";
 import { Reads } from "../../src/node/requests/reads.ts";
 import { Staleness } from "../../src/node/requests/staleness.ts";
@@ -25,7 +25,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "quorum-read-unconfirmed",
     breaks: "a client takes a stale value for linearizable, whatever its quorum says",
     invariants: [28],
-    detectors: [testFile("client/quorum-reads")],
+    detectors: [testFile("client/calls/quorum-reads")],
     apply() {
       override(Round.prototype, "confirms", () => () => true);
     },
@@ -34,7 +34,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "forgotten-means-absent",
     breaks: "a read of the past shows a forgotten record as absent",
     invariants: [22],
-    detectors: [SWARM, testFile("kv/past-record")],
+    detectors: [SWARM, testFile("kv/history/past-record")],
     apply() {
       override(PastRecord.prototype, "run", (run) => (effort) => {
         const found = run(effort);

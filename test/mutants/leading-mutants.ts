@@ -1,12 +1,12 @@
 import { BALLOT_ZERO, nodeOf } from "../../src/base/ids.ts";
 import { IN_FLIGHT_SLOTS_MAX } from "../../src/base/limits.ts";
-import { HandOver, TakeOver } from "../../src/paxos/hand-over.ts";
-import { Heartbeats } from "../../src/paxos/heartbeats.ts";
-import { Leadership } from "../../src/paxos/leadership.ts";
-import * as lease from "../../src/paxos/lease.ts";
-import { PhaseTwo } from "../../src/paxos/phase-two.ts";
+import { HandOver, TakeOver } from "../../src/paxos/leader/hand-over.ts";
+import { Heartbeats } from "../../src/paxos/leader/heartbeats.ts";
+import { Leadership } from "../../src/paxos/leader/leadership.ts";
+import * as lease from "../../src/paxos/leader/lease.ts";
+import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
 import { Replica } from "../../src/paxos/replica.ts";
-import { SlowDisk } from "../../src/paxos/slow-disk.ts";
+import { SlowDisk } from "../../src/paxos/leader/slow-disk.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -16,7 +16,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leader-lease-too-long",
     breaks: "a leader relies on its lease for five seconds too long",
     invariants: [26],
-    detectors: [SWARM, testFile("paxos/lease")],
+    detectors: [SWARM, testFile("paxos/leader/lease")],
     apply() {
       override(lease, "reliedOnMs", (reliedOnMs) => (leaseMs) => reliedOnMs(leaseMs) + 5000);
     },
@@ -25,7 +25,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "grant-not-kept",
     breaks: "an acceptor promises another ballot while a lease that it has granted forbids it",
     invariants: [27],
-    detectors: [SWARM, testFile("paxos/lease")],
+    detectors: [SWARM, testFile("paxos/leader/lease")],
     apply() {
       override(lease.LeaseGrants.prototype, "allows", () => () => true);
     },
@@ -66,7 +66,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "window-exceeded",
     breaks: "a leader proposes one slot more than may be in flight",
     invariants: [40],
-    detectors: [testFile("paxos/phase-two")],
+    detectors: [testFile("paxos/leader/phase-two")],
     apply() {
       silence("I40");
       override(
@@ -120,7 +120,7 @@ export const LEADING_MUTANTS: readonly Mutant[] = [
     name: "leadership-goes-round",
     breaks: "a leader hands over for its slow disk right after it took over",
     invariants: [],
-    detectors: [SWARM, testFile("paxos/slow-disk")],
+    detectors: [SWARM, testFile("paxos/leader/slow-disk")],
     apply() {
       override(SlowDisk.prototype, "onHandOver", () => () => {});
     },

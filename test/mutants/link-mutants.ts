@@ -1,14 +1,14 @@
 import { createDecipheriv } from "node:crypto";
 import { NodeAead } from "../../src/io/ciphers.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import * as rights from "../../src/kv/rights.ts";
+import * as rights from "../../src/kv/access/rights.ts";
 import { PeerDisks } from "../../src/node/members/peer-disks.ts";
 import { Roster } from "../../src/node/members/roster.ts";
-import { Inbox } from "../../src/transport/inbox.ts";
+import { Inbox } from "../../src/transport/delivery/inbox.ts";
 import { Link } from "../../src/transport/link.ts";
-import { Outbox } from "../../src/transport/outbox.ts";
-import { SentPackets } from "../../src/transport/retransmit.ts";
-import { SlidingWindow } from "../../src/transport/sliding-window.ts";
+import { Outbox } from "../../src/transport/delivery/outbox.ts";
+import { SentPackets } from "../../src/transport/delivery/retransmit.ts";
+import { SlidingWindow } from "../../src/transport/delivery/sliding-window.ts";
 import * as requestRights from "../../src/wire/request-rights.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
@@ -37,7 +37,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "queue-unbounded",
     breaks: "a link never reports that its queue is full",
     invariants: [39],
-    detectors: [testFile("transport/outbox")],
+    detectors: [testFile("transport/delivery/outbox")],
     apply() {
       override(
         Outbox.prototype,
@@ -66,7 +66,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "nonce-reused",
     breaks: "all packets under one key have the same nonce",
     invariants: [37],
-    detectors: [testFile("transport/cipher-protection")],
+    detectors: [testFile("transport/packets/cipher-protection")],
     apply() {
       const nonce = new Uint8Array(12);
       override(SystemCrypto.prototype, "aead", (make) => (cipher, key) => {
@@ -143,7 +143,7 @@ export const LINK_MUTANTS: readonly Mutant[] = [
     name: "prefix-not-checked",
     breaks: "a principal with a prefix may access all keys",
     invariants: [],
-    detectors: [testFile("kv/rights"), testFile("node/requests/router")],
+    detectors: [testFile("kv/access/rights"), testFile("node/requests/router")],
     apply() {
       override(
         rights,

@@ -1,15 +1,15 @@
 import { BALLOT_ZERO, slot } from "../../src/base/ids.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { Overlay } from "../../src/kv/overlay.ts";
-import { CatchUp } from "../../src/paxos/catch-up.ts";
-import { Learner } from "../../src/paxos/learner.ts";
-import { Log } from "../../src/paxos/log.ts";
+import { Overlay } from "../../src/kv/memtable/overlay.ts";
+import { CatchUp } from "../../src/paxos/log/catch-up.ts";
+import { Learner } from "../../src/paxos/log/learner.ts";
+import { Log } from "../../src/paxos/log/log.ts";
 import { Outbox } from "../../src/paxos/outbox.ts";
-import { PhaseOne } from "../../src/paxos/phase-one.ts";
-import { Truncation } from "../../src/paxos/truncation.ts";
-import { JournalFile } from "../../src/storage/journal-file.ts";
-import { LogSummary } from "../../src/storage/log-summary.ts";
-import { MemoryStorage } from "../../src/storage/memory-storage.ts";
+import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
+import { Truncation } from "../../src/paxos/log/truncation.ts";
+import { JournalFile } from "../../src/storage/log/journal-file.ts";
+import { LogSummary } from "../../src/storage/log/log-summary.ts";
+import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";
 
@@ -160,7 +160,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     name: "journal-done-before-write",
     breaks: "a commit is done as soon as its write to the journal is queued",
     invariants: [],
-    detectors: [testFile("storage/journal-recovery")],
+    detectors: [testFile("storage/log/journal-recovery")],
     apply() {
       override(JournalFile.prototype, "write", (write) => (position, operations, done) => {
         setTimeout(() => write(position, operations, () => undefined), 1000);
@@ -172,7 +172,7 @@ export const LOG_MUTANTS: readonly Mutant[] = [
     name: "failed-process-lives-on",
     breaks: "a daemon keeps running after a fatal error of its storage",
     invariants: [33],
-    detectors: [testFile("cli/verbs/kvd/start-log")],
+    detectors: [testFile("cli/kvd/start-log")],
     apply() {
       // The rule is broken in the daemons that the test starts, which run from a bundle.
       const preload = encodeURIComponent("process.kill = process.abort = () => {}");

@@ -1,12 +1,12 @@
 import { PeerDisks } from "../../src/node/members/peer-disks.ts";
-import { Configuration } from "../../src/paxos/configuration.ts";
-import { Followers } from "../../src/paxos/followers.ts";
-import * as founding from "../../src/paxos/founding.ts";
-import { MembershipChange } from "../../src/paxos/membership-change.ts";
-import * as membershipStep from "../../src/paxos/membership-step.ts";
-import { PhaseTwo } from "../../src/paxos/phase-two.ts";
-import type { QuorumSystem } from "../../src/paxos/quorum.ts";
-import { MemoryStorage } from "../../src/storage/memory-storage.ts";
+import { Configuration } from "../../src/paxos/membership/configuration.ts";
+import { Followers } from "../../src/paxos/leader/followers.ts";
+import * as founding from "../../src/paxos/membership/founding.ts";
+import { MembershipChange } from "../../src/paxos/leader/membership-change.ts";
+import * as membershipStep from "../../src/paxos/membership/membership-step.ts";
+import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
+import type { QuorumSystem } from "../../src/paxos/membership/quorum.ts";
+import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 
@@ -76,7 +76,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     name: "node-id-given-again",
     breaks: "a new member does not use up its id",
     invariants: [35],
-    detectors: [testFile("paxos/membership-step")],
+    detectors: [testFile("paxos/membership/membership-step")],
     apply() {
       override(membershipStep, "withLearner", (add) => (current, ...rest) => ({
         ...add(current, ...rest),

@@ -1,11 +1,11 @@
 import { CommitQueue } from "../../src/node/commit-queue.ts";
 import { Acceptor } from "../../src/paxos/acceptor.ts";
-import { Heartbeats } from "../../src/paxos/heartbeats.ts";
-import { Leadership } from "../../src/paxos/leadership.ts";
+import { Heartbeats } from "../../src/paxos/leader/heartbeats.ts";
+import { Leadership } from "../../src/paxos/leader/leadership.ts";
 import { Outbox } from "../../src/paxos/outbox.ts";
-import { PhaseOne } from "../../src/paxos/phase-one.ts";
-import { PhaseTwo } from "../../src/paxos/phase-two.ts";
-import { QuorumSystem } from "../../src/paxos/quorum.ts";
+import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
+import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
+import { QuorumSystem } from "../../src/paxos/membership/quorum.ts";
 import { NOOP } from "../../src/paxos/value.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, silence } from "./override.ts";

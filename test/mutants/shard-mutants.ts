@@ -1,11 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { present } from "../../src/base/assert.ts";
-import { Directory } from "../../src/client/directory.ts";
-import { executorOf } from "../../src/client/target.ts";
-import { Writer } from "../../src/client/writer.ts";
+import { Directory } from "../../src/client/calls/directory.ts";
+import { executorOf } from "../../src/client/calls/target.ts";
+import { Writer } from "../../src/client/calls/writer.ts";
 import { Draft } from "../../src/kv/draft.ts";
-import * as event from "../../src/kv/event.ts";
-import { ExactlyOnce } from "../../src/kv/exactly-once.ts";
+import * as event from "../../src/kv/history/event.ts";
+import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
 import * as execution from "../../src/kv/operations/execute.ts";
 import { Holdings, type MovePart } from "../../src/kv/shards/holdings.ts";
 import * as location from "../../src/kv/shards/location.ts";

@@ -1,14 +1,14 @@
 import { RESULT_GRACE_MS } from "../../src/base/limits.ts";
 import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
 import { Draft } from "../../src/kv/draft.ts";
-import { Effort } from "../../src/kv/effort.ts";
-import { ExactlyOnce } from "../../src/kv/exactly-once.ts";
+import { Effort } from "../../src/kv/history/effort.ts";
+import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
-import { Generation } from "../../src/kv/generation.ts";
+import { Generation } from "../../src/kv/memtable/generation.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
 import { Compaction } from "../../src/node/requests/compaction.ts";
-import * as memoryRows from "../../src/storage/memory-rows.ts";
+import * as memoryRows from "../../src/storage/memory/memory-rows.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 
@@ -129,7 +129,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     name: "turn-unbounded",
     breaks: "a read of the past does all of its work in one turn",
     invariants: [43],
-    detectors: [testFile("kv/past-range")],
+    detectors: [testFile("kv/history/past-range")],
     apply() {
       overrideGetter(Effort.prototype, "isSpent", () => false);
     },

@@ -11,12 +11,12 @@ import {
 } from "../../src/base/ids.ts";
 import type { Random } from "../../src/base/seams.ts";
 import type { Effects, Input } from "../../src/paxos/effects.ts";
-import type { LogEntry, RecoveredLog } from "../../src/paxos/log-reader.ts";
-import type { Member, MemberRole, Membership } from "../../src/paxos/membership.ts";
+import type { LogEntry, RecoveredLog } from "../../src/paxos/log/log-reader.ts";
+import type { Member, MemberRole, Membership } from "../../src/paxos/membership/membership.ts";
 import type { Message } from "../../src/paxos/messages.ts";
 import { Replica } from "../../src/paxos/replica.ts";
 import type { Value } from "../../src/paxos/value.ts";
-import { MEMBERSHIP_CODEC } from "../../src/wire/membership-codec.ts";
+import { MEMBERSHIP_CODEC } from "../../src/wire/members/membership-codec.ts";
 
 /** The crc32 of Node, in the shape of the seam. */
 export const crypto = { crc32: (bytes: Uint8Array, seed = 0) => crc32(bytes, seed) };

@@ -1,8 +1,8 @@
 import { strict as assert } from "node:assert";
 import { BALLOT_ZERO, type Ballot, type Slot, slot } from "../../src/base/ids.ts";
 import type { Write } from "../../src/paxos/effects.ts";
-import type { LogEntry, RecoveredLog } from "../../src/paxos/log-reader.ts";
-import type { GoverningMembership, Membership } from "../../src/paxos/membership.ts";
+import type { LogEntry, RecoveredLog } from "../../src/paxos/log/log-reader.ts";
+import type { GoverningMembership, Membership } from "../../src/paxos/membership/membership.ts";
 
 /** The content of a node's disk, which survives crashes. */
 export class Image {

@@ -1,6 +1,6 @@
 import type { Ballot } from "../../src/base/ids.ts";
 import type { Effects } from "../../src/paxos/effects.ts";
-import type { Membership } from "../../src/paxos/membership.ts";
+import type { Membership } from "../../src/paxos/membership/membership.ts";
 import type { Message, SlotReport } from "../../src/paxos/messages.ts";
 import { Bench, s } from "./fixtures.ts";
 

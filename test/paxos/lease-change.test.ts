@@ -1,6 +1,6 @@
 import t from "tap";
 import { BALLOT_ZERO } from "../../src/base/ids.ts";
-import { withLearner, without, withVote } from "../../src/paxos/membership-step.ts";
+import { withLearner, without, withVote } from "../../src/paxos/membership/membership-step.ts";
 import { Bench, b, batch, entryFor, joining, membershipOf, messagesOf, n, s } from "./fixtures.ts";
 import { LeaderBench, progress, promise } from "./leader-bench.ts";
 

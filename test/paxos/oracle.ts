@@ -1,11 +1,11 @@
 import { strict as assert } from "node:assert";
 import { equalBytes } from "../../src/base/bytes.ts";
 import type { Ballot, NodeId, Slot } from "../../src/base/ids.ts";
-import type { LogEntry } from "../../src/paxos/log-reader.ts";
-import type { Member, Membership } from "../../src/paxos/membership.ts";
+import type { LogEntry } from "../../src/paxos/log/log-reader.ts";
+import type { Member, Membership } from "../../src/paxos/membership/membership.ts";
 import type { AcceptMessage } from "../../src/paxos/messages.ts";
 import type { Value } from "../../src/paxos/value.ts";
-import { MEMBERSHIP_CODEC } from "../../src/wire/membership-codec.ts";
+import { MEMBERSHIP_CODEC } from "../../src/wire/members/membership-codec.ts";
 import type { Image } from "./image.ts";
 
 /** Checks the invariants with a global view of all nodes and their history. */

@@ -1,7 +1,7 @@
 import t from "tap";
 import { slot } from "../../src/base/ids.ts";
 import type { ReplicaView } from "../../src/paxos/effects.ts";
-import type { Membership } from "../../src/paxos/membership.ts";
+import type { Membership } from "../../src/paxos/membership/membership.ts";
 import { Cluster, type Node } from "./cluster.ts";
 import { membershipOf, SeededRandom, unfounded } from "./fixtures.ts";
 import { changeSomehow } from "./some-change.ts";

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import t from "tap";
 import { offsetSlot, type Slot, slot } from "../../src/base/ids.ts";
-import { Salvage } from "../../src/paxos/salvage.ts";
+import { Salvage } from "../../src/paxos/log/salvage.ts";
 import { equalValues } from "../../src/paxos/value.ts";
 import { Cluster, type Node } from "./cluster.ts";
 import { membershipOf, SeededRandom } from "./fixtures.ts";

@@ -1,6 +1,6 @@
 import { NOBODY } from "../../src/base/ids.ts";
-import type { Membership } from "../../src/paxos/membership.ts";
-import { withLearner, without, withVote } from "../../src/paxos/membership-step.ts";
+import type { Membership } from "../../src/paxos/membership/membership.ts";
+import { withLearner, without, withVote } from "../../src/paxos/membership/membership-step.ts";
 import type { Cluster, Node } from "./cluster.ts";
 import { joining, type SeededRandom } from "./fixtures.ts";
 

@@ -1,6 +1,6 @@
 import { formatBallot, type NodeId } from "../../src/base/ids.ts";
 import type { Effects, Input, Notice, Write } from "../../src/paxos/effects.ts";
-import type { Membership } from "../../src/paxos/membership.ts";
+import type { Membership } from "../../src/paxos/membership/membership.ts";
 import type { Message, SlotReport } from "../../src/paxos/messages.ts";
 import { Cluster, type Node } from "./cluster.ts";
 import { membershipOf, SeededRandom, textOf } from "./fixtures.ts";

@@ -120,19 +120,19 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvd start --data-dir /var/lib/kvd/main": ENCRYPTED,
   "kvadm context ...": {
     kind: "seen",
-    by: "test/cli/verbs/kvadm/context.test.ts",
+    by: "test/cli/kvadm/verbs/context.test.ts",
     as: 'context("use", "prod")',
   },
   "kvadm member add n4 10.0.0.4": { kind: "seen", by: ENCRYPTED.by, as: "member add n4" },
   "kvadm cluster new n1=10.0.0.1=PUBLIC ...": {
     kind: "seen",
-    by: "test/cli/daemon/new-node.test.ts",
+    by: "test/cli/shared/settings/new-node.test.ts",
     as: "n1=10.0.0.1=${pair.stdout",
   },
-  "kvd key new ...": { kind: "seen", by: "test/cli/daemon/new-node.test.ts", as: '"key", "new"' },
+  "kvd key new ...": { kind: "seen", by: "test/cli/shared/settings/new-node.test.ts", as: '"key", "new"' },
   "kvd init n1.node --node-key ...": {
     kind: "seen",
-    by: "test/cli/daemon/new-node.test.ts",
+    by: "test/cli/shared/settings/new-node.test.ts",
     as: '"--node-key"',
   },
   "kvadm cluster secure ...": { kind: "seen", by: "test/e2e/secured-cluster.test.ts", as: '"secure"' },
@@ -180,7 +180,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     why: "the containers' interface: test/containers/requests.sh",
   },
 
-  "kvd start --init FILE": { kind: "seen", by: "test/cli/verbs/kvd/start.test.ts", as: '"--init", file' },
+  "kvd start --init FILE": { kind: "seen", by: "test/cli/kvd/start.test.ts", as: '"--init", file' },
   "docker run --init": { kind: "untried", why: "it is one way of many to start a container" },
 
   // Everyday.
@@ -206,7 +206,7 @@ const TABLE: Readonly<Record<string, Treatment>> = {
     meanwhile: (host) => ready(host, "n4"),
   },
   "kvadm member remove n4": { kind: "runs", after: endsRemoved("n4") },
-  "kvadm member replace ...": { kind: "seen", by: "test/cli/verbs/kvadm/member.test.ts", as: '"replace"' },
+  "kvadm member replace ...": { kind: "seen", by: "test/cli/kvadm/verbs/member.test.ts", as: '"replace"' },
   "kvadm member remove n3": { kind: "runs", after: endsRemoved("n3") },
   "kvd init --join n3.join ...": {
     kind: "runs",

@@ -2,7 +2,7 @@ import { writeSync } from "node:fs";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Fatal } from "../../src/base/seams.ts";
 import { openStorage } from "../../src/storage/data-directory.ts";
-import { SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
+import { SMALL_ROWS_MAX } from "../../src/storage/state/group-state.ts";
 import {
   bytesOf,
   entryWrite,

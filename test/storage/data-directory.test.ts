@@ -16,13 +16,13 @@ import t, { type Test } from "tap";
 import { present } from "../../src/base/assert.ts";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { FieldReader, FieldWriter } from "../../src/base/layout.ts";
-import { withLearner } from "../../src/paxos/membership-step.ts";
+import { withLearner } from "../../src/paxos/membership/membership-step.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
 import { liftFence, markFenced, markRetired } from "../../src/storage/directory-contents.ts";
-import { commitNew, LmdbEnvironment, STORAGE_OPTIONS } from "../../src/storage/lmdb-environment.ts";
-import { readIdentity, readLogOffline } from "../../src/storage/offline-log.ts";
-import { makeRecord, openRecord, RECORD_TYPE } from "../../src/storage/record.ts";
-import { FORMAT_KEY, FORMAT_VERSION, LOG_TABLES } from "../../src/storage/schema.ts";
+import { commitNew, LmdbEnvironment, STORAGE_OPTIONS } from "../../src/storage/lmdb/lmdb-environment.ts";
+import { readIdentity, readLogOffline } from "../../src/storage/offline/offline-log.ts";
+import { makeRecord, openRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
+import { FORMAT_KEY, FORMAT_VERSION, LOG_TABLES } from "../../src/storage/format/schema.ts";
 import {
   bytesOf,
   crypto,

@@ -4,14 +4,14 @@ import { present } from "../../src/base/assert.ts";
 import { EMPTY_BYTES } from "../../src/base/bytes.ts";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import type { Timers } from "../../src/base/seams.ts";
-import { openStateThread } from "../../src/cli/daemon/state-thread.ts";
+import { openStateThread } from "../../src/daemon/state-thread.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import { Machine } from "../../src/kv/machine.ts";
-import { Overlay } from "../../src/kv/overlay.ts";
+import { Overlay } from "../../src/kv/memtable/overlay.ts";
 import type { AppliedState } from "../../src/kv/state.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
-import { REST_MS } from "../../src/storage/disk-pace.ts";
-import type { WrittenPiece } from "../../src/storage/piece-writer.ts";
+import { REST_MS } from "../../src/storage/state/disk-pace.ts";
+import type { WrittenPiece } from "../../src/storage/state/piece-writer.ts";
 import { learn } from "../contract/snapshot-contract.ts";
 import {
   crypto,

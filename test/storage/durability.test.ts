@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import t, { type Test } from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import { SMALL_ROWS_MAX } from "../../src/storage/group-state.ts";
+import { SMALL_ROWS_MAX } from "../../src/storage/state/group-state.ts";
 import { deps, entryAt, pattern } from "../contract/storage-fixture.ts";
 import { initialised } from "./scratch.ts";
 

@@ -1,5 +1,5 @@
 import type { Write } from "../../src/paxos/effects.ts";
-import type { LogEntry, RecoveredLog } from "../../src/paxos/log-reader.ts";
+import type { LogEntry, RecoveredLog } from "../../src/paxos/log/log-reader.ts";
 import { bal, entryAt, entryWrite, learned, pattern, plain, promise } from "../contract/storage-fixture.ts";
 
 const LEARNED = 31;

@@ -3,7 +3,8 @@ import t, { type Test } from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import { LmdbEnvironment, type RowOperation } from "../../src/storage/lmdb-environment.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
+import type { RowOperation } from "../../src/storage/format/record.ts";
 import {
   entryKey,
   eventKey,
@@ -11,7 +12,7 @@ import {
   membershipKey,
   STATE_TABLES,
   userKey,
-} from "../../src/storage/schema.ts";
+} from "../../src/storage/format/schema.ts";
 import {
   deps,
   entryWrite,

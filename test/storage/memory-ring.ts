@@ -1,4 +1,4 @@
-import { COMMIT_SECTORS_MAX } from "../../src/storage/journal-file.ts";
+import { COMMIT_SECTORS_MAX } from "../../src/storage/log/journal-file.ts";
 import {
   BLOCK_SECTORS,
   commitSectors,
@@ -7,9 +7,9 @@ import {
   type JournalContent,
   RING_SECTORS,
   SECTOR_BYTES,
-} from "../../src/storage/journal-layout.ts";
-import type { RowOperation } from "../../src/storage/lmdb-environment.ts";
-import { makeRecord, RECORD_TYPE } from "../../src/storage/record.ts";
+} from "../../src/storage/log/journal-layout.ts";
+import type { RowOperation } from "../../src/storage/format/record.ts";
+import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
 import { crypto, pattern } from "../contract/storage-fixture.ts";
 
 export const CHECKSUMS = { crypto, salt: 0xfedc_ba98 };

@@ -1,10 +1,10 @@
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { DATA_FILE, readTrees } from "../../src/storage/lmdb-check.ts";
-import { PAGE_BYTES } from "../../src/storage/lmdb-environment.ts";
-import { readTreeRecord } from "../../src/storage/lmdb-trees.ts";
+import { DATA_FILE, readTrees } from "../../src/storage/lmdb/lmdb-check.ts";
+import { PAGE_BYTES } from "../../src/storage/lmdb/lmdb-environment.ts";
+import { readTreeRecord } from "../../src/storage/lmdb/lmdb-trees.ts";
 
-// `src/storage/lmdb-trees.ts` names the offsets that are used here.
+// `src/storage/lmdb/lmdb-trees.ts` names the offsets that are used here.
 
 /** Counts the pages of an environment that are free twice or free and in use, and those that are neither free nor in use. */
 export function pageCensus(directory: string): { claimedTwice: number; lost: number } {

@@ -5,7 +5,7 @@ import { GROUP_ZERO } from "../../src/base/ids.ts";
 import { KEY_BYTES_MAX } from "../../src/base/limits.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
-import { createEnvironment, LmdbEnvironment } from "../../src/storage/lmdb-environment.ts";
+import { createEnvironment, LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { crypto, deps, IDENTITY } from "../contract/storage-fixture.ts";
 import { scratch } from "./scratch.ts";
 

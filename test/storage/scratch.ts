@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Test } from "tap";
 import { initDataDirectory } from "../../src/storage/data-directory.ts";
-import { DataDirectoryError } from "../../src/storage/data-directory-error.ts";
+import { DataDirectoryError } from "../../src/storage/directory/data-directory-error.ts";
 import { crypto, IDENTITY } from "../contract/storage-fixture.ts";
 
 /** A path in a scratch directory that is removed after the test. */

@@ -1,6 +1,6 @@
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import { DataDirectoryError } from "../../src/storage/data-directory-error.ts";
+import { DataDirectoryError } from "../../src/storage/directory/data-directory-error.ts";
 import { deps } from "../contract/storage-fixture.ts";
 import { isAsWritten } from "./flipped-log.ts";
 

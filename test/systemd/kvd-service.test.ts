@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import t from "tap";
-import { manPages } from "../../src/cli/program/man-pages.ts";
+import { manPages } from "../../src/cli/man-pages.ts";
 
 const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../../..");
 const UNITS = ["kvd.service", "kvd@.service"] as const;

@@ -50,10 +50,10 @@ const PLANTED: readonly (readonly [path: string, statement: string])[] = [
   ["src/kv/machine.ts", 'export { open } from "lmdb";'],
   ["src/transport/link.ts", 'import type {\n  Message,\n} from "../paxos/messages.ts";'],
   ["src/wire/codec.ts", 'import { open } from "lmdb";'],
-  ["src/storage/lmdb-environment.ts", 'import protobuf from "protobufjs";'],
+  ["src/storage/lmdb/lmdb-environment.ts", 'import protobuf from "protobufjs";'],
   ["src/storage/lmdb-log.ts", 'import { node } from "../node/node.ts";'],
   ["src/storage/lmdb-storage.ts", 'import { open } from "lmdb";'],
-  ["src/storage/memory-storage.ts", 'import { readFileSync } from "node:fs";'],
+  ["src/storage/memory/memory-storage.ts", 'import { readFileSync } from "node:fs";'],
   ["src/io/udp-network.ts", 'import { frame } from "../transport/frame.ts";'],
   ["src/node/node.ts", 'import { openLmdb } from "../storage/lmdb-storage.ts";'],
   ["src/node/node.ts", 'import { createSocket } from "node:dgram";'],
@@ -61,8 +61,11 @@ const PLANTED: readonly (readonly [path: string, statement: string])[] = [
   ["src/client/open.ts", 'import { put } from "../node/put.ts";'],
   ["src/dev/cluster.ts", 'import { openNode } from "../node/node.ts";'],
   ["src/cli/kvcli.ts", 'import { open } from "lmdb";'],
+  ["src/storage/format/record.ts", 'import { journal } from "../log/journal-file.ts";'],
+  ["src/storage/cache/pages.ts", 'import { record } from "../format/record.ts";'],
+  ["src/daemon/journal.ts", 'import { start } from "../cli/kvd/start.ts";'],
   ["src/cli/kvcli.ts", 'import { helper } from "../helper.ts";'],
-  ["src/cli/verbs/kvd/start.ts", 'import { simulate } from "../../../lab/simulation.ts";'],
+  ["src/cli/kvd/start.ts", 'import { simulate } from "../../lab/simulation.ts";'],
 ];
 
 for (const [path, statement] of PLANTED) {
@@ -74,7 +77,7 @@ for (const [path, statement] of PLANTED) {
 const ALLOWED: readonly (readonly [path: string, statement: string])[] = [
   ["src/paxos/acceptor.ts", 'import { assert } from "../base/assert.ts";'],
   ["src/wire/codec.ts", 'import protobuf from "protobufjs/minimal.js";'],
-  ["src/storage/lmdb-environment.ts", 'import { open } from "lmdb";'],
+  ["src/storage/lmdb/lmdb-environment.ts", 'import { open } from "lmdb";'],
   ["src/node/node.ts", 'import type { Storage } from "../storage/storage.ts";'],
   ["src/client/open.ts", 'import { openUdp } from "../io/udp-network.ts";'],
   ["src/cli/kvcli.ts", 'import yargs from "yargs/yargs";'],

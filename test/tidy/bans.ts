@@ -13,7 +13,7 @@ export interface Ban {
 }
 
 /** The folders that touch the machine. All others get time and randomness through seams. */
-const MACHINE = ["io", "dev", "cli"];
+const MACHINE = ["io", "dev", "daemon", "cli"];
 /** The console runs in a browser, and polls with its timers. */
 const BROWSER = "console";
 /** The pure folders: every event is an input, so no microtask may hide an order. */
@@ -53,7 +53,7 @@ export const BANS: readonly Ban[] = [
     name: "a private getter",
     pattern: /\bget\s+#/g,
     instead: "make it a method: V8 calls such a getter through its runtime, even in optimised code",
-    bannedIn: [...PURE, "wire", "storage", "node", "client"],
+    bannedIn: [...PURE, "wire", "storage", "node", "recorder", "client"],
   },
   {
     name: "any",

@@ -6,7 +6,9 @@ import type { SourceFile } from "./source-files.ts";
 interface Row {
   /** Other folders of src/, whole. */
   readonly folders: readonly string[];
-  /** Single files of other folders. */
+  /** Its sub-folders, lowest first. Each may import those before it, and the files at the top of the folder. */
+  readonly rooms?: readonly string[];
+  /** Single files or sub-folders of other folders. */
   readonly files?: readonly string[];
   /** Packages and `node:` modules; a trailing `*` matches any suffix. */
   readonly outside?: readonly string[];
@@ -19,39 +21,44 @@ interface Row {
 /** Every folder needs a row, so a new part of kvd must declare its dependencies here. */
 export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   base: { folders: [] },
-  paxos: { folders: ["base"] },
-  kv: { folders: ["base"] },
-  transport: { folders: ["base"] },
-  wire: { folders: ["base", "paxos", "kv", "transport"], outside: ["protobufjs", "protobufjs/*"] },
+  paxos: {
+    rooms: ["membership", "log", "leader"], folders: ["base"] },
+  kv: {
+    rooms: ["access", "arguments", "history", "exactly-once", "memtable", "shards", "operations", "fast-path"], folders: ["base"] },
+  transport: {
+    rooms: ["packets", "delivery", "path", "handshake"], folders: ["base"] },
+  wire: {
+    rooms: ["members", "clients", "fast-path", "commands"], folders: ["base", "paxos", "kv", "transport"], outside: ["protobufjs", "protobufjs/*"] },
   storage: {
+    rooms: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline", "memory"],
     folders: ["base", "paxos", "kv", "wire"],
     outside: ["lmdb", "node:fs", "node:fs/promises", "node:path", "node:net"],
     outsideIn: [
-      "src/storage/background-files.ts",
+      "src/storage/directory/files.ts",
       "src/storage/data-directory.ts",
       "src/storage/directory-contents.ts",
-      "src/storage/directory-lock.ts",
-      "src/storage/journal-file.ts",
-      "src/storage/kernel-lock.ts",
-      "src/storage/lmdb-check.ts",
-      "src/storage/lmdb-environment.ts",
-      "src/storage/lmdb-read-ahead.ts",
-      "src/storage/file-pages.ts",
+      "src/storage/directory/directory-lock.ts",
+      "src/storage/log/journal-file.ts",
+      "src/storage/directory/kernel-lock.ts",
+      "src/storage/lmdb/lmdb-check.ts",
+      "src/storage/lmdb/lmdb-environment.ts",
+      "src/storage/lmdb/lmdb-read-ahead.ts",
+      "src/storage/lmdb/file-pages.ts",
       "src/storage/group-directory.ts",
-      "src/storage/moved-file.ts",
-      "src/storage/map-bytes.ts",
-      "src/storage/new-state-directory.ts",
-      "src/storage/offline-base.ts",
-      "src/storage/offline-log.ts",
-      "src/storage/offline-state.ts",
-      "src/storage/principals-file.ts",
-      "src/storage/secrets-file.ts",
-      "src/storage/snapshot-directory.ts",
-      "src/storage/state-directory.ts",
-      "src/storage/replaced-file.ts",
+      "src/storage/directory/moved-file.ts",
+      "src/storage/lmdb/map-bytes.ts",
+      "src/storage/state/new-state-directory.ts",
+      "src/storage/offline/offline-base.ts",
+      "src/storage/offline/offline-log.ts",
+      "src/storage/offline/offline-state.ts",
+      "src/storage/directory/principals-file.ts",
+      "src/storage/directory/secrets-file.ts",
+      "src/storage/snapshots/snapshot-directory.ts",
+      "src/storage/state/state-directory.ts",
+      "src/storage/directory/replaced-file.ts",
     ],
     // Node has no call for a lock that works across containers, so this file runs `flock`.
-    exceptions: { "src/storage/kernel-lock.ts": { folders: [], outside: ["node:child_process"] } },
+    exceptions: { "src/storage/directory/kernel-lock.ts": { folders: [], outside: ["node:child_process"] } },
   },
   io: {
     folders: ["base"],
@@ -81,11 +88,14 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base", "paxos", "kv", "transport", "wire"],
     files: ["src/storage/storage.ts", "src/storage/snapshot.ts"],
   },
+  recorder: { folders: ["base", "paxos", "kv", "transport", "wire", "node"], files: ["src/storage/storage.ts"] },
   client: {
+    rooms: ["arguments", "calls", "spread", "watches", "locks"],
     folders: ["base", "kv", "transport", "wire"],
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },
   gateway: {
+    rooms: ["http", "access", "monitoring", "simple", "v1"],
     folders: ["base", "kv", "client"],
     // The format of a token, and the keys derived from it; the types of the console's answers.
     files: ["src/io/principal-token.ts", "src/console/reports.ts"],
@@ -102,7 +112,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:stream",
     ],
   },
-  lab: { folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "client", "view"] },
+  lab: { folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "recorder", "client", "view"] },
   // Runs in a browser.
   view: {
     folders: ["base"],
@@ -126,7 +136,14 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:dgram",
     ],
   },
+  daemon: {
+    folders: ["base", "paxos", "kv", "transport", "wire", "storage", "io", "node", "recorder", "client", "gateway"],
+    // The settings, the errors of a program, and the survey that the console shares with kvadm.
+    files: ["src/cli/shared/", "src/cli/version.ts", "src/console/reports.ts"],
+    outside: ["pino", "yaml", "zod", "node:*"],
+  },
   cli: {
+    rooms: ["shared", "kvcli", "kvadm", "kvd", "kvlab"],
     folders: [
       "base",
       "paxos",
@@ -137,14 +154,17 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "io",
       "node",
       "client",
+      "recorder",
       "dev",
       "gateway",
     ],
     files: ["src/console/reports.ts"],
-    outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "pino", "node:*"],
+    outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
     // The daemon and its tools must work without the lab.
     exceptions: {
-      "src/cli/lab/": { folders: ["lab", "view"] },
+      "src/cli/kvlab/": { folders: ["lab", "view"] },
+      "src/cli/kvd/": { folders: ["daemon"] },
+      "src/cli/kvadm/": { folders: ["daemon"] },
     },
   },
 };
@@ -157,6 +177,14 @@ const folderOf = (path: string): string | undefined => /^src\/([^/]+)\//.exec(pa
 /** The file that a relative specifier names, from the repository's root. */
 export function resolveImport(from: string, specifier: string): string {
   return posix.normalize(posix.join(posix.dirname(from), specifier));
+}
+
+function roomBreach({ rooms }: Row, path: string, target: string): string | undefined {
+  const [from, to] = [path, target].map((file) => /^src\/[^/]+\/([^/]+)\//.exec(file)?.[1]);
+  if (rooms === undefined || from === undefined || to === undefined) return undefined;
+  const unlisted = [from, to].find((room) => !rooms.includes(room));
+  if (unlisted !== undefined) return `${unlisted}/ has no place in the order of its folder`;
+  return rooms.indexOf(to) <= rooms.indexOf(from) ? undefined : `${from}/ lies below ${to}/`;
 }
 
 function breachReason(path: string, specifier: string): string | undefined {
@@ -172,7 +200,8 @@ function breachReason(path: string, specifier: string): string | undefined {
   const target = resolveImport(path, specifier);
   const targetFolder = folderOf(target);
   if (targetFolder === undefined) return "it lies outside src/";
-  if (targetFolder === folder || row.files?.includes(target) === true) return undefined;
+  if (targetFolder === folder) return roomBreach(row, path, target);
+  if (row.files?.some((start) => target.startsWith(start)) === true) return undefined;
   const folders = [...row.folders, ...(exception?.folders ?? [])];
   return folders.includes(targetFolder) ? undefined : `${folder} may not import ${targetFolder}`;
 }

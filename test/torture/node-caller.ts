@@ -1,9 +1,9 @@
 import { KvdError } from "../../src/base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
-import { Dispatcher } from "../../src/client/dispatcher.ts";
-import type { RequestId } from "../../src/client/request-id.ts";
-import type { Target } from "../../src/client/target.ts";
+import { Dispatcher } from "../../src/client/calls/dispatcher.ts";
+import type { RequestId } from "../../src/client/arguments/request-id.ts";
+import type { Target } from "../../src/client/calls/target.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { SystemRandom } from "../../src/io/system-random.ts";
@@ -13,7 +13,7 @@ import type { Operation } from "../../src/kv/command.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { ownerOf } from "../../src/kv/shards/map.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
-import { encodeCommand } from "../../src/wire/command-codec.ts";
+import { encodeCommand } from "../../src/wire/commands/command-codec.ts";
 import type { RangeItem, Reply } from "../../src/wire/reply-messages.ts";
 import type { Consistency, Request } from "../../src/wire/request-messages.ts";
 

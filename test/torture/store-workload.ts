@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { CallLog, type StoreCall } from "../../src/lab/oracles/call-log.ts";
-import { callText } from "../../src/lab/oracles/judgement.ts";
-import { checkStore } from "../../src/lab/oracles/store-checker.ts";
+import { CallLog, type StoreCall } from "../../src/lab/oracles/history/call-log.ts";
+import { callText } from "../../src/lab/oracles/history/judgement.ts";
+import { checkStore } from "../../src/lab/oracles/history/store-checker.ts";
 import { Violation } from "../../src/lab/oracles/violation.ts";
 import { HotKeys } from "../../src/lab/workload/hot-keys.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";

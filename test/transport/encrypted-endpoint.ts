@@ -1,6 +1,6 @@
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { Credentials, Keyring } from "../../src/transport/keyring.ts";
+import type { Credentials, Keyring } from "../../src/transport/handshake/keyring.ts";
 import type { TransportFactory } from "../../src/transport/service.ts";
 
 export const PRINCIPAL = { kind: "principal", id: "tester", secret: new Uint8Array(32).fill(3) } as const;

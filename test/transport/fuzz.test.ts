@@ -1,6 +1,6 @@
 import t from "tap";
 import type { Address } from "../../src/base/seams.ts";
-import { ChecksumProtection } from "../../src/transport/protection.ts";
+import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
 import { indexOf, LossyWorld, numbered } from "./lossy-world.ts";
 
 const ROUNDS = 30_000;

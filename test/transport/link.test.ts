@@ -1,5 +1,5 @@
 import t from "tap";
-import { ChecksumProtection } from "../../src/transport/protection.ts";
+import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
 import { type Host, indexOf, LossyWorld, numbered } from "./lossy-world.ts";
 
 const ACK_RANGE_COUNT_AT = 12;

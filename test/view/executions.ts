@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { labRecorder } from "../../src/cli/lab/lab-recorder.ts";
+import { labRecorder } from "../../src/cli/kvlab/lab-recorder.ts";
 import { settledPromises } from "../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { LabWorld } from "../../src/lab/chi/lab-world.ts";
@@ -8,7 +8,7 @@ import { parseScript } from "../../src/lab/chi/parser.ts";
 import { runScript } from "../../src/lab/chi/runner.ts";
 import { stepEvent } from "../../src/lab/chi/step-events.ts";
 import { Recording } from "../../src/lab/view/recording.ts";
-import type { TraceLine } from "../../src/node/trace/trace-line.ts";
+import type { TraceLine } from "../../src/recorder/trace-line.ts";
 import type { Execution, Moment } from "../../src/view/execution.ts";
 import { Timeline } from "../../src/view/timeline.ts";
 import { explain } from "../../src/view/why.ts";

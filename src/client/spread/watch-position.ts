@@ -4,8 +4,8 @@ import { locate } from "../../kv/shards/location.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
 import type { ShardSet } from "../../kv/shards/shard.ts";
 import { ALL_SHARDS, isInScope } from "../../kv/shards/shard.ts";
-import type { Section, Share } from "./sections.ts";
-import { sectionsOf, sharesOf } from "./sections.ts";
+import type { Section, Share } from "../calls/sections.ts";
+import { sectionsOf, sharesOf } from "../calls/sections.ts";
 
 /**
  * Where a watch over shards stands. A shard's revisions rise across its moves, so one revision says both which changes

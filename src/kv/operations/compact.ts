@@ -1,4 +1,4 @@
-import { count } from "../fields.ts";
+import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
 /** Forgets the changes at `revision` and earlier. Keys stay as they are, so it takes no revision. */

@@ -1,8 +1,8 @@
 import { conditionFailed, type Failure, failure } from "../../base/errors.ts";
 import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX } from "../../base/limits.ts";
-import { count, fence, field, flag } from "../fields.ts";
-import { badRequest, invalidRangeReason } from "../invalid-key-reason.ts";
-import type { Extent } from "../operation-parts.ts";
+import { count, fence, field, flag } from "../arguments/fields.ts";
+import { badRequest, invalidRangeReason } from "../arguments/invalid-key-reason.ts";
+import type { Extent } from "../arguments/operation-parts.ts";
 import { operation } from "./operation.ts";
 import { type RangeKeys, rangeKeys } from "./range-keys.ts";
 

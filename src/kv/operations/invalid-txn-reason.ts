@@ -1,18 +1,18 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Failure } from "../../base/errors.ts";
 import { ITEM_BYTES, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
-import { invalidChangeReason } from "../invalid-change-reason.ts";
+import { invalidChangeReason } from "../arguments/invalid-change-reason.ts";
 import {
   badRequest,
   invalidKeyReason,
   invalidRangeReason,
   invalidValueReason,
   tooLarge,
-} from "../invalid-key-reason.ts";
-import { invalidLifetimeReason, invalidNewTtlReason } from "../invalid-lifetime-reason.ts";
+} from "../arguments/invalid-key-reason.ts";
+import { invalidLifetimeReason, invalidNewTtlReason } from "../arguments/invalid-lifetime-reason.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
-import type { Compare, Txn, TxnStep } from "../operation-parts.ts";
+import type { Compare, Txn, TxnStep } from "../arguments/operation-parts.ts";
 import { stepBytes } from "./txn-steps.ts";
 
 /** Why a transaction is refused whatever the store holds. */

@@ -1,6 +1,6 @@
 import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
-import { count, field, flag, leaseId, owner, ttl } from "../fields.ts";
+import { count, field, flag, leaseId, owner, ttl } from "../arguments/fields.ts";
 import { endLease, newAllowance } from "./expire.ts";
 import { foundLease, leaseNotFound } from "./lifetime.ts";
 import { operation } from "./operation.ts";

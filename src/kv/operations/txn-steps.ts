@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
-import { type KeyAccess, keyAccess } from "../key-access.ts";
-import type { Change, Txn, TxnStep } from "../operation-parts.ts";
+import { type KeyAccess, keyAccess } from "../access/key-access.ts";
+import type { Change, Txn, TxnStep } from "../arguments/operation-parts.ts";
 
 /** The steps of both lists. */
 export function stepsOf({ steps, otherwise }: Pick<Txn, "steps" | "otherwise">): readonly TxnStep[] {

@@ -1,7 +1,7 @@
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import { failure } from "../../base/errors.ts";
-import { isWithin } from "../key-access.ts";
+import { isWithin } from "../access/key-access.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { shownKey } from "../key-text.ts";
 import type { Scope } from "./shard.ts";

@@ -1,9 +1,9 @@
 import { unreachable } from "../../base/assert.ts";
 import { KvdError } from "../../base/errors.ts";
 import type { Address } from "../../base/seams.ts";
-import { Dispatcher } from "../../client/dispatcher.ts";
-import type { LinksDeps } from "../../client/links.ts";
-import { Writer } from "../../client/writer.ts";
+import { Dispatcher } from "../../client/calls/dispatcher.ts";
+import type { LinksDeps } from "../../client/calls/links.ts";
+import { Writer } from "../../client/calls/writer.ts";
 import type { Operation } from "../../kv/command.ts";
 import { invalidReason } from "../../kv/invalid-reason.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";

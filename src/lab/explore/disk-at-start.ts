@@ -1,6 +1,6 @@
 import { BALLOT_ZERO, type NodeId, nodeOf } from "../../base/ids.ts";
 import type { Write } from "../../paxos/effects.ts";
-import { MemoryLog } from "../../storage/memory-disk.ts";
+import { MemoryLog } from "../../storage/memory/memory-disk.ts";
 import type { Fact } from "./fact.ts";
 import type { Scenario } from "./scenario.ts";
 

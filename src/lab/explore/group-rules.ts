@@ -1,7 +1,7 @@
 import { type Ballot, formatBallot, type NodeId, nodeId, nodeOf, type Slot } from "../../base/ids.ts";
-import type { Membership } from "../../paxos/membership.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
 import { equalValues, type Value } from "../../paxos/value.ts";
-import { GoverningHistory } from "../oracles/governing-history.ts";
+import { GoverningHistory } from "../oracles/protocol/governing-history.ts";
 import { demandRule } from "./broken-rule.ts";
 import type { Fact } from "./fact.ts";
 import { valueText } from "./message-text.ts";

@@ -7,11 +7,11 @@ import {
   type Slot,
 } from "../../base/ids.ts";
 import type { Effects, Input, ReplicaView } from "../../paxos/effects.ts";
-import type { LogEntry } from "../../paxos/log-reader.ts";
+import type { LogEntry } from "../../paxos/log/log-reader.ts";
 import type { Message } from "../../paxos/messages.ts";
 import { equalValues } from "../../paxos/value.ts";
-import type { MemoryLog } from "../../storage/memory-disk.ts";
-import { HigherPromiseCheck } from "../oracles/overtaken.ts";
+import type { MemoryLog } from "../../storage/memory/memory-disk.ts";
+import { HigherPromiseCheck } from "../oracles/protocol/overtaken.ts";
 import { demandRule } from "./broken-rule.ts";
 
 export interface CheckedStep {

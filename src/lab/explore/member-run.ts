@@ -9,14 +9,14 @@ import {
   slot,
 } from "../../base/ids.ts";
 import type { Crypto, Random } from "../../base/seams.ts";
-import type { StepObserver } from "../../node/trace/step.ts";
+import type { StepObserver } from "../../node/step.ts";
 import type { Effects, Envelope, Input, Write } from "../../paxos/effects.ts";
-import type { RecoveredLog } from "../../paxos/log-reader.ts";
-import type { Membership } from "../../paxos/membership.ts";
+import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
 import type { Message, PreVoteMessage, PromiseMessage } from "../../paxos/messages.ts";
 import type { Replica } from "../../paxos/replica.ts";
-import type { MemoryLog } from "../../storage/memory-disk.ts";
-import { MEMBERSHIP_CODEC } from "../../wire/membership-codec.ts";
+import type { MemoryLog } from "../../storage/memory/memory-disk.ts";
+import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
 import { demandRule } from "./broken-rule.ts";
 import type { OpenCore } from "./core.ts";
 import { diskAtStart } from "./disk-at-start.ts";

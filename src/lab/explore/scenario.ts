@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { type Ballot, type NodeId, nodeId, type Slot } from "../../base/ids.ts";
-import type { Membership } from "../../paxos/membership.ts";
-import { without, withVote } from "../../paxos/membership-step.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import { without, withVote } from "../../paxos/membership/membership-step.ts";
 import type { Message } from "../../paxos/messages.ts";
 
 /** A member's disk at the beginning, as earlier ballots have left it. */

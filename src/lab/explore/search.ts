@@ -1,5 +1,5 @@
 import { nodeId } from "../../base/ids.ts";
-import type { Membership } from "../../paxos/membership.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
 import { type Bounds, breadthFirst, type Searched, type Slices, searchToEnd } from "./breadth-first.ts";
 import { type BrokenRule, brokenRuleOf } from "./broken-rule.ts";
 import { type CounterExample, retrace, type SearchStep } from "./counter-example.ts";

@@ -1,13 +1,13 @@
 import { equalBytes, toHex } from "../../base/bytes.ts";
 import type { ErrorCode, Failure } from "../../base/errors.ts";
 import { type Slot, slot } from "../../base/ids.ts";
-import type { RequestId } from "../../client/request-id.ts";
+import type { RequestId } from "../../client/arguments/request-id.ts";
 import type { Batch, Command, Result } from "../../kv/command.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import { equalData } from "./equal-data.ts";
 import { checkForgetting } from "./forgetting.ts";
-import type { Execution, Model } from "./model.ts";
+import type { Execution, Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 /** Refusals that only the execution of an operation can give. */

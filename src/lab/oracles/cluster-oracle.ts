@@ -1,14 +1,14 @@
 import { GROUP_ZERO, type NodeId, type Slot } from "../../base/ids.ts";
-import type { Step } from "../../node/trace/step.ts";
+import type { Step } from "../../node/step.ts";
 import type { Value } from "../../paxos/value.ts";
-import { decodeBatch } from "../../wire/command-codec.ts";
+import { decodeBatch } from "../../wire/commands/command-codec.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { Answers } from "./answers.ts";
 import { checkEvents } from "./event-oracle.ts";
 import { Leases } from "./leases.ts";
-import { type Ended, Model } from "./model.ts";
+import { type Ended, Model } from "./reference/model.ts";
 import { Pace } from "./pace.ts";
-import { ProtocolOracle, type ProtocolOracleOptions } from "./protocol-oracle.ts";
+import { ProtocolOracle, type ProtocolOracleOptions } from "./protocol/protocol-oracle.ts";
 import { type ClockReadings, StaleBounds } from "./stale-bounds.ts";
 import { Stamps } from "./stamps.ts";
 import { checkState } from "./state-oracle.ts";

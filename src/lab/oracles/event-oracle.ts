@@ -1,6 +1,6 @@
 import { keyText } from "../../kv/key-text.ts";
-import type { MemoryState } from "../../storage/memory-disk.ts";
-import { equalRecords, type Model } from "./model.ts";
+import type { MemoryState } from "../../storage/memory/memory-disk.ts";
+import { equalRecords, type Model } from "./reference/model.ts";
 import type { Verified } from "./verified.ts";
 import { demand } from "./violation.ts";
 

@@ -1,5 +1,5 @@
 import type { HistoryWindow } from "../../node/requests/compaction.ts";
-import type { Model } from "./model.ts";
+import type { Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 /** How much history the lab's nodes keep: so little that a run of a minute compacts most of its changes. */

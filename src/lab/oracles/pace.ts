@@ -1,5 +1,5 @@
 import type { Batch } from "../../kv/command.ts";
-import { executionKey } from "./model.ts";
+import { executionKey } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 /** The largest share by which a leader speeds cluster time up to follow its wall clock. */

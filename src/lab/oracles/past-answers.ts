@@ -2,7 +2,7 @@ import type { Failure } from "../../base/errors.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { EventItem, Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import { equalRecords, type Model } from "./model.ts";
+import { equalRecords, type Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 const HISTORY_RULE = "I22 a history lists each change exactly once, newest first";

@@ -1,4 +1,4 @@
-import type { Execution } from "./model.ts";
+import type { Execution } from "./reference/model.ts";
 
 /**
  * Caches successful comparisons of states on disk. Rows and the model's past are immutable, so each pair is compared

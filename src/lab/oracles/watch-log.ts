@@ -1,7 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
 import type { WatchEvent } from "../../client/replies.ts";
 import { keyText } from "../../kv/key-text.ts";
-import { equalRecords, type LoggedChange, type Model } from "./model.ts";
+import { equalRecords, type LoggedChange, type Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
 const RULE = "I22 a watch delivers each change exactly once, in order";

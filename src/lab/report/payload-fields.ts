@@ -1,7 +1,7 @@
-import { commandFields, printableKey } from "../../node/trace/command-fields.ts";
-import type { JsonObject } from "../../node/trace/trace-line.ts";
+import { commandFields, printableKey } from "../../recorder/command-fields.ts";
+import type { JsonObject } from "../../recorder/trace-line.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
-import { decodeCommand } from "../../wire/command-codec.ts";
+import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import { payloadKind } from "../../wire/payload.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";

@@ -1,8 +1,8 @@
 import type { Crypto } from "../../base/seams.ts";
-import { commandFields, commandsIn } from "../../node/trace/command-fields.ts";
-import type { Step } from "../../node/trace/step.ts";
-import { StepTrace } from "../../node/trace/step-trace.ts";
-import { type StepLine, TRACE_VERSION, type TraceLine } from "../../node/trace/trace-line.ts";
+import { commandFields, commandsIn } from "../../recorder/command-fields.ts";
+import type { Step } from "../../node/step.ts";
+import { StepTrace } from "../../recorder/step-trace.ts";
+import { type StepLine, TRACE_VERSION, type TraceLine } from "../../recorder/trace-line.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import type { TraceEvent } from "../trace.ts";
 import { withLeaseLeft } from "./lease-left.ts";

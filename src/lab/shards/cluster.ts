@@ -1,10 +1,10 @@
 import type { GroupId } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
-import type { LinksDeps } from "../../client/links.ts";
+import type { LinksDeps } from "../../client/calls/links.ts";
 import type { MovePart } from "../../kv/shards/holdings.ts";
-import type { Step } from "../../node/trace/step.ts";
-import type { Membership } from "../../paxos/membership.ts";
-import { memberOf } from "../../paxos/membership-step.ts";
+import type { Step } from "../../node/step.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import { memberOf } from "../../paxos/membership/membership-step.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import { demand } from "../oracles/violation.ts";
 import { type SwarmWorldOptions, transportOf } from "../swarm/world.ts";

@@ -4,8 +4,8 @@ import type { Crypto } from "../../base/seams.ts";
 import type { Batch } from "../../kv/command.ts";
 import { type AppliedSlot, Machine } from "../../kv/machine.ts";
 import type { AppliedState } from "../../kv/state.ts";
-import { MemoryState } from "../../storage/memory-disk.ts";
-import { MemoryGroupState } from "../../storage/memory-group-state.ts";
+import { MemoryState } from "../../storage/memory/memory-disk.ts";
+import { MemoryGroupState } from "../../storage/memory/memory-group-state.ts";
 import { genesisOf } from "../world/member.ts";
 
 /** The state machine of one group, without a node around it. The rows of each slot are stored at once. */

@@ -5,7 +5,7 @@ import { ALL_HOME } from "../../kv/shards/map.ts";
 import type { MapChange } from "../../kv/shards/map-change.ts";
 import { GROUP_SIZE, removalPlan, replacementPlan } from "../../kv/shards/plans.ts";
 import { entryFor, shardOf } from "../../kv/shards/shard.ts";
-import type { ShardView } from "../../wire/shard-codec.ts";
+import type { ShardView } from "../../wire/clients/shard-codec.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { ShardedCluster } from "./cluster.ts";
 import { checkSpread } from "./map-rules.ts";

@@ -5,9 +5,9 @@ import { keyText, textBytes } from "../../kv/key-text.ts";
 import type { Giver } from "../../kv/shards/page-maker.ts";
 import { isInScope, type Scope } from "../../kv/shards/shard.ts";
 import { equalData } from "../oracles/equal-data.ts";
-import { perform } from "../oracles/plain-operations.ts";
-import type { PlainOutcome } from "../oracles/plain-refusal.ts";
-import { PlainStore } from "../oracles/plain-store.ts";
+import { perform } from "../oracles/reference/plain-operations.ts";
+import type { PlainOutcome } from "../oracles/reference/plain-refusal.ts";
+import { PlainStore } from "../oracles/reference/plain-store.ts";
 import { demand } from "../oracles/violation.ts";
 
 /** One change of a key. */

@@ -2,7 +2,7 @@ import type { Client } from "../../client/client.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
 import { equalData } from "../oracles/equal-data.ts";
-import type { Action, History, OpenOperation, Outcome } from "../oracles/history.ts";
+import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";
 import { asRefusal } from "../workload/insistence.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";

@@ -1,4 +1,4 @@
-import { judgeKeys } from "../oracles/judgement.ts";
+import { judgeKeys } from "../oracles/history/judgement.ts";
 import { resultOf, type SimulationOptions, type SimulationResult } from "../simulation.ts";
 import { recoverShards } from "./recovery.ts";
 import { ShardWorld } from "./world.ts";

@@ -3,7 +3,7 @@ import { textBytes } from "../../kv/key-text.ts";
 import type { MovePart } from "../../kv/shards/holdings.ts";
 import { PAGE_ROWS_MAX } from "../../kv/shards/page.ts";
 import { isInScope } from "../../kv/shards/shard.ts";
-import { History } from "../oracles/history.ts";
+import { History } from "../oracles/history/history.ts";
 import type { SwarmWorldOptions } from "../swarm/world.ts";
 import { Nemesis } from "../world/nemesis.ts";
 import { SeededRandom } from "../world/seeded-random.ts";

@@ -1,4 +1,4 @@
-import { judgeCalls, judgeHistory } from "../oracles/judgement.ts";
+import { judgeCalls, judgeHistory } from "../oracles/history/judgement.ts";
 import { demand } from "../oracles/violation.ts";
 import type { RunSize } from "../world/swarm-plan.ts";
 

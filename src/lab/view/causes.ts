@@ -1,5 +1,5 @@
 import { append } from "../../base/lists.ts";
-import type { EventLine, JsonObject, StepLine } from "../../node/trace/trace-line.ts";
+import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
 import type { Cause } from "../../view/execution.ts";
 import { fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Departure, Entry, NameOf } from "./entries.ts";

@@ -1,4 +1,4 @@
-import type { EventLine } from "../../node/trace/trace-line.ts";
+import type { EventLine } from "../../recorder/trace-line.ts";
 import type { NodeState } from "../../view/execution.ts";
 import type { Entry } from "./entries.ts";
 

@@ -1,5 +1,5 @@
 import { present } from "../../base/assert.ts";
-import type { EventLine, JsonObject, StepLine } from "../../node/trace/trace-line.ts";
+import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
 import type { Arrow, Execution, Lane, Mark, Moment } from "../../view/execution.ts";
 import { eventText, LIFE_EVENTS } from "../report/event-text.ts";
 import { messageText } from "../report/message-text.ts";

@@ -1,4 +1,4 @@
-import type { StepLine } from "../../node/trace/trace-line.ts";
+import type { StepLine } from "../../recorder/trace-line.ts";
 import type { NodeState, ReplicaState } from "../../view/execution.ts";
 import { fieldNumber, fieldText } from "../report/record-fields.ts";
 import type { Entry, NameOf } from "./entries.ts";

@@ -1,4 +1,4 @@
-import type { EventLine, HeaderLine, StepLine, TraceLine } from "../../node/trace/trace-line.ts";
+import type { EventLine, HeaderLine, StepLine, TraceLine } from "../../recorder/trace-line.ts";
 import type { Execution, Lane } from "../../view/execution.ts";
 import { TOLD_BY_STEPS } from "../report/event-text.ts";
 import { fieldText } from "../report/record-fields.ts";

@@ -1,5 +1,5 @@
-import { commandFields, commandsIn } from "../../node/trace/command-fields.ts";
-import type { JsonObject, StepLine } from "../../node/trace/trace-line.ts";
+import { commandFields, commandsIn } from "../../recorder/command-fields.ts";
+import type { JsonObject, StepLine } from "../../recorder/trace-line.ts";
 import type { Moment } from "../../view/execution.ts";
 import { contentOf, fieldNumber, fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Entry } from "./entries.ts";

@@ -1,4 +1,4 @@
-import type { RequestId } from "../../client/request-id.ts";
+import type { RequestId } from "../../client/arguments/request-id.ts";
 import { asRefusal, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
 

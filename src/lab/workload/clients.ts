@@ -1,9 +1,9 @@
 import type { Address, Crypto } from "../../base/seams.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import type { Answers } from "../oracles/answers.ts";
-import type { CallLog } from "../oracles/call-log.ts";
-import type { History } from "../oracles/history.ts";
-import type { SnapshotOracle } from "../oracles/snapshot-oracle.ts";
+import type { CallLog } from "../oracles/history/call-log.ts";
+import type { History } from "../oracles/history/history.ts";
+import type { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
 import type { Watching } from "../oracles/watch-log.ts";
 import type { Trace } from "../trace.ts";
 import { Host } from "../world/host.ts";

@@ -1,17 +1,17 @@
 import { VERIFIER_BYTES } from "../../base/limits.ts";
 import type { Client } from "../../client/client.ts";
-import { bytesOf, intervalOf } from "../../client/key-bytes.ts";
+import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
 import {
   deleteOperation,
   type Modification,
   modifyOperation,
   putAllOperation,
   putOperation,
-} from "../../client/operations.ts";
+} from "../../client/arguments/operations.ts";
 import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
-import { type TxnCompare, type TxnDo, type TxnRequest, txnOperation } from "../../client/txn.ts";
+import { type TxnCompare, type TxnDo, type TxnRequest, txnOperation } from "../../client/arguments/txn.ts";
 import type { Operation, Result } from "../../kv/command.ts";
-import { ROLES } from "../../kv/principal.ts";
+import { ROLES } from "../../kv/access/principal.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { HotKeys } from "./hot-keys.ts";
 

@@ -1,7 +1,7 @@
 import { KvdError } from "../../base/errors.ts";
-import { bytesOf, intervalOf } from "../../client/key-bytes.ts";
+import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
 import type { Operation } from "../../kv/command.ts";
-import type { StoreAnswer } from "../oracles/call-log.ts";
+import type { StoreAnswer } from "../oracles/history/call-log.ts";
 import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf } from "./drawn-change.ts";
 import { asRefusal, insist, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";

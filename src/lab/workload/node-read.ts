@@ -1,7 +1,7 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Address } from "../../base/seams.ts";
-import { Dispatcher } from "../../client/dispatcher.ts";
-import type { LinksDeps } from "../../client/links.ts";
+import { Dispatcher } from "../../client/calls/dispatcher.ts";
+import type { LinksDeps } from "../../client/calls/links.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 
 /** A linearizable read that is sent to one node only. Followers answer it in another way than the leader. */

@@ -1,6 +1,6 @@
-import { GETS_MIN } from "../../client/quorum-reads.ts";
+import { GETS_MIN } from "../../client/calls/quorum-reads.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
-import type { SeenRecord } from "../oracles/history.ts";
+import type { SeenRecord } from "../oracles/history/history.ts";
 import { TIMEOUT_MS } from "./insistence.ts";
 import { readAtNode } from "./node-read.ts";
 import { PastReads } from "./past-reads.ts";

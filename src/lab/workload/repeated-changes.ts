@@ -1,7 +1,7 @@
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
-import { Dispatcher } from "../../client/dispatcher.ts";
-import type { LinksDeps } from "../../client/links.ts";
+import { Dispatcher } from "../../client/calls/dispatcher.ts";
+import type { LinksDeps } from "../../client/calls/links.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { Asked, ClientListener } from "../oracles/client-tap.ts";

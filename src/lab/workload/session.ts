@@ -1,5 +1,5 @@
 import type { Address } from "../../base/seams.ts";
-import { bytesOf } from "../../client/key-bytes.ts";
+import { bytesOf } from "../../client/arguments/key-bytes.ts";
 import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";

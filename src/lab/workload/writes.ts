@@ -1,6 +1,6 @@
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions } from "../../client/options.ts";
-import type { OpenOperation, Outcome } from "../oracles/history.ts";
+import type { OpenOperation, Outcome } from "../oracles/history/history.ts";
 import { asRefusal, insist } from "./insistence.ts";
 import type { Program } from "./program.ts";
 import { encodeTagged, largeTag } from "./stored-value.ts";

@@ -1,6 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { GROUP_ZERO, slot } from "../../base/ids.ts";
-import { MemoryDisk } from "../../storage/memory-disk.ts";
+import { MemoryDisk } from "../../storage/memory/memory-disk.ts";
 import type { Trace } from "../trace.ts";
 import type { Member } from "./member.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -3,7 +3,7 @@ import { type Crypto, KEY_BYTES } from "../../base/seams.ts";
 import { verifierOfKey } from "../../base/verifier.ts";
 import type { NodeKeys } from "../../node/access/node-keys.ts";
 import { Endpoint } from "../../transport/endpoint.ts";
-import type { Credentials } from "../../transport/keyring.ts";
+import type { Credentials } from "../../transport/handshake/keyring.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 
 /** So short that both ends of a link change their keys all the time, also while packets are lost or late. */

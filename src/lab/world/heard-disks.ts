@@ -1,6 +1,6 @@
 import type { NodeId } from "../../base/ids.ts";
-import type { Step } from "../../node/trace/step.ts";
-import type { MemoryLog } from "../../storage/memory-disk.ts";
+import type { Step } from "../../node/step.ts";
+import type { MemoryLog } from "../../storage/memory/memory-disk.ts";
 
 /** Messages that a member sends only once its promise of their ballot is on disk. */
 const PROMISING: ReadonlySet<string> = new Set(["promise", "accepted", "prepare", "accept", "heartbeat"]);

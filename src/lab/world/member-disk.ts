@@ -1,10 +1,10 @@
 import { assert } from "../../base/assert.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Crypto, Random } from "../../base/seams.ts";
-import { DataDirectoryError } from "../../storage/data-directory-error.ts";
-import { HangGuard } from "../../storage/hang-guard.ts";
-import type { MemoryDisk, StateRecord } from "../../storage/memory-disk.ts";
-import { type Environment, MemoryStorage } from "../../storage/memory-storage.ts";
+import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
+import { HangGuard } from "../../storage/lmdb/hang-guard.ts";
+import type { MemoryDisk, StateRecord } from "../../storage/memory/memory-disk.ts";
+import { type Environment, MemoryStorage } from "../../storage/memory/memory-storage.ts";
 import type { Trace } from "../trace.ts";
 import type { CrashPoint } from "./crash-points.ts";
 import { type Host, ProcessKilled } from "./host.ts";

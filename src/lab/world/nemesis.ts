@@ -1,8 +1,8 @@
 import { present } from "../../base/assert.ts";
 import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Timer } from "../../base/seams.ts";
-import type { Membership } from "../../paxos/membership.ts";
-import { withLearner, without, withVote } from "../../paxos/membership-step.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import { withLearner, without, withVote } from "../../paxos/membership/membership-step.ts";
 import type { Trace } from "../trace.ts";
 import { CRASH_POINTS, type CrashPoint } from "./crash-points.ts";
 import { DiskNemesis } from "./disk-nemesis.ts";

@@ -1,7 +1,7 @@
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Write } from "../../paxos/effects.ts";
-import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log-reader.ts";
-import type { Membership } from "../../paxos/membership.ts";
+import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
 import type { SnapshotStorage } from "../../storage/snapshot.ts";
 import type {
   Identity,
@@ -12,7 +12,7 @@ import type {
   StateStorage,
   Storage,
 } from "../../storage/storage.ts";
-import type { Learning } from "../oracles/slot-oracle.ts";
+import type { Learning } from "../oracles/protocol/slot-oracle.ts";
 import { type CommitPart, type CommitPhase, type CrashPoint, POINTS, partsOf } from "./crash-points.ts";
 import { ObservedSnapshots } from "./observed-snapshots.ts";
 

@@ -1,5 +1,5 @@
 import { MESSAGE_TYPE, payloadKind } from "../../wire/payload.ts";
-import { decodePeer } from "../../wire/peer-codec.ts";
+import { decodePeer } from "../../wire/members/peer-codec.ts";
 
 const PREFIX = {
   peer: "message:",

@@ -1,4 +1,4 @@
-import { readU32, writeU32 } from "../../transport/octets.ts";
+import { readU32, writeU32 } from "../../transport/packets/octets.ts";
 import { BytePool } from "./byte-pool.ts";
 
 /** The kinds of datagram of the plain transport, as in their first byte. */

@@ -2,11 +2,11 @@ import { unreachable } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { TICK_MS } from "../../base/limits.ts";
 import type { Address } from "../../base/seams.ts";
-import { Attempt } from "../../transport/attempt.ts";
+import { Attempt } from "../../transport/handshake/attempt.ts";
 import { Drops } from "../../transport/drops.ts";
-import { HANDSHAKE_TIMEOUT_MS } from "../../transport/handshake.ts";
-import { type Remote, UNPROVEN } from "../../transport/keyring.ts";
-import { readU32 } from "../../transport/octets.ts";
+import { HANDSHAKE_TIMEOUT_MS } from "../../transport/handshake/handshake.ts";
+import { type Remote, UNPROVEN } from "../../transport/handshake/keyring.ts";
+import { readU32 } from "../../transport/packets/octets.ts";
 import type {
   DownReason,
   EndpointDeps,

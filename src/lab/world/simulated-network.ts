@@ -1,5 +1,5 @@
 import type { Address, DatagramHandler, Network } from "../../base/seams.ts";
-import { chargeOf } from "../../transport/path.ts";
+import { chargeOf } from "../../transport/path/path.ts";
 import type { Trace } from "../trace.ts";
 import { BytePool } from "./byte-pool.ts";
 import type { Host } from "./host.ts";

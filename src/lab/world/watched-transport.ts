@@ -1,5 +1,5 @@
 import type { Address } from "../../base/seams.ts";
-import type { Credentials, Remote } from "../../transport/keyring.ts";
+import type { Credentials, Remote } from "../../transport/handshake/keyring.ts";
 import type {
   EndpointDeps,
   EndpointOptions,

@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { Principal } from "../../kv/principal.ts";
+import type { Principal } from "../../kv/access/principal.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { State } from "../state/state.ts";
 import type { NodeKeys } from "./node-keys.ts";

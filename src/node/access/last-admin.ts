@@ -1,7 +1,7 @@
 import { type Failure, failure } from "../../base/errors.ts";
-import type { Principal } from "../../kv/principal.ts";
-import type { Principals } from "../../kv/principals.ts";
-import { isUnrestricted } from "../../kv/rights.ts";
+import type { Principal } from "../../kv/access/principal.ts";
+import type { Principals } from "../../kv/access/principals.ts";
+import { isUnrestricted } from "../../kv/access/rights.ts";
 
 /**
  * Keeps the leader of an encrypted cluster from admitting the revocation of its last admin. The state machine cannot,

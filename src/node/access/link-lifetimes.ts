@@ -1,5 +1,5 @@
 import { equalBytes } from "../../base/bytes.ts";
-import type { Keyring, Remote } from "../../transport/keyring.ts";
+import type { Keyring, Remote } from "../../transport/handshake/keyring.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
-import type { Rights } from "../../kv/rights.ts";
-import type { Keyring } from "../../transport/keyring.ts";
+import type { Rights } from "../../kv/access/rights.ts";
+import type { Keyring } from "../../transport/handshake/keyring.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenRequest } from "../../wire/request-rights.ts";

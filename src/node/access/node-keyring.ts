@@ -2,7 +2,7 @@ import { assert, unreachable } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Crypto, Random } from "../../base/seams.ts";
-import type { KeyPair, Keyring } from "../../transport/keyring.ts";
+import type { KeyPair, Keyring } from "../../transport/handshake/keyring.ts";
 import type { KeyChange } from "../../wire/request-messages.ts";
 import type { Roster } from "../members/roster.ts";
 import type { KnownPrincipals } from "./known-principals.ts";

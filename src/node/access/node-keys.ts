@@ -1,5 +1,5 @@
 import type { NodeId } from "../../base/ids.ts";
-import type { KeyPair } from "../../transport/keyring.ts";
+import type { KeyPair } from "../../transport/handshake/keyring.ts";
 
 /** The secrets that a node of an encrypted cluster starts with. */
 export interface NodeKeys {

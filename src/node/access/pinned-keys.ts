@@ -1,8 +1,8 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { Member } from "../../paxos/membership.ts";
-import type { Remote } from "../../transport/keyring.ts";
+import type { Member } from "../../paxos/membership/membership.ts";
+import type { Remote } from "../../transport/handshake/keyring.ts";
 import type { NodeKeys } from "./node-keys.ts";
 
 /** How long the key before a change stays valid: the member may learn of the change later than the others. */

@@ -10,7 +10,7 @@ import { MOVE_STEP } from "../../kv/shards/move-step.ts";
 import type { CopyCursor, CopyPage } from "../../kv/shards/page.ts";
 import { emptyLastPage, PageMaker } from "../../kv/shards/page-maker.ts";
 import { preferredLeaders } from "../../kv/shards/placement.ts";
-import type { Member, Membership } from "../../paxos/membership.ts";
+import type { Member, Membership } from "../../paxos/membership/membership.ts";
 import type { GroupStatus } from "../../wire/status-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group, SharedParts } from "../group.ts";

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/ids.ts";
 import { HEARTBEAT_MS } from "../../base/limits.ts";
 import type { Message } from "../../paxos/messages.ts";
-import type { Received } from "../../wire/received.ts";
+import type { Received } from "../../wire/members/received.ts";
 import type { Log } from "../log.ts";
 import type { Roster } from "../members/roster.ts";
 import type { PausingClock } from "../pausing-clock.ts";

@@ -16,7 +16,7 @@ import { COPY_PAGE } from "../../kv/shards/page.ts";
 import { placementPlan } from "../../kv/shards/placement.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import { LINEARIZABLE } from "../../wire/shard-codec.ts";
+import { LINEARIZABLE } from "../../wire/clients/shard-codec.ts";
 import type { SharedParts } from "../group.ts";
 import { OwnRequests } from "../requests/encoded-command.ts";
 import type { Router } from "../requests/router.ts";

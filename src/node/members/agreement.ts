@@ -3,7 +3,7 @@ import type { Fatal } from "../../base/seams.ts";
 import { formatStateHash } from "../../kv/state-hash.ts";
 import type { Notice } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
-import type { StatePoint } from "../../wire/received.ts";
+import type { StatePoint } from "../../wire/members/received.ts";
 import type { Alarms } from "../health/alarms.ts";
 import type { NodeDeps } from "../node-deps.ts";
 import type { StateHashes } from "../state/state-hashes.ts";

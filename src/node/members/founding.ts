@@ -1,10 +1,10 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { Clock } from "../../base/seams.ts";
-import { withDisks } from "../../paxos/founding.ts";
-import type { Membership } from "../../paxos/membership.ts";
+import { withDisks } from "../../paxos/membership/founding.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
 import type { Value } from "../../paxos/value.ts";
 import type { Identity } from "../../storage/storage.ts";
-import { MEMBERSHIP_CODEC } from "../../wire/membership-codec.ts";
+import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
 import type { Consensus } from "../consensus.ts";
 import type { Alarms } from "../health/alarms.ts";
 import type { Log } from "../log.ts";

@@ -1,12 +1,12 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { Clock } from "../../base/seams.ts";
 import { type Silence, silenceText } from "../../transport/echo.ts";
-import { hintText } from "../../transport/hint.ts";
-import type { Remote } from "../../transport/keyring.ts";
-import { SEALED_BODY_BYTES_MAX } from "../../transport/sealed-handshake.ts";
+import { hintText } from "../../transport/handshake/hint.ts";
+import type { Remote } from "../../transport/handshake/keyring.ts";
+import { SEALED_BODY_BYTES_MAX } from "../../transport/handshake/sealed-handshake.ts";
 import type { Admission, DownReason, LinkId, TransportService } from "../../transport/service.ts";
-import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../wire/hello-codec.ts";
-import type { HelloReply, PeerHello } from "../../wire/hello-messages.ts";
+import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../wire/members/hello-codec.ts";
+import type { HelloReply, PeerHello } from "../../wire/members/hello-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Alarms } from "../health/alarms.ts";
 import type { Counters } from "../health/counters.ts";

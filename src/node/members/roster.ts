@@ -1,8 +1,8 @@
 import { present } from "../../base/assert.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
-import type { Member, Membership } from "../../paxos/membership.ts";
-import { memberOf } from "../../paxos/membership-step.ts";
+import type { Member, Membership } from "../../paxos/membership/membership.ts";
+import { memberOf } from "../../paxos/membership/membership-step.ts";
 import type { Identity } from "../../storage/storage.ts";
 import type { LeaderHint } from "../../wire/status-messages.ts";
 

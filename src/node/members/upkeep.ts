@@ -1,7 +1,7 @@
 import type { NodeId } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { Membership } from "../../paxos/membership.ts";
-import { withVote } from "../../paxos/membership-step.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import { withVote } from "../../paxos/membership/membership-step.ts";
 import type { Consensus } from "../consensus.ts";
 import { nextMembership } from "./next-membership.ts";
 import { isSamePlace, type Roster } from "./roster.ts";

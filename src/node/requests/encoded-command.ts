@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Random } from "../../base/seams.ts";
 import type { Command, Operation, RequestIdentity } from "../../kv/command.ts";
-import { decodeCommand, encodeCommand } from "../../wire/command-codec.ts";
+import { decodeCommand, encodeCommand } from "../../wire/commands/command-codec.ts";
 
 /** A command, decoded and as the bytes that are sent and stored. */
 export interface EncodedCommand {

@@ -2,8 +2,8 @@ import { BALLOT_ZERO, type Slot } from "../../base/ids.ts";
 import { LOG_PAGE_BYTES_MAX, LOG_PAGE_SLOTS_MAX } from "../../base/limits.ts";
 import type { Operation } from "../../kv/command.ts";
 import type { ReplicaView } from "../../paxos/effects.ts";
-import type { LogEntry, LogReader } from "../../paxos/log-reader.ts";
-import { decodeBatch } from "../../wire/command-codec.ts";
+import type { LogEntry, LogReader } from "../../paxos/log/log-reader.ts";
+import { decodeBatch } from "../../wire/commands/command-codec.ts";
 import type { LogPage, SlotItem } from "../../wire/reply-messages.ts";
 import type { LogRequest } from "../../wire/request-messages.ts";
 

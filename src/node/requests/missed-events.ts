@@ -1,5 +1,5 @@
-import type { Effort } from "../../kv/effort.ts";
-import type { EventReader, KeyEvent } from "../../kv/event.ts";
+import type { Effort } from "../../kv/history/effort.ts";
+import type { EventReader, KeyEvent } from "../../kv/history/event.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Holdings } from "../../kv/shards/holdings.ts";
 import { IntervalIndex, type TextInterval } from "./interval-index.ts";

@@ -12,7 +12,7 @@ import type { Status } from "../health/status.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 import type { Roster } from "../members/roster.ts";
 import type { Origin } from "../replies.ts";
-import type { NodeRecorder } from "../trace/node-recorder.ts";
+import type { NodeRecorder } from "../node-recorder.ts";
 import { HandOvers } from "./hand-overs.ts";
 import { logPage } from "./log-page.ts";
 import { MemberChanges } from "./member-changes.ts";

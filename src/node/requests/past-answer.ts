@@ -6,12 +6,12 @@ import {
   RANGE_PAGE_BYTES_MAX,
   RANGE_PAGE_KEYS_MAX,
 } from "../../base/limits.ts";
-import type { Effort } from "../../kv/effort.ts";
-import type { EventReader, KeyEvent } from "../../kv/event.ts";
-import { badRequest } from "../../kv/invalid-key-reason.ts";
-import { PastChanges } from "../../kv/past-changes.ts";
-import { type KnownKeys, PastRange } from "../../kv/past-range.ts";
-import { PastRecord, type PastSource } from "../../kv/past-record.ts";
+import type { Effort } from "../../kv/history/effort.ts";
+import type { EventReader, KeyEvent } from "../../kv/history/event.ts";
+import { badRequest } from "../../kv/arguments/invalid-key-reason.ts";
+import { PastChanges } from "../../kv/history/past-changes.ts";
+import { type KnownKeys, PastRange } from "../../kv/history/past-range.ts";
+import { PastRecord, type PastSource } from "../../kv/history/past-record.ts";
 import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Consistency } from "../../wire/request-messages.ts";
 import type { ReadRequest } from "./waiting-reads.ts";

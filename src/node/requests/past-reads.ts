@@ -1,5 +1,5 @@
 import { type Failure, failure } from "../../base/errors.ts";
-import { Effort } from "../../kv/effort.ts";
+import { Effort } from "../../kv/history/effort.ts";
 import type { LinkId } from "../../transport/service.ts";
 import type { Freshness } from "../../wire/reply-messages.ts";
 import type { Origin, Replies } from "../replies.ts";

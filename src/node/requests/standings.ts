@@ -8,7 +8,7 @@ export const READERS_MAX = 4;
 /** A client that has not asked for this long leaves its place to another. */
 export const PLACE_MS = 2_000;
 
-/** Answers the clients that ask a quorum themselves (`client/quorum-reads.ts`). */
+/** Answers the clients that ask a quorum themselves (`client/calls/quorum-reads.ts`). */
 export class Standings {
   readonly #self: NodeId;
   readonly #consensus: Pick<Consensus, "view" | "membership">;

@@ -1,7 +1,7 @@
 import type { Slot } from "../../base/ids.ts";
 import { SerialMap } from "../../base/serial-map.ts";
-import type { Rights } from "../../kv/rights.ts";
-import type { Member } from "../../paxos/membership.ts";
+import type { Rights } from "../../kv/access/rights.ts";
+import type { Member } from "../../paxos/membership/membership.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { Origin } from "../replies.ts";
 

@@ -1,4 +1,4 @@
-import type { KeyEvent } from "../../kv/event.ts";
+import type { KeyEvent } from "../../kv/history/event.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
 import type { WatchRequest } from "../../wire/request-messages.ts";

@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
-import type { LogReader } from "../../paxos/log-reader.ts";
+import type { LogReader } from "../../paxos/log/log-reader.ts";
 import type { Value } from "../../paxos/value.ts";
 
 /** Chosen values kept in memory until they are applied; beyond it they are read back from the log. */

@@ -1,7 +1,7 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
 import { OVERLAY_BYTES_MAX } from "../../base/limits.ts";
-import type { Overlay } from "../../kv/overlay.ts";
-import type { StateSlice } from "../../kv/slice.ts";
+import type { Overlay } from "../../kv/memtable/overlay.ts";
+import type { StateSlice } from "../../kv/memtable/slice.ts";
 
 /** Applied effects stay in memory this long, unless a slice is full before. */
 const FLUSH_AGE_MS = 5000;

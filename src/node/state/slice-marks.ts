@@ -1,12 +1,12 @@
 import { assert, broken } from "../../base/assert.ts";
 import { offsetSlot, type Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { ChainDigest } from "../../paxos/digest.ts";
-import type { GoverningMembership, Membership } from "../../paxos/membership.ts";
-import { isStep } from "../../paxos/membership-step.ts";
+import { ChainDigest } from "../../paxos/log/digest.ts";
+import type { GoverningMembership, Membership } from "../../paxos/membership/membership.ts";
+import { isStep } from "../../paxos/membership/membership-step.ts";
 import type { Value } from "../../paxos/value.ts";
 import type { Slice } from "../../storage/storage.ts";
-import { MEMBERSHIP_CODEC } from "../../wire/membership-codec.ts";
+import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
 
 /**
  * The chain digest and the membership at each watermark at which a slice may still end: from that of the state on disk

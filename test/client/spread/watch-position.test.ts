@@ -3,7 +3,7 @@ import fc from "fast-check";
 import t from "tap";
 import type { GroupId } from "../../../src/base/ids.ts";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
-import { sectionsOf } from "../../../src/client/spread/sections.ts";
+import { sectionsOf } from "../../../src/client/calls/sections.ts";
 import { formatCursor, parseCursor } from "../../../src/client/spread/watch-cursor.ts";
 import type { WatchPosition } from "../../../src/client/spread/watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "../../../src/client/spread/watch-position.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { KVCLI } from "../../../src/cli/kvcli.ts";
-import { runProgram } from "../../../src/cli/program/program.ts";
+import { runProgram } from "../../../src/cli/shared/program/program.ts";
 import { FakeTerminal } from "../../cli/fake-terminal.ts";
 import {
   type Ask,

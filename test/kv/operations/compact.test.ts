@@ -1,5 +1,5 @@
 import t from "tap";
-import { EventHistory } from "../../../src/kv/event-history.ts";
+import { EventHistory } from "../../../src/kv/history/event-history.ts";
 import { changesOf } from "../recorded.ts";
 import { Asker } from "../test-bench.ts";
 import { del, put } from "../test-state.ts";

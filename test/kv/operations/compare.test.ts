@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Compare, Relation } from "../../../src/kv/operation-parts.ts";
+import type { Compare, Relation } from "../../../src/kv/arguments/operation-parts.ts";
 import { holds } from "../../../src/kv/operations/compare.ts";
 import { text } from "../test-state.ts";
 

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Condition } from "../../../src/kv/operation-parts.ts";
+import type { Condition } from "../../../src/kv/arguments/operation-parts.ts";
 import { conditionFailure } from "../../../src/kv/operations/condition.ts";
 import { text } from "../test-state.ts";
 

@@ -3,7 +3,7 @@ import t from "tap";
 import { present } from "../../../src/base/assert.ts";
 import { type Slot, slot } from "../../../src/base/ids.ts";
 import type { RequestIdentity } from "../../../src/kv/command.ts";
-import { ExactlyOnce } from "../../../src/kv/exactly-once.ts";
+import { ExactlyOnce } from "../../../src/kv/exactly-once/exactly-once.ts";
 import type { ExecutedRecord } from "../../../src/kv/slot-effects.ts";
 
 /** The exactly-once table of one group, its stored rows, and the requests that it must not execute again. */

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import t from "tap";
 import { prefixEnd } from "../../../src/base/bytes.ts";
 import { decodeShape, encodeShape } from "../../../src/base/shape.ts";
-import { keyAccess } from "../../../src/kv/key-access.ts";
+import { keyAccess } from "../../../src/kv/access/key-access.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
 import { locate, locateTogether } from "../../../src/kv/shards/location.ts";
 import { SCOPE, SHARD_COUNT, shardBit, shardOf, shardsIn, tagOf } from "../../../src/kv/shards/shard.ts";

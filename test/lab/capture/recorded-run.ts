@@ -1,8 +1,8 @@
 import { settledPromises } from "../../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { simulate } from "../../../src/lab/simulation.ts";
-import type { Capture } from "../../../src/node/trace/capture.ts";
-import { Recorder } from "../../../src/node/trace/recorder.ts";
+import type { Capture } from "../../../src/recorder/capture.ts";
+import { Recorder } from "../../../src/recorder/recorder.ts";
 
 /** Runs a seed with a recorder in every process. Requests are timed by the world's clock, so without error. */
 export async function recordedRun(seed: number, faultsForMs: number): Promise<Capture> {

@@ -2,7 +2,7 @@ import t from "tap";
 import { nodeId } from "../../../src/base/ids.ts";
 import { describeGraph } from "../../../src/lab/explore/object-graph.ts";
 import { Replica } from "../../../src/paxos/replica.ts";
-import { MEMBERSHIP_CODEC } from "../../../src/wire/membership-codec.ts";
+import { MEMBERSHIP_CODEC } from "../../../src/wire/members/membership-codec.ts";
 import { crypto, FRESH_LOG } from "../../paxos/fixtures.ts";
 
 const random = { below: () => 0, bytes: (count: number) => new Uint8Array(count) };

@@ -34,7 +34,7 @@ t.test("a counter-example reads as numbered steps in a column per member, up to 
 t.test("a prelude is part of the counter-example, so that it can be followed from nothing", async (t) => {
   const scenario = SCENARIOS.find(({ name }) => name === "watermark");
   const core = await brokenCore({
-    file: "learner.js",
+    file: "log/learner.js",
     sound: "(entry.ballot !== this.#leaderBallot && !entry.chosen)",
     broken: "false",
   });

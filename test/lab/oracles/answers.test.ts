@@ -4,7 +4,7 @@ import { slot } from "../../../src/base/ids.ts";
 import type { KeyRecord } from "../../../src/kv/key-record.ts";
 import { Answers } from "../../../src/lab/oracles/answers.ts";
 import type { Asked } from "../../../src/lab/oracles/client-tap.ts";
-import { Model } from "../../../src/lab/oracles/model.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { StaleBounds } from "../../../src/lab/oracles/stale-bounds.ts";
 import type { Freshness, Reply, ReplyBody } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";

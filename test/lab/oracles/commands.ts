@@ -1,7 +1,7 @@
 import { BALLOT_ZERO, slot } from "../../../src/base/ids.ts";
 import type { Batch, Command } from "../../../src/kv/command.ts";
-import type { Model } from "../../../src/lab/oracles/model.ts";
-import { decodeCommand, encodeCommand } from "../../../src/wire/command-codec.ts";
+import type { Model } from "../../../src/lab/oracles/reference/model.ts";
+import { decodeCommand, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
 
 const encoder = new TextEncoder();
 

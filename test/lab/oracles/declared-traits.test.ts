@@ -1,7 +1,7 @@
 import t from "tap";
 import { declarationOf } from "../../../src/kv/command.ts";
-import { keysMaxOf, perform } from "../../../src/lab/oracles/plain-operations.ts";
-import { PlainStore } from "../../../src/lab/oracles/plain-store.ts";
+import { keysMaxOf, perform } from "../../../src/lab/oracles/reference/plain-operations.ts";
+import { PlainStore } from "../../../src/lab/oracles/reference/plain-store.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";

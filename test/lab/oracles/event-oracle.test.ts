@@ -1,12 +1,12 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
-import type { KeyEvent } from "../../../src/kv/event.ts";
-import { NO_CHANGES } from "../../../src/kv/packed-rows.ts";
+import type { KeyEvent } from "../../../src/kv/history/event.ts";
+import { NO_CHANGES } from "../../../src/kv/memtable/packed-rows.ts";
 import type { Row } from "../../../src/kv/slot-effects.ts";
 import { checkEvents } from "../../../src/lab/oracles/event-oracle.ts";
-import { Model } from "../../../src/lab/oracles/model.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { Verified } from "../../../src/lab/oracles/verified.ts";
-import { MemoryState } from "../../../src/storage/memory-disk.ts";
+import { MemoryState } from "../../../src/storage/memory/memory-disk.ts";
 import { apply } from "./commands.ts";
 
 const bytes = (words: string): Uint8Array => new TextEncoder().encode(words);

@@ -1,6 +1,6 @@
 import t from "tap";
 import { checkForgetting, LAB_WINDOW } from "../../../src/lab/oracles/forgetting.ts";
-import { Model } from "../../../src/lab/oracles/model.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { apply } from "./commands.ts";
 
 const { ageMs, revisions } = LAB_WINDOW;

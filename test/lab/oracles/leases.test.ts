@@ -1,7 +1,7 @@
 import t from "tap";
 import { BALLOT_ZERO, type Ballot } from "../../../src/base/ids.ts";
 import { Leases } from "../../../src/lab/oracles/leases.ts";
-import type { Step } from "../../../src/node/trace/step.ts";
+import type { Step } from "../../../src/node/step.ts";
 import { NO_EFFECTS } from "../../../src/paxos/outbox.ts";
 import { b } from "../../paxos/fixtures.ts";
 

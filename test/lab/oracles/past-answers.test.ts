@@ -1,7 +1,7 @@
 import t from "tap";
 import { compacted, type Failure, failure } from "../../../src/base/errors.ts";
 import { slot } from "../../../src/base/ids.ts";
-import { Model } from "../../../src/lab/oracles/model.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { checkHistory, checkPastRefusal } from "../../../src/lab/oracles/past-answers.ts";
 import type { EventItem, Reply } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";

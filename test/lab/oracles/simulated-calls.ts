@@ -1,16 +1,16 @@
 import { slot } from "../../../src/base/ids.ts";
-import { bytesOf } from "../../../src/client/key-bytes.ts";
+import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
-import type { Entry } from "../../../src/kv/operation-parts.ts";
+import type { Entry } from "../../../src/kv/arguments/operation-parts.ts";
 import {
   CallLog,
   type StoreAnswer,
   type StoreCall,
   type StoreOperation,
-} from "../../../src/lab/oracles/call-log.ts";
-import { perform } from "../../../src/lab/oracles/plain-operations.ts";
-import { PlainStore } from "../../../src/lab/oracles/plain-store.ts";
+} from "../../../src/lab/oracles/history/call-log.ts";
+import { perform } from "../../../src/lab/oracles/reference/plain-operations.ts";
+import { PlainStore } from "../../../src/lab/oracles/reference/plain-store.ts";
 import { ChangeDraw, type ChangeKind } from "../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";

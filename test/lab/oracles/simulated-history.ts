@@ -1,5 +1,5 @@
-import type { Action, OpenOperation, Operation } from "../../../src/lab/oracles/history.ts";
-import { History } from "../../../src/lab/oracles/history.ts";
+import type { Action, OpenOperation, Operation } from "../../../src/lab/oracles/history/history.ts";
+import { History } from "../../../src/lab/oracles/history/history.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 
 /** A fault of the simulated store, made once in the middle of the history. */

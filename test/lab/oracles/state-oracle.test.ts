@@ -1,12 +1,12 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
-import { NO_CHANGES } from "../../../src/kv/packed-rows.ts";
+import { NO_CHANGES } from "../../../src/kv/memtable/packed-rows.ts";
 import type { ExecutedRecord, Row } from "../../../src/kv/slot-effects.ts";
-import { Model } from "../../../src/lab/oracles/model.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { checkState } from "../../../src/lab/oracles/state-oracle.ts";
 import { Verified } from "../../../src/lab/oracles/verified.ts";
-import { MemoryState } from "../../../src/storage/memory-disk.ts";
+import { MemoryState } from "../../../src/storage/memory/memory-disk.ts";
 import { apply } from "./commands.ts";
 
 /** A model after three slots, and the state that is right for it. */

@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/base/assert.ts";
-import { Model } from "../../../src/lab/oracles/model.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { Verified } from "../../../src/lab/oracles/verified.ts";
 import { apply } from "./commands.ts";
 

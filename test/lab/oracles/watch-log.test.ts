@@ -1,8 +1,8 @@
 import t from "tap";
 import { failure } from "../../../src/base/errors.ts";
-import { bytesOf } from "../../../src/client/key-bytes.ts";
+import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import type { WatchEvent } from "../../../src/client/replies.ts";
-import { Model } from "../../../src/lab/oracles/model.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { Watching, type WatchTrack } from "../../../src/lab/oracles/watch-log.ts";
 import { apply } from "./commands.ts";
 

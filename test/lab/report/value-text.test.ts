@@ -2,7 +2,7 @@ import t from "tap";
 import { BALLOT_ZERO } from "../../../src/base/ids.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import { valueText } from "../../../src/lab/report/value-text.ts";
-import { encodeBatch, encodeCommand } from "../../../src/wire/command-codec.ts";
+import { encodeBatch, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
 
 const encoder = new TextEncoder();
 

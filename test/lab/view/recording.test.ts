@@ -1,12 +1,12 @@
 import t from "tap";
-import { labRecorder } from "../../../src/cli/lab/lab-recorder.ts";
+import { labRecorder } from "../../../src/cli/kvlab/lab-recorder.ts";
 import { settledPromises } from "../../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { replayObserved } from "../../../src/lab/explore/observed-replay.ts";
 import { SCENARIOS } from "../../../src/lab/explore/scenarios.ts";
 import { simulate } from "../../../src/lab/simulation.ts";
 import { Recording } from "../../../src/lab/view/recording.ts";
-import type { JsonObject, TraceLine } from "../../../src/node/trace/trace-line.ts";
+import type { JsonObject, TraceLine } from "../../../src/recorder/trace-line.ts";
 import type { Timeline } from "../../../src/view/timeline.ts";
 import { chainOf, incident, linesOf, rootOf, timelineOf } from "../../view/executions.ts";
 import { brokenCore } from "../explore/broken-core.ts";
@@ -198,7 +198,7 @@ t.test("recording a seed keeps its digest, pairs every arrival, and ends with it
 
 t.test("a counter-example shows its elections, and leads from the violation to a time-out", async (t) => {
   const core = await brokenCore({
-    file: "learner.js",
+    file: "log/learner.js",
     sound: "(entry.ballot !== this.#leaderBallot && !entry.chosen)",
     broken: "false",
   });

@@ -1,7 +1,7 @@
 import t from "tap";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
 import { Violation } from "../../../src/lab/oracles/violation.ts";
-import { withLearner, withVote } from "../../../src/paxos/membership-step.ts";
+import { withLearner, withVote } from "../../../src/paxos/membership/membership-step.ts";
 import { SmallWorld } from "./small-world.ts";
 
 t.test("an armed point kills exactly there, the n-th time", async (t) => {

@@ -2,7 +2,7 @@ import t from "tap";
 import { ballot, GROUP_ZERO, nodeId } from "../../../src/base/ids.ts";
 import { isOfAcceptor, PAYLOAD_NAMES, payloadName } from "../../../src/lab/world/payload-names.ts";
 import { encodeRequest } from "../../../src/wire/client-codec.ts";
-import { encodePeer } from "../../../src/wire/peer-codec.ts";
+import { encodePeer } from "../../../src/wire/members/peer-codec.ts";
 
 const b = ballot(3, nodeId(1));
 

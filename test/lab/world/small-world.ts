@@ -1,13 +1,13 @@
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
-import { SlotOracle } from "../../../src/lab/oracles/slot-oracle.ts";
+import { SlotOracle } from "../../../src/lab/oracles/protocol/slot-oracle.ts";
 import { Trace, type TraceEvent } from "../../../src/lab/trace.ts";
 import { genesisOf, Member, withJoiners } from "../../../src/lab/world/member.ts";
 import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
 import { SNAPSHOT_PERIOD } from "../../../src/node/state/snapshots/snapshot-maker.ts";
-import { LOG_TAIL } from "../../../src/paxos/log-tail.ts";
-import type { MemoryDisk } from "../../../src/storage/memory-disk.ts";
+import { LOG_TAIL } from "../../../src/paxos/log/log-tail.ts";
+import type { MemoryDisk } from "../../../src/storage/memory/memory-disk.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
 
 const settle = (): Promise<void> =>

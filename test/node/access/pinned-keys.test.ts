@@ -1,8 +1,8 @@
 import t from "tap";
 import { nodeId } from "../../../src/base/ids.ts";
 import { PinnedKeys } from "../../../src/node/access/pinned-keys.ts";
-import type { Member } from "../../../src/paxos/membership.ts";
-import type { Remote } from "../../../src/transport/keyring.ts";
+import type { Member } from "../../../src/paxos/membership/membership.ts";
+import type { Remote } from "../../../src/transport/handshake/keyring.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
 
 const key = (fill: number): Uint8Array => new Uint8Array(32).fill(fill);

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { principalsFile } from "../../../src/cli/settings/principals-file.ts";
-import { Principals } from "../../../src/kv/principals.ts";
+import { principalsFile } from "../../../src/daemon/principals-file.ts";
+import { Principals } from "../../../src/kv/access/principals.ts";
 import { KnownPrincipals, PrincipalsCopy } from "../../../src/node/access/known-principals.ts";
 
 const ADA = { role: "admin", prefix: new Uint8Array(), verifier: new Uint8Array(32).fill(1) } as const;

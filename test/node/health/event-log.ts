@@ -1,5 +1,5 @@
 import { equalBytes } from "../../../src/base/bytes.ts";
-import type { EventReader, KeyEvent } from "../../../src/kv/event.ts";
+import type { EventReader, KeyEvent } from "../../../src/kv/history/event.ts";
 import { text } from "../../kv/test-state.ts";
 
 /** An in-memory history for tests. It counts the changes that are read. */

@@ -1,7 +1,7 @@
 import t from "tap";
 import { GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
 import { Agreement } from "../../../src/node/members/agreement.ts";
-import type { StatePoint } from "../../../src/wire/received.ts";
+import type { StatePoint } from "../../../src/wire/members/received.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
 
 const SELF = nodeId(1);

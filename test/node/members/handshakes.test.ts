@@ -1,7 +1,7 @@
 import t from "tap";
 import { encodeWelcome } from "../../../src/node/members/handshakes.ts";
-import { SEALED_BODY_BYTES_MAX } from "../../../src/transport/sealed-handshake.ts";
-import { decodeHelloReply } from "../../../src/wire/hello-codec.ts";
+import { SEALED_BODY_BYTES_MAX } from "../../../src/transport/handshake/sealed-handshake.ts";
+import { decodeHelloReply } from "../../../src/wire/members/hello-codec.ts";
 
 t.test(
   "a welcome fits one datagram, however many members there are and however long their names",

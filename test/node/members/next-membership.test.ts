@@ -1,7 +1,7 @@
 import t from "tap";
 import { MEMBERS_MAX } from "../../../src/base/limits.ts";
 import { isAsWanted, nextMembership } from "../../../src/node/members/next-membership.ts";
-import { isStep, withLearner } from "../../../src/paxos/membership-step.ts";
+import { isStep, withLearner } from "../../../src/paxos/membership/membership-step.ts";
 import type { MemberStep } from "../../../src/wire/member-messages.ts";
 import { joining, membershipOf } from "../../paxos/fixtures.ts";
 

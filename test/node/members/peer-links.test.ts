@@ -3,15 +3,15 @@ import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../../src/base
 import { PeerDisks } from "../../../src/node/members/peer-disks.ts";
 import { PeerLinks } from "../../../src/node/members/peer-links.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
-import { withDisks } from "../../../src/paxos/founding.ts";
-import type { Membership } from "../../../src/paxos/membership.ts";
-import { withLearner, without } from "../../../src/paxos/membership-step.ts";
+import { withDisks } from "../../../src/paxos/membership/founding.ts";
+import type { Membership } from "../../../src/paxos/membership/membership.ts";
+import { withLearner, without } from "../../../src/paxos/membership/membership-step.ts";
 import type { Message } from "../../../src/paxos/messages.ts";
 import type { PeerRecord } from "../../../src/storage/storage.ts";
 import { HostNames } from "../../../src/transport/host-names.ts";
 import type { LinkId, TransportService } from "../../../src/transport/service.ts";
-import type { PeerHello } from "../../../src/wire/hello-messages.ts";
-import { received } from "../../../src/wire/received.ts";
+import type { PeerHello } from "../../../src/wire/members/hello-messages.ts";
+import { received } from "../../../src/wire/members/received.ts";
 import { joining, membershipOf, unfounded } from "../../paxos/fixtures.ts";
 
 const CLUSTER = new Uint8Array(32).fill(7);

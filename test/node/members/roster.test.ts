@@ -1,6 +1,6 @@
 import t from "tap";
 import { ownMember, Roster } from "../../../src/node/members/roster.ts";
-import { withLearner, without } from "../../../src/paxos/membership-step.ts";
+import { withLearner, without } from "../../../src/paxos/membership/membership-step.ts";
 import { joining, membershipOf, n } from "../../paxos/fixtures.ts";
 
 const GENESIS = membershipOf(1);

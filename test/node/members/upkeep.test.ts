@@ -1,7 +1,7 @@
 import t from "tap";
 import { MembershipUpkeep } from "../../../src/node/members/upkeep.ts";
-import type { Membership } from "../../../src/paxos/membership.ts";
-import { withLearner } from "../../../src/paxos/membership-step.ts";
+import type { Membership } from "../../../src/paxos/membership/membership.ts";
+import { withLearner } from "../../../src/paxos/membership/membership-step.ts";
 import { joining, membershipOf } from "../../paxos/fixtures.ts";
 import { FakeLeader } from "../requests/fake-leader.ts";
 

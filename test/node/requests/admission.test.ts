@@ -11,7 +11,7 @@ import {
 } from "../../../src/base/limits.ts";
 import type { Command, Operation } from "../../../src/kv/command.ts";
 import { admissionRefusal, type Load } from "../../../src/node/requests/admission.ts";
-import { encodeCommand } from "../../../src/wire/command-codec.ts";
+import { encodeCommand } from "../../../src/wire/commands/command-codec.ts";
 
 const IDLE: Load = {
   commandBytes: 50,

@@ -3,9 +3,9 @@ import { BALLOT_ZERO, ballot, nodeId, type Slot, slot } from "../../../src/base/
 import { LOG_PAGE_BYTES_MAX, LOG_PAGE_SLOTS_MAX } from "../../../src/base/limits.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import { logPage } from "../../../src/node/requests/log-page.ts";
-import type { LogEntry, LogReader } from "../../../src/paxos/log-reader.ts";
+import type { LogEntry, LogReader } from "../../../src/paxos/log/log-reader.ts";
 import { NOOP, type Value } from "../../../src/paxos/value.ts";
-import { encodeBatch, encodeCommand } from "../../../src/wire/command-codec.ts";
+import { encodeBatch, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
 
 const BALLOT = ballot(3, nodeId(2));
 const KEY = new TextEncoder().encode("colour");

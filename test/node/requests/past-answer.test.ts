@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/base/assert.ts";
-import { Effort } from "../../../src/kv/effort.ts";
+import { Effort } from "../../../src/kv/history/effort.ts";
 import { isPast, type PastRequest, pastAnswer } from "../../../src/node/requests/past-answer.ts";
 import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
 import { TestState, text } from "../../kv/test-state.ts";

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { Effort } from "../../../src/kv/effort.ts";
+import type { Effort } from "../../../src/kv/history/effort.ts";
 import { EFFORT_PER_TURN, PAST_READS_MAX, PastReads } from "../../../src/node/requests/past-reads.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import { text } from "../../kv/test-state.ts";

@@ -1,13 +1,13 @@
 import t from "tap";
 import type { GroupId } from "../../../src/base/ids.ts";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
-import { keyAccess } from "../../../src/kv/key-access.ts";
+import { keyAccess } from "../../../src/kv/access/key-access.ts";
 import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../src/kv/shards/map.ts";
 import { ALL_SHARDS } from "../../../src/kv/shards/shard.ts";
 import { invalidReadReason } from "../../../src/node/requests/read-answer.ts";
 import { readRefusal, watchEnd } from "../../../src/node/requests/shard-reads.ts";
-import { LINEARIZABLE } from "../../../src/wire/shard-codec.ts";
+import { LINEARIZABLE } from "../../../src/wire/clients/shard-codec.ts";
 import { text } from "../../kv/test-state.ts";
 
 const prefix = text("u/");

@@ -1,5 +1,5 @@
 import t from "tap";
-import type { KeyEvent } from "../../../src/kv/event.ts";
+import type { KeyEvent } from "../../../src/kv/history/event.ts";
 import { eventBytes, WatchPage } from "../../../src/node/requests/watch-page.ts";
 import { text } from "../../kv/test-state.ts";
 

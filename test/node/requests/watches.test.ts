@@ -1,7 +1,7 @@
 import t from "tap";
 import { prefixEnd } from "../../../src/base/bytes.ts";
 import { GROUP_ZERO, NOBODY, nodeId } from "../../../src/base/ids.ts";
-import type { Effort } from "../../../src/kv/effort.ts";
+import type { Effort } from "../../../src/kv/history/effort.ts";
 import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { EVENTS_PER_TURN_MAX, WATCHES_MAX, Watches } from "../../../src/node/requests/watches.ts";
 import type { LinkId } from "../../../src/transport/service.ts";

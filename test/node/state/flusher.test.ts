@@ -1,8 +1,8 @@
 import t from "tap";
 import { nodeId, type Slot, slot } from "../../../src/base/ids.ts";
 import { SLICE_BYTES_MAX } from "../../../src/base/limits.ts";
-import { Overlay } from "../../../src/kv/overlay.ts";
-import type { StateSlice } from "../../../src/kv/slice.ts";
+import { Overlay } from "../../../src/kv/memtable/overlay.ts";
+import type { StateSlice } from "../../../src/kv/memtable/slice.ts";
 import type { AppliedState } from "../../../src/kv/state.ts";
 import { FRESH_META } from "../../../src/kv/state.ts";
 import { Flusher, flushTurn } from "../../../src/node/state/flusher.ts";

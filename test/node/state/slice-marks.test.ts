@@ -1,8 +1,8 @@
 import t from "tap";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { SliceMarks } from "../../../src/node/state/slice-marks.ts";
-import { ChainDigest } from "../../../src/paxos/digest.ts";
-import { withLearner, without } from "../../../src/paxos/membership-step.ts";
+import { ChainDigest } from "../../../src/paxos/log/digest.ts";
+import { withLearner, without } from "../../../src/paxos/membership/membership-step.ts";
 import type { Value } from "../../../src/paxos/value.ts";
 import { batch, entryFor, joining, membershipOf, n, s } from "../../paxos/fixtures.ts";
 

@@ -4,7 +4,7 @@ import { BALLOT_ZERO, GROUP_ZERO, type Slot, slot } from "../../../src/base/ids.
 import { OVERLAY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../src/base/limits.ts";
 import type { Batch } from "../../../src/kv/command.ts";
 import { State } from "../../../src/node/state/state.ts";
-import type { LogEntry } from "../../../src/paxos/log-reader.ts";
+import type { LogEntry } from "../../../src/paxos/log/log-reader.ts";
 import type { Value } from "../../../src/paxos/value.ts";
 import type { StateStorage } from "../../../src/storage/storage.ts";
 import { command, put, TestState } from "../../kv/test-state.ts";

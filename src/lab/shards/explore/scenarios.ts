@@ -1,8 +1,8 @@
 import type { GroupId } from "../../../base/ids.ts";
 import { RESULT_GRACE_MS } from "../../../base/limits.ts";
-import { modifyOperation } from "../../../client/operations.ts";
+import { modifyOperation } from "../../../client/arguments/operations.ts";
 import type { Command, Operation } from "../../../kv/command.ts";
-import { encodeExecuted } from "../../../kv/executed-layout.ts";
+import { encodeExecuted } from "../../../kv/exactly-once/executed-layout.ts";
 import { textBytes } from "../../../kv/key-text.ts";
 import type { Move } from "../../../kv/shards/map.ts";
 import { firstCursor } from "../../../kv/shards/page.ts";

@@ -3,7 +3,7 @@ import { equalBytes } from "../../../base/bytes.ts";
 import type { NodeId, Slot } from "../../../base/ids.ts";
 import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../base/limits.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "../../../storage/snapshot.ts";
-import type { SnapshotMessage } from "../../../wire/snapshot-codec.ts";
+import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { Consensus } from "../../consensus.ts";
 import type { Space } from "../../health/space.ts";
 import type { Mail } from "../../members/mail.ts";

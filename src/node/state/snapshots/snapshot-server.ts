@@ -1,7 +1,7 @@
 import { equalBytes } from "../../../base/bytes.ts";
 import type { NodeId, Slot } from "../../../base/ids.ts";
 import type { SnapshotStorage } from "../../../storage/snapshot.ts";
-import type { SnapshotMessage } from "../../../wire/snapshot-codec.ts";
+import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { Consensus } from "../../consensus.ts";
 import type { Mail } from "../../members/mail.ts";
 import type { State } from "../state.ts";

@@ -1,7 +1,7 @@
 import type { NodeId, Slot } from "../../../base/ids.ts";
-import { isOnlyVoter } from "../../../paxos/membership-step.ts";
+import { isOnlyVoter } from "../../../paxos/membership/membership-step.ts";
 import type { SnapshotStorage } from "../../../storage/snapshot.ts";
-import type { SnapshotMessage } from "../../../wire/snapshot-codec.ts";
+import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { Consensus } from "../../consensus.ts";
 import type { Alarms } from "../../health/alarms.ts";
 import type { Space } from "../../health/space.ts";

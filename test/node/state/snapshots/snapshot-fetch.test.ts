@@ -3,7 +3,7 @@ import { NOBODY, type NodeId, nodeId, type Slot } from "../../../../src/base/ids
 import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../../src/base/limits.ts";
 import { type FetchNotice, SnapshotFetch } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
 import type { SnapshotManifest } from "../../../../src/storage/snapshot.ts";
-import type { SnapshotMessage } from "../../../../src/wire/snapshot-codec.ts";
+import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;

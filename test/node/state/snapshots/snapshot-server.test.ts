@@ -1,7 +1,7 @@
 import t from "tap";
 import { nodeId, type Slot } from "../../../../src/base/ids.ts";
 import { SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
-import type { SnapshotMessage } from "../../../../src/wire/snapshot-codec.ts";
+import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;

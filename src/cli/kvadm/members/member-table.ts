@@ -1,0 +1,84 @@
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import type { MemberRole } from "../../../paxos/membership/membership.ts";
+import type { MembersView } from "../../../wire/member-messages.ts";
+import { absenceOf, bestInformed, compareNames, leaderNameOf, type Surveyed } from "../../shared/monitor/survey.ts";
+import { formatTable } from "../../shared/terminal/table.ts";
+
+/** One member as a list shows it. */
+export interface MemberRow {
+  readonly node: string;
+  /** Undefined if no member that knows the id answered. */
+  readonly id: number | undefined;
+  readonly endpoint: string | undefined;
+  readonly role: MemberRole;
+  readonly leads: boolean;
+  readonly answers: boolean;
+  /** Set if it answers only another member. */
+  readonly reached_by?: string;
+  /** Chosen slots that it has not applied. Undefined if it does not answer. */
+  readonly lag: number | undefined;
+}
+
+/** Sorted by id. `surveyed` has each member's own status. */
+export function memberRows({ membership }: MembersView, surveyed: readonly Surveyed[]): readonly MemberRow[] {
+  const newest = Math.max(0, ...surveyed.map(({ status }) => status?.chosen ?? 0));
+  return membership.members.map(({ id, name, address, role }) => {
+    const { status, reachedBy } = surveyed.find((one) => one.name === name) ?? {};
+    return {
+      node: name,
+      id,
+      endpoint: formatEndpoint(address),
+      role,
+      leads:
+        reachedBy === undefined
+          ? status?.role === "leader" && status.serving
+          : name === leaderNameOf(surveyed),
+      answers: status !== undefined,
+      ...(reachedBy !== undefined && { reached_by: reachedBy }),
+      lag: status === undefined ? undefined : Math.max(0, newest - status.applied),
+    };
+  });
+}
+
+/** One member's view of the membership, used when there is no leader. */
+export interface KnownMembers {
+  readonly knownBy: string;
+  /** Sorted by name. No row leads, and every non-voter appears as a learner. */
+  readonly rows: readonly MemberRow[];
+}
+
+/** The view of the most advanced member that answered, if any did. */
+export function knownMembers(surveyed: readonly Surveyed[]): KnownMembers | undefined {
+  const best = bestInformed(surveyed);
+  if (best === undefined) return undefined;
+  const names = [best.name, ...best.peers.map(({ name }) => name)];
+  const rows = names.toSorted(compareNames).map((node): MemberRow => {
+    const one = surveyed.find(({ name }) => name === node);
+    const status = one?.status;
+    return {
+      node,
+      id: status?.id,
+      endpoint: one?.endpoint,
+      role: best.voters.includes(node) ? "voter" : "learner",
+      leads: false,
+      answers: status !== undefined,
+      lag: status === undefined ? undefined : Math.max(0, best.chosen - status.applied),
+    };
+  });
+  return { knownBy: best.name, rows };
+}
+
+export function memberLines(rows: readonly MemberRow[]): string {
+  const isLed = rows.some(({ leads }) => leads);
+  const cells = rows.map(({ node, id, endpoint, role, leads, answers, reached_by, lag }) => {
+    const state = leads
+      ? "leads"
+      : !answers
+        ? absenceOf({ reachedBy: reached_by })
+        : isLed
+          ? "follows"
+          : "answers";
+    return [node, `${id ?? "-"}`, endpoint ?? "-", role, state, `${lag ?? "-"}`];
+  });
+  return formatTable(["NODE", "ID", "ADDR", "ROLE", "STATE", "LAG"], cells);
+}

@@ -1,0 +1,90 @@
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { UnequalValuesError } from "../../../paxos/log/salvage.ts";
+import { UnsoundBaseError } from "../../../storage/offline/offline-base.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
+import { SnapshotFileError } from "../../../storage/snapshots/snapshot-file.ts";
+import { WholeFile } from "../../shared/files/whole-file.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError } from "../../shared/program/program-error.ts";
+import { WrongDigestError, writeRecovered } from "./recovered-snapshot.ts";
+import type { Recovery } from "./recovery-lines.ts";
+import { type Course, lastWriteOf, type RecoveryPlan } from "./recovery-plan.ts";
+import { type Job, withScratch } from "./snapshot-job.ts";
+import type { StoppedNode } from "./stopped-nodes.ts";
+
+const BACKUP_ADVICE = "restore the last backup with 'kvadm snapshot restore'";
+
+export function recoveryOf(plan: RecoveryPlan, course: Course): Recovery {
+  return { plan, course, lastWrite: lastWriteOf(plan, course) };
+}
+
+/** Writes the first course whose base is intact. Refuses a course that recovers less than the plan promised. */
+export async function writeFirst(
+  run: Run,
+  plan: RecoveryPlan,
+  file: string,
+  job: Job,
+): Promise<{ readonly recovery: Recovery; readonly manifest: SnapshotManifest }> {
+  const reasons: string[] = [];
+  const [best] = plan.courses;
+  for (const course of plan.courses) {
+    if (course.end < (best?.end ?? course.end)) throw shortened(reasons, course, best?.end ?? course.end);
+    try {
+      return { recovery: recoveryOf(plan, course), manifest: await write(run, { plan, course, file }, job) };
+    } catch (error) {
+      const isUnsound =
+        error instanceof UnsoundBaseError ||
+        error instanceof SnapshotFileError ||
+        error instanceof WrongDigestError;
+      if (!isUnsound) throw error;
+      const reason = `cannot begin with ${course.base.title}: ${error.message}`;
+      run.terminal.err(`kvadm: ${reason}\n`);
+      reasons.push(reason);
+    }
+  }
+  throw damaged(`${reasons.join("; ")}: ${BACKUP_ADVICE}`);
+}
+
+function write(
+  run: Run,
+  { plan, course, file }: { readonly plan: RecoveryPlan; readonly course: Course; readonly file: string },
+  job: Job,
+): Promise<SnapshotManifest> {
+  const deps = {
+    ...job,
+    crypto: new SystemCrypto(),
+    createFile: () => WholeFile.create(file, run.args.flag("force")),
+    fatal: (reason: string) => {
+      run.terminal.err(`kvadm: ${reason}; nothing was written: is there room beside '${file}'?\n`);
+      return process.exit(EXIT_CODES.local);
+    },
+  };
+  return withScratch(file, (scratch) => writeRecovered({ ...plan, course }, { ...deps, scratch }));
+}
+
+export function nothingLeft({ survivors }: RecoveryPlan): ProgramError {
+  const faults = survivors.flatMap(({ name, faults: own }) => own.map((fault) => `${name}: ${fault}`));
+  return damaged(`no state is left to recover from (${faults.join("; ")}): ${BACKUP_ADVICE}`);
+}
+
+function shortened(reasons: readonly string[], { base, end }: Course, planned: number): ProgramError {
+  return damaged(
+    `${reasons.join("; ")}; the next best recovery begins with ${base.title} and ends at slot ${end}, not ${planned}: ` +
+      `${BACKUP_ADVICE}, or recover from a copy of the directory with the damaged parts removed`,
+  );
+}
+
+function damaged(message: string): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "damaged" });
+}
+
+/** Names the nodes whose logs contradict each other. Returns any other error unchanged. */
+export function contradictionOf(error: unknown, survivors: readonly StoppedNode[]): unknown {
+  if (!(error instanceof UnequalValuesError)) return error;
+  const [one, other] = error.holders.map((holder) => survivors[holder]?.name);
+  const message =
+    `${one} and ${other} hold different values for slot ${error.slot}, which must never happen: one of the two is ` +
+    "corrupt; recover from only one of them";
+  return new ProgramError(message, { exitCode: EXIT_CODES.unhealthy, code: "contradiction", cause: error });
+}

@@ -1,0 +1,102 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { present } from "../../../base/assert.ts";
+import { toHex } from "../../../base/bytes.ts";
+import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { Holdings } from "../../../kv/shards/holdings.ts";
+import { ALL_HOME, groupOf } from "../../../kv/shards/map.ts";
+import { targetGroups } from "../../../kv/shards/plans.ts";
+import type { MachineMeta } from "../../../kv/state.ts";
+import { JoinedRows } from "../../../storage/offline/offline-join.ts";
+import { readUserKey } from "../../../storage/format/schema.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
+import type { StoredRow } from "../../../storage/format/snapshot-chunks.ts";
+import { openSnapshotSource } from "../../../storage/snapshots/snapshot-source.ts";
+import { filePieces } from "../../shared/files/text-file.ts";
+import { local } from "../../shared/files/whole-file.ts";
+import { groupName } from "../../shared/monitor/group-survey.ts";
+import { showKey } from "../../shared/syntax/key-text.ts";
+import { ShardCover } from "./shard-cover.ts";
+import { type Job, type Sink, writeSnapshot } from "./snapshot-job.ts";
+
+/** The snapshot of one group, in a temporary file. */
+export interface Part {
+  readonly file: string;
+  readonly manifest: SnapshotManifest;
+  readonly holdings: Holdings;
+}
+
+/** The snapshots of a cluster's groups, and which keys each contributes. */
+export interface Parts {
+  readonly home: Part;
+  readonly others: readonly Part[];
+  readonly cover: ShardCover;
+}
+
+export function partOf(group: GroupId, file: string, manifest: SnapshotManifest): Part {
+  return { file, manifest, holdings: new Holdings(group, manifest.machine.sharding) };
+}
+
+export function partsOf(home: Part, others: readonly Part[], purpose: "backup" | "salvage"): Parts {
+  const holdings = others.map((part) => part.holdings);
+  return { home, others, cover: new ShardCover(home.holdings, holdings, purpose) };
+}
+
+/** Writes one snapshot in which home has every key, without history. Deletes the files of the parts. */
+export async function writeJoined(
+  parts: Parts,
+  { scratch, sink }: { readonly scratch: string; readonly sink: Sink },
+  job: Job,
+): Promise<SnapshotManifest> {
+  const { home, others, cover } = parts;
+  const crypto = new SystemCrypto();
+  const joined = await local(scratch, async () => new JoinedRows(join(scratch, "joined"), crypto));
+  try {
+    for (const [index, { file, holdings }] of [home, ...others].entries()) {
+      const takes = cover.filterOf(holdings);
+      const isTaken = ({ table, key }: StoredRow): boolean =>
+        table === "keys" || table === "expiries"
+          ? takes(readUserKey(key))
+          : holdings.group === GROUP_ZERO && (table === "leases" || table === "principals");
+      for await (const rows of (await openSnapshotSource(crypto, filePieces(file))).rows()) {
+        job.signal.throwIfAborted();
+        job.onProgress(index / (others.length + 1), `joining the keys of ${groupName(holdings.group)}`);
+        await local(scratch, () => joined.add(rows.filter(isTaken)));
+      }
+      await rm(file);
+    }
+    const base = { ...home.manifest, machine: joinedMeta(parts) };
+    const manifest = await joined.manifest(base, () => setImmediate(undefined, { signal: job.signal }));
+    await writeSnapshot({ manifest, chunks: joined.chunks(manifest) }, sink, job);
+    return manifest;
+  } finally {
+    await joined.close();
+  }
+}
+
+/** The map keeps its targets, so that a restore can say how the keys were spread. */
+function joinedMeta({ home, others }: Parts): MachineMeta {
+  const machines = [home, ...others].map(({ manifest }) => manifest.machine);
+  const revision = Math.max(...machines.map((machine) => machine.revision));
+  const timeMs = Math.max(...machines.map((machine) => machine.timeMs));
+  const { map } = home.holdings;
+  const whole = new Holdings(GROUP_ZERO, undefined);
+  const prefixes = map.prefixes.map((prefix) => ({ ...prefix, owners: ALL_HOME }));
+  whole.setMap({ ...map, epoch: map.epoch + 1, prefixes, move: undefined, past: [] });
+  const sharding = present(whole.encoded, "holdings with a map are encoded");
+  return { ...home.manifest.machine, revision, compacted: revision, timeMs, sharding };
+}
+
+/** The commands that spread a restored cluster's keys as they were. */
+export function shardCommands({ machine }: SnapshotManifest): readonly string[] {
+  const { map } = new Holdings(GROUP_ZERO, machine.sharding);
+  return map.prefixes.flatMap((sharded) => {
+    const groups = targetGroups(sharded);
+    const text = showKey(sharded.prefix);
+    const word = /^[\w/][\w@%+,./:-]*$/.test(text) ? text : `-k hex ${toHex(sharded.prefix)}`;
+    const size = groups.some((id) => groupOf(map, id)?.members.length === 5) ? " --size 5" : "";
+    return groups.length === 0 ? [] : [`kvadm shard create ${word} --groups ${groups.length}${size}`];
+  });
+}

@@ -1,0 +1,88 @@
+import { KvdError } from "../../../base/errors.ts";
+import { GROUP_ZERO, type Slot, slot } from "../../../base/ids.ts";
+import { LayoutError } from "../../../base/layout.ts";
+import type { Address } from "../../../base/seams.ts";
+import type { Client } from "../../../client/client.ts";
+import { formatEndpoint } from "../../../client/endpoint-text.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
+import { decodeManifest } from "../../../storage/format/snapshot-manifest.ts";
+import type { AskedGroup } from "../../shared/monitor/group-survey.ts";
+import { leaderOf, type Surveyed } from "../../shared/monitor/survey.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { print } from "../../shared/program/output.ts";
+import { ProgramError } from "../../shared/program/program-error.ts";
+import { endpointsOf, namedTimeoutOf, timeoutOf } from "../../shared/session/session.ts";
+import type { Job, SnapshotStream } from "./snapshot-job.ts";
+
+/** The default timeout of each request. A chunk may come from a busy disk. */
+const TIMEOUT_MS = 30_000;
+/** Followers that are no further behind than this are up to date. */
+const LAG_SLOTS_MAX = 1000;
+
+export interface Fetching {
+  readonly run: Run;
+  readonly client: Client;
+  readonly job: Job;
+  /** An existing snapshot will do if it has every change older than this; 0: it must have all. */
+  readonly maxAgeMs: number;
+}
+
+/** Asks a member of a group for a snapshot. Home's comes from the endpoint, if exactly one is named. */
+export async function fetchSnapshot(
+  group: AskedGroup,
+  { run, job, maxAgeMs }: Fetching,
+): Promise<SnapshotStream & { readonly node: string }> {
+  const named = group.id === GROUP_ZERO && run.args.has("endpoints") ? await endpointsOf(run) : [];
+  const address = named.length === 1 && named[0] !== undefined ? named[0] : bestOf(group).address;
+  const least = await watermarkOf(run, group, address);
+  job.onProgress(undefined, `a snapshot is being made by ${formatEndpoint(address)}`);
+  const limits = { timeoutMs: namedTimeoutOf(run) ?? TIMEOUT_MS, signal: job.signal };
+  const snapshot = await group.operator.snapshot(address, { least, maxAgeMs, ...limits });
+  return { manifest: manifestOf(snapshot.manifest), chunks: snapshot.chunks(), node: snapshot.servedBy };
+}
+
+/** A slot above all acknowledged changes. If no quorum answers, it warns and takes what the node has applied. */
+async function watermarkOf(run: Run, { id, operator, members }: AskedGroup, address: Address): Promise<Slot> {
+  const limits = { timeoutMs: timeoutOf(run) };
+  const reader = leaderOf(members)?.address ?? address;
+  try {
+    return await (id === GROUP_ZERO ? operator.watermark(limits) : operator.watermarkAt(reader, limits));
+  } catch (error) {
+    if (!(error instanceof KvdError && error.failure.retryable)) throw error;
+    const whose = id === GROUP_ZERO ? "" : ` of group ${id}`;
+    print(run, {
+      note: `kvadm: no quorum${whose} answers: saving one node's state, which may not be the latest\n`,
+    });
+    return members.find(({ endpoint }) => endpoint === formatEndpoint(address))?.status?.applied ?? slot(0);
+  }
+}
+
+/** An up-to-date follower, or else the most advanced member. */
+function bestOf({ id, members }: AskedGroup): Surveyed {
+  const appliedOf = ({ status }: Surveyed): number => status?.applied ?? 0;
+  const answering = members.filter(({ status }) => status !== undefined);
+  const [first] = answering.toSorted((left, right) => appliedOf(right) - appliedOf(left));
+  if (first === undefined) {
+    const message =
+      id === GROUP_ZERO
+        ? "no member answers"
+        : `no member of group ${id} answers, and a snapshot needs its keys: see kvadm status`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "no_answer" });
+  }
+  const leader = leaderOf(members);
+  const least = appliedOf(first) - LAG_SLOTS_MAX;
+  // Spare the leader.
+  return answering.find((member) => member !== leader && appliedOf(member) >= least) ?? first;
+}
+
+function manifestOf(encoded: Uint8Array): SnapshotManifest {
+  try {
+    return decodeManifest(new SystemCrypto(), encoded);
+  } catch (error) {
+    if (!(error instanceof LayoutError)) throw error;
+    const message = `this kvadm cannot read the node's snapshot (${error.message}): use the node's version`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "other_format", cause: error });
+  }
+}

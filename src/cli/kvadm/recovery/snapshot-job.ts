@@ -1,0 +1,96 @@
+import { rmSync } from "node:fs";
+import { mkdtemp } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
+import { SnapshotFileWriter } from "../../../storage/snapshots/snapshot-file.ts";
+import { local, type WholeFile } from "../../shared/files/whole-file.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { ProgramError } from "../../shared/program/program-error.ts";
+import { EndSignals } from "../../shared/program/signals.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+
+/** Long work on snapshots, which shows its progress and can be interrupted. */
+export interface Job {
+  readonly signal: AbortSignal;
+  /** `fraction` is the progress of the current stage, 0 to 1, if it is known. */
+  readonly onProgress: (fraction: number | undefined, what: string) => void;
+}
+
+/** Where the bytes of a snapshot go. */
+export type Sink = Pick<WholeFile, "write" | "finish" | "abandon">;
+
+/** A manifest with its sealed chunks. */
+export interface SnapshotStream {
+  readonly manifest: SnapshotManifest;
+  readonly chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+}
+
+/** Runs a job. After a signal it rejects with `interrupted; nothing was saved`, or `written`. */
+export async function runJob<T>(
+  run: Run,
+  verb: "saved" | "written",
+  work: (job: Job) => Promise<T>,
+): Promise<T> {
+  const interruption = new EndSignals();
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  const onProgress: Job["onProgress"] = (fraction, what) => {
+    if (!run.args.flag("quiet")) progress.show(fraction, what);
+  };
+  try {
+    return await work({ signal: interruption.signal, onProgress });
+  } catch (error) {
+    const exitCode = interruption.status;
+    if (exitCode === undefined) throw error;
+    throw new ProgramError(`interrupted; nothing was ${verb}`, {
+      exitCode,
+      code: "interrupted",
+      cause: error,
+    });
+  } finally {
+    progress.clear();
+    interruption.release();
+  }
+}
+
+/** Gives `use` a private directory beside `file`, or else among the temporary files, and always removes it. */
+export async function withScratch<T>(
+  file: string | undefined,
+  use: (path: string) => Promise<T>,
+): Promise<T> {
+  const start = `${file ?? join(tmpdir(), "kvadm")}.scratch`;
+  const path = await local(start, () => mkdtemp(`${start}-`));
+  const remove = (): void => rmSync(path, { recursive: true, force: true });
+  // A failed commit ends the process at once.
+  process.once("exit", remove);
+  try {
+    return await use(path);
+  } finally {
+    process.off("exit", remove);
+    remove();
+  }
+}
+
+/** Verifies a snapshot while it writes it, and completes the sink or else abandons it. */
+export async function writeSnapshot(
+  { manifest, chunks }: SnapshotStream,
+  sink: Sink,
+  job: Job,
+): Promise<void> {
+  const writer = new SnapshotFileWriter(new SystemCrypto(), manifest, Date.now());
+  try {
+    await sink.write(writer.header());
+    let written = 0;
+    for await (const chunk of chunks) {
+      job.signal.throwIfAborted();
+      await sink.write(writer.chunk(chunk));
+      written++;
+      job.onProgress(written / manifest.chunks, `${written} of ${manifest.chunks} chunks written`);
+    }
+    await sink.write(writer.trailer());
+    await sink.finish();
+  } finally {
+    await sink.abandon();
+  }
+}

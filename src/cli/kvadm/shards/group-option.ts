@@ -1,0 +1,33 @@
+import { present } from "../../../base/assert.ts";
+import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
+import type { Client } from "../../../client/client.ts";
+import { type AskedGroup, askGroup, groupSurvey } from "../../shared/monitor/group-survey.ts";
+import { surveyMembers } from "../../shared/monitor/survey.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { timeoutOf } from "../../shared/session/session.ts";
+import { knownGroup, parseGroup } from "./shard-text.ts";
+
+export const GROUP_OPTION = {
+  group: { type: "string", describe: "in a sharded cluster: the group's number [home]" },
+} as const;
+
+export function groupOption({ args }: Run): GroupId {
+  return parseGroup(args.optionalText("group") ?? "home");
+}
+
+/** Surveys the members of the group that `--group` names. */
+export async function askNamedGroup(run: Run, client: Client): Promise<AskedGroup> {
+  const id = groupOption(run);
+  const members = await surveyMembers(client, timeoutOf(run));
+  if (id === GROUP_ZERO) return { id, operator: client.operator, members };
+  const { map, groups } = groupSurvey(await client.shards.view(), members);
+  knownGroup(map, id);
+  return askGroup(
+    client,
+    present(
+      groups.find((group) => group.id === id),
+      "a survey has every group",
+    ),
+    members,
+  );
+}

@@ -1,0 +1,161 @@
+import type { NodeId } from "../../../base/ids.ts";
+import { yesOrNo } from "../../../base/yes-no.ts";
+import { groupOf, type ShardMap } from "../../../kv/shards/map.ts";
+import { changedMap, type MapChange } from "../../../kv/shards/map-change.ts";
+import { GROUP_SIZE } from "../../../kv/shards/plans.ts";
+import type { ShardView } from "../../../wire/clients/shard-codec.ts";
+import { groupSurvey, nodeName, type SurveyedGroup } from "../../shared/monitor/group-survey.ts";
+import { type Surveyed, surveyMembers } from "../../shared/monitor/survey.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { printForPeople } from "../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../shared/session/session.ts";
+import { refuseNodesWithoutRepairs, refuseOlderNodes, refuseUnreachable, unsafe } from "./map-guards.ts";
+import { awaitMoves, dueMoves, jsonMove, showMove } from "./moves.ts";
+
+/** The options of every verb that changes the map. */
+export const EDIT_OPTIONS = {
+  "dry-run": { type: "boolean", describe: "only show what would change" },
+  wait: {
+    type: "boolean",
+    default: true,
+    describe: "wait until the shards have moved; after --no-wait, --timeout or Ctrl-C they go on moving",
+  },
+} as const;
+
+export const SIZE_OPTION = {
+  size: { type: "string", choices: ["3", "5"], describe: "the members of each new group [3]" },
+} as const;
+
+/** The input of a plan. */
+export interface Layout extends ShardView {
+  /** The nodes that answer. */
+  readonly available: readonly NodeId[];
+  readonly groups: readonly SurveyedGroup[];
+}
+
+/** A plan that needs the operator's confirmation, and may involve groups that do not answer. */
+export interface Repair {
+  readonly changes: readonly MapChange[];
+  /** What it does besides adding and removing groups and moving shards. */
+  readonly steps: readonly string[];
+  /** The data that may be lost. */
+  readonly losses: readonly string[];
+}
+
+/** Changes the map by a plan, says what follows from that, and waits for the moves. */
+export function editMap(run: Run, plan: (layout: Layout) => readonly MapChange[] | Repair): Promise<Result> {
+  const isDryRun = run.args.flag("dry-run");
+  return withClient(run, async (client) => {
+    let members = await surveyMembers(client, timeoutOf(run));
+    refuseOlderNodes(members);
+    const planned = (before: ShardView): Edit => editOf(before, members, plan);
+    let edit = planned(await client.shards.view());
+    const { repair } = edit;
+    if (repair !== undefined && !isDryRun && !run.args.flag("yes")) {
+      await confirm(run, edit);
+      // A group may have come back while the operator was reading.
+      members = await surveyMembers(client, timeoutOf(run));
+    }
+    if (!isDryRun)
+      await client.shards.change((view) => {
+        edit = planned(view);
+        if (edit.repair === undefined || edit.repair.losses.join() === repair?.losses.join())
+          return edit.changes;
+        throw unsafe("nothing was changed, because the cluster has changed meanwhile: repeat the command");
+      });
+    printForPeople(run, planText(edit, isDryRun));
+    const waits = !isDryRun && run.args.flag("wait");
+    if (waits) await awaitMoves(run, client, edit.map);
+    const isDone = waits || (dueMoves(edit.map).length === 0 && edit.map.move === undefined);
+    const outcome = isDone ? "every shard is in its place" : "the shards are moving; see kvadm shard ls";
+    const risks = edit.repair && { steps: edit.repair.steps, may_be_lost: edit.repair.losses };
+    return {
+      kind: "shards_changed",
+      json: { dry_run: isDryRun, ...difference(edit.before, edit.map).json, ...risks, done: isDone },
+      text: `${isDryRun ? "nothing was changed" : outcome}\n`,
+    };
+  });
+}
+
+/** A plan that has passed the guards, with the map after it. */
+interface Edit {
+  readonly before: ShardView;
+  readonly changes: readonly MapChange[];
+  readonly repair: Repair | undefined;
+  readonly map: ShardMap;
+}
+
+function editOf(
+  before: ShardView,
+  members: readonly Surveyed[],
+  plan: (layout: Layout) => readonly MapChange[] | Repair,
+): Edit {
+  const available = members.flatMap(({ status }) => status?.id ?? []);
+  const wanted = plan({ ...before, available, groups: groupSurvey(before, members).groups });
+  const [changes, repair] = "changes" in wanted ? [wanted.changes, wanted] : [wanted, undefined];
+  const map = changedMap(before.map, changes);
+  if (typeof map === "string") throw usageError(map);
+  if (repair === undefined) refuseUnreachable(before, map, members);
+  else refuseNodesWithoutRepairs(members);
+  return { before, changes, repair, map };
+}
+
+function planText({ before, map, repair }: Edit, isProposal: boolean): string {
+  const steps = [...(repair?.steps ?? []), ...difference(before, map).lines];
+  const losses = repair?.losses.map((loss) => `may be lost: ${loss}`) ?? [];
+  return [
+    ...steps.map((step) => `${isProposal ? "would " : ""}${step}`),
+    ...(repair?.losses.length === 0 ? ["no key is lost"] : losses),
+  ]
+    .map((line) => `${line}\n`)
+    .join("");
+}
+
+async function confirm({ terminal }: Run, edit: Edit): Promise<void> {
+  terminal.err(planText(edit, true));
+  if (!terminal.isInteractive)
+    throw usageError("nothing was changed: without a terminal, this plan needs --yes");
+  if (yesOrNo(await terminal.ask("go on? [y/N] ")) !== true)
+    throw new ProgramError("nothing was changed", { exitCode: EXIT_CODES.usage, code: "not_confirmed" });
+}
+
+/** Runs a plan with the size from `--size`, and refuses it if too few nodes answer for its new groups. */
+export function withGroupSize(
+  run: Run,
+  { nodes, available }: Layout,
+  plan: (size: number) => readonly MapChange[],
+  byDefault = GROUP_SIZE,
+): readonly MapChange[] {
+  const size = run.args.integer("size", 3, 5) ?? Math.min(byDefault, nodes.length);
+  if (size > nodes.length)
+    throw usageError(`--size ${size}: the cluster has only ${nodes.length}; add nodes with kvadm member add`);
+  const changes = plan(size);
+  if (available.length >= size || changes.every(({ kind }) => kind !== "add-group")) return changes;
+  throw unsafe(
+    `a new group needs ${size} members that answer, and only ${available.length} do: see kvadm status`,
+  );
+}
+
+function difference(
+  before: ShardView,
+  map: ShardMap,
+): { readonly json: Json; readonly lines: readonly string[] } {
+  const added = map.groups
+    .filter(({ id }) => id >= before.map.nextGroup)
+    .map(({ id, members }) => ({ group: id, members: members.map((node) => nodeName(before, node)) }));
+  const removed = map.groups
+    .filter(({ id, isRetired }) => isRetired && groupOf(before.map, id)?.isRetired === false)
+    .map(({ id }) => id);
+  const moves = dueMoves(map);
+  return {
+    json: { epoch: map.epoch, added, moves: moves.map(jsonMove), removed },
+    lines: [
+      ...added.map(({ group, members }) => `add group ${group} on ${members.join(", ")}`),
+      ...moves.map((move) => `move ${showMove(move)}`),
+      ...removed.map((id) => `remove group ${id} once it is empty`),
+    ],
+  };
+}

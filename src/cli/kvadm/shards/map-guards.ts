@@ -1,0 +1,58 @@
+import { GROUP_ZERO } from "../../../base/ids.ts";
+import type { ShardMap } from "../../../kv/shards/map.ts";
+import type { ShardView } from "../../../wire/clients/shard-codec.ts";
+import { groupName, groupSurvey, wayOut } from "../../shared/monitor/group-survey.ts";
+import type { Surveyed } from "../../shared/monitor/survey.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError } from "../../shared/program/program-error.ts";
+import { dueMoves, showMove } from "./moves.ts";
+
+/** An older node would end when it finds a change of the map in its log. */
+export function refuseOlderNodes(members: readonly Surveyed[]): void {
+  const older = members.filter(
+    ({ status }) => status !== undefined && !status.measures?.figures.has("groups_max"),
+  );
+  if (older.length > 0)
+    throw unsafe(
+      `the kvd of ${namesOf(older)} is too old for shards and would stop: upgrade every member first`,
+    );
+}
+
+/** The same for the repairs of the map. A silent member exits when it returns, until it is upgraded. */
+export function refuseNodesWithoutRepairs(members: readonly Surveyed[]): void {
+  const older = members.filter(({ status }) => /^0\.[12]\./.test(status?.version ?? ""));
+  if (older.length > 0)
+    throw unsafe(`the kvd of ${namesOf(older)} is older than 0.3.0 and would stop: upgrade it first`);
+}
+
+/** Refuses a new map that needs nodes which do not answer. */
+export function refuseUnreachable(before: ShardView, map: ShardMap, members: readonly Surveyed[]): void {
+  const isSilent = ({ name }: { readonly name: string }): boolean =>
+    members.find((member) => member.name === name)?.status === undefined;
+  const silent = before.nodes.filter(isSilent);
+  if (before.map.epoch === 0 && silent.length > 0)
+    throw unsafe(
+      `no answer from ${namesOf(silent)}, whose kvd may be too old for shards: start or remove every silent member first`,
+    );
+  // The operator must be able to take back a plan that is stuck, so moves that were due before do not count.
+  const known = new Set(dueMoves(before.map).map(showMove));
+  const moving = dueMoves(map).flatMap((move) => (known.has(showMove(move)) ? [] : [move.from, move.to]));
+  for (const group of groupSurvey({ ...before, map }, members).groups) {
+    const { id, replicas, hasMajority } = group;
+    const away = namesOf(replicas.filter(isSilent));
+    if (id >= before.map.nextGroup && away !== "")
+      throw unsafe(`no answer from ${away}: a new group needs members that answer`);
+    if (!hasMajority && moving.includes(id))
+      throw unsafe(
+        `${groupName(id)} has no majority, and its move would hold up all others: ${id === GROUP_ZERO ? `start ${away} first` : wayOut(before.map, group)}`,
+      );
+  }
+}
+
+function namesOf(nodes: readonly { readonly name: string }[]): string {
+  return nodes.map(({ name }) => name).join(", ");
+}
+
+export function unsafe(message: string): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "unsafe" });
+}

@@ -1,0 +1,130 @@
+import { KvdError } from "../../../base/errors.ts";
+import type { Client } from "../../../client/client.ts";
+import { pause } from "../../../io/system-timers.ts";
+import {
+  hasSwitched,
+  isLost,
+  type Move,
+  misplacedCount,
+  type ShardMap,
+  shardsByGroup,
+} from "../../../kv/shards/map.ts";
+import { shardsIn } from "../../../kv/shards/shard.ts";
+import { type GroupSurvey, groupName, groupSurvey, wayOut } from "../../shared/monitor/group-survey.ts";
+import { surveyMembers } from "../../shared/monitor/survey.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { print } from "../../shared/program/output.ts";
+import { ProgramError } from "../../shared/program/program-error.ts";
+import type { Json } from "../../shared/program/result.ts";
+import { namedTimeoutOf } from "../../shared/session/session.ts";
+import { jsonBytes } from "../../shared/syntax/key-text.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+import { showScope, showShards } from "./shard-text.ts";
+
+const POLL_MS = 200;
+/** The time-out of each poll. */
+const ASK_MS = 5_000;
+
+/** A group that is without a majority for less than this may only be restarting, or not needed. */
+const NOTE_MS = 3_000;
+/** Without `--timeout`, the wait for such a group ends after this long. */
+const STUCK_MS = 30_000;
+
+type DueMove = Omit<Move, "epoch">;
+
+/** The moves that bring every shard to its target. */
+export function dueMoves({ prefixes }: ShardMap): readonly DueMove[] {
+  return prefixes.flatMap(({ prefix, owners, targets }) => {
+    const takers = [...shardsByGroup(targets)];
+    return [...shardsByGroup(owners)]
+      .flatMap(([from, owned]) =>
+        takers.map(([to, wanted]) => ({ prefix, shards: owned & wanted, from, to })),
+      )
+      .filter(({ shards, from, to }) => shards !== 0n && from !== to);
+  });
+}
+
+/** `256 shards of users/ from home to group 1`. */
+export function showMove(move: DueMove): string {
+  return `${showScope(move)} from ${groupName(move.from)} to ${groupName(move.to)}`;
+}
+
+export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
+  return {
+    ...jsonBytes("prefix", prefix),
+    from,
+    to,
+    count: shardsIn(shards).length,
+    shards: showShards(shards),
+  };
+}
+
+/** Says where the move under way stands; undefined without one. */
+export function moveProgress({ map, groups }: GroupSurvey): string | undefined {
+  const { move } = map;
+  if (move === undefined) return undefined;
+  if (isLost(map, move.to) && !hasSwitched(map)) return `calling off the move of ${showMove(move)}`;
+  const copied = groups.find(({ id }) => id === move.to)?.best?.copiedKeys ?? 0;
+  return `moving ${showMove(move)}: ${hasSwitched(map) ? "deleting the old copy" : `${copied} keys copied`}`;
+}
+
+/** Waits until every shard is in its place. `--timeout`, Ctrl-C and a group without a majority end only the wait. */
+export async function awaitMoves(run: Run, client: Client, start: ShardMap): Promise<void> {
+  const timeoutMs = namedTimeoutOf(run);
+  const endMs = performance.now() + (timeoutMs ?? Number.POSITIVE_INFINITY);
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  let obstacle: { readonly text: string; readonly sinceMs: number; isTold: boolean } | undefined;
+  try {
+    for (; performance.now() < endMs; await pause(POLL_MS)) {
+      const survey = await look(client);
+      if (survey !== undefined && survey.map.move === undefined && misplaced(survey.map) === 0) return;
+      const text = obstacleOf(survey, start);
+      if (text !== obstacle?.text)
+        obstacle = text === undefined ? undefined : { text, sinceMs: performance.now(), isTold: false };
+      const stuckMs = obstacle === undefined ? 0 : performance.now() - obstacle.sinceMs;
+      if (survey !== undefined && timeoutMs === undefined && stuckMs >= STUCK_MS) break;
+      if (obstacle?.isTold === false && stuckMs >= NOTE_MS) {
+        obstacle.isTold = true;
+        progress.clear();
+        print(run, { note: `kvadm: ${text}\n` });
+      }
+      if (survey === undefined || run.args.flag("quiet")) continue;
+      progress.show(1 - misplaced(survey.map) / Math.max(1, misplaced(start)), moveProgress(survey) ?? "");
+    }
+  } finally {
+    progress.clear();
+  }
+  const reason = obstacle?.text ?? "the shards are still moving; kvadm shard ls shows how far they are";
+  const message = `the map is changed, but ${reason}`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.notApplied, code: "timeout" });
+}
+
+/** Undefined while home does not answer. */
+async function look(client: Client): Promise<GroupSurvey | undefined> {
+  try {
+    const members = await surveyMembers(client, ASK_MS);
+    return groupSurvey(await client.shards.view({ timeoutMs: ASK_MS }), members);
+  } catch (error) {
+    if (error instanceof KvdError && error.failure.retryable) return undefined;
+    throw error;
+  }
+}
+
+function obstacleOf(survey: GroupSurvey | undefined, start: ShardMap): string | undefined {
+  if (survey === undefined) return "the move waits for home, which does not answer";
+  const { move } = survey.map;
+  const down = survey.groups.find(
+    ({ id, hasMajority }) => !hasMajority && (id === move?.from || id === move?.to),
+  );
+  if (down === undefined) return undefined;
+  const isTooLate = start.isCancelled && move?.epoch === start.move?.epoch && down.id === move?.to;
+  const late = isTooLate
+    ? "it is too late to cancel once the source group has released the shards, and "
+    : "";
+  return `${late}the move waits for ${groupName(down.id)}, which has no majority: ${wayOut(survey.map, down)}`;
+}
+
+function misplaced({ prefixes }: ShardMap): number {
+  return prefixes.reduce((sum, prefix) => sum + misplacedCount(prefix), 0);
+}

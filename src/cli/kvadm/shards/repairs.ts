@@ -1,0 +1,117 @@
+import { present } from "../../../base/assert.ts";
+import type { GroupId } from "../../../base/ids.ts";
+import { groupOf, hasSwitched, isLost, type ShardMap, shardsByGroup } from "../../../kv/shards/map.ts";
+import { changedMap, type MapChange } from "../../../kv/shards/map-change.ts";
+import { lossPlan } from "../../../kv/shards/plans.ts";
+import { groupName, type SurveyedGroup, wayOut } from "../../shared/monitor/group-survey.ts";
+import type { Run } from "../../shared/program/command.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { EDIT_OPTIONS, editMap, type Layout, type Repair } from "./map-edit.ts";
+import { unsafe } from "./map-guards.ts";
+import { dueMoves, showMove } from "./moves.ts";
+import { knownGroup, showScope, showShards } from "./shard-text.ts";
+
+export const REPAIR_OPTIONS = {
+  ...EDIT_OPTIONS,
+  yes: { type: "boolean", alias: "y", describe: "do not ask for confirmation" },
+} as const;
+
+/** Cancels the move under way and those that wait. Nothing is lost, whatever has become of the target group. */
+export function cancelMoves(run: Run): Promise<Result> {
+  return editMap(run, ({ map, groups }) => {
+    const { move } = map;
+    const source = groups.find(({ id }) => id === move?.from && !isLost(map, id) && !hasSwitched(map));
+    if (source?.hasMajority === false)
+      throw unsafe(
+        `only its source group can cancel the move, and ${groupName(source.id)} has no majority: ${wayOut(map, source)}`,
+      );
+    const waiting = dueMoves(map).filter(({ from }) => !isLost(map, from));
+    if (waiting.length === 0 && source === undefined) return [];
+    const moves = waiting.length === 0 && move !== undefined ? [move] : waiting;
+    const steps = moves.map((one) => `cancel the move of ${showMove(one)}`);
+    return { changes: [{ kind: "cancel-moves" }], steps, losses: [] };
+  });
+}
+
+/** Declares groups lost. With `recover` their shards are copied from a survivor, and with `abandon` they start empty. */
+export function loseGroups(run: Run, ids: readonly GroupId[], verb: "recover" | "abandon"): Promise<Result> {
+  return editMap(run, (layout) => {
+    let { map } = layout;
+    const repairs: Repair[] = [];
+    for (const id of new Set(ids)) {
+      // A repeated command only waits.
+      if (isLost(map, knownGroup(map, id)) && verb === "recover") continue;
+      const repair = lossOf({ ...layout, map }, id, verb);
+      repairs.push(repair);
+      map = after(map, repair.changes);
+    }
+    if (repairs.length === 0) return [];
+    return {
+      changes: repairs.flatMap(({ changes }) => changes),
+      steps: repairs.flatMap(({ steps }) => steps),
+      losses: repairs.flatMap(({ losses }) => losses),
+    };
+  });
+}
+
+function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: "recover" | "abandon"): Repair {
+  const group = present(groupOf(map, id), "the group is known");
+  const surveyed = present(
+    groups.find((one) => one.id === id),
+    "a survey has every group",
+  );
+  if (surveyed.hasMajority && !group.isLost)
+    throw unsafe(
+      `a majority of group ${id} answers, so it is not lost: kvadm group remove ${id} loses nothing`,
+    );
+  const owned = ownedBy(map, id);
+  const best = surveyed.replicas.find(({ status }) => status !== undefined && status === surveyed.best);
+  if (verb === "recover" && best === undefined && owned.length > 0)
+    throw unsafe(
+      `no member of group ${id} answers, so nothing can be recovered: start one, or give up its keys with kvadm group abandon ${id}`,
+    );
+  const survivor = nodes.find(({ name }) => verb === "recover" && name === best?.name);
+  const { move } = map;
+  const isCalledOff = move?.to === id && !hasSwitched(map);
+  return {
+    changes: lossPlan(map, group, survivor?.id, available),
+    steps: [
+      `declare group ${id} lost: it never serves again, and its members delete its data`,
+      ...(isCalledOff ? [`call off the move of ${showMove(move)}; the source group keeps its keys`] : []),
+    ],
+    losses: [
+      ...owned.map((shards) => lossText(shards, surveyed, best?.name, verb)),
+      // Only a client whose map is from before an earlier move asks the target group before home names it.
+      ...(isCalledOff && map.past.some(({ from, shards }) => from === id && (shards & move.shards) !== 0n)
+        ? [`writes to ${showScope(move)} that group ${id} took at the very end of the move`]
+        : []),
+    ],
+  };
+}
+
+function lossText(
+  shards: string,
+  { id, best }: SurveyedGroup,
+  survivor: string | undefined,
+  verb: "recover" | "abandon",
+): string {
+  if (verb === "recover")
+    return `writes to ${shards} that ${survivor} has not applied; it has ${best?.keys} keys of group ${id}`;
+  const other = survivor === undefined ? "" : `; kvadm group recover ${id} would copy them from ${survivor}`;
+  return `all keys in ${shards}${other}`;
+}
+
+/** `512 shards of users/ (0-511)`, for each prefix. */
+function ownedBy({ prefixes }: ShardMap, id: GroupId): readonly string[] {
+  return prefixes.flatMap(({ prefix, owners }) => {
+    const shards = shardsByGroup(owners).get(id);
+    return shards === undefined ? [] : [`${showScope({ prefix, shards })} (${showShards(shards)})`];
+  });
+}
+
+function after(before: ShardMap, changes: readonly MapChange[]): ShardMap {
+  const map = changedMap(before, changes);
+  if (typeof map === "string") throw usageError(map);
+  return map;
+}

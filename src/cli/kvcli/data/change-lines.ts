@@ -1,0 +1,53 @@
+import type { KeyChange, WatchEvent } from "../../../client/replies.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import type { Run } from "../../shared/program/command.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { shortened } from "../../shared/terminal/shortened.ts";
+import { columnsOf } from "../../shared/terminal/table.ts";
+import { jsonRecord } from "./record-text.ts";
+
+/** Includes the `value=` label. */
+const VALUE_CHARACTERS_MIN = 20;
+
+/** One event of a watch, on a line of its own. */
+export function eventResult(run: Run, event: WatchEvent, cursor?: string): Result {
+  if (event.kind !== "progress") return changeResult(run, event, event.previous, cursor);
+  const { revision } = event;
+  if (cursor !== undefined)
+    return { kind: "progress", json: { revision, cursor }, text: `progress  cursor=${cursor}\n`, value: "" };
+  return { kind: "progress", json: { revision }, text: `progress  rev=${revision}\n`, value: "" };
+}
+
+/** One change of a key, on a line of its own. In the `value` format a delete prints nothing. */
+export function changeResult(run: Run, change: KeyChange, previous?: KeyRecord, cursor?: string): Result {
+  return {
+    kind: "change",
+    json: () => ({
+      change: change.kind,
+      ...jsonBytes("key", change.key),
+      revision: change.revision,
+      previous_revision: change.previousRevision,
+      ...(change.kind === "put" ? jsonRecord(change.record) : {}),
+      ...(previous === undefined ? {} : { previous: jsonRecord(previous) }),
+      ...(cursor === undefined ? {} : { cursor }),
+    }),
+    text: () => `${changeLine(change, previous, columnsOf(run.terminal))}\n`,
+    value: change.kind === "put" ? [change.record.value, "\n"] : "",
+  };
+}
+
+/** Values are cut where the line would not fit the terminal. */
+function changeLine(change: KeyChange, previous: KeyRecord | undefined, columns: number): string {
+  const parts = [`${change.kind} ${showKey(change.key)}`, `rev=${change.revision}`];
+  const values: string[] = [];
+  if (change.kind === "put") {
+    parts.push(`version=${change.record.version}`);
+    values.push(`value=${showKey(change.record.value)}`);
+  }
+  if (previous !== undefined) values.push(`previous=${showKey(previous.value)}`);
+  const room = Math.floor((columns - parts.join("  ").length) / values.length) - 2;
+  return [...parts, ...values.map((value) => shortened(value, Math.max(VALUE_CHARACTERS_MIN, room)))].join(
+    "  ",
+  );
+}

@@ -1,0 +1,147 @@
+import type { Options } from "yargs";
+import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
+import { yesOrNo } from "../../../base/yes-no.ts";
+import type { Client } from "../../../client/client.ts";
+import type { DeleteRangeOptions, IntervalOptions } from "../../../client/options.ts";
+import type { Arguments, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { fencedOptionsOf, keyBoundOf } from "../../shared/session/data-options.ts";
+
+const LIMIT_MAX = 1_000_000_000;
+/** Options that apply only to a range. */
+export const RANGE_GUARDS = ["dry-run", "yes", "expect-count", "limit"] as const;
+
+export const RANGE_OPTIONS: Readonly<Record<string, Options>> = {
+  prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
+  range: { type: "string", nargs: 2, describe: "all keys from A up to, not including, B" },
+  "dry-run": { type: "boolean", describe: "only show what would be deleted" },
+  yes: { type: "boolean", alias: "y", describe: "delete the range without asking" },
+  "expect-count": {
+    type: "string",
+    describe: "delete the range only if it holds exactly this many keys, at most 10,000",
+  },
+  limit: { type: "string", describe: "delete at most this many keys from the start of the range" },
+};
+
+/** A summary of the keys in a range. */
+interface Held {
+  readonly count: number;
+  readonly first: Uint8Array | undefined;
+  readonly last: Uint8Array | undefined;
+}
+
+export function namesRange(args: Arguments): boolean {
+  return args.has("prefix") || args.has("range");
+}
+
+/** Deletes a range. On a terminal it asks for confirmation first. */
+export async function deleteRange(run: Run): Promise<Result> {
+  const { args } = run;
+  const options = rangeOptionsOf(args);
+  if (args.flag("dry-run")) return withClient(run, async (client) => dryRun(await held(client, options)));
+  const isGuarded = args.flag("yes") || options.expectedCount !== undefined;
+  if (!isGuarded && !run.terminal.isInteractive) {
+    throw usageError(
+      "deleting a range needs --yes or --expect-count N when there is no terminal; --dry-run shows what would be deleted",
+    );
+  }
+  return withClient(run, async (client) => {
+    const confirmed = isGuarded ? options : await confirm(run, client, options);
+    const { count, revision, more } = await client.deleteRange(confirmed);
+    return {
+      kind: "del-range",
+      json: { deleted: count, more, revision },
+      text: `${countOf(count)} deleted  rev=${revision}${more ? "  more=true" : ""}\n`,
+      value: `${count}\n`,
+      status: count > 0 ? EXIT_CODES.done : EXIT_CODES.negative,
+    };
+  });
+}
+
+function rangeOptionsOf(args: Arguments): DeleteRangeOptions {
+  if (args.texts("keys").length > 0) throw usageError("delete keys and a range with separate commands");
+  for (const name of ["prev", "if-rev", "if-value"])
+    if (args.has(name)) throw usageError(`--${name} applies to keys, not to a range`);
+  const expectedCount = args.integer("expect-count", 0, SLOT_KEYS_MAX);
+  const limit = args.integer("limit", 1, LIMIT_MAX);
+  if (expectedCount !== undefined && limit !== undefined)
+    throw usageError("--expect-count and --limit exclude each other");
+  const change = fencedOptionsOf(args);
+  if (change.requestId !== undefined && expectedCount === undefined && (limit ?? LIMIT_MAX) > SLOT_KEYS_MAX)
+    throw usageError(`--request-id needs --expect-count, or a --limit of at most ${SLOT_KEYS_MAX}`);
+  return {
+    ...change,
+    ...intervalOf(args),
+    ...(expectedCount === undefined ? {} : { expectedCount }),
+    ...(limit === undefined ? {} : { limit }),
+  };
+}
+
+function intervalOf(args: Arguments): IntervalOptions {
+  const prefix = args.optionalText("prefix");
+  const [start, end, ...others] = args.texts("range");
+  if (prefix !== undefined && start !== undefined)
+    throw usageError("--prefix and --range exclude each other");
+  if (prefix !== undefined) return { prefix: keyBoundOf(args, prefix) };
+  if (start === undefined || end === undefined || others.length > 0)
+    throw usageError("--range takes two keys: the start and the exclusive end");
+  return { start: keyBoundOf(args, start), end: keyBoundOf(args, end) };
+}
+
+async function held(client: Client, options: DeleteRangeOptions): Promise<Held> {
+  const {
+    expectedCount: _,
+    limit = Number.POSITIVE_INFINITY,
+    requestId: __,
+    fence: ___,
+    ...interval
+  } = options;
+  let count = 0;
+  let first: Uint8Array | undefined;
+  let last: Uint8Array | undefined;
+  for await (const { key } of client.scan({ ...interval, keysOnly: true })) {
+    first ??= key;
+    last = key;
+    count++;
+    if (count >= limit) break;
+  }
+  return { count, first, last };
+}
+
+/** Asks the user, and adds the confirmed count as a guard if the range fits in one request. */
+async function confirm(run: Run, client: Client, options: DeleteRangeOptions): Promise<DeleteRangeOptions> {
+  const found = await held(client, options);
+  const line = await run.terminal.ask(`delete ${describe(found)}? [y/N] `);
+  if (yesOrNo(line) !== true) {
+    throw new ProgramError("nothing was deleted", { exitCode: EXIT_CODES.usage, code: "not_confirmed" });
+  }
+  if (options.limit !== undefined || found.count > SLOT_KEYS_MAX) return options;
+  return { ...options, expectedCount: found.count };
+}
+
+function dryRun(found: Held): Result {
+  return {
+    kind: "del-range",
+    json: {
+      dry_run: true,
+      count: found.count,
+      ...(found.first === undefined ? {} : jsonBytes("first", found.first)),
+      ...(found.last === undefined ? {} : jsonBytes("last", found.last)),
+    },
+    text: `would delete ${describe(found)}\n`,
+    value: `${found.count}\n`,
+  };
+}
+
+function describe({ count, first, last }: Held): string {
+  if (first === undefined || last === undefined) return countOf(count);
+  return `${countOf(count)} (${count === 1 ? showKey(first) : `${showKey(first)} .. ${showKey(last)}`})`;
+}
+
+function countOf(count: number): string {
+  return count === 1 ? "1 key" : `${count} keys`;
+}

@@ -1,0 +1,66 @@
+import type { RangeItem } from "../../../wire/reply-messages.ts";
+import { lineOfEntry } from "../data/entry.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+import {
+  KEY_OPTIONS,
+  PAGE_OPTIONS,
+  pageOf,
+  READ_OPTIONS,
+  REVISION_OPTION,
+  readOptionsOf,
+  revisionOf,
+} from "../../shared/session/data-options.ts";
+import { pagesUpTo } from "./pages-up-to.ts";
+
+/** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */
+export const exportCommand: Command = {
+  usage: "export [prefix]",
+  describe: "write keys, values and lifetimes as JSON lines, byte exact",
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
+  options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...PAGE_OPTIONS },
+  examples: [
+    ["$0 export > all.jsonl", "fields: key or key_b64, value or value_b64, ttl_ms (time left), lease"],
+    ["$0 export app/ --after app/k >> app.jsonl", "resume an interrupted export after its last key"],
+    ["$0 export app/ --rev 41", "a consistent export at revision 41, without TTLs"],
+  ],
+  run: exportKeys,
+};
+
+async function exportKeys(run: Run): Promise<ExitCode> {
+  const { terminal } = run;
+  const { args } = run;
+  const named = pageOf(args);
+  const progress = new ProgressLine(terminal, () => performance.now());
+  let count = 0;
+  await withClient(run, async (client) => {
+    const { limit, ...interval } = args.optionalText("prefix")
+      ? named
+      : pageOf(args, await ownPrefix(run, client));
+    const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args) };
+    for await (const { items } of pagesUpTo(client, options, limit)) {
+      for (const item of items) terminal.out(`${lineOf(item)}\n`);
+      count += items.length;
+      await terminal.flushed();
+      if (!run.args.flag("quiet")) progress.show(undefined, `${count} keys exported`);
+    }
+  });
+  progress.clear();
+  const caveat = run.args.has("rev")
+    ? "; with --rev they have no time to live, so an import makes them permanent"
+    : "";
+  if (!run.args.flag("quiet")) terminal.err(`kvcli: ${count} keys exported${caveat}\n`);
+  return EXIT_CODES.done;
+}
+
+/** A leased key expires with its lease, so it has no TTL of its own. */
+function lineOf({ key, record, timeLeftMs }: RangeItem): string {
+  const { leaseId, value } = record;
+  if (leaseId !== 0) return lineOfEntry([key, value, { leaseId }]);
+  return lineOfEntry([key, value, timeLeftMs === undefined ? {} : { ttlMs: timeLeftMs }]);
+}

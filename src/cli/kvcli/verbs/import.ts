@@ -1,0 +1,123 @@
+import type { Options } from "yargs";
+import type { Entry } from "../data/entry.ts";
+import type { ImportMode, Tally } from "../data/importer.ts";
+import { Importer, refuseInvalid } from "../data/importer.ts";
+import { filePieces } from "../../shared/files/text-file.ts";
+import { IMPORT_FORMATS, type ImportFormat } from "../import/format.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+import { shortened } from "../../shared/terminal/shortened.ts";
+import { FENCE_OPTION, fencedOptionsOf } from "../../shared/session/data-options.ts";
+
+/** The number of parsed entries that a dry run shows. */
+const SHOWN_KEYS = 5;
+const SHOWN_CHARACTERS = 60;
+
+const MODE_OPTIONS: Readonly<Record<string, Options>> = {
+  "if-absent": { type: "boolean", describe: "skip existing keys" },
+  overwrite: { type: "boolean", describe: "overwrite existing keys" },
+  "dry-run": { type: "boolean", describe: "check all lines against the cluster, and change nothing" },
+};
+
+/** `kvcli import < FILE`. */
+export const importCommand: Command = {
+  usage: "import",
+  describe: "import keys exported by kvd or another program; repeat the command to resume",
+  options: {
+    ...MODE_OPTIONS,
+    ...FENCE_OPTION,
+    file: { alias: "f", type: "string", describe: "read this file instead of stdin" },
+    format: {
+      type: "string",
+      choices: IMPORT_FORMATS,
+      describe: "the input format; detected by default",
+    },
+  },
+  examples: [
+    ["$0 import < all.jsonl", "stops at a key that exists with a different value"],
+    ["$0 import --if-absent < all.jsonl", "only new keys"],
+    ["$0 import --overwrite --dry-run < all.jsonl", "preview the import and its first entries"],
+    [
+      "consul kv export | $0 import -f -",
+      "also reads CSV, etcdctl get --prefix '' -w json and redis-cli --csv HGETALL",
+    ],
+  ],
+  run: importKeys,
+};
+
+async function importKeys(run: Run): Promise<Result> {
+  const mode = modeOf(run);
+  const isDryRun = run.args.flag("dry-run");
+  const change = fencedOptionsOf(run.args);
+  const isQuiet = run.args.flag("quiet");
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  const first: Entry[] = [];
+  const { entriesIn, warningsOf } = await import("../import/entries.ts");
+  const warn = warningsOf(run);
+  const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
+  // A document is in memory, so it need not stop half way.
+  if (Array.isArray(entries)) for (const { entry, where } of entries) refuseInvalid(entry, where);
+  const tally = await withClient(run, async (client) => {
+    const importer = new Importer(client, { mode, isDryRun, change, warn });
+    try {
+      for await (const { entry, where } of entries) {
+        await importer.add(entry, where);
+        if (first.length < SHOWN_KEYS) first.push(entry);
+        if (!isQuiet) progress.show(undefined, `read up to ${where}`);
+      }
+    } finally {
+      // Finish the entries that precede a damaged line.
+      await importer.settle();
+    }
+    return importer.finish();
+  }).finally(() => progress.clear());
+  return resultOf({ ...tally, format, first: isDryRun ? first : undefined });
+}
+
+function formatOption({ args }: Run): ImportFormat | undefined {
+  return IMPORT_FORMATS.find((name) => name === args.optionalText("format"));
+}
+
+function piecesOf({ args, terminal }: Run): AsyncIterable<Uint8Array> {
+  const file = args.optionalText("file");
+  return file === undefined || file === "-" ? terminal.input() : filePieces(file);
+}
+
+function modeOf({ args }: Run): ImportMode {
+  if (args.flag("if-absent") && args.flag("overwrite"))
+    throw usageError("--if-absent and --overwrite exclude each other; name one");
+  if (args.flag("if-absent")) return "if-absent";
+  return args.flag("overwrite") ? "overwrite" : "same";
+}
+
+interface Imported extends Tally {
+  readonly format: ImportFormat;
+  /** The first entries, in a dry run only. */
+  readonly first: readonly Entry[] | undefined;
+}
+
+function resultOf({ put, kept, leased, format, first }: Imported): Result {
+  const understood = first?.map(([key, value]) => ({
+    ...jsonBytes("key", key),
+    ...jsonBytes("value", value),
+  }));
+  const dry = understood === undefined ? {} : { format, first: understood };
+  const leftOut = leased === 0 ? "" : `, ${leased} of leases left out`;
+  const would = first === undefined ? "put" : "would be put";
+  const samples = (first ?? []).map(
+    ([key, value]) => `  ${showKey(key)} = ${shortened(showKey(value), SHOWN_CHARACTERS)}\n`,
+  );
+  return {
+    kind: "import",
+    json: { dry_run: first !== undefined, put, kept, left_out: leased, ...dry },
+    text: [
+      `${put} keys ${would}, ${kept} kept as they are${leftOut}\n`,
+      samples.length === 0 ? "" : [`read as ${format}, beginning with\n`, samples],
+    ],
+    value: `${put}\n`,
+  };
+}

@@ -1,0 +1,168 @@
+import type { FreshAnswer } from "../../../client/replies.ts";
+import type { LeaseItem } from "../../../wire/reply-messages.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import { tableText } from "../../shared/program/output.ts";
+import { notFound, usageError } from "../../shared/program/program-error.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { showDuration } from "../../shared/syntax/duration.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import {
+  changeOptionsOf,
+  jsonFreshness,
+  READ_OPTIONS,
+  REPEAT_OPTIONS,
+  readOptionsOf,
+  ttlOf,
+} from "../../shared/session/data-options.ts";
+
+const ID = { id: { type: "string", describe: "the lease's id" } } as const;
+
+/** `kvcli lease grant|keep-alive|revoke|ls|show`. */
+export const leaseCommand: Command = {
+  usage: "lease",
+  describe: "manage leases: a lease's keys expire together unless it is kept alive",
+  commands: [
+    {
+      usage: "grant <ttl>",
+      describe: "create a lease and print its id",
+      positionals: { ttl: { type: "string", describe: "30s, 500ms, 1h" } },
+      options: {
+        ...REPEAT_OPTIONS,
+        id: { type: "string", describe: "use this id; status 1 if it is taken" },
+      },
+      examples: [["$0 lease grant 30s -o value", "only the id"]],
+      run: grant,
+    },
+    {
+      usage: "keep-alive <id>",
+      aliases: ["keepalive"],
+      describe: "renew a lease once for its full TTL; status 1 if it has expired",
+      positionals: ID,
+      options: REPEAT_OPTIONS,
+      run: keepAlive,
+    },
+    {
+      usage: "revoke <id>",
+      describe: "end a lease, and delete its keys",
+      positionals: ID,
+      options: REPEAT_OPTIONS,
+      run: revoke,
+    },
+    { usage: "ls", describe: "list the leases", options: READ_OPTIONS, run: list },
+    {
+      usage: "show <id>",
+      describe: "show a lease and its first 1,000 keys; status 1 when there is none",
+      positionals: ID,
+      options: READ_OPTIONS,
+      run: show,
+    },
+  ],
+  examples: [
+    ["$0 lease grant 30s", "lease 7  ttl=30s"],
+    ["$0 put app/worker up --lease 7", "a key that expires with the lease"],
+  ],
+};
+
+function idOf(text: string): number {
+  const id = /^[0-9]{1,16}$/.test(text) ? Number(text) : 0;
+  if (Number.isSafeInteger(id) && id > 0) return id;
+  throw usageError(`'${text}' is not a lease id: ids are positive integers; see kvcli lease ls`);
+}
+
+async function grant(run: Run): Promise<Result> {
+  const ttlMs = ttlOf(run.args.text("ttl"), "<ttl>");
+  const wanted = run.args.optionalText("id");
+  const id = wanted === undefined ? {} : { leaseId: idOf(wanted) };
+  const options = { ...changeOptionsOf(run.args), ttlMs, ...id };
+  const { leaseId, revision, servedBy } = await withClient(run, (client) => client.grantLease(options));
+  return {
+    kind: "lease",
+    json: { id: leaseId, ttl_ms: ttlMs, revision, served_by: servedBy },
+    text: `lease ${leaseId}  ttl=${showDuration(ttlMs)}\n`,
+    value: `${leaseId}\n`,
+  };
+}
+
+async function keepAlive(run: Run): Promise<Result> {
+  const id = idOf(run.args.text("id"));
+  const options = changeOptionsOf(run.args);
+  const reply = await withClient(run, (client) => client.keepLeaseAlive(id, options));
+  const { ttlMs, revision, servedBy } = reply;
+  return {
+    kind: "lease",
+    json: { id, ttl_ms: ttlMs, revision, served_by: servedBy },
+    text: `lease ${id}  ttl=${showDuration(ttlMs)}\n`,
+    value: `${ttlMs}\n`,
+  };
+}
+
+async function revoke(run: Run): Promise<Result> {
+  const id = idOf(run.args.text("id"));
+  const options = changeOptionsOf(run.args);
+  const reply = await withClient(run, (client) => client.revokeLease(id, options));
+  const { revision, count, more, servedBy } = reply;
+  const rest = more ? ", the others follow" : "";
+  return {
+    kind: "revoke",
+    json: { id, deleted: count, more, revision, served_by: servedBy },
+    text: `lease ${id} revoked  rev=${revision}  deleted=${count}${rest}\n`,
+    value: `${count}\n`,
+  };
+}
+
+async function list(run: Run): Promise<Result> {
+  const leases: LeaseItem[] = [];
+  const answers: FreshAnswer[] = [];
+  await withClient(run, async (client) => {
+    for (let from = 0; ; ) {
+      const page = await client.leases({ from, ...readOptionsOf(run) });
+      leases.push(...page.leases);
+      answers.push(page);
+      const last = page.leases.at(-1);
+      if (!page.more || last === undefined) return;
+      from = last.id + 1;
+    }
+  });
+  return {
+    kind: "leases",
+    json: {
+      count: leases.length,
+      leases: leases.map(jsonLease),
+      ...jsonFreshness(...answers),
+    },
+    text: tableText(run, ["LEASE", "TTL", "LEFT", "KEYS"], leases.map(leaseRow)),
+    value: leases.map(({ id }) => `${id}\n`).join(""),
+  };
+}
+
+async function show(run: Run): Promise<Result> {
+  const id = idOf(run.args.text("id"));
+  const answer = await withClient(run, (client) => client.lease(id, readOptionsOf(run)));
+  const { lease } = answer;
+  if (lease === undefined) {
+    throw notFound(`lease ${id}: not found`, { lease: id }, "lease_not_found");
+  }
+  return {
+    kind: "lease",
+    json: {
+      ...jsonLease(lease),
+      keys: lease.keys.map((key) => jsonBytes("key", key)),
+      more: lease.keys.length < lease.keyCount,
+      ...jsonFreshness(answer),
+    },
+    text: [
+      tableText(run, ["LEASE", "TTL", "LEFT", "KEYS"], [leaseRow(lease)]),
+      lease.keys.map((key) => `${showKey(key)}\n`).join(""),
+    ],
+    value: `${lease.timeLeftMs}\n`,
+  };
+}
+
+function leaseRow({ id, ttlMs, timeLeftMs, keyCount }: LeaseItem): readonly string[] {
+  return [`${id}`, showDuration(ttlMs), showDuration(timeLeftMs), `${keyCount}`];
+}
+
+function jsonLease({ id, ttlMs, timeLeftMs, keyCount }: LeaseItem): Readonly<Record<string, number>> {
+  return { id, ttl_ms: ttlMs, time_left_ms: timeLeftMs, key_count: keyCount };
+}

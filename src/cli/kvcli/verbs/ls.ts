@@ -1,0 +1,108 @@
+import { existsSync } from "node:fs";
+import type { RangeItem } from "../../../wire/reply-messages.ts";
+import { KeyTree } from "../data/key-tree.ts";
+import { jsonMetadata } from "../data/record-text.ts";
+import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { namedFormat } from "../../shared/program/output.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import {
+  KEY_OPTIONS,
+  PAGE_OPTIONS,
+  pageOf,
+  READ_OPTIONS,
+  REVISION_OPTION,
+  readOptionsOf,
+  revisionOf,
+} from "../../shared/session/data-options.ts";
+import type { ItemView } from "./item-lines.ts";
+import { printItems } from "./item-lines.ts";
+import { pagesUpTo } from "./pages-up-to.ts";
+
+/** `kvcli ls [PREFIX]`. */
+export const lsCommand: Command = {
+  usage: "ls [prefix]",
+  aliases: ["keys"],
+  describe: "list keys in byte order",
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
+  options: {
+    ...KEY_OPTIONS,
+    ...READ_OPTIONS,
+    ...REVISION_OPTION,
+    ...PAGE_OPTIONS,
+    long: { alias: "l", type: "boolean", describe: "with revision, version and size" },
+    tree: { type: "boolean", describe: "show a tree, split at slashes" },
+  },
+  examples: [
+    ["$0 ls app/ --limit 10", "the first ten keys under app/"],
+    ["$0 ls app/ --limit 10 --after app/k", "and the ten after app/k"],
+    ["$0 ls -l", "all keys, with details"],
+    ["$0 ls -o jsonl", "one JSON object per line"],
+  ],
+  run: ls,
+};
+
+async function ls(run: Run): Promise<ExitCode> {
+  const isLong = run.args.flag("long");
+  const isTree = run.args.flag("tree");
+  if (isLong && isTree) throw usageError("--long and --tree exclude each other; name one");
+  if (isTree && (namedFormat(run) ?? "table") !== "table")
+    throw usageError("--tree requires the table format; omit -o");
+  const args = withoutStar(run);
+  const named = pageOf(args);
+  const count = await withClient(run, async (client) => {
+    const { limit, ...interval } = args.optionalText("prefix")
+      ? named
+      : pageOf(args, await ownPrefix(run, client));
+    const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args), keysOnly: !isLong };
+    return printItems(run, pagesUpTo(client, options, limit), viewOf(isLong, isTree));
+  });
+  const prefix = run.args.optionalText("prefix") ?? "";
+  if (count > 0 || run.args.flag("quiet")) return EXIT_CODES.done;
+  if (prefix.endsWith("*") && !isPattern(run))
+    run.terminal.err(`kvcli: no key begins with '${prefix}': a prefix needs no * at its end\n`);
+  // `keys *` in a folder with one file.
+  else if (isPattern(run) && existsSync(prefix))
+    run.terminal.err(`kvcli: no key begins with '${prefix}', which names a local file: put a * in quotes\n`);
+  return EXIT_CODES.done;
+}
+
+/** Whether the command was called in redis-cli style: `keys app/*`. */
+function isPattern({ argv }: Run): boolean {
+  return argv.some((word) => word.toLowerCase() === "keys") && !argv.includes("ls");
+}
+
+/** Converts a pattern argument to a prefix. */
+function withoutStar(run: Run): Arguments {
+  const pattern = run.args.optionalText("prefix");
+  if (pattern === undefined || !isPattern(run)) return run.args;
+  const prefix = pattern.replace(/\*$/, "");
+  if (/[*?[]/.test(prefix))
+    throw usageError(`'${pattern}': only a * at the end is supported; kvcli ls PREFIX lists keys by prefix`);
+  return run.args.with("prefix", prefix);
+}
+
+function viewOf(isLong: boolean, isTree: boolean): ItemView {
+  const tree = new KeyTree();
+  const short = ({ key }: RangeItem) => (isTree ? [tree.linesOf(showKey(key)).join("\n")] : [showKey(key)]);
+  return {
+    kinds: { all: "keys", one: "key" },
+    ...(isLong ? { header: ["KEY", "REV", "VERSION", "BYTES"], row: longRow } : { row: short }),
+    json: ({ key, record, timeLeftMs }) => ({
+      ...jsonBytes("key", key),
+      ...jsonMetadata(record),
+      ...(timeLeftMs === undefined ? {} : { ttl_ms: timeLeftMs }),
+      ...(isLong ? { value_bytes: record.value.length } : {}),
+    }),
+    value: ({ key }) => key,
+  };
+}
+
+function longRow({ key, record }: RangeItem): readonly string[] {
+  return [showKey(key), `${record.modRevision}`, `${record.version}`, `${record.value.length}`];
+}

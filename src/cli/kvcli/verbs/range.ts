@@ -1,0 +1,78 @@
+import type { Options } from "yargs";
+import type { IntervalOptions } from "../../../client/options.ts";
+import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jsonBytes } from "../../shared/syntax/key-text.ts";
+import {
+  KEY_OPTIONS,
+  keyBoundOf,
+  LIMIT_OPTION,
+  limitOf,
+  READ_OPTIONS,
+  REVISION_OPTION,
+  readOptionsOf,
+  revisionOf,
+} from "../../shared/session/data-options.ts";
+import type { ItemView } from "./item-lines.ts";
+import { printItems } from "./item-lines.ts";
+import { pagesUpTo } from "./pages-up-to.ts";
+
+const VIEW: ItemView = {
+  kinds: { all: "records", one: "record" },
+  header: RECORD_HEADER,
+  longColumn: RECORD_HEADER.indexOf("VALUE"),
+  row: ({ key, record }) => recordRow(key, record),
+  json: ({ key, record, timeLeftMs }) => ({
+    ...jsonBytes("key", key),
+    ...jsonRecord(record),
+    ...(timeLeftMs === undefined ? {} : { ttl_ms: timeLeftMs }),
+  }),
+  value: ({ record }) => record.value,
+};
+
+export const PREFIX_OPTION: Readonly<Record<string, Options>> = {
+  prefix: { type: "string", describe: "all keys with this prefix, and their values" },
+};
+
+/** `kvcli range A [B]`, or `--prefix P`: keys with their values. */
+export const rangeCommand: Command = {
+  usage: "range [start] [end]",
+  describe: "print the keys and values of a range in byte order",
+  positionals: {
+    start: { type: "string", describe: "the inclusive start, which need not exist" },
+    end: { type: "string", describe: "the exclusive end; by default after the last key" },
+  },
+  options: { ...PREFIX_OPTION, ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION, ...LIMIT_OPTION },
+  examples: [
+    ["$0 range --prefix app/", "all keys below app/, with their values"],
+    ["$0 range app/a app/n", "app/a up to, not including, app/n"],
+    ["$0 range app/ --limit 5 -o jsonl", "five keys starting at app/, one JSON object per line"],
+    ["$0 range app/a app/n --rev 41", "the range at revision 41, including keys deleted since"],
+  ],
+  run: range,
+};
+
+async function range(run: Run): Promise<ExitCode> {
+  const startText = run.args.optionalText("start");
+  if (run.args.has("prefix")) {
+    if (startText !== undefined) throw usageError("--prefix cannot be used with a start or end");
+    return printRange(run, { prefix: keyBoundOf(run.args, run.args.text("prefix")) });
+  }
+  if (startText === undefined)
+    throw usageError("kvcli range <start> [end]: the start argument is missing; or name a --prefix");
+  const endText = run.args.optionalText("end");
+  const end = endText === undefined ? {} : { end: keyBoundOf(run.args, endText) };
+  return printRange(run, { start: keyBoundOf(run.args, startText), ...end });
+}
+
+/** Prints the keys of an interval with their values; status 1 when there are none. */
+export async function printRange(run: Run, interval: IntervalOptions): Promise<ExitCode> {
+  const limit = limitOf(run.args);
+  const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args) };
+  const count = await withClient(run, (client) => printItems(run, pagesUpTo(client, options, limit), VIEW));
+  return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+}

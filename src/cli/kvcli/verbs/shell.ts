@@ -1,0 +1,62 @@
+import type { Options } from "yargs";
+import { byteLines } from "../../shared/files/byte-lines.ts";
+import { filePieces } from "../../shared/files/text-file.ts";
+import type { Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import type { Program } from "../../shared/program/program.ts";
+import { runPrompt } from "../prompt/prompt.ts";
+import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
+import { Interpreter } from "../prompt/interpreter.ts";
+import { runScript } from "../prompt/script.ts";
+import { SharedClients } from "../../shared/session/shared-clients.ts";
+import { printable } from "../../shared/syntax/key-text.ts";
+
+/** Fits a command with the largest value, fully escaped. */
+const LINE_BYTES_MAX = 8 * 1024 * 1024;
+
+/** Options that apply when no verb is given. */
+export const SHELL_OPTIONS: Readonly<Record<string, Options>> = {
+  file: { alias: "f", type: "string", describe: "run the commands in this file, one per line; - is stdin" },
+  "keep-going": { type: "boolean", describe: "continue a script after a command fails" },
+  echo: { type: "boolean", describe: "show each command of a script before it is run" },
+};
+
+/** Runs commands from a file, from stdin or at an interactive prompt. The global options apply to all of them. */
+export async function runShell(program: Program, run: Run): Promise<ExitCode> {
+  const { args, terminal } = run;
+  const file = args.optionalText("file");
+  const clients = new SharedClients();
+  try {
+    const environment = environmentOf(run);
+    if (file === undefined && terminal.isInputTty && terminal.isOutputTty)
+      return await runPrompt({ program, terminal, clients, environment });
+    const isInputTaken = file === undefined || file === "-";
+    const options = { environment, isInputTaken, isQuiet: args.flag("quiet") };
+    const interpreter = new Interpreter({
+      program,
+      clients,
+      terminal: new CapturedTerminal(terminal, options),
+    });
+    const pieces = isInputTaken ? terminal.input() : filePieces(file);
+    return await runScript(interpreter, byteLines(pieces, LINE_BYTES_MAX), {
+      say: (text) =>
+        terminal.err(printable(text.startsWith("+ ") ? `${text}\n` : `${program.name}: ${text}\n`)),
+      keepGoing: args.flag("keep-going"),
+      echo: args.flag("echo"),
+    });
+  } finally {
+    clients.close();
+  }
+}
+
+/** Converts the global options to their environment variables. */
+function environmentOf({ args }: Run): Readonly<Record<string, string | undefined>> {
+  const variables: Record<string, string | undefined> = {};
+  // Inherited variables would otherwise override KVD_CONTEXT.
+  if (args.has("context")) Object.assign(variables, { KVD_ENDPOINTS: undefined, KVD_KEY_FILE: undefined });
+  for (const name of ["endpoints", "key-file", "context", "output", "timeout"]) {
+    const value = args.optionalText(name);
+    if (value !== undefined) variables[`KVD_${name.toUpperCase().replace("-", "_")}`] = value;
+  }
+  return variables;
+}

@@ -1,0 +1,36 @@
+import type { Command, Run } from "../../shared/program/command.ts";
+import { notFound } from "../../shared/program/program-error.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { CHANGE_OPTIONS, fencedOptionsOf, KEY_OPTIONS, keyOf, ttlOf } from "../../shared/session/data-options.ts";
+
+/** `kvcli touch KEY TTL`. */
+export const touchCommand: Command = {
+  usage: "touch <key> <ttl>",
+  describe: "set a key's TTL without rewriting its value",
+  positionals: {
+    key: { type: "string", describe: "the key" },
+    ttl: { type: "string", describe: "30s, 500ms, 1h" },
+  },
+  options: { ...KEY_OPTIONS, ...CHANGE_OPTIONS },
+  examples: [["$0 touch app/worker 30s", "expires 30 seconds from now; status 1 if it is absent"]],
+  run: touch,
+};
+
+async function touch(run: Run): Promise<Result> {
+  const key = keyOf(run.args, run.args.text("key"));
+  const ttlMs = ttlOf(run.args.text("ttl"), "<ttl>");
+  const options = fencedOptionsOf(run.args);
+  const reply = await withClient(run, (client) => client.touch(key, ttlMs, options));
+  const { revision, servedBy } = reply;
+  if (!reply.touched) {
+    throw notFound(`${showKey(key)}: not found`, jsonBytes("key", key));
+  }
+  return {
+    kind: "touch",
+    json: { ...jsonBytes("key", key), ttl_ms: ttlMs, revision, served_by: servedBy },
+    text: `${showKey(key)}  ttl=${run.args.text("ttl")}\n`,
+    value: `${ttlMs}\n`,
+  };
+}

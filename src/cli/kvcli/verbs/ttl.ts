@@ -1,0 +1,34 @@
+import { jsonLeaseId } from "../data/record-text.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import { notFound } from "../../shared/program/program-error.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { showDuration } from "../../shared/syntax/duration.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
+
+/** `kvcli ttl KEY`. */
+export const ttlCommand: Command = {
+  usage: "ttl <key>",
+  describe: "print a key's remaining time to live",
+  positionals: { key: { type: "string", describe: "the key" } },
+  options: { ...KEY_OPTIONS, ...READ_OPTIONS },
+  examples: [["$0 ttl app/worker", "the time left, or 'stays' without a TTL; status 1 if the key is absent"]],
+  run: ttl,
+};
+
+async function ttl(run: Run): Promise<Result> {
+  const key = keyOf(run.args, run.args.text("key"));
+  const { record, timeLeftMs } = await withClient(run, (client) => client.get(key, readOptionsOf(run)));
+  if (record === undefined) {
+    throw notFound(`${showKey(key)}: not found`, jsonBytes("key", key));
+  }
+  const lease = record.leaseId === 0 ? "" : `  lease=${record.leaseId}`;
+  const left = timeLeftMs === undefined ? "stays" : showDuration(timeLeftMs);
+  return {
+    kind: "ttl",
+    json: { ...jsonBytes("key", key), ttl_ms: timeLeftMs ?? null, ...jsonLeaseId(record) },
+    text: `${showKey(key)}  ttl=${left}${lease}\n`,
+    value: `${timeLeftMs ?? -1}\n`,
+  };
+}

@@ -1,0 +1,237 @@
+import { KvdError } from "../../../base/errors.ts";
+import type { Timer } from "../../../base/seams.ts";
+import type { Client } from "../../../client/client.ts";
+import { bytesOf } from "../../../client/arguments/key-bytes.ts";
+import type { WatchOptions } from "../../../client/options.ts";
+import type { RangePage, WatchEvent } from "../../../client/replies.ts";
+import type { Watch } from "../../../client/watches/watch.ts";
+import { SystemTimers } from "../../../io/system-timers.ts";
+import { eventResult } from "../data/change-lines.ts";
+import { type CommandEnd, runForChange, type ToldChange } from "../exec/event-command.ts";
+import { replaceFile } from "../data/replaced-file.ts";
+import type { Arguments, Command, Run } from "../../shared/program/command.ts";
+import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { printResult } from "../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
+import { untilInterrupted } from "../../shared/program/signals.ts";
+import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf, keyOf } from "../../shared/session/data-options.ts";
+
+type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
+
+/** `kvcli watch KEY` or `--prefix P`: each change once, in order, until Ctrl-C or for a time. */
+export const watchCommand: Command = {
+  usage: "watch [key]",
+  describe: "print the changes of a key or prefix as they happen",
+  positionals: { key: { type: "string", describe: "the key" } },
+  options: {
+    ...KEY_OPTIONS,
+    prefix: { type: "string", describe: "all keys with this prefix; '' is every key" },
+    from: { type: "string", describe: "begin with the changes of this revision [the next one]" },
+    cursor: {
+      type: "string",
+      describe: "resume from this cursor, which -o json prints for a sharded prefix",
+    },
+    prev: { type: "boolean", describe: "also print the previous record" },
+    now: { type: "boolean", describe: "print the current keys as puts first, then the changes" },
+    once: { type: "boolean", describe: "exit after the first revision with a matching change" },
+    progress: { type: "boolean", describe: "also print the current revision while nothing changes" },
+    write: {
+      type: "string",
+      describe: "keep this file in sync with the value; a delete leaves the file unchanged",
+    },
+    exec: { type: "string", describe: "run this shell command for each change, and exit if it fails" },
+  },
+  examples: [
+    ["$0 watch app/cfg", "until Ctrl-C"],
+    ["$0 watch --prefix app/ --from 42 -o json", "from revision 42 on, a JSON object on each line"],
+    ["$0 watch app/cfg --once && systemctl reload app", "wait for the next change"],
+    ["$0 watch app/cfg --once --timeout 30s", "status 1 if nothing changes within 30 seconds"],
+    ["$0 watch --prefix app/ --timeout 10m", "watch for ten minutes, then exit with status 0"],
+    [
+      "$0 watch app/cfg --write /etc/app.cfg --exec 'systemctl reload app'",
+      "write a configuration file now and after each change",
+    ],
+    [
+      `$0 watch app/cfg --now --exec '[ $KVD_EVENT = delete ] || ./deploy'`,
+      "the value on stdin; KVD_EVENT is put or delete",
+    ],
+    ["$0 watch --prefix '' --exec 'echo $KVD_EVENT $KVD_KEY $KVD_REVISION'", "variables describe the change"],
+  ],
+  run: watch,
+};
+
+async function watch(run: Run): Promise<ExitCode> {
+  const options = watchOptionsOf(run);
+  const until = (signal: AbortSignal): Promise<void> =>
+    withClient(run, async (client) => {
+      void tellAhead(run, client, { options, signal });
+      const watch = beginsNow(run.args)
+        ? await watchAfterPresent(run, client, { options, signal })
+        : client.watch({ ...options, signal });
+      const timer = closeInTime(watch, namedTimeoutOf(run));
+      await follow(run, watch, signal).finally(() => timer?.cancel());
+    });
+  if (run.session !== undefined) {
+    await until(run.session.interrupt);
+    if (run.session.interrupt.aborted) throw interrupted();
+    return EXIT_CODES.done;
+  }
+  const end = new AbortController();
+  const isInterrupted = await untilInterrupted(async (interrupt) => {
+    void interrupt.then(() => end.abort());
+    await until(end.signal);
+  });
+  return isInterrupted ? EXIT_CODES.interrupted : EXIT_CODES.done;
+}
+
+function watchOptionsOf(run: Run): WatchOptions {
+  const { args } = run;
+  const key = args.optionalText("key");
+  const prefix = args.optionalText("prefix");
+  if (key !== undefined && prefix !== undefined) throw usageError("a key and --prefix exclude each other");
+  if (key === undefined && prefix === undefined)
+    throw usageError("name a key, or --prefix P; --prefix '' is every key");
+  const from = args.integer("from", 1, Number.MAX_SAFE_INTEGER);
+  if (from !== undefined && args.flag("now")) throw usageError("--now and --from exclude each other");
+  const cursor = args.optionalText("cursor");
+  if (cursor !== undefined && (from !== undefined || args.flag("now")))
+    throw usageError("--cursor excludes --from and --now");
+  if (args.has("write") && key === undefined) throw usageError("--write needs one key, and not a prefix");
+  return {
+    ...(key === undefined ? {} : { key: keyOf(args, key) }),
+    ...(prefix === undefined ? {} : { prefix: keyBoundOf(args, prefix) }),
+    ...(from === undefined ? {} : { from }),
+    ...(cursor === undefined ? {} : { cursor }),
+    previous: args.flag("prev"),
+    progress: args.flag("progress"),
+    timeoutMs: timeoutOf(run),
+    onOutage: (error) => warnOfOutage(run, error),
+  };
+}
+
+/** Without this line, a watch that is cut off would look like one whose keys do not change. */
+export function warnOfOutage({ args, terminal }: Run, { message }: KvdError): void {
+  if (!args.flag("quiet")) terminal.err(`kvcli: changes are delayed: ${message}; still trying\n`);
+}
+
+/** `--write` needs the current value and cannot wait for the next change. */
+function beginsNow(args: Arguments): boolean {
+  return args.flag("now") || (args.has("write") && !args.has("from"));
+}
+
+interface Present {
+  readonly options: WatchOptions;
+  readonly signal: AbortSignal;
+}
+
+/** Reports the current keys, and returns a watch that continues without gaps or duplicates. */
+async function watchAfterPresent(run: Run, client: Client, { options, signal }: Present): Promise<Watch> {
+  const tell = async ({ key, record }: RangeItem): Promise<void> => {
+    const revision = record.modRevision;
+    const change = { kind: "put", key, revision, previousRevision: 0, record } as const;
+    await tellChange(run, { ...change, previous: undefined, endsRevision: true }, { signal });
+  };
+  const { key, prefix = "" } = options;
+  const how = { timeoutMs: timeoutOf(run), signal };
+  if (key !== undefined) {
+    const { record, revision } = await client.get(key, how);
+    if (record !== undefined) await tell({ key: bytesOf(key), record });
+    return client.watch({ ...options, from: revision + 1, signal });
+  }
+  const watch = client.watch({ ...options, signal });
+  const revision = (await watch.started) - 1;
+  // Groups share no revision to read at. A key that has changed since the watch began is left to the watch.
+  const past = revision === 0 || watch.cursor !== undefined ? {} : { revision };
+  for await (const item of client.scan({ prefix, ...past, ...how }))
+    if (item.record.modRevision < (await watch.firstRevisionOf(item.key))) await tell(item);
+  return watch;
+}
+
+/** Warns about a future start revision, which is probably a mistake. */
+async function tellAhead(
+  run: Run,
+  client: Client,
+  { options: { from, key, prefix = "" }, signal }: Present,
+): Promise<void> {
+  if (from === undefined || run.args.flag("quiet")) return;
+  try {
+    const { revision } = await (key === undefined
+      ? client.range({ prefix, limit: 1, keysOnly: true, signal })
+      : client.get(key, { signal }));
+    if (from > revision + 1)
+      run.terminal.err(`kvcli: waiting for revision ${from}; the store is at ${revision}\n`);
+  } catch (error) {
+    // The watch itself reports the error.
+    if (!(error instanceof KvdError)) throw error;
+  }
+}
+
+/** Closes the watch after the timeout. A watch that has not started by then fails with its own, equal timeout. */
+function closeInTime(watch: Watch, timeoutMs: number | undefined): Timer | undefined {
+  if (timeoutMs === undefined) return undefined;
+  const close = (): void => watch.close();
+  return new SystemTimers().after(timeoutMs, () => void watch.started.then(close, () => undefined));
+}
+
+async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void> {
+  let before = await watch.started.then(
+    () => watch.cursor,
+    () => undefined,
+  );
+  for await (const event of watch) {
+    const { cursor } = watch;
+    await tellChange(run, event, { signal, cursor, before });
+    before = cursor;
+    if (event.kind !== "progress" && event.endsRevision && run.args.flag("once")) return;
+  }
+  if (signal.aborted || !run.args.flag("once")) return;
+  throw new ProgramError("timed out, and nothing has changed", {
+    exitCode: EXIT_CODES.negative,
+    code: "unchanged",
+  });
+}
+
+interface Telling {
+  readonly signal: AbortSignal;
+  /** The cursors after and before the event, if the watch has any. */
+  readonly cursor?: string | undefined;
+  readonly before?: string | undefined;
+}
+
+async function tellChange(run: Run, event: WatchEvent, telling: Telling): Promise<void> {
+  const command = run.args.optionalText("exec");
+  const file = run.args.optionalPath("write");
+  if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
+  if (command === undefined || event.kind === "progress")
+    printResult(run, eventResult(run, event, telling.cursor));
+  else await execute(run, command, { ...telling, change: event });
+  // A slow reader slows the watch down instead of filling memory.
+  await run.terminal.flushed();
+}
+
+interface Told extends Telling {
+  readonly change: ToldChange;
+}
+
+async function execute(run: Run, command: string, { change, signal, before }: Told): Promise<void> {
+  const end = await runForChange(command, change, run.terminal);
+  // A command ended by Ctrl-C has not failed.
+  if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
+  const resume = before === undefined ? `--from ${change.revision}` : `--cursor ${before}`;
+  const message = `the command ${endText(end)} at revision ${change.revision}; resume with ${resume}`;
+  const details = { revision: change.revision };
+  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "command_failed", details });
+}
+
+function endText(end: CommandEnd): string {
+  switch (end.kind) {
+    case "status":
+      return `ended with status ${end.status}`;
+    case "signal":
+      return `was ended by ${end.signal}`;
+    case "failed":
+      return `could not be run (${end.message})`;
+  }
+}

@@ -1,0 +1,146 @@
+import { resolve } from "node:path";
+import { equalBytes, toHex } from "../../base/bytes.ts";
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { initDataDirectory } from "../../storage/data-directory.ts";
+import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
+import { checkDataDirectory } from "../../storage/directory-contents.ts";
+import { readIdentity } from "../../storage/offline/offline-log.ts";
+import { secretsPath, writeSecretsOffline } from "../../storage/directory/secrets-file.ts";
+import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
+import {
+  type NewNode,
+  NODE_OPTIONS,
+  newNodeOf,
+  nodeOf,
+  placeOf,
+  plannedNodeOf,
+} from "../shared/settings/new-node.ts";
+import type { Command, Run } from "../shared/program/command.ts";
+import { EXIT_CODES } from "../shared/program/exit-codes.ts";
+import { printResult } from "../shared/program/output.ts";
+import { ProgramError, usageError } from "../shared/program/program-error.ts";
+import type { Result } from "../shared/program/result.ts";
+import { isForExisting } from "../shared/settings/node-file.ts";
+import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
+
+/** `kvd init`: creates a node's data directory, which a plain start never does. */
+export const initCommand: Command = {
+  usage: "init [file]",
+  describe: "create a node's data directory",
+  positionals: {
+    file: {
+      type: "string",
+      describe: "the node file from kvadm cluster new --out or kvadm member add; - reads stdin",
+    },
+  },
+  options: {
+    ...NODE_OPTIONS,
+    join: { type: "string", describe: "like FILE, for a node that joins a cluster" },
+    "add-keys": {
+      type: "boolean",
+      describe: "add the keys in FILE to the existing directory of a stopped plain node",
+    },
+    "if-missing": {
+      type: "boolean",
+      describe: "succeed without changes if the directory is not empty",
+    },
+  },
+  examples: [
+    ["$0 init n1.node --data-dir /var/lib/kvd", "a node of a new encrypted cluster"],
+    ["$0 init n4.node --data-dir /var/lib/kvd", "a node that joins a running cluster"],
+    ["$0 init --cluster cluster.yaml --node n1 --data-dir /tmp/n1", "a node of a plain cluster on one host"],
+    ["$0 init --single --data-dir /tmp/kvd", "a single-node cluster"],
+    ["$0 init --single --config /etc/kvd/kvd.yaml", "use the directory from the configuration"],
+  ],
+  run: init,
+};
+
+async function init(run: Run): Promise<Result> {
+  const { args } = run;
+  const [file, ...more] = ["file", "join", "node-file"].flatMap((name) => args.optionalText(name) ?? []);
+  if (more.length > 0) throw usageError(`one file is enough: '${file}' or '${more[0]}'`);
+  if (args.flag("add-keys")) return addKeys(run, file);
+  const node = file === undefined ? await newNodeOf(run) : await plannedNew(run, file);
+  try {
+    return await make(node);
+  } catch (error) {
+    const isThere = error instanceof DataDirectoryError && error.code === "not_empty";
+    if (!isThere || !args.flag("if-missing")) throw dataDirectoryProblem(error);
+    if (file !== undefined) await refuseOther(node);
+    return resultOf(node, "unchanged", "left as it is");
+  }
+}
+
+/**
+ * Creates the node if its directory is missing or empty. Otherwise `file` is not read, and the start checks the
+ * directory.
+ */
+export async function initMissing(run: Run, file: string): Promise<void> {
+  try {
+    const { directory } = await placeOf(run);
+    if (isMissing(directory)) printResult(run, await make(await plannedNew(run, file)));
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+}
+
+function isMissing(directory: string): boolean {
+  try {
+    checkDataDirectory(resolve(directory));
+    return false;
+  } catch (error) {
+    return error instanceof DataDirectoryError && (error.code === "missing" || error.code === "empty");
+  }
+}
+
+async function make(node: NewNode): Promise<Result> {
+  const { directory, identity, name, keys } = node;
+  const secrets = keys && formatNodeKeys(keys);
+  await initDataDirectory(directory, identity, new SystemCrypto(), { secrets });
+  return resultOf(node, "created", `node ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}`);
+}
+
+function resultOf(
+  { directory }: NewNode,
+  outcome: "created" | "unchanged" | "keys_added",
+  text: string,
+): Result {
+  return { kind: "init", json: { directory, outcome }, text: `${directory}: ${text}\n` };
+}
+
+async function plannedNew(run: Run, file: string): Promise<NewNode> {
+  const plan = await plannedNodeOf(run, file);
+  if (isForExisting(plan))
+    throw usageError(`'${file}' holds keys for an existing node: name its --data-dir, and --add-keys`);
+  return nodeOf(plan, (await placeOf(run)).directory);
+}
+
+async function addKeys(run: Run, file: string | undefined): Promise<Result> {
+  if (file === undefined)
+    throw usageError("--add-keys: name the file that kvadm cluster secure wrote for this node");
+  const node = nodeOf(await plannedNodeOf(run, file), (await placeOf(run)).directory);
+  const { directory, name, keys } = node;
+  if (keys === undefined) throw usageError(`--add-keys: there are no keys in '${file}'`);
+  await refuseOther(node);
+  if (secretsPath(directory) !== undefined) {
+    const message = `${directory} has keys already: they were left as they are`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "has_keys" });
+  }
+  try {
+    await writeSecretsOffline(resolve(directory), formatNodeKeys(keys));
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+  return resultOf(node, "keys_added", `node ${name} has keys, and is encrypted from its next start on`);
+}
+
+/** Throws if the directory belongs to a different node than the file. */
+async function refuseOther({ directory, name, identity }: NewNode): Promise<void> {
+  const found = await readIdentity(directory, new SystemCrypto()).catch((error: unknown) => {
+    throw dataDirectoryProblem(error);
+  });
+  const isSame = found.node === identity.node && equalBytes(found.clusterId, identity.clusterId);
+  if (isSame) return;
+  const message = `${directory} holds a node other than ${name} of cluster ${toHex(identity.clusterId).slice(0, 16)}: name the right directory, or a new one`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+}

@@ -1,0 +1,68 @@
+import { resolve } from "node:path";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { isSamePlace, type MovedMember } from "../../node/members/roster.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import { readMovedMembers, writeMovedMembers } from "../../storage/directory/moved-file.ts";
+import { readLogOffline } from "../../storage/offline/offline-log.ts";
+import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
+import { memberNamed } from "../shared/syntax/named-member.ts";
+import type { Command, Run } from "../shared/program/command.ts";
+import { usageError } from "../shared/program/program-error.ts";
+import type { Result } from "../shared/program/result.ts";
+import { formatMoved, parseMoved } from "../shared/settings/moved-text.ts";
+import { typedAddress } from "../shared/syntax/member-address.ts";
+
+/** `kvd move`: for a cluster whose members all changed address and cannot find each other. */
+export const moveCommand: Command = {
+  usage: "move <members..>",
+  describe: "give a stopped node the members' new addresses; run it on each machine",
+  positionals: {
+    members: { type: "string", array: true, describe: "NAME=HOST:PORT of each member that moved" },
+  },
+  options: { "data-dir": { type: "string", describe: "the node's directory; or KVD_SERVER_DATA_DIR" } },
+  examples: [["$0 move n1=10.1.0.1 n2=10.1.0.2 n3=10.1.0.3 --data-dir /var/lib/kvd", "then start the node"]],
+  run: move,
+};
+
+async function move({ args, terminal }: Run): Promise<Result> {
+  const directory = args.optionalText("data-dir") ?? terminal.environment["KVD_SERVER_DATA_DIR"];
+  if (directory === undefined) throw usageError("--data-dir is missing: the directory of the node");
+  const path = resolve(directory);
+  try {
+    const log = await readLogOffline(path, new SystemCrypto());
+    await log.close();
+    const { membership } = log.recovered.membership;
+    const moved = args.texts("members").map((text) => parseMove(text, membership));
+    refuseTaken(moved, membership);
+    const earlier = parseMoved(readMovedMembers(path));
+    const isNews = ({ name }: MovedMember): boolean => moved.every((one) => one.name !== name);
+    await writeMovedMembers(path, formatMoved([...earlier.filter(isNews), ...moved]));
+    const members = moved.map(({ name, to }) => ({ name, address: formatEndpoint(to) }));
+    return {
+      kind: "move",
+      json: { members },
+      text: members.map(({ name, address }) => `${name} is at ${address}\n`),
+    };
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+}
+
+function parseMove(text: string, membership: Membership): MovedMember {
+  const [name = "", endpoint = ""] = text.split(/=(.*)/s);
+  const to = typedAddress(endpoint, `'${text}'`, "NAME=HOST:PORT");
+  return { name, from: memberNamed(membership, name).address, to };
+}
+
+function refuseTaken(moved: readonly MovedMember[], { members }: Membership): void {
+  const staying = members.filter(({ name }) => moved.every((one) => one.name !== name));
+  for (const { name, to } of moved) {
+    const neighbour = [
+      ...staying.map((one) => ({ name: one.name, to: one.address })),
+      ...moved.filter((one) => one.name !== name),
+    ].find((one) => isSamePlace(one.to, to));
+    if (neighbour === undefined) continue;
+    throw usageError(`${name} cannot be at ${formatEndpoint(to)}: ${neighbour.name} is there`);
+  }
+}

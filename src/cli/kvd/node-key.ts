@@ -1,0 +1,40 @@
+import { writeFile } from "node:fs/promises";
+import { toHex } from "../../base/bytes.ts";
+import { SystemRandom } from "../../io/system-random.ts";
+import type { Command, Run } from "../shared/program/command.ts";
+import { EXIT_CODES } from "../shared/program/exit-codes.ts";
+import { ProgramError } from "../shared/program/program-error.ts";
+import type { Result } from "../shared/program/result.ts";
+import { newKeyPair } from "../shared/settings/cluster-secrets.ts";
+
+/** `kvd key new`: for a private key that must never leave its machine. */
+export const nodeKeyCommand: Command = {
+  usage: "key",
+  describe: "create a node's key pair on its own machine",
+  commands: [
+    {
+      usage: "new <file>",
+      describe: "write the private key to a new file of mode 0600, and print the public key",
+      positionals: { file: { type: "string", describe: "for kvd init --node-key" } },
+      examples: [
+        ["$0 key new n1.private", "pass the public key to kvadm cluster new n1=HOST=PUBLIC-KEY"],
+        ["$0 init n1.node --node-key n1.private --data-dir /var/lib/kvd", "then, on the same machine"],
+      ],
+      run: create,
+    },
+  ],
+};
+
+async function create({ args }: Run): Promise<Result> {
+  const path = args.text("file");
+  const { publicKey, privateKey } = newKeyPair(new SystemRandom());
+  try {
+    await writeFile(path, `${toHex(privateKey)}\n`, { flag: "wx", mode: 0o600, flush: true });
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
+    const message =
+      code === "EEXIST" ? `'${path}' exists already; name another file` : `cannot write '${path}': ${code}`;
+    throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause: error });
+  }
+  return { kind: "node_key", json: { public_key: toHex(publicKey) }, text: `${toHex(publicKey)}\n` };
+}

@@ -1,0 +1,403 @@
+import { toHex } from "../../base/bytes.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { Address, Fatal, Random } from "../../base/seams.ts";
+import { formatEndpoint } from "../../client/endpoint-text.ts";
+import { isLoopback } from "../../client/calls/links.ts";
+import { watchDiskReads } from "../../io/disk-reads.ts";
+import { diskSpace } from "../../io/disk-space.ts";
+import { LoopDelays } from "../../io/loop-delays.ts";
+import { formatToken, newToken, verifierOf } from "../../io/principal-token.ts";
+import { openSdNotify } from "../../io/sd-notify.ts";
+import { SystemClock } from "../../io/system-clock.ts";
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { systemLookup } from "../../io/system-lookup.ts";
+import { SystemRandom } from "../../io/system-random.ts";
+import { SystemTimers } from "../../io/system-timers.ts";
+import { BindError, EVERYWHERE, openUdpNetwork, probeUdp, type UdpNetwork } from "../../io/udp-network.ts";
+import { fragmentedPackets, unfragmentedBytes } from "../../io/unfragmented-bytes.ts";
+import type { Insider } from "../../node/access/node-keyring.ts";
+import type { Log } from "../../node/log.ts";
+import { type MovedMember, ownMember, placeOf } from "../../node/members/roster.ts";
+import { KvdNode } from "../../node/node.ts";
+import type { NodeDeps, Retire } from "../../node/node-deps.ts";
+import type { Member } from "../../paxos/membership/membership.ts";
+import { memberOf } from "../../paxos/membership/membership-step.ts";
+import { openDataDirectory } from "../../storage/data-directory.ts";
+import { markFenced, markRetired, openMarks } from "../../storage/directory-contents.ts";
+import type { StorageDeps } from "../../storage/group-directory.ts";
+import { groupPath } from "../../storage/group-directory.ts";
+import { readMovedMembers } from "../../storage/directory/moved-file.ts";
+import { writeSecrets } from "../../storage/directory/secrets-file.ts";
+import type { Storage } from "../../storage/storage.ts";
+import { Endpoint } from "../../transport/endpoint.ts";
+import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
+import { allowHeapGrowth, optimisingWhenBusy } from "../../daemon/engine-flags.ts";
+import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
+import { isJournalStream } from "../../daemon/journal.ts";
+import { keyLogger } from "../../daemon/key-log.ts";
+import { openLog } from "../../daemon/log-lines.ts";
+import { LogOutput } from "../../daemon/log-output.ts";
+import { machineFigures } from "../../daemon/machine-figures.ts";
+import { NodeRecords } from "../../daemon/node-records.ts";
+import { SealingThread } from "../../daemon/sealing-thread.ts";
+import { ServiceReport } from "../../daemon/service-report.ts";
+import { openStateThread } from "../../daemon/state-thread.ts";
+import type { Command, Run } from "../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
+import { ProgramError } from "../shared/program/program-error.ts";
+import { ignoreRotation, stopSignal } from "../shared/program/signals.ts";
+import type { Config } from "../shared/settings/config.ts";
+import { keysOf, refuseLostKeys } from "../shared/settings/directory-security.ts";
+import { type HttpConfig, httpOf } from "../shared/settings/http-config.ts";
+import { parseMoved } from "../shared/settings/moved-text.ts";
+import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
+import { principalsFile } from "../../daemon/principals-file.ts";
+import { sharedSettings } from "../../daemon/shared-settings.ts";
+import { withoutLocalhost } from "../shared/syntax/listen-address.ts";
+import { VERSION } from "../version.ts";
+import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts";
+import { initMissing } from "./init.ts";
+
+/** `kvd start`: runs one node until a signal stops it. */
+export const startCommand: Command = {
+  usage: "start",
+  describe: "run the node of a data directory until SIGTERM",
+  options: {
+    ...SETTING_OPTIONS,
+    init: {
+      type: "string",
+      describe: "if the data directory is missing or empty, first create it from this file, like kvd init",
+    },
+  },
+  examples: [
+    ["$0 start --config /etc/kvd/kvd.yaml", "as a service"],
+    ["$0 start --data-dir /tmp/kvd --security plain", "without a file"],
+    ["$0 start --init /run/secrets/n1.node --data-dir /var/lib/kvd/main", "in a container"],
+  ],
+  run: makeAndStart,
+};
+
+async function makeAndStart(run: Run): Promise<ExitCode> {
+  if (run.args.has("init")) {
+    // Report invalid settings before creating anything.
+    await configOf(run);
+    await initMissing(run, run.args.text("init"));
+  }
+  return start(run);
+}
+
+/** Local knowledge about the network path to an address. */
+const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
+  isSameHost: isLoopback,
+  unfragmentedBytes,
+};
+
+function transportOf(
+  { keyLog, datagramBytesMax }: Config,
+  log: Log,
+  sealer: SealingThread | undefined,
+): NodeDeps["openTransport"] {
+  const system = { probe: probeUdp, fragmentedPackets, onSecret: secretLogger(keyLog, log), sealer };
+  return (options, deps) => new Endpoint({ ...options, datagramBytesMax }, { ...deps, ...system });
+}
+
+async function start(run: Run): Promise<ExitCode> {
+  const { config } = await configOf(run);
+  const clock = new SystemClock();
+  const timers = new SystemTimers();
+  const loop = new LoopDelays(timers, clock);
+  const lastWords = openLastWords(run, config, { clock, timers });
+  const { log, records } = lastWords;
+  const fatal = failStop(lastWords);
+  const hangups = ignoreRotation(log);
+  logWarnings(log);
+  const random = new SystemRandom();
+  const crypto = new SystemCrypto();
+  process.once("uncaughtException", (error) => {
+    records.flushTrace();
+    fatal("a broken invariant", error);
+  });
+  process.once("unhandledRejection", (error) => fatal("a broken invariant", error));
+  const onStateLost: StorageDeps["onStateLost"] = (reason, remedy) =>
+    log("warning", remedy === "rebuilt" ? "state_rebuilt" : "state_lost", { reason });
+  const manager = openSdNotify(run.terminal.environment, process.pid);
+  const report = manager === undefined ? undefined : new ServiceReport({ manager, clock, timers });
+  const keys = keysOf(config);
+  const httpConfig = httpOf(config.http, keys !== undefined);
+  const storage = await openDirectory(config.data_dir, { timers, crypto, fatal, onStateLost });
+  warnOfDamage(log, storage);
+  const moved = parseMoved(readMovedMembers(config.data_dir));
+  const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
+  // Only requests and timers call these, and none comes before the node is created in this turn.
+  const ofNode = askingLater(() => node);
+  const insider = newInsider(random);
+  const key = keys && insider.key;
+  const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
+  const sealer = keys && new SealingThread(network, timers);
+  const node = new KvdNode(
+    { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
+    {
+      storage,
+      marks: openMarks(config.data_dir),
+      network,
+      lookup: systemLookup(network.families),
+      openTransport: transportOf(config, log, sealer),
+      clock,
+      timers: optimisingWhenBusy(loop),
+      random,
+      crypto,
+      ...records.open(storage.identity, { clock, crypto, log }),
+      ...PATHS,
+      ...gauges(config.data_dir, machineFigures(network, loop), log),
+      keys,
+      insider,
+      saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
+      principalsFile: keys && principalsFile(config.data_dir, log),
+      retire: retirement(lastWords, config.data_dir),
+      fence: fencing(lastWords, config.data_dir),
+    },
+  );
+  // Install the handlers before announcing the start.
+  const stop = Promise.race([stopSignal(), hangups]);
+  allowHeapGrowth();
+  node.start();
+  report?.listening(() => node.status());
+  tellStart(log, ownMember(storage.identity), network.local);
+  const signal = await stop;
+  log("info", "stopping", { signal });
+  report?.stopping();
+  await http?.close();
+  await node.stop();
+  sealer?.close();
+  await records.close();
+  log("info", "stopped", {});
+  lastWords.output.handOver();
+  // All work is done, and a native storage thread must not delay the exit.
+  process.exit(EXIT_CODES.done);
+}
+
+/** The figures that the node keeps reading from files. While it cannot, it goes on with the last ones. */
+function gauges(
+  directory: string,
+  machine: () => ReadonlyMap<string, number>,
+  log: Log,
+): Pick<NodeDeps, "disk" | "machine"> {
+  const disk = () => diskSpace(directory);
+  return {
+    disk: survivable(disk, disk(), { log, event: "disk_not_measured" }),
+    machine: survivable(machine, new Map(), { log, event: "machine_not_measured" }),
+  };
+}
+
+function secretLogger(path: string | undefined, log: Log): ReturnType<typeof keyLogger> | undefined {
+  if (path === undefined) return undefined;
+  return survivable(keyLogger(path), undefined, { log, event: "key_log_not_written" });
+}
+
+/** While `act` throws, the returned function repeats the last result, or `first`. It logs once for each such period. */
+function survivable<Given extends readonly unknown[], Result>(
+  act: (...given: Given) => Result,
+  first: Result,
+  { log, event }: { readonly log: Log; readonly event: string },
+): (...given: Given) => Result {
+  let last = first;
+  let isFailing = false;
+  return (...given) => {
+    try {
+      last = act(...given);
+      isFailing = false;
+    } catch (error) {
+      if (!isFailing)
+        log("warning", event, { reason: error instanceof Error ? error.message : String(error) });
+      isFailing = true;
+    }
+    return last;
+  };
+}
+
+/** Other members repair such records. A node without any would otherwise stand still without a word. */
+function warnOfDamage(log: Log, storage: Storage): void {
+  for (const group of [GROUP_ZERO, ...storage.groups]) {
+    const { damaged } = storage.recoverLog(group);
+    const advice = "check the disk; if no other member has these slots, see kvadm recover";
+    if (damaged[0] !== undefined)
+      log("warning", "log_damaged", { group, slots: damaged.length, first: damaged[0], advice });
+  }
+}
+
+function tellStart(log: Log, { name: node }: Member, local: Address): void {
+  log("info", "started", { node, listen: formatEndpoint(local), version: VERSION });
+}
+
+/** The identity of the HTTP interface towards its node. The key never leaves this process. */
+function newInsider(random: Random): Insider & { readonly key: string } {
+  const token = newToken(`http-${toHex(random.bytes(8))}`);
+  return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
+}
+
+async function openDirectory(path: string, deps: StorageDeps): Promise<Storage> {
+  try {
+    return await openDataDirectory(path, { ...deps, openStateThread, watchDiskReads });
+  } catch (error) {
+    throw dataDirectoryProblem(error);
+  }
+}
+
+/** This node's current membership entry. It may have moved since its directory was created. */
+function memberNow(storage: Storage, moved: readonly MovedMember[]): Member {
+  const made = ownMember(storage.identity);
+  const member = memberOf(storage.recoverLog(GROUP_ZERO).membership.membership, made.id) ?? made;
+  return { ...member, address: placeOf(member, moved) };
+}
+
+interface NodePlace extends Pick<HttpParts, "storage" | "log">, Pick<NodeDeps, "keys"> {
+  readonly member: Member;
+}
+
+/** Opens the node's port. Any failure occurs before the node has sent a message. */
+async function bind(config: Config, { storage, member, keys, log }: NodePlace): Promise<UdpNetwork> {
+  try {
+    refuseLostKeys(config.data_dir, member, keys);
+    if (config.name !== undefined && config.name !== member.name) {
+      const message = `${config.data_dir} belongs to node ${member.name}, not to ${config.name}: name the right directory`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.unsafe, code: "foreign" });
+    }
+    const address = config.listen ?? (keys === undefined ? member.address : everywhere(member));
+    if (keys === undefined && !isLoopback(address)) {
+      const message = `${address.host} is not a loopback address: with security: plain nothing is encrypted`;
+      throw new ProgramError(`${message}; use 127.0.0.1 or ::1 in the cluster file`, {
+        exitCode: EXIT_CODES.usage,
+        code: "config",
+      });
+    }
+    const network = await openUdpNetwork(address);
+    if (config.listen !== undefined) warnOfOtherAddress(log, network.local, member);
+    return network;
+  } catch (error) {
+    await storage.close();
+    if (error instanceof BindError)
+      throw new ProgramError(error.message, { exitCode: EXIT_CODES.local, code: "bind", cause: error });
+    throw error;
+  }
+}
+
+/** Listens on all interfaces, unless the member's address is loopback: then all members are local. */
+function everywhere(member: Member): Address {
+  const address = withoutLocalhost(member.address);
+  return isLoopback(address) ? address : { host: EVERYWHERE, port: address.port };
+}
+
+/** Only a warning, because NAT or port forwarding may make the advertised address work. */
+function warnOfOtherAddress(log: Log, local: Address, { name, address }: Member): void {
+  const [listen, known] = [formatEndpoint(local), formatEndpoint(address)];
+  if (listen !== known) log("warning", "listens_elsewhere", { node: name, listen, known_at: known });
+}
+
+/** The address at which this process reaches its own wildcard socket. */
+function reachable({ host, port }: Address): Address {
+  return { host: host === EVERYWHERE || host === "0.0.0.0" ? "127.0.0.1" : host, port };
+}
+
+interface HttpParts extends Pick<HttpServiceOptions, "log" | "principals" | "status" | "knownAt" | "key"> {
+  readonly storage: Storage;
+  readonly network: UdpNetwork;
+  readonly loop: LoopDelays;
+}
+
+function askingLater(node: () => KvdNode): Pick<HttpParts, "principals" | "status" | "knownAt"> {
+  return {
+    principals: () => node().principals(),
+    status: () => node().measuredStatus(),
+    knownAt: () => node().knownAt,
+  };
+}
+
+/** Opens the HTTP port unless it is off. Any failure occurs before the node has sent a message. */
+async function openHttp(
+  config: HttpConfig | undefined,
+  { storage, network, loop, ...options }: HttpParts,
+): Promise<HttpService | undefined> {
+  if (config === undefined) return undefined;
+  try {
+    const node = ownMember(storage.identity).name;
+    // Loaded late: it is a third of kvd's code, and neither `init` nor a node without HTTP needs it.
+    const { openHttpService } = await import("../../daemon/http-service.ts");
+    const address = reachable(network.local);
+    return await openHttpService(config, { ...options, node, address, loopDelays: loop.histogram });
+  } catch (error) {
+    network.close();
+    await storage.close();
+    throw error;
+  }
+}
+
+/** Turns runtime warnings into log events. Node would otherwise print them raw between the log's lines. */
+function logWarnings(log: Log): void {
+  process.removeAllListeners("warning");
+  process.on("warning", ({ name, message }) => log("warning", "runtime_warning", { name, message }));
+}
+
+/** The log, its output and the records, which must be flushed before the process ends. */
+interface LastWords {
+  readonly log: Log;
+  readonly output: LogOutput;
+  readonly records: NodeRecords;
+}
+
+function openLastWords(
+  { terminal }: Run,
+  config: Config,
+  { clock, timers }: Pick<NodeDeps, "clock" | "timers">,
+): LastWords {
+  const output = new LogOutput(process.stderr.fd, { timers, fallback: (line) => terminal.err(line) });
+  const log = openLog({
+    least: config.log_level,
+    format: config.log_format,
+    isJournal: isJournalStream(terminal.environment["JOURNAL_STREAM"], process.stderr.fd),
+    write: (line) => output.write(line),
+    wallMs: () => clock.wallMs(),
+  });
+  return { log, output, records: new NodeRecords(config) };
+}
+
+/**
+ * Kills this process, so that it sends nothing more (I33) and the supervisor restarts it. A normal exit would wait
+ * for the failed disk. The kernel ignores this SIGKILL for pid 1 of a container, so an abort follows.
+ */
+function failStop(lastWords: LastWords): Fatal {
+  return (reason, cause) => {
+    logFatal(lastWords, reason, cause);
+    lastWords.records.onFault(reason);
+    process.kill(process.pid, "SIGKILL");
+    process.abort();
+  };
+}
+
+/**
+ * Marks the directory as retired and exits with a status that prevents a restart. The mark is needed because each
+ * start increments a counter: a stale copy that was refused once would look current the next time.
+ */
+function retirement(lastWords: LastWords, directory: string): Retire {
+  return (why, reason) => {
+    if (why === "removed") lastWords.log("warning", "removed", { reason });
+    else logFatal(lastWords, reason, undefined);
+    markRetired(directory, reason);
+    process.exit(why === "removed" ? EXIT_CODES.removed : EXIT_CODES.unhealthy);
+  };
+}
+
+/** Marks the state as wrong and kills the process. After a restart the node votes but serves no clients. */
+function fencing(lastWords: LastWords, directory: string): NodeDeps["fence"] {
+  const end = failStop(lastWords);
+  return (reason, group) => {
+    markFenced(groupPath(directory, group), reason);
+    const which = group === GROUP_ZERO ? "" : ` --group ${group}`;
+    return end(`${reason}: this node is fenced from its next start on; kvadm refetch${which}`);
+  };
+}
+
+function logFatal({ log, output }: LastWords, reason: string, cause: unknown): void {
+  const detail = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause ?? "");
+  log("error", "fatal", { reason, detail: detail.replaceAll("\n", " | ") });
+  output.handOver();
+}

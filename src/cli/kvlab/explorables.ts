@@ -1,0 +1,108 @@
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import type { Bounds, Searched, Slices } from "../../lab/explore/breadth-first.ts";
+import type { OpenCore } from "../../lab/explore/core.ts";
+import { replayObserved } from "../../lab/explore/observed-replay.ts";
+import type { Scenario } from "../../lab/explore/scenario.ts";
+import { SCENARIOS, withTimers } from "../../lab/explore/scenarios.ts";
+import { Search } from "../../lab/explore/search.ts";
+import { transcript } from "../../lab/explore/transcript.ts";
+import { lessonModel } from "../../lab/lessons/lesson-model.ts";
+import { LESSONS } from "../../lab/lessons/lessons.ts";
+import type { ModelScenario } from "../../lab/model/model.ts";
+import { type BrokenPath, searchModel } from "../../lab/model/search.ts";
+import { storyExecution, storyText } from "../../lab/model/story.ts";
+import { MoveModel } from "../../lab/shards/explore/move-model.ts";
+import { MOVE_SCENARIOS } from "../../lab/shards/explore/scenarios.ts";
+import type { Execution } from "../../view/execution.ts";
+import type { Json } from "../shared/program/result.ts";
+import { labRecorder } from "./lab-recorder.ts";
+import type { PageFile } from "./page-file.ts";
+
+/** A scenario of `kvlab explore`: a group of Paxos replicas, or a model. */
+export interface Explorable extends Pick<Scenario, "name" | "about" | "depth"> {
+  /** Only a group has these. */
+  readonly voters?: number;
+  readonly slots?: number;
+  search(options: ExploreOptions): Slices<Exploration>;
+}
+
+export interface ExploreOptions extends Bounds {
+  readonly core: OpenCore;
+  readonly hasTimers: boolean;
+  readonly isThorough: boolean;
+}
+
+export interface Exploration extends Searched<BrokenPath<unknown>> {
+  /** The work done, as fields of JSON and as the text of `--verbose`. */
+  readonly effort: { readonly json: Json; readonly text: string };
+  /** The ways to show the counter-example, if there is one. */
+  readonly shown?: {
+    transcript(columns: number): string;
+    execution(title: string, page: PageFile): Execution;
+  };
+}
+
+/** The scenarios that are searched when none is named. */
+export const KVD_EXPLORABLES: readonly Explorable[] = [
+  ...SCENARIOS.map(
+    (scenario): Explorable => ({ ...scenario, search: (options) => exploreGroup(scenario, options) }),
+  ),
+  ...MOVE_SCENARIOS.map(
+    (scenario): Explorable => ({
+      ...scenario,
+      search: (bounds) => exploreModel(new MoveModel(scenario, new SystemCrypto()), bounds),
+    }),
+  ),
+];
+
+/** Half of the lessons break a rule on purpose, so they are searched only by name. */
+export const LESSON_EXPLORABLES: readonly Explorable[] = LESSONS.map(lessonModel).map(explorableOf);
+
+function explorableOf(model: ModelScenario): Explorable {
+  return { name: model.name, about: model.about, search: (bounds) => exploreModel(model, bounds) };
+}
+
+function* exploreModel(model: ModelScenario, bounds: Bounds): Slices<Exploration> {
+  const { transitions, ...searched } = yield* searchModel(model, bounds);
+  const effort = { json: { transitions }, text: `${transitions} transitions` };
+  if (searched.end.kind !== "broken") return { ...searched, effort };
+  const { steps, broken } = searched.end.counterExample;
+  const story = model.describe(steps);
+  return {
+    ...searched,
+    effort,
+    shown: {
+      transcript: (columns) => storyText(story, columns),
+      execution: (title) => storyExecution(story, title, broken),
+    },
+  };
+}
+
+function* exploreGroup(scenario: Scenario, { hasTimers, ...options }: ExploreOptions): Slices<Exploration> {
+  const search = new Search({
+    ...options,
+    crypto: new SystemCrypto(),
+    scenario: hasTimers ? withTimers(scenario) : scenario,
+    isReduced: true,
+  });
+  const { transitions, memberStates, messages, runs, beyond, ...searched } = yield* search.slices();
+  const effort = {
+    json: { transitions, member_states: memberStates, messages, protocol_runs: runs, beyond_bounds: beyond },
+    text:
+      `${transitions} transitions, ${memberStates} member states, ${messages} messages, ${runs} runs of the ` +
+      `protocol, ${beyond} steps beyond the bounds, ${search.symmetryOrder} names for each state`,
+  };
+  if (searched.end.kind !== "broken") return { ...searched, effort };
+  const { counterExample } = searched.end;
+  return {
+    ...searched,
+    effort,
+    shown: {
+      transcript: (columns) => transcript(search.table, counterExample.steps, columns),
+      execution(title, page) {
+        replayObserved(search.table, counterExample, labRecorder({ onLine: page.recording.add }));
+        return page.recorded(title, "step");
+      },
+    },
+  };
+}

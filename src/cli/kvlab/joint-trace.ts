@@ -1,0 +1,94 @@
+import type { Capture } from "../../recorder/capture.ts";
+import type { HeaderLine } from "../../recorder/trace-line.ts";
+import { isCaptureOrBundle, readCapture } from "../shared/capture/capture-file.ts";
+import { groupOf, withGroup } from "../shared/capture/capture-options.ts";
+import type { Run } from "../shared/program/command.ts";
+import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
+import { formatOf } from "../shared/program/output.ts";
+import { usageError } from "../shared/program/program-error.ts";
+import { printable } from "../shared/syntax/key-text.ts";
+import { captureSources } from "./capture-sources.ts";
+import { mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
+import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
+
+export const TRACE_FILES = {
+  files: {
+    type: "string",
+    describe: "files written by kvadm trace capture, kvd start --trace or kvlab replay --trace",
+  },
+} as const;
+
+/**
+ * Reads several traces as one: a joint header, then the lines between `--from` and `--to`, timed from the
+ * beginning of the earliest trace. Reports unreadable lines on stderr and in the exit code.
+ */
+export async function readTraces(
+  run: Run,
+  files: readonly string[],
+  onLine: (line: PlacedLine) => void,
+): Promise<ExitCode> {
+  const { fromMs, toMs } = stretchOf(run) ?? WHOLE_RUN;
+  const isJson = formatOf(run, "table") === "json";
+  let isDamaged = false;
+  const complain = (message: string): void => {
+    isDamaged = true;
+    const text = isJson ? JSON.stringify({ error: { code: "trace", message } }) : `kvlab: ${message}`;
+    run.terminal.err(`${printable(text)}\n`);
+  };
+  const twice = files.find((path, index) => files.indexOf(path) !== index);
+  if (twice !== undefined) throw usageError(`'${twice}' is named twice`);
+  const readers: TraceReader[] = [];
+  const captures: Capture[] = [];
+  let group = groupOf(run);
+  for (const path of files) {
+    if (await isCaptureOrBundle(path)) captures.push(withGroup(await readCapture(path), group));
+    else readers.push(new TraceReader(path, complain));
+    group ??= captures[0]?.group;
+  }
+  const sources = [...readers, ...captureSources(captures)];
+  const headers = await Promise.all(sources.map((source) => source.open()));
+  const startMs = Math.min(...headers.map(({ at }) => at));
+  const isReal = headers.some(({ wallMs }) => wallMs !== undefined);
+  onLine(jointHeader(headers, membersOf(headers), isReal ? startMs : undefined));
+  for await (const line of mergedLines(sources)) {
+    const at = Math.round((line.at - startMs) * 1000) / 1000;
+    if (at > toMs) break;
+    if (at >= fromMs && (line.type !== "step" || line.group === (group ?? 0)))
+      onLine(restartOf({ ...line, at }));
+  }
+  for (const reader of readers) reader.close();
+  return isDamaged ? EXIT_CODES.local : EXIT_CODES.done;
+}
+
+/** All members by number, in that order. Throws a usage error when two traces come from different clusters. */
+function membersOf(headers: readonly HeaderLine[]): Readonly<Record<string, string>> {
+  const members: Record<string, string> = {};
+  for (const header of headers) {
+    for (const [id, name] of Object.entries(header.members)) {
+      const known = members[id] ?? name;
+      if (known !== name)
+        throw usageError(`the traces come from two clusters: node ${id} is ${known} and ${name}`);
+      members[id] = name;
+    }
+  }
+  return members;
+}
+
+function jointHeader(
+  headers: readonly HeaderLine[],
+  members: HeaderLine["members"],
+  wallMs: number | undefined,
+): HeaderLine {
+  const { version, writer, seed } = headers[0] as HeaderLine;
+  const origin = {
+    ...(seed === undefined || headers.length > 1 ? {} : { seed }),
+    ...(wallMs === undefined ? {} : { wallMs }),
+  };
+  return { type: "trace", version, writer, members, at: 0, ...origin };
+}
+
+/** A further header in a file was written by the node's next process. */
+function restartOf(line: PlacedLine): PlacedLine {
+  if (line.type !== "trace" || line.node === undefined) return line;
+  return { type: "event", at: line.at, who: line.node, kind: "started", detail: line.writer };
+}

@@ -1,0 +1,81 @@
+import { access, constants } from "node:fs/promises";
+import { dirname } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Options } from "yargs";
+import { Recording } from "../../lab/view/recording.ts";
+import type { Execution } from "../../view/execution.ts";
+import { local, WholeFile } from "../shared/files/whole-file.ts";
+import type { Run } from "../shared/program/command.ts";
+import { formatOf } from "../shared/program/output.ts";
+import { usageError } from "../shared/program/program-error.ts";
+import { pageHtml } from "./page-html.ts";
+
+/** The option `--html`, for a verb that can show `what` in the debugger. */
+export function htmlOption(what: string): Readonly<Record<string, Options>> {
+  return { html: { type: "string", describe: `write ${what} to this file, as a debugger for the browser` } };
+}
+
+/** A page of the debugger that is yet to be written, and the recording that it will show. */
+export class PageFile {
+  readonly recording = new Recording();
+  readonly #run: Run;
+  readonly #path: string;
+
+  private constructor(run: Run, path: string) {
+    this.#run = run;
+    this.#path = path;
+  }
+
+  /** The page that `--html` asks for, if any. */
+  static async wanted(run: Run): Promise<PageFile | undefined> {
+    const path = run.args.optionalText("html");
+    return path === undefined ? undefined : await PageFile.at(run, path);
+  }
+
+  /** Rejects a bad path before the work begins. */
+  static async at(run: Run, path: string): Promise<PageFile> {
+    // In `--html *.jsonl` the page would replace the first trace.
+    if (!/\.html?$/i.test(path))
+      throw usageError(`--html: '${path}' does not end in .html; name the page to write, such as run.html`);
+    await local(path, () => access(dirname(path), constants.W_OK));
+    return new PageFile(run, path);
+  }
+
+  /** Writes the page of the recording. */
+  async write(title: string, unit: Execution["unit"] = "ms"): Promise<Execution> {
+    return await this.writeExecution(this.recorded(title, unit));
+  }
+
+  /** The recording as an execution. Throws a usage error if it is empty. */
+  recorded(title: string, unit: Execution["unit"]): Execution {
+    if (this.recording.isEmpty)
+      throw usageError(
+        `'${this.#path}' was not written: nothing was recorded in that time; check --from and --to`,
+      );
+    return this.recording.execution({ title, unit, notes: this.#notes() });
+  }
+
+  /** Replaces the file, and says so on stderr. */
+  async writeExecution(execution: Execution): Promise<Execution> {
+    await WholeFile.save(this.#path, Buffer.from(pageHtml(execution)), true);
+    for (const note of execution.notes) this.say(note);
+    this.say(`wrote ${execution.moments.length} moments; open ${pathToFileURL(this.#path)}`);
+    return execution;
+  }
+
+  /** Prints a remark for people on stderr. */
+  say(text: string): void {
+    const run = this.#run;
+    if (!run.args.flag("quiet") && formatOf(run, "table") !== "json") run.terminal.err(`kvlab: ${text}\n`);
+  }
+
+  #notes(): readonly string[] {
+    const { wallMs, omitted } = this.recording;
+    return [
+      ...(wallMs === undefined ? [] : [`0 ms is ${new Date(wallMs).toISOString()}`]),
+      ...(omitted === 0
+        ? []
+        : [`the first ${omitted} lines did not fit; --from and --to choose another part`]),
+    ];
+  }
+}

@@ -1,0 +1,126 @@
+import type { ReadStream } from "node:fs";
+import { open } from "node:fs/promises";
+import { withLeaseLeft } from "../../lab/report/lease-left.ts";
+import { type HeaderLine, parseTraceLine, type TraceLine } from "../../recorder/trace-line.ts";
+import { type ByteLine, byteLines } from "../shared/files/byte-lines.ts";
+import { EXIT_CODES } from "../shared/program/exit-codes.ts";
+import { ProgramError } from "../shared/program/program-error.ts";
+
+const LINE_BYTES_MAX = 64 * 1024 * 1024;
+
+/** A line whose `at` is in the time that all traces share, in ms. */
+export type PlacedLine = Exclude<TraceLine, { readonly type: "clock" }>;
+
+export type LineSource = Pick<TraceReader, "open" | "next">;
+
+/**
+ * Reads one trace file line by line. It reports unreadable lines to `complain` and skips them. It silently
+ * skips lines of unknown types, which a later version may write, and the unfinished last line of a killed
+ * process.
+ */
+export class TraceReader {
+  readonly #path: string;
+  readonly #complain: (text: string) => void;
+  #input: ReadStream | undefined;
+  #lines: AsyncIterator<ByteLine> | undefined;
+  #number = 0;
+  /** Adding this to `at` gives wall time, or virtual time. */
+  #offsetMs = 0;
+  /** Whether `at` is the clock of the node that wrote the file. */
+  #isNodeClock = false;
+  #lastMs = Number.NEGATIVE_INFINITY;
+
+  constructor(path: string, complain: (text: string) => void) {
+    this.#path = path;
+    this.#complain = complain;
+  }
+
+  /** The header that opens the file. Throws a ProgramError when there is none. */
+  async open(): Promise<HeaderLine> {
+    try {
+      this.#input = (await open(this.#path)).createReadStream();
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
+    this.#lines = byteLines(this.#input, LINE_BYTES_MAX);
+    const text = await this.#nextText();
+    if (text === undefined) throw this.#refusal("is not a trace: it is empty");
+    const line = parseTraceLine(text);
+    if ("reason" in line) throw this.#refusal(`is not a trace: ${line.reason}`);
+    if (line.type !== "trace") throw this.#refusal("is not a trace: its first line is not a header");
+    if (Object.values(line.members).some((name) => typeof name !== "string"))
+      throw this.#refusal("is not a trace: its members have no names");
+    const { wallMs = 0 } = line;
+    if (typeof wallMs !== "number" || Number.isNaN(new Date(wallMs).getTime()))
+      throw this.#refusal("is not a trace: its wallMs is not a date");
+    return this.#place(line) as HeaderLine;
+  }
+
+  close(): void {
+    this.#input?.destroy();
+  }
+
+  /** The next line, never earlier than the last one; undefined at the end. */
+  async next(): Promise<PlacedLine | undefined> {
+    let unread: string | undefined;
+    for (;;) {
+      const text = await this.#nextText();
+      if (text === undefined) return undefined;
+      const line = parseTraceLine(text);
+      const isNewProcess = !("reason" in line) && line.type === "trace";
+      if (unread !== undefined && !isNewProcess) this.#complain(unread);
+      unread = undefined;
+      if ("reason" in line) {
+        const complaint = `${this.#path}:${this.#number}: ${line.reason}`;
+        if (line.kind === "wrong") this.#complain(complaint);
+        if (line.kind === "no-json") unread = complaint;
+      } else if (line.type === "clock") this.#offsetMs = line.wallMs - line.at;
+      else return this.#place(line);
+    }
+  }
+
+  #place(line: PlacedLine): PlacedLine {
+    if (line.type === "trace") {
+      this.#offsetMs = line.wallMs === undefined ? 0 : line.wallMs - line.at;
+      this.#isNodeClock = line.node !== undefined;
+    }
+    this.#lastMs = Math.max(this.#lastMs, line.at + this.#offsetMs);
+    const whole = line.type === "step" && this.#isNodeClock ? withLeaseLeft(line, line.at) : line;
+    return { ...whole, at: this.#lastMs };
+  }
+
+  async #nextText(): Promise<string | undefined> {
+    this.#number++;
+    try {
+      const next = await this.#lines?.next();
+      return next === undefined || next.done === true ? undefined : Buffer.from(next.value.bytes).toString();
+    } catch (error) {
+      throw this.#unreadable(error);
+    }
+  }
+
+  #unreadable(error: unknown): ProgramError {
+    if (error instanceof ProgramError) return this.#refusal(`is not a trace: ${error.message}`);
+    return this.#refusal(`cannot be read: ${(error as NodeJS.ErrnoException).code ?? String(error)}`);
+  }
+
+  #refusal(what: string): ProgramError {
+    return new ProgramError(`'${this.#path}' ${what}`, { exitCode: EXIT_CODES.local, code: "trace" });
+  }
+}
+
+/** Merges the lines of all readers by time. The earlier reader wins a tie. */
+export async function* mergedLines(readers: readonly LineSource[]): AsyncGenerator<PlacedLine> {
+  const heads = await Promise.all(readers.map((reader) => reader.next()));
+  for (;;) {
+    let earliest: number | undefined;
+    for (const [index, head] of heads.entries()) {
+      if (head === undefined) continue;
+      const best = earliest === undefined ? undefined : heads[earliest];
+      if (best === undefined || head.at < best.at) earliest = index;
+    }
+    if (earliest === undefined) return;
+    yield heads[earliest] as PlacedLine;
+    heads[earliest] = await readers[earliest]?.next();
+  }
+}

@@ -1,0 +1,42 @@
+import type { Options } from "yargs";
+import type { Run } from "../shared/program/command.ts";
+import { usageError } from "../shared/program/program-error.ts";
+
+const WIDTH_MIN = 40;
+const WIDTH_MAX = 1000;
+/** Characters for each column when the output is not a terminal. */
+const WIDE = 40;
+
+/** The part of a run to show. */
+export const STRETCH_OPTIONS: Readonly<Record<string, Options>> = {
+  from: { type: "string", describe: "first moment to show, ms" },
+  to: { type: "string", describe: "last moment to show, ms" },
+};
+
+export const WHOLE_RUN = { fromMs: 0, toMs: Number.POSITIVE_INFINITY } as const;
+
+/** The part of a run that a transcript shows, and its layout. */
+export const TRANSCRIPT_OPTIONS: Readonly<Record<string, Options>> = {
+  ...STRETCH_OPTIONS,
+  width: { type: "string", describe: "characters in a row [the terminal's; 40 for each node when piped]" },
+};
+
+const MS_MAX = 1e12;
+
+/** `--from` and `--to` in ms; undefined when neither is given. */
+export function stretchOf({ args }: Run): { readonly fromMs: number; readonly toMs: number } | undefined {
+  const fromMs = args.integer("from", 0, MS_MAX);
+  const toMs = args.integer("to", 0, MS_MAX);
+  if (fromMs === undefined && toMs === undefined) return undefined;
+  const stretch = { fromMs: fromMs ?? 0, toMs: toMs ?? Number.POSITIVE_INFINITY };
+  if (stretch.fromMs <= stretch.toMs) return stretch;
+  throw usageError(`--to: ${stretch.toMs} is before --from: ${stretch.fromMs}`);
+}
+
+/** Gives the characters in a row of a transcript for the number of its nodes. */
+export function widthOf({ args, terminal }: Run): (nodes: number) => number {
+  const width = args.integer("width", WIDTH_MIN, WIDTH_MAX);
+  if (width !== undefined) return () => width;
+  if (terminal.isOutputTty) return () => terminal.outputColumns();
+  return (nodes) => WIDE * (nodes + 1);
+}

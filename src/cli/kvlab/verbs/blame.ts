@@ -1,0 +1,114 @@
+import { type BlameOptions, blame, type Sample } from "../../../lab/blame.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import { namedFormat } from "../../shared/program/output.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { untilInterrupted } from "../../shared/program/signals.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+import { writeBlamePage } from "../blame-page.ts";
+import { type BlameReport, blameResult } from "../blame-report.ts";
+import { JOBS_OPTION, jobsOf, SEED_POSITIONAL, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
+import { htmlOption, PageFile } from "../page-file.ts";
+import { runSeed, SEED_MS_MAX, type SeedOutcome, type SeedTask, UNFINISHED } from "../seed.ts";
+import { WorkerPool } from "../worker-pool.ts";
+
+const TRIALS = 8;
+const TRIALS_MAX = 1000;
+const WITHIN_MS = 2000;
+const WITHIN_MS_MAX = 1_000_000;
+
+/** `kvlab blame SEED`: the moment at which a failure became inevitable. */
+export const labBlameCommand: Command = {
+  usage: "blame <seed>",
+  describe: "find the moment at which the failure of a seed became inevitable",
+  positionals: SEED_POSITIONAL,
+  options: {
+    trials: {
+      type: "string",
+      describe: `the number of branches from each point in time, each with other random numbers [${TRIALS}]`,
+    },
+    within: {
+      type: "string",
+      describe: `count a failure up to this many ms after the original one [${WITHIN_MS}]`,
+    },
+    ...JOBS_OPTION,
+    ...WITHOUT_OPTION,
+    ...htmlOption("the run, opened at that moment,"),
+  },
+  examples: [
+    ["$0 blame 17", "branch the run at ever earlier times, and count how often it still fails"],
+    ["$0 blame 17 --trials 32 --html blame.html", "more precisely, and open the debugger there"],
+  ],
+  run: blameSeed,
+};
+
+interface Effort extends Pick<BlameOptions, "trials" | "withinMs"> {
+  readonly threads: number;
+}
+
+async function blameSeed(run: Run): Promise<Result> {
+  const task = { seed: seedOf(run), without: withoutOf(run) };
+  const effort = {
+    trials: run.args.integer("trials", 1, TRIALS_MAX) ?? TRIALS,
+    withinMs: run.args.integer("within", 0, WITHIN_MS_MAX) ?? WITHIN_MS,
+    threads: jobsOf(run),
+  };
+  // Refuse a bad KVD_OUTPUT before the work begins.
+  namedFormat(run);
+  const page = await PageFile.wanted(run);
+  const report = await investigate(run, await runSeed(task), effort);
+  if (report.outcome.failure === undefined) page?.say("no page was written, because the seed passes");
+  else if (page !== undefined && !report.isInterrupted) await writeBlamePage(page, report);
+  return blameResult(report);
+}
+
+/** Runs branches of a failed seed on several threads, until the moment is found or Ctrl-C is pressed. */
+async function investigate(
+  run: Run,
+  outcome: SeedOutcome,
+  { threads, ...effort }: Effort,
+): Promise<BlameReport> {
+  const { seed, without, failure, virtualMs } = outcome;
+  const samples: Sample[] = [];
+  let decisiveMs: number | undefined;
+  if (failure === undefined || outcome.events === 0)
+    return { outcome, samples, decisiveMs, isInterrupted: false };
+  const module = new URL("../worker.js", import.meta.url);
+  const pool = new WorkerPool<SeedTask, SeedOutcome>({ module, threads, taskMsMax: SEED_MS_MAX });
+  const progress = new ProgressLine(run.terminal, () => performance.now());
+  const log = progressLog(run);
+  log(`seed ${seed} fails at ${virtualMs.toFixed(0)} ms; branching from earlier times`);
+  let runs = 0;
+  const options: BlameOptions = {
+    ...effort,
+    violated: failure.violated,
+    failedMs: virtualMs,
+    run: async (branch) => {
+      const branched = await pool.run({ seed, without, branch }).catch(() => undefined);
+      if (!run.args.flag("quiet")) progress.show(undefined, `${++runs} runs; branching at ${branch.atMs} ms`);
+      return branched === undefined ? UNFINISHED : branched.failure?.violated;
+    },
+    onSample: (sample) => {
+      samples.push(sample);
+      log(`from ${sample.atMs} ms, ${sample.same} of ${sample.trials} branches break the same rule`);
+    },
+  };
+  const isInterrupted = await untilInterrupted(async (interrupt) => {
+    decisiveMs = await Promise.race([blame(options), interrupt.then(() => undefined)]);
+  }).finally(() => pool.close());
+  progress.clear();
+  return {
+    outcome,
+    samples: samples.sort((left, right) => left.atMs - right.atMs),
+    decisiveMs,
+    isInterrupted,
+  };
+}
+
+/** Prints progress as whole lines when stderr is not a terminal. With JSON output, stderr is kept for errors. */
+function progressLog(run: Run): (text: string) => void {
+  const isWanted =
+    !run.terminal.isErrorTty && !run.args.flag("quiet") && !namedFormat(run)?.startsWith("json");
+  return (text) => {
+    if (isWanted) run.terminal.err(`kvlab: ${text}\n`);
+  };
+}

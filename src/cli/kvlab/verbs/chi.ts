@@ -1,0 +1,150 @@
+import { SystemCrypto } from "../../../io/system-crypto.ts";
+import { LabWorld } from "../../../lab/chi/lab-world.ts";
+import { LineError } from "../../../lab/chi/line-error.ts";
+import { parseScript } from "../../../lab/chi/parser.ts";
+import { runScript } from "../../../lab/chi/runner.ts";
+import type { Script } from "../../../lab/chi/script.ts";
+import { ScriptError } from "../../../lab/chi/script-error.ts";
+import { type Step, stepJson, stepText } from "../../../lab/chi/step.ts";
+import { stepEvent, violationEvent } from "../../../lab/chi/step-events.ts";
+import { readTextOrInput } from "../../shared/files/text-file.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { printResult } from "../../shared/program/output.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
+import { ChiCluster } from "../chi-cluster.ts";
+import { CloseOnExit } from "../close-on-exit.ts";
+import { readTraces } from "../joint-trace.ts";
+import { labRecorder } from "../lab-recorder.ts";
+import { SEED_MAX } from "../options.ts";
+import { htmlOption, PageFile } from "../page-file.ts";
+
+/** Control characters other than the line feed. */
+const UNPRINTABLE = /[^\P{C}\n]/gu;
+
+/** `kvlab chi`: scenarios in files. */
+export const labChiCommand: Command = {
+  usage: "chi <files..>",
+  describe: "run scenarios in which nodes start, fail, recover and answer requests",
+  positionals: { files: { type: "string", array: true, describe: "scripts; - reads standard input" } },
+  options: {
+    real: { type: "boolean", describe: "with real processes on this host, in real time" },
+    seed: { type: "string", describe: "the seed of the simulation; equal seeds give equal runs [1]" },
+    "keep-going": { type: "boolean", describe: "continue after a failed expectation" },
+    ...htmlOption("the run of one scenario"),
+  },
+  examples: [
+    ["$0 chi examples/*.chi", "run all scenarios that come with kvd"],
+    ["$0 chi examples/blackout.chi --real", "the same in real processes"],
+    ["$0 chi examples/blackout.chi --html run.html", "to step through in a browser"],
+  ],
+  run: chi,
+};
+
+async function chi(run: Run): Promise<Result> {
+  const scripts: Script[] = [];
+  // Parse all files before running any, so that a typo shows at once.
+  for (const file of run.args.texts("files")) scripts.push(parse(file, await textOf(run, file)));
+  const page = await PageFile.wanted(run);
+  if (page !== undefined && scripts.length > 1)
+    throw usageError("--html shows one scenario: name only one file");
+  const openWorld = worldOf(run, page);
+  const ending = new CloseOnExit(run.terminal);
+  try {
+    let failed = 0;
+    for (const script of scripts) {
+      const { file, members } = script;
+      printResult(run, resultOf({ file, members }, `# ${file}: ${members.join(" ")}`));
+      await ending.use(openWorld(script), async (world) => {
+        if (await isBroken(run, script, world)) failed++;
+        if (page === undefined) return;
+        if (world instanceof ChiCluster) await readTraces(run, await world.traceFiles(), page.recording.add);
+        await page.write(file);
+      });
+    }
+    const status = failed === 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+    return { ...resultOf({ files: scripts.length, failed }, summary(scripts.length, failed)), status };
+  } finally {
+    ending.release();
+  }
+}
+
+type World = LabWorld | ChiCluster;
+type OpenWorld = (script: Script) => Promise<World>;
+
+function worldOf(run: Run, page: PageFile | undefined): OpenWorld {
+  if (run.args.flag("real")) {
+    if (run.args.has("seed"))
+      throw usageError("--seed applies only to the simulation: leave it out with --real");
+    return ({ members }) => ChiCluster.create(members, page !== undefined);
+  }
+  const seed = run.args.integer("seed", 0, SEED_MAX) ?? 1;
+  return async ({ members }) =>
+    new LabWorld({
+      members,
+      seed,
+      observer: page && labRecorder({ seed, onLine: page.recording.add }),
+      crypto: new SystemCrypto(),
+      settle: () =>
+        new Promise((resolve) => {
+          setImmediate(resolve);
+        }),
+    });
+}
+
+async function isBroken(run: Run, script: Script, world: World): Promise<boolean> {
+  const { file } = script;
+  try {
+    const keepsGoing = run.args.flag("keep-going");
+    const onStep = (step: Step): void => {
+      world.record(stepEvent(step));
+      reportStep(run, file, step);
+    };
+    return (await runScript(script, world, { keepsGoing, onStep })) > 0;
+  } catch (error) {
+    if (!(error instanceof LineError)) throw error;
+    const { line, message } = error;
+    world.record(violationEvent(line, message));
+    printResult(run, resultOf({ file, line, failure: message }, `${file}:${line}: ${message}`));
+    return true;
+  }
+}
+
+function reportStep(run: Run, file: string, step: Step): void {
+  const lines = [stepText(step)];
+  if (step.broken !== undefined) {
+    const { expected, seen } = step.broken;
+    lines.push(`${file}:${step.line.number}: expected ${expected}; seen ${seen}`);
+  }
+  printResult(run, resultOf({ file, ...stepJson(step) }, lines.join("\n")));
+}
+
+function summary(files: number, failed: number): string {
+  const verdict = failed === 0 ? "as expected" : `${failed} not as expected`;
+  return `${files} ${files === 1 ? "scenario" : "scenarios"}: ${verdict}`;
+}
+
+function resultOf(json: Json, line: string): Result {
+  return { kind: "chi", json, text: `${line}\n` };
+}
+
+function parse(file: string, text: string): Script {
+  try {
+    return parseScript(file, text);
+  } catch (error) {
+    if (!(error instanceof ScriptError)) throw error;
+    const { problems } = error;
+    const message = error.message.replace(UNPRINTABLE, "\ufffd");
+    throw new ProgramError(message, {
+      exitCode: EXIT_CODES.usage,
+      code: "script",
+      details: { file, problems },
+      cause: error,
+    });
+  }
+}
+
+async function textOf(run: Run, file: string): Promise<string> {
+  return readTextOrInput(run.terminal, file, { name: "a scenario", bytesMax: 16 * 1024 * 1024 });
+}

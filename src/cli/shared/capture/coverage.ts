@@ -1,0 +1,19 @@
+import { type Capture, captureTime, type Part, recordsOf } from "../../../recorder/capture.ts";
+import type { TapeName } from "../../../recorder/records.ts";
+
+/** When the first node's recording begins: time 0 in the debugger. */
+export function beginMs(capture: Capture): number {
+  return capture.toMs - Math.max(...capture.parts.map((part) => coveredMs(capture, part, "protocol")));
+}
+
+/** How many ms of the captured time a tape reaches back. */
+export function coveredMs({ fromMs, toMs }: Capture, part: Part, tape: TapeName): number {
+  const [first] = recordsOf(part, tape);
+  const firstMs = first === undefined ? toMs : Math.max(fromMs, captureTime(part, first.nowMs));
+  return Math.max(0, Math.ceil(toMs - firstMs));
+}
+
+/** A line on stderr for each member that is not in the capture. */
+export function missingNotes({ missing }: Capture): readonly { readonly note: string }[] {
+  return missing.map(({ node, reason }) => ({ note: `kvadm: ${node} is missing: ${reason}\n` }));
+}

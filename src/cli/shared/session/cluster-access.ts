@@ -1,0 +1,80 @@
+import { readKeyFile } from "../../../io/key-file.ts";
+import { formatToken } from "../../../io/principal-token.ts";
+import { isRegularFile } from "../../../io/private-file.ts";
+import type { Run } from "../program/command.ts";
+import type { Context } from "../settings/context-file.ts";
+import { contextNamed, readContexts } from "../settings/contexts.ts";
+
+/** A value and the name of its source, for messages. */
+type Sourced = readonly [origin: string, value: string];
+
+/** The cluster that a command addresses. Unspecified fields are undefined. */
+interface ClusterAccess {
+  readonly endpoints: Sourced | undefined;
+  readonly keyFile: Sourced | undefined;
+}
+
+/**
+ * Flags override the environment, and both override the current context. A context's key is used with other
+ * endpoints only if `--context` names that context.
+ */
+export async function accessOf(run: Run): Promise<ClusterAccess> {
+  const { args, terminal } = run;
+  const { KVD_ENDPOINTS: endpoints, KVD_KEY_FILE: keyFile } = terminal.environment;
+  const isNamed = args.has("context");
+  const isElsewhere = args.has("endpoints") || endpoints !== undefined;
+  const context = isNamed || !isElsewhere ? await contextOf(run) : undefined;
+  const ofContext = {
+    endpoints: [`context ${context?.name}`, context?.endpoints] as const,
+    keyFile: [`context ${context?.name}`, context?.keyFile] as const,
+  };
+  const inOrder = (
+    flag: MaybeSourced,
+    variable: MaybeSourced,
+    remembered: MaybeSourced,
+  ): Sourced | undefined =>
+    firstSourced(isNamed ? [flag, remembered, variable] : [flag, variable, remembered]);
+  return {
+    endpoints: inOrder(
+      ["--endpoints", args.optionalText("endpoints")],
+      ["KVD_ENDPOINTS", endpoints],
+      ofContext.endpoints,
+    ),
+    keyFile: inOrder(
+      ["--key-file", args.optionalText("key-file")],
+      ["KVD_KEY_FILE", keyFile || undefined],
+      ofContext.keyFile,
+    ),
+  };
+}
+
+/** The token to authenticate with, or undefined for a plain cluster. Rejects if the key file is unusable. */
+export async function tokenOf(run: Run): Promise<string | undefined> {
+  const { keyFile } = await accessOf(run);
+  return keyFile && formatToken(readKeyFile(keyFile[1]));
+}
+
+/** A client that gets the file reads it again after a rotation. A pipe can be read only once, so it gets the token. */
+export async function keyOptionsOf(run: Run): Promise<{ readonly key?: string; readonly keyFile?: string }> {
+  const [, path] = (await accessOf(run)).keyFile ?? [];
+  if (path === undefined) return {};
+  const key = formatToken(readKeyFile(path));
+  return isRegularFile(path) ? { keyFile: path } : { key };
+}
+
+/** The named context, or else the current one, if any. */
+async function contextOf({ args, terminal }: Run): Promise<Context | undefined> {
+  const contexts = await readContexts(terminal);
+  const flag = args.optionalText("context");
+  if (flag !== undefined) return contextNamed(contexts, flag, "--context");
+  const variable = terminal.environment["KVD_CONTEXT"];
+  if (variable) return contextNamed(contexts, variable, "KVD_CONTEXT");
+  return contexts.all.find(({ name }) => name === contexts.current);
+}
+
+type MaybeSourced = readonly [origin: string, value: string | undefined];
+
+function firstSourced(places: readonly MaybeSourced[]): Sourced | undefined {
+  for (const [origin, value] of places) if (value !== undefined) return [origin, value];
+  return undefined;
+}

@@ -1,0 +1,112 @@
+import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { KvdError } from "../../../base/errors.ts";
+import type { Address } from "../../../base/seams.ts";
+import type { Client } from "../../../client/client.ts";
+import { DEFAULT_PORT } from "../../../client/endpoint-text.ts";
+import { openClient } from "../../../client/open.ts";
+import type { ClientOptions, RequestOptions } from "../../../client/options.ts";
+import type { Run, Session } from "../program/command.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError, usageError } from "../program/program-error.ts";
+import { parseDuration } from "../syntax/duration.ts";
+import { typedAddress } from "../syntax/member-address.ts";
+import { accessOf, keyOptionsOf } from "./cluster-access.ts";
+
+const TIMEOUT_MS = 5_000;
+/** A change can be retried under its request id for this long. */
+const REPEATABLE_MS = 10 * 60_000;
+
+/**
+ * Runs `use` with a client configured by the global options and the environment. Outside a session, the client is
+ * closed afterwards.
+ */
+export async function withClient<T>(run: Run, use: (client: Client) => Promise<T>): Promise<T> {
+  const endpoints = await endpointsOf(run);
+  const options = {
+    endpoints,
+    timeoutMs: timeoutOf(run),
+    repeatableMs: REPEATABLE_MS,
+    ...(await keyOptionsOf(run)),
+  };
+  if (run.session !== undefined) return withShared(run.session, options, use);
+  const client = await openClient(options);
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+  }
+}
+
+async function withShared<T>(
+  { clients, interrupt }: Session,
+  options: ClientOptions,
+  use: (client: Client) => Promise<T>,
+): Promise<T> {
+  try {
+    const client = await clients.open(options);
+    if (interrupt.aborted) throw interrupted();
+    return await use(client);
+  } catch (error) {
+    const isCertain = !(error instanceof KvdError) || error.failure.outcome === "not_applied";
+    if (interrupt.aborted && isCertain) throw interrupted(error);
+    throw error;
+  }
+}
+
+/** The prefix of all keys that the user may read: its principal's, or else the empty one. */
+export async function ownPrefix(run: Run, client: Client, options: RequestOptions = {}): Promise<Uint8Array> {
+  if ((await accessOf(run)).keyFile === undefined) return EMPTY_BYTES;
+  return (await client.ping(undefined, options)).prefix ?? EMPTY_BYTES;
+}
+
+/** The error of a command that Ctrl-C cancelled. */
+export function interrupted(cause?: unknown): ProgramError {
+  return new ProgramError("interrupted", { exitCode: EXIT_CODES.interrupted, code: "interrupted", cause });
+}
+
+/** The configured endpoints, or the default port on this host. */
+export async function endpointsOf(run: Run): Promise<readonly Address[]> {
+  const { endpoints } = await accessOf(run);
+  if (endpoints === undefined) return [{ host: "127.0.0.1", port: DEFAULT_PORT }];
+  const [where, text] = endpoints;
+  const addresses = text
+    .split(",")
+    .filter((part) => part.trim() !== "")
+    .map((part) => typedAddress(part, `${where}: '${part}'`));
+  if (addresses.length === 0) throw usageError(`${where} names no endpoint; write HOST:PORT[,HOST:PORT...]`);
+  await refuseUnknownHosts(addresses, run.args.has("request-id"));
+  return addresses;
+}
+
+/**
+ * Fails early if no host name resolves. The client does its own lookups, and repeats them when a host is
+ * unreachable. `isRepeat`: an earlier run of the command may have been applied.
+ */
+async function refuseUnknownHosts(addresses: readonly Address[], isRepeat: boolean): Promise<void> {
+  const hosts = addresses.map(({ host }) => host);
+  if (hosts.some((host) => isIP(host) !== 0)) return;
+  const found = await Promise.allSettled(hosts.map((host) => lookup(host)));
+  if (found.some(({ status }) => status === "fulfilled")) return;
+  const named = hosts.map((host) => `'${host}'`).join(", ");
+  const message =
+    hosts.length === 1 ? `the host ${named} is not known` : `none of the hosts ${named} is known`;
+  const exitCode = isRepeat ? EXIT_CODES.unknown : EXIT_CODES.notApplied;
+  throw new ProgramError(isRepeat ? `outcome unknown: ${message}` : message, {
+    exitCode,
+    code: "unknown_host",
+  });
+}
+
+export function timeoutOf(run: Run): number {
+  return namedTimeoutOf(run) ?? TIMEOUT_MS;
+}
+
+/** The timeout in ms, only if the user set one. For verbs that otherwise run longer than the default. */
+export function namedTimeoutOf(run: Run): number | undefined {
+  const flag = run.args.optionalText("timeout");
+  const text = flag ?? run.terminal.environment["KVD_TIMEOUT"];
+  if (text === undefined) return undefined;
+  return parseDuration(text, flag === undefined ? "KVD_TIMEOUT" : "--timeout");
+}

@@ -1,0 +1,33 @@
+import type { Client } from "../../../client/client.ts";
+import { openClient } from "../../../client/open.ts";
+import type { ClientOptions } from "../../../client/options.ts";
+
+/**
+ * The clients shared by the commands of a session: one for each set of options, opened on first use. The owner
+ * closes them.
+ */
+export class SharedClients {
+  readonly #clients = new Map<string, Promise<Client>>();
+
+  async open(options: ClientOptions): Promise<Client> {
+    const key = JSON.stringify(options);
+    const known = this.#clients.get(key);
+    if (known !== undefined) return known;
+    const opening = openClient(options);
+    this.#clients.set(key, opening);
+    // If opening fails, the next command tries again.
+    opening.catch(() => this.#clients.delete(key));
+    return opening;
+  }
+
+  /** Cancels all pending requests. A later command opens a new client. */
+  close(): void {
+    for (const opening of this.#clients.values()) {
+      opening.then(
+        (client) => client.close(),
+        () => undefined,
+      );
+    }
+    this.#clients.clear();
+  }
+}

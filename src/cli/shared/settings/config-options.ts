@@ -1,0 +1,44 @@
+import type { Options } from "yargs";
+import { HAND_WRITTEN_BYTES_MAX, readText } from "../files/text-file.ts";
+import type { Run } from "../program/command.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError } from "../program/program-error.ts";
+import type { LoadedConfig } from "./config.ts";
+import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "./config.ts";
+import { checkedPath } from "../syntax/path-text.ts";
+
+/** `--config` and a flag for every setting. */
+export const SETTING_OPTIONS: Readonly<Record<string, Options>> = {
+  config: { alias: "c", type: "string", describe: "the configuration file; or KVD_CONFIG" },
+  ...Object.fromEntries(
+    SETTING_KEYS.map((key) => [
+      flagOf(key),
+      { type: "string", describe: `the setting ${key}; or ${variableOf(key)}` } satisfies Options,
+    ]),
+  ),
+};
+
+/** Loads the settings from the flags, environment and file. Throws if they are invalid or the file is unreadable. */
+export async function configOf(run: Run): Promise<LoadedConfig> {
+  const { args, terminal } = run;
+  const named = args.optionalText("config") ?? terminal.environment["KVD_CONFIG"];
+  const path = named === undefined ? undefined : checkedPath(named, "--config");
+  const file = path === undefined ? undefined : { path, text: await textOf(path) };
+  const flags = Object.fromEntries(
+    SETTING_KEYS.flatMap((key) => {
+      const value = args.optionalText(flagOf(key));
+      return value === undefined ? [] : [[key, value] as const];
+    }),
+  );
+  return loadConfig({ file, environment: terminal.environment, flags });
+}
+
+async function textOf(path: string): Promise<string> {
+  try {
+    const advice = "name the file with the settings";
+    return await readText(path, { name: "a file of settings", bytesMax: HAND_WRITTEN_BYTES_MAX, advice });
+  } catch (error) {
+    if (!(error instanceof ProgramError)) throw error;
+    throw new ProgramError(error.message, { exitCode: EXIT_CODES.usage, code: "config", cause: error });
+  }
+}

@@ -1,0 +1,69 @@
+import { dirname, join } from "node:path";
+import { makeDirectories } from "../../../dev/make-directories.ts";
+import { HAND_WRITTEN_BYTES_MAX, readBytes, textIn } from "../files/text-file.ts";
+import { WholeFile } from "../files/whole-file.ts";
+import { EXIT_CODES } from "../program/exit-codes.ts";
+import { ProgramError, usageError } from "../program/program-error.ts";
+import type { Terminal } from "../terminal/terminal.ts";
+import type { Context, Contexts } from "./context-file.ts";
+
+/** `kvd/contexts.yaml` below XDG_CONFIG_HOME, or below ~/.config. */
+export function contextsPath({ environment }: Pick<Terminal, "environment">): string | undefined {
+  const { XDG_CONFIG_HOME: config, HOME: home } = environment;
+  const base = config || (home && join(home, ".config"));
+  return base ? join(base, "kvd", "contexts.yaml") : undefined;
+}
+
+/** The contexts of this user; none when there is no file. Rejects with a ProgramError when the file is damaged. */
+export async function readContexts(terminal: Pick<Terminal, "environment">): Promise<Contexts> {
+  const path = contextsPath(terminal);
+  const bytes = path === undefined ? undefined : await bytesOf(path);
+  if (path === undefined || bytes === undefined) return { current: undefined, all: [] };
+  const text = textIn(bytes, path);
+  // Loaded lazily: most commands have no contexts file, and start faster without the parser.
+  const { parseContexts } = await import("./context-file.ts");
+  try {
+    return parseContexts(text);
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw local(`${path}: ${why}; fix it, or remove it and repeat kvadm context add`, error);
+  }
+}
+
+export async function writeContexts(
+  terminal: Pick<Terminal, "environment">,
+  contexts: Contexts,
+): Promise<void> {
+  const path = contextsPath(terminal);
+  if (path === undefined)
+    throw local("neither XDG_CONFIG_HOME nor HOME is set, so the context cannot be saved");
+  const { formatContexts } = await import("./context-file.ts");
+  makeDirectories(dirname(path));
+  const file = await WholeFile.create(path, true);
+  await file.write(new TextEncoder().encode(formatContexts(contexts)));
+  await file.finish();
+}
+
+/** Throws a usage error for an unknown name. */
+export function contextNamed({ all }: Contexts, name: string, origin: string): Context {
+  const found = all.find((context) => context.name === name);
+  if (found !== undefined) return found;
+  const names = all.map((context) => context.name).join(", ");
+  const known = names === "" ? "kvadm context add makes one" : `the contexts are ${names}`;
+  throw usageError(`${origin}: no context is called '${name}': ${known}`);
+}
+
+async function bytesOf(path: string): Promise<Uint8Array | undefined> {
+  try {
+    const advice = "it holds your contexts";
+    return await readBytes(path, { name: "the contexts", bytesMax: HAND_WRITTEN_BYTES_MAX, advice });
+  } catch (error) {
+    const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
+    if (code === "ENOENT" || code === "ENOTDIR") return undefined;
+    throw error;
+  }
+}
+
+function local(message: string, cause?: unknown): ProgramError {
+  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+}

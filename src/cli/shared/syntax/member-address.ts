@@ -1,0 +1,55 @@
+import { lookup } from "node:dns/promises";
+import { isIP, isIPv6 } from "node:net";
+import type { Address } from "../../../base/seams.ts";
+import { formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
+import { isLoopback } from "../../../client/calls/links.ts";
+import type { Run } from "../program/command.ts";
+import { usageError } from "../program/program-error.ts";
+import { withoutLocalhost } from "./listen-address.ts";
+
+interface Placed {
+  readonly name: string;
+  readonly address: Address;
+}
+
+/** Parses `HOST` or `HOST:PORT`. The usage error quotes `typed`, the whole argument, and its expected `form`. */
+export function typedAddress(text: string, typed = `'${text}'`, form = "HOST:PORT"): Address {
+  const address = parseEndpoint(text);
+  if (address !== undefined) return address;
+  const advice = isIPv6(text.trim()) ? ": an IPv6 address needs brackets, as in [::1]:7400" : "";
+  throw usageError(`${typed} is not ${form}${advice}`);
+}
+
+/**
+ * The address to record for a member. A host name stays a name, which each machine resolves itself, unless the
+ * cluster is plain and it resolves to loopback: then its IP address is recorded.
+ */
+export async function memberAddress(address: Address, isEncrypted = false): Promise<Address> {
+  // Debian resolves a machine's own name to 127.0.1.1, which other machines cannot use.
+  if (isEncrypted) return withoutLocalhost(address);
+  if (isIP(address.host) !== 0) return address;
+  const found = await lookup(address.host, { family: 4 }).catch(() => undefined);
+  if (found === undefined || !isLoopback({ host: found.address, port: address.port })) return address;
+  return { host: found.address, port: address.port };
+}
+
+/** Warns on stderr if the addresses show that one member cannot reach another. */
+export function warnOfUnreachable(run: Run, members: readonly Placed[]): void {
+  const reason = unreachableReason(members);
+  if (reason !== undefined && !run.args.flag("quiet")) run.terminal.err(`kvadm: ${reason}\n`);
+}
+
+export function unreachableReason(members: readonly Placed[]): string | undefined {
+  const at = ({ name, address }: Placed): string => `${name} at ${formatEndpoint(address)}`;
+  const wildcard = members.find(({ address }) => address.host === "0.0.0.0" || address.host === "::");
+  if (wildcard !== undefined)
+    return `other machines cannot reach ${at(wildcard)}: give its host name or one of its IP addresses`;
+  const local = members.find(({ address }) => isLoopback(address));
+  if (local === undefined) return undefined;
+  const remote = members.find(({ address }) => !isLoopback(address));
+  if (remote !== undefined)
+    return `${at(remote)} cannot reach ${at(local)}: only its own machine finds a loopback address`;
+  const other = members.find(({ address }) => isIPv6(address.host) !== isIPv6(local.address.host));
+  if (other === undefined) return undefined;
+  return `${at(local)} and ${at(other)} cannot reach each other: use either 127.0.0.1 or [::1] for all members`;
+}

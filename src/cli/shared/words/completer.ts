@@ -1,0 +1,79 @@
+import type { Options } from "yargs";
+import type { Command } from "../program/command.ts";
+import { nameOf } from "../program/command.ts";
+import type { Completable } from "../program/completion.ts";
+import type { Known } from "../program/known-words.ts";
+import { knownArgument, knownOption } from "../program/known-words.ts";
+import { firstWords } from "./script-words.ts";
+import { escapeBare } from "./words.ts";
+import { bytesOfWord } from "../syntax/word-bytes.ts";
+import type { LinePlace } from "./line-place.ts";
+import { argumentsOf, placeOf } from "./line-place.ts";
+import { PROMPT_WORDS } from "./prompt-words.ts";
+
+/** Candidates for the word under the cursor. All of them start with `typed`. */
+export interface Completion {
+  readonly candidates: readonly string[];
+  readonly typed: string;
+}
+
+/** Completions that come from the cluster. Calls must be quick and never reject. */
+export interface WordSource {
+  /** Some keys that begin with `prefix`, ascending. */
+  keys(prefix: Uint8Array): Promise<readonly Uint8Array[]>;
+  /** The names of its members. */
+  nodes(): Promise<readonly string[]>;
+}
+
+/** Completes the last word of a line: a verb, an option, a choice, an existing key or a node. */
+export async function complete(program: Completable, line: string, source: WordSource): Promise<Completion> {
+  const place = placeOf(program, line);
+  const { current } = place ?? {};
+  if (place === undefined || current?.open !== undefined) return { candidates: [], typed: "" };
+  const typed = current === undefined ? "" : line.slice(current.start);
+  const found = wordsAt(program, place);
+  const words = typeof found === "string" ? await knownWords(found, current?.word ?? "", source) : found;
+  const candidates = words.filter((word) => word.startsWith(typed));
+  // A unique match gets a trailing space.
+  return { candidates: candidates.length === 1 ? candidates.map((word) => `${word} `) : candidates, typed };
+}
+
+function wordsAt(program: Completable, place: LinePlace): readonly string[] | Known {
+  const { command, option, current } = place;
+  const options = { ...program.options, ...command?.options };
+  if (option !== undefined) return knownOption(option, place.isEncoded) ?? choicesOf(options[option] ?? {});
+  if (current?.word.startsWith("-") === true)
+    return Object.keys({ ...options, help: {} }).map((name) => `--${name}`);
+  if (command === undefined) return place.arguments > 0 ? [] : allFirstWords(program);
+  if (command.commands !== undefined) return place.siblings.map(nameOf);
+  const name = argumentName(command, place.arguments);
+  if (name === undefined) return [];
+  return knownArgument(name, place.isEncoded) ?? choicesOf(command.positionals?.[name] ?? {});
+}
+
+function allFirstWords(program: Completable): readonly string[] {
+  return [
+    ...firstWords(program.commands),
+    ...PROMPT_WORDS.map(([usage]) => usage.split(" ")[0] ?? usage),
+    "exit",
+  ]
+    .filter((word, index, all) => all.indexOf(word) === index)
+    .sort();
+}
+
+/** `keys` for `[keys..]`. A variadic last argument covers all later positions. */
+function argumentName(command: Command, index: number): string | undefined {
+  const names = argumentsOf(command);
+  const last = names.at(-1);
+  const usage = names[index] ?? (last?.includes("..") === true ? last : undefined);
+  return usage?.replace(/[<>[\].]/g, "");
+}
+
+function choicesOf({ choices }: Pick<Options, "choices">): readonly string[] {
+  return Array.isArray(choices) ? choices.map(String) : [];
+}
+
+async function knownWords(known: Known, word: string, source: WordSource): Promise<readonly string[]> {
+  if (known === "nodes") return source.nodes();
+  return (await source.keys(bytesOfWord(word))).map(escapeBare);
+}

@@ -1,0 +1,36 @@
+import type { Address } from "../../base/seams.ts";
+import { invalidAddressReason, parseEndpoint } from "../endpoint-text.ts";
+import { listOf, misuse, shown } from "./misuse.ts";
+import type { ClientOptions, OpenOptions } from "../options.ts";
+
+/**
+ * Parses the endpoints into addresses. Without endpoints, `variable` supplies KVD_ENDPOINTS and KVD_KEY_FILE,
+ * as for kvcli. Throws `bad_request`.
+ */
+export function withAccess(
+  { endpoints, ...options }: OpenOptions,
+  variable: (name: string) => string | undefined,
+): ClientOptions {
+  if (endpoints !== undefined) return { ...options, endpoints: addressesOf(endpoints, "endpoints") };
+  const named = variable("KVD_ENDPOINTS") ?? "127.0.0.1";
+  const hasKey = options.key !== undefined || options.keyFile !== undefined;
+  const keyFile = hasKey ? undefined : variable("KVD_KEY_FILE");
+  return {
+    ...options,
+    endpoints: addressesOf(named, "KVD_ENDPOINTS"),
+    ...(keyFile === undefined ? {} : { keyFile }),
+  };
+}
+
+function addressesOf(endpoints: NonNullable<OpenOptions["endpoints"]>, where: string): readonly Address[] {
+  const all = typeof endpoints === "string" ? endpoints.split(",").filter((part) => part.trim()) : endpoints;
+  if (listOf(all, where).length === 0)
+    throw misuse(`a client needs at least one endpoint; ${where} has none`);
+  return all.map((endpoint) => {
+    const address = typeof endpoint === "string" ? parseEndpoint(endpoint) : endpoint;
+    if (address === undefined) throw misuse(`${where}: ${shown(endpoint)} is not HOST or HOST:PORT`);
+    const reason = invalidAddressReason(address);
+    if (reason !== undefined) throw misuse(reason);
+    return address;
+  });
+}

@@ -1,0 +1,57 @@
+import { failure, KvdError } from "../../base/errors.ts";
+import type { Clock, Timer, Timers } from "../../base/seams.ts";
+import type { RequestOptions } from "../options.ts";
+
+/** A timeout and an abort signal that span several requests. */
+export class Deadline {
+  readonly #clock: Clock;
+  readonly #over = new AbortController();
+  readonly #outer: AbortSignal | undefined;
+  readonly #endMs: number;
+  readonly #timeoutMs: number | undefined;
+  readonly #timer: Timer | undefined;
+  readonly #onAbort = (): void => this.#over.abort();
+
+  /** Without `timeoutMs` it lasts until `signal` ends it. */
+  constructor(options: RequestOptions, deps: { readonly clock: Clock; readonly timers: Timers }) {
+    const { timeoutMs, signal } = options;
+    this.#clock = deps.clock;
+    this.#timeoutMs = timeoutMs;
+    this.#endMs = timeoutMs === undefined ? Number.POSITIVE_INFINITY : deps.clock.nowMs() + timeoutMs;
+    this.#timer = timeoutMs === undefined ? undefined : deps.timers.after(timeoutMs, this.#onAbort);
+    this.#outer = signal;
+    signal?.addEventListener("abort", this.#onAbort, { once: true });
+    if (signal?.aborted === true) this.#over.abort();
+  }
+
+  /** Fires on timeout or abort. */
+  get signal(): AbortSignal {
+    return this.#over.signal;
+  }
+
+  /** Options that limit one request to the remaining time. */
+  get request(): RequestOptions {
+    const { signal } = this.#over;
+    if (this.#timeoutMs === undefined) return { signal };
+    return { signal, timeoutMs: Math.max(1, this.#endMs - this.#clock.nowMs()) };
+  }
+
+  /** The same for one of many requests at once. Node warns of a leak when they all listen to one signal. */
+  get concurrentRequest(): RequestOptions {
+    return { ...this.request, signal: AbortSignal.any([this.signal]) };
+  }
+
+  /** Throws after a timeout or abort. `what` describes the wait. */
+  check(what: string): void {
+    if (!this.#over.signal.aborted) return;
+    const why =
+      this.#outer?.aborted === true ? "aborted by the caller" : `timed out after ${this.#timeoutMs} ms`;
+    throw new KvdError(failure("timeout", "not_applied", `${what}: ${why}`));
+  }
+
+  /** Releases the timer and the listener. */
+  end(): void {
+    this.#timer?.cancel();
+    this.#outer?.removeEventListener("abort", this.#onAbort);
+  }
+}

@@ -1,0 +1,14 @@
+import type { Operation } from "../../kv/command.ts";
+import type { Fenced } from "../../kv/arguments/operation-parts.ts";
+import { bytesOf } from "./key-bytes.ts";
+import { misuse, objectOf, wholeNumber } from "./misuse.ts";
+import type { FencedOptions } from "../options.ts";
+
+/** Adds the fence of the options to a change, if they have one. */
+export function fenced<Change extends Operation & Fenced>(change: Change, { fence }: FencedOptions): Change {
+  if (fence === undefined) return change;
+  objectOf(fence, "a fence");
+  const token = wholeNumber(fence.token, "the fence's token");
+  if (token === 0) throw misuse("a fence's token must not be 0");
+  return { ...change, fence: { key: bytesOf(fence.key), token } };
+}

@@ -1,0 +1,57 @@
+import type { Slot } from "../../base/ids.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { Consistency } from "../../wire/request-messages.ts";
+import { LINEARIZABLE } from "../../wire/clients/shard-codec.ts";
+import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
+import { READ_NAMES } from "./option-names.ts";
+import type { ReadOptions } from "../options.ts";
+import type { Answered, FreshAnswer } from "../replies.ts";
+
+/**
+ * Returns a function that gives a read's consistency for the session's current `token`, so that each attempt
+ * uses the latest token. Throws `bad_request` for invalid options.
+ */
+export function consistencyOf(
+  options: ReadOptions,
+  names: Readonly<Record<string, Rule>> = READ_NAMES.get,
+): (token: Slot) => Consistency {
+  refuseUnfit("option", options, names);
+  const { consistency: level = "linearizable", maxStalenessMs, minRevision = 0 } = options;
+  if (maxStalenessMs !== undefined && level !== "stale")
+    throw misuse(`maxStalenessMs needs consistency stale, not ${level}`);
+  const floor = minRevision === 0 ? {} : { minRevision: wholeNumber(minRevision, "minRevision") };
+  switch (level) {
+    case "linearizable":
+      return minRevision === 0 ? linearizable : () => ({ level, ...floor });
+    case "sequential":
+      return (token) => ({ level, token, ...floor });
+    case "stale": {
+      const bound =
+        maxStalenessMs === undefined ? {} : { maxStalenessMs: wholeNumber(maxStalenessMs, "maxStalenessMs") };
+      return () => ({ level, ...bound, ...floor });
+    }
+    default:
+      // JavaScript callers can pass anything.
+      throw misuse(
+        `consistency is '${String(level satisfies never)}'; expected linearizable, sequential or stale`,
+      );
+  }
+}
+
+function linearizable(): Consistency {
+  return LINEARIZABLE;
+}
+
+/** Linearizable reads go to the leader, weaker ones to any replica. */
+export function readTarget({ consistency = "linearizable" }: ReadOptions): {
+  readonly kind: "leader" | "replica";
+} {
+  return consistency === "linearizable" ? { kind: "leader" } : { kind: "replica" };
+}
+
+/** The metadata of a read's reply. */
+export function answeredAs(reply: Reply, options: ReadOptions): Answered & FreshAnswer {
+  const { revision, servedBy, freshness } = reply;
+  const level = freshness?.level ?? options.consistency ?? "linearizable";
+  return { revision, servedBy, level, stalenessMs: freshness?.ageMs };
+}

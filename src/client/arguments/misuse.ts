@@ -1,0 +1,113 @@
+import { unreachable } from "../../base/assert.ts";
+import { failure, KvdError } from "../../base/errors.ts";
+import { nearestName } from "../../base/nearest.ts";
+
+/**
+ * The values that an option accepts. `flag`: a boolean; `timeout`: ms above 0; `wait`: ms from 0; `count`: a
+ * positive integer; `signal`: an AbortSignal; `function`: a callback; `true`: checked where it is used.
+ */
+export type Rule = true | "flag" | "timeout" | "wait" | "count" | "signal" | "function";
+
+/** A rule for each option. The compiler checks that the list is complete. */
+export type Names<Options> = Readonly<Record<keyof Options, Rule>>;
+
+/** The longest delay of a Node timer: 24.8 days. */
+const MS_MAX = 2 ** 31 - 1;
+
+/**
+ * Throws `bad_request` for unknown names and invalid values. Ignoring a misspelt option could silently drop a
+ * condition or a TTL. `undefined` counts as absent.
+ */
+export function refuseUnfit(what: string, given: unknown, names: Readonly<Record<string, Rule>>): void {
+  const values = objectOf(given, what === "option" ? "options" : what.replace("part of ", ""));
+  for (const name in values) {
+    if (!Object.hasOwn(names, name)) throw misuse(unknownText(what, name, names));
+    const [rule, value] = [names[name], values[name]];
+    if (rule === true || rule === undefined || value === undefined) continue;
+    const lack = lackOf(value, rule);
+    if (lack !== undefined) throw misuse(`${name} is ${shown(value)}; expected ${lack}`);
+  }
+}
+
+function unknownText(what: string, name: string, names: object): string {
+  const nearest = nearestName(name.slice(0, 60), Object.keys(names));
+  return `unknown ${what} ${name}${nearest === undefined ? "" : `; did you mean ${nearest}?`}`;
+}
+
+/** Describes the expected value if `value` breaks the rule. */
+function lackOf(value: unknown, rule: Exclude<Rule, true>): string | undefined {
+  switch (rule) {
+    case "flag":
+      return typeof value === "boolean" ? undefined : "true or false";
+    case "timeout":
+      return isMs(value) && value > 0 ? undefined : `a number of ms above 0, ${MS_MAX} at most`;
+    case "wait":
+      return isMs(value) && value >= 0 ? undefined : `a number of ms from 0 to ${MS_MAX}`;
+    case "count":
+      return Number.isSafeInteger(value) && Number(value) > 0 ? undefined : "a whole number from 1";
+    case "signal":
+      return isSignal(value) ? undefined : "an AbortSignal";
+    case "function":
+      return typeof value === "function" ? undefined : "a function";
+    default:
+      return unreachable(rule);
+  }
+}
+
+function isMs(value: unknown): value is number {
+  return typeof value === "number" && value <= MS_MAX;
+}
+
+/** Avoids `instanceof`, which fails for a signal from another realm. */
+function isSignal(value: unknown): boolean {
+  return typeof value === "object" && value !== null && "aborted" in value && "addEventListener" in value;
+}
+
+/** Throws `bad_request` unless `given` is an object other than an array. */
+export function objectOf(given: unknown, what: string): Readonly<Record<string, unknown>> {
+  if (typeof given === "object" && given !== null && !Array.isArray(given))
+    return given as Readonly<Record<string, unknown>>;
+  throw misuse(`${what} must be an object; this is ${shown(given)}`);
+}
+
+/** A list; throws a `bad_request` for anything else. */
+export function listOf<Item>(given: readonly Item[], what: string): readonly Item[] {
+  if (Array.isArray(given)) return given;
+  throw misuse(`${what} must be an array; this is ${shown(given)}`);
+}
+
+/** Describes a value for an error message. */
+export function shown(value: unknown): string {
+  if (typeof value === "string") return `the text '${value.slice(0, 60)}'`;
+  if (Array.isArray(value)) return "an array";
+  if (typeof value === "object" && value !== null) return "an object";
+  return typeof value === "function" || typeof value === "symbol" ? `a ${typeof value}` : `${value}`;
+}
+
+/** A whole number from a caller; throws a `bad_request` for anything else. */
+export function wholeNumber(value: number, name: string): number {
+  if (Number.isSafeInteger(value) && value >= 0) return value;
+  throw misuse(`${name} is ${shown(value)}; expected a whole number from 0`);
+}
+
+/** Revisions count from 1; throws a `bad_request` for anything else. */
+export function positiveRevision(revision: number): number {
+  if (wholeNumber(revision, "revision") > 0) return revision;
+  throw misuse("revisions count from 1");
+}
+
+/** The validated `revision` option, ready to be spread into a request. */
+export function revisionOf({ revision }: { readonly revision?: number }): { readonly revision?: number } {
+  return revision === undefined ? {} : { revision: positiveRevision(revision) };
+}
+
+/** Throws `bad_request` unless the verifier is a Uint8Array. */
+export function verifierOf(verifier: Uint8Array): Uint8Array {
+  if (verifier instanceof Uint8Array) return verifier;
+  throw misuse(`a verifier must be a Uint8Array; this is ${shown(verifier)}`);
+}
+
+/** The error for an invalid call. Nothing was sent. */
+export function misuse(message: string): KvdError {
+  return new KvdError(failure("bad_request", "not_applied", message));
+}

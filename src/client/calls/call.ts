@@ -1,0 +1,139 @@
+import type { ErrorCode, Failure } from "../../base/errors.ts";
+import { failure } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import type { KnownNode } from "./directory.ts";
+import type { Target } from "./target.ts";
+import type { Named } from "./writer.ts";
+
+export type CallPhase =
+  /** Waits for a link to a suitable node. */
+  | { readonly kind: "parked" }
+  | { readonly kind: "backing-off"; readonly untilMs: number }
+  | {
+      readonly kind: "sent";
+      readonly id: number;
+      readonly node: KnownNode;
+      readonly atMs: number;
+      /** How long to wait for an answer before trying another node. */
+      readonly timeoutMs: number;
+    }
+  | { readonly kind: "settled" };
+
+/** Describes a call. Times are in ms on the client's monotonic clock. */
+export interface CallOptions {
+  readonly target: Target;
+  /** Whether it changes data: then a lost attempt leaves the outcome unknown. */
+  readonly changes: boolean;
+  readonly timeoutMs: number;
+  readonly giveUpMs: number;
+  /** How long the node may wait before it answers; 0 by default. */
+  readonly waitMs?: number;
+  /** A retryable refusal that ends the call anyway, because it would outlast any time-out. */
+  readonly lastingCode?: ErrorCode | undefined;
+  /** The request of one attempt; every attempt of a change carries the same command. */
+  request(id: number, timeoutMs: number): Request;
+  settle(reply: Reply): void;
+  fail(failure: Failure): void;
+}
+
+/** One caller's request through all its attempts. */
+export interface Call {
+  readonly options: CallOptions;
+  phase: CallPhase;
+  /** The group of the last attempt. */
+  group: GroupId;
+  /** Attempts that failed, for the back-off. */
+  retries: number;
+  /** Redirects followed since the last back-off. */
+  redirects: number;
+  /** Whether an attempt without an answer may have been executed. */
+  isDoubtful: boolean;
+  /** Why the last attempt failed. */
+  lastFailure: Failure | undefined;
+  /** The next attempt goes to this node only if no other is available. */
+  avoid: KnownNode | undefined;
+  /** Earlier attempts, whose late answers still count. */
+  abandoned: readonly number[];
+}
+
+export const PARKED: CallPhase = { kind: "parked" };
+export const SETTLED: CallPhase = { kind: "settled" };
+const NO_ATTEMPTS: readonly number[] = [];
+
+/** A call before its first attempt. */
+export function newCall(options: CallOptions): Call {
+  return {
+    options,
+    phase: PARKED,
+    group: GROUP_ZERO,
+    retries: 0,
+    redirects: 0,
+    isDoubtful: false,
+    lastFailure: undefined,
+    avoid: undefined,
+    abandoned: NO_ATTEMPTS,
+  };
+}
+
+/** These refusals come from applying the log, so they hold for all attempts of a request. */
+const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  "sequence_reused",
+  "expired",
+  "bad_value",
+  "condition_failed",
+  "fenced",
+  "lease_not_found",
+  "lease_exists",
+  "principal_not_found",
+  "principal_exists",
+  "result_too_large",
+]);
+
+/**
+ * The final failure of a call that `refusal` ends. A change is `not_applied` only if every attempt was refused with
+ * that outcome, or if the answer from the log says so.
+ */
+export function verdict(call: Call, refusal: Failure): Failure {
+  // A read changes nothing, whatever became of it.
+  if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
+  if (ANSWERS_OF_THE_LOG.has(refusal.code) || !call.isDoubtful) return refusal;
+  return { ...refusal, outcome: "unknown" };
+}
+
+/** These refusals follow from the request's content, so every attempt has met them. */
+const ANSWERS_TO_THE_CONTENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["bad_request", "too_large"]);
+
+/**
+ * The final failure of a change whose id came from the caller. An earlier call with that id may have been executed,
+ * whatever became of this one.
+ */
+export function verdictOnRepeat(final: Failure, { requestId, identity }: Named): Failure {
+  if (requestId === undefined && identity === undefined) return final;
+  // A chosen identity gets a new deadline in each call, so another call's may not have passed.
+  const isOfAllCalls =
+    final.code === "expired"
+      ? identity === undefined
+      : ANSWERS_OF_THE_LOG.has(final.code) || ANSWERS_TO_THE_CONTENT.has(final.code);
+  return isOfAllCalls ? final : { ...final, outcome: "unknown" };
+}
+
+const SIGNS_OF_NO_MAJORITY = new Set<ErrorCode>(["timeout", "no_leader", "not_leader", "lost_leadership"]);
+
+/** The final failure of a call that has timed out. `reason` says why no answer came. */
+export function timeUp(call: Call, reason: string): Failure {
+  const isDoubtful = call.isDoubtful || call.phase.kind === "sent";
+  const within = `within ${Math.round(call.options.timeoutMs)} ms`;
+  const last = call.lastFailure;
+  const isGroupSilent = call.group !== GROUP_ZERO && SIGNS_OF_NO_MAJORITY.has(last?.code ?? "timeout");
+  const hint = isGroupSilent
+    ? `; if group ${call.group} has lost its majority, kvadm doctor names the way out`
+    : "";
+  if (call.options.changes && isDoubtful)
+    return failure("timeout", "unknown", `no answer ${within}${reason}${hint}`);
+  if (last !== undefined)
+    return { ...last, outcome: "not_applied", message: `${last.message} (${within})${hint}` };
+  return failure("unavailable", "not_applied", `no answer ${within}${reason}${hint}`);
+}

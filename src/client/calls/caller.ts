@@ -1,0 +1,143 @@
+import { KvdError } from "../../base/errors.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { DEADLINE_AHEAD_MS_MAX } from "../../base/limits.ts";
+import type { Clock } from "../../base/seams.ts";
+import type { Operation, Result } from "../../kv/command.ts";
+import { invalidReason } from "../../kv/invalid-reason.ts";
+import { narrowed, type Rights } from "../../kv/access/rights.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
+import { type CallOptions, verdictOnRepeat } from "./call.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+import { type AskOptions, Change, type ExchangeDeps, expectBody, Get, Question } from "./exchange.ts";
+import { objectOf } from "../arguments/misuse.ts";
+import { refuseUnfitChangeOptions } from "../arguments/option-names.ts";
+import type { ChangeOptions, ClientOptions } from "../options.ts";
+import type { Answered } from "../replies.ts";
+import type { Target } from "./target.ts";
+import { executorOf } from "./target.ts";
+import type { Writer } from "./writer.ts";
+
+const TIMEOUT_MS = 5_000;
+/** A node would drop a request with a longer id, which no principal has. */
+const ID_CHARACTERS_MAX = 64;
+/** Leaves a margin, because this client's estimate of cluster time may be ahead. */
+const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
+/** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
+const TIME_AGE_MS_MAX = 60_000;
+
+export interface CallerDeps {
+  readonly dispatcher: Dispatcher;
+  readonly writer: Writer;
+  readonly clock: Clock;
+  readonly options: ClientOptions;
+  /** The rights that requests are restricted to; undefined: no restriction. */
+  readonly rights: Rights | undefined;
+  /** The group of all requests; by default each goes where its keys are. */
+  readonly group?: GroupId;
+}
+
+/** Turns requests into promises of their answers. Refuses invalid ones without asking the cluster. */
+export class Caller {
+  /** The default time-out of a request. */
+  readonly timeoutMs: number;
+  readonly #deps: CallerDeps;
+  readonly #exchangeDeps: ExchangeDeps;
+  #refreshing: Promise<void> | undefined;
+
+  constructor(deps: CallerDeps) {
+    this.#deps = deps;
+    this.timeoutMs = deps.options.timeoutMs ?? TIMEOUT_MS;
+    const { dispatcher, writer } = deps;
+    this.#exchangeDeps = {
+      dispatcher,
+      writer,
+      principal: deps.rights?.id.slice(0, ID_CHARACTERS_MAX),
+      timeoutMs: this.timeoutMs,
+      refreshTime: () => this.#refreshTime(),
+    };
+  }
+
+  /** A caller whose requests all go to this group, and end with `moved` if it does not have their keys. */
+  in(group: GroupId): Caller {
+    return new Caller({ ...this.#deps, group });
+  }
+
+  /** Asks for something that needs no request id. */
+  ask(target: Target, request: CallOptions["request"], options: AskOptions): Promise<Reply> {
+    return this.#ask(new Question(this.#exchangeDeps, this.#inGroup(target), options, request));
+  }
+
+  /** Like `ask`, for a linearizable get of the present. */
+  get(target: Target, key: Uint8Array, options: AskOptions): Promise<Reply> {
+    return this.#ask(new Get(this.#exchangeDeps, this.#inGroup(target), options, key));
+  }
+
+  /** Asks the cluster to execute an operation. Rejects when `make` throws. */
+  change<Kind extends Operation["kind"]>(
+    make: () => Extract<Operation, { kind: Kind }>,
+    options: ChangeOptions,
+  ): Promise<Extract<Result, { kind: Kind }> & Answered> {
+    // An async function would cost a second promise and its own frame.
+    try {
+      objectOf(options, "options");
+      return this.#change(make(), options) as Promise<Extract<Result, { kind: Kind }> & Answered>;
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  #ask(question: Question | Get): Promise<Reply> {
+    const { rights, clock } = this.#deps;
+    const forbidden = rights && forbiddenRequest(rights, question.request(1, 1));
+    return forbidden === undefined ? question.run(clock.nowMs()) : Promise.reject(new KvdError(forbidden));
+  }
+
+  /** Throws for an invalid or forbidden operation. */
+  #change(wanted: Operation, options: ChangeOptions): Promise<Result & Answered> {
+    const { rights, dispatcher, clock } = this.#deps;
+    refuseUnfitChangeOptions(options, wanted.kind);
+    const operation = rights === undefined ? wanted : narrowed(rights, wanted);
+    const refused = invalidReason(operation) ?? (rights && forbiddenChange(rights, operation));
+    if (refused !== undefined) throw new KvdError(verdictOnRepeat(refused, options));
+    const nowMs = clock.nowMs();
+    const isTimeOld = dispatcher.time.isKnown && dispatcher.time.ageMs(nowMs) > TIME_AGE_MS_MAX;
+    return isTimeOld ? this.#runWithNewTime(operation, options) : this.#run(operation, options, nowMs);
+  }
+
+  async #runWithNewTime(operation: Operation, options: ChangeOptions): Promise<Result & Answered> {
+    await this.#refreshTime();
+    return this.#run(operation, options, this.#deps.clock.nowMs());
+  }
+
+  #run(operation: Operation, options: ChangeOptions, nowMs: number): Promise<Result & Answered> {
+    const timeoutMs = options.timeoutMs ?? this.timeoutMs;
+    const repeatableMs = this.#deps.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
+    const mutation = this.#deps.writer.begin(operation, repeatableMs, options);
+    return new Change(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(nowMs);
+  }
+
+  #inGroup(target: Target): Target {
+    const { group } = this.#deps;
+    return group === undefined ? target : { ...target, group };
+  }
+
+  /** Asks the leader for cluster time. On failure the old estimate stays. */
+  #refreshTime(): Promise<void> {
+    this.#refreshing ??= this.ask({ kind: "leader" }, (id) => ({ kind: "status", id }), { timeoutMs: 1_000 })
+      .then((reply) => {
+        const { status } = expectBody(reply, "status");
+        // A node that knows a leader has that leader's time.
+        this.#deps.dispatcher.time.learn(
+          status.timeMs,
+          this.#deps.clock.nowMs(),
+          status.leader !== undefined,
+        );
+      })
+      .catch(() => undefined)
+      .finally(() => {
+        this.#refreshing = undefined;
+      });
+    return this.#refreshing;
+  }
+}

@@ -1,0 +1,228 @@
+import { unreachable } from "../../base/assert.ts";
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { Address } from "../../base/seams.ts";
+import { decodeShape } from "../../base/shape.ts";
+import { EMPTY_MAP, groupOf } from "../../kv/shards/map.ts";
+import type { LinkId } from "../../transport/service.ts";
+import type { ShardView } from "../../wire/clients/shard-codec.ts";
+import { SHARD_VIEW } from "../../wire/clients/shard-codec.ts";
+import type { LeaderHint } from "../../wire/status-messages.ts";
+import { formatEndpoint } from "../endpoint-text.ts";
+import type { Target } from "./target.ts";
+
+/** A handshake that takes longer than this no longer holds up requests that another node could take. */
+const OPENING_TIMEOUT_MS = 150;
+
+const REFUSALS_MIN = 2;
+
+/** Times in ms on the client's monotonic clock. */
+export type NodePhase =
+  | { readonly kind: "closed"; readonly notBeforeMs: number }
+  | { readonly kind: "opening"; readonly link: LinkId; readonly sinceMs: number }
+  | { readonly kind: "up"; readonly link: LinkId };
+
+/** A node that this client has heard of. */
+export interface KnownNode {
+  readonly endpoint: string;
+  readonly address: Address;
+  /** As its last welcome said. */
+  name: string | undefined;
+  phase: NodePhase;
+  /** The attempts that await this node's answer. `longPolls` counts those that the node may hold open. */
+  outstanding: number;
+  longPolls: number;
+  /** When it was last heard of, or when the oldest wait began, whichever is later: silence counts from here. */
+  quietSinceMs: number;
+  probedMs: number;
+  /** How many times in a row the node has refused this client's key or handshake. */
+  refusals: number;
+  /** Why the node does not serve this client, if that is known. The text follows its address in a sentence. */
+  obstacle: { readonly kind: "refusal" | "network"; readonly text: string } | undefined;
+  /** Its link's queue was full: nothing is offered before this. */
+  fullUntilMs: number;
+}
+
+/** `isGiven`: the caller named it as an endpoint. */
+export type Contact = Pick<KnownNode, "address" | "endpoint" | "obstacle"> & { readonly isGiven: boolean };
+
+export type Choice =
+  | { readonly kind: "send"; readonly node: KnownNode; readonly link: LinkId }
+  | { readonly kind: "open"; readonly node: KnownNode }
+  | { readonly kind: "wait" };
+
+const WAIT: Choice = { kind: "wait" };
+
+/** Knows the nodes and the leader, and chooses the node to ask next. */
+export class Directory {
+  readonly #nodes = new Map<string, KnownNode>();
+  /** Keyed by the IP address and port that a node's name last resolved to. */
+  readonly #places = new Map<string, KnownNode>();
+  #rotation = 0;
+  leader: KnownNode | undefined;
+  /** The members as the last welcome named them; empty before the first. */
+  members: readonly LeaderHint[] = [];
+
+  /** The nodes that the caller named. */
+  readonly seeds: readonly KnownNode[];
+  #onlySeeds = false;
+  /** The map as it was fetched last. A client fetches it when a node first answers `moved`. */
+  shards: ShardView = { map: EMPTY_MAP, nodes: [] };
+  readonly #groupLeaders = new Map<GroupId, KnownNode | undefined>();
+
+  /** With `onlySeeds`, nodes that are discovered later are never asked. */
+  constructor(seeds: readonly Address[], onlySeeds = false) {
+    this.seeds = [...new Set(seeds.map((seed) => this.add(seed)))];
+    this.#onlySeeds = onlySeeds;
+  }
+
+  nodes(): IterableIterator<KnownNode> {
+    return this.#nodes.values();
+  }
+
+  /** The nodes besides home's leader that this client may contact. */
+  get others(): readonly KnownNode[] {
+    const isBarred = ({ phase }: KnownNode): boolean =>
+      phase.kind === "closed" && phase.notBeforeMs === Number.POSITIVE_INFINITY;
+    return [...this.#nodes.values()].filter((node) => node !== this.leader && !isBarred(node));
+  }
+
+  /** The node at this IP address and port. */
+  at(place: Address): KnownNode | undefined {
+    return this.#places.get(formatEndpoint(place));
+  }
+
+  /** Records the IP address and port at which the client contacts the node. */
+  place(node: KnownNode, place: Address): void {
+    this.#places.set(formatEndpoint(place), node);
+  }
+
+  /** Returns the node with this address, and adds it first if it is new. */
+  add(address: Address): KnownNode {
+    const endpoint = formatEndpoint(address);
+    const known = this.#nodes.get(endpoint);
+    if (known !== undefined) return known;
+    const node: KnownNode = {
+      endpoint,
+      address: { host: address.host, port: address.port },
+      name: undefined,
+      phase: { kind: "closed", notBeforeMs: this.#onlySeeds ? Number.POSITIVE_INFINITY : 0 },
+      outstanding: 0,
+      longPolls: 0,
+      quietSinceMs: 0,
+      probedMs: 0,
+      refusals: 0,
+      obstacle: undefined,
+      fullUntilMs: 0,
+    };
+    this.#nodes.set(endpoint, node);
+    return node;
+  }
+
+  /** The node that a hint names. A link to it counts more than the hint's address, which may be out of this client's reach. */
+  named(hint: LeaderHint): KnownNode {
+    for (const node of this.#nodes.values())
+      if (node.name === hint.name && node.phase.kind === "up") return node;
+    return this.add(hint);
+  }
+
+  /**
+   * Whether every node refuses this client. Each has said so twice: one that is behind may not know of a new key yet.
+   */
+  get isClosed(): boolean {
+    return [...this.#nodes.values()].every(({ refusals }) => refusals >= REFUSALS_MIN);
+  }
+
+  /** Takes the content of an answer to a request for the map. */
+  learnMap(content: Uint8Array): void {
+    const view = decodeShape(SHARD_VIEW, content);
+    if (typeof view === "string" || view.map.epoch < this.shards.map.epoch) return;
+    this.shards = view;
+    for (const id of this.#groupLeaders.keys())
+      if (groupOf(view.map, id) === undefined) this.#groupLeaders.delete(id);
+  }
+
+  leaderOf(group: GroupId): KnownNode | undefined {
+    return group === GROUP_ZERO ? this.leader : this.#groupLeaders.get(group);
+  }
+
+  setLeader(group: GroupId, node: KnownNode | undefined): void {
+    if (group === GROUP_ZERO) this.leader = node;
+    else this.#groupLeaders.set(group, node);
+  }
+
+  /** The node is not known to lead any group any more. */
+  depose(node: KnownNode): void {
+    for (const group of [GROUP_ZERO, ...this.#groupLeaders.keys()])
+      if (this.leaderOf(group) === node) this.setLeader(group, undefined);
+  }
+
+  /** Chooses a node for `target`. It takes `avoid` only when no other is available. */
+  choose(target: Target, avoid: KnownNode | undefined, nowMs: number, group = GROUP_ZERO): Choice {
+    // Most nodes of a large cluster would only relay a read of another group, so its leader is asked.
+    if (target.kind === "replica" && group !== GROUP_ZERO && this.leaderOf(group) !== avoid)
+      return this.choose({ kind: "leader" }, avoid, nowMs, group);
+    switch (target.kind) {
+      case "node":
+        return chooseNode(this.add(target.address), nowMs);
+      case "leader": {
+        const leader = this.leaderOf(group);
+        if (leader === undefined) return this.#chooseReplica(avoid, nowMs);
+        return isReachable(leader, nowMs) ? chooseNode(leader, nowMs) : this.#chooseReplica(leader, nowMs);
+      }
+      case "replica":
+        return this.#chooseReplica(avoid, nowMs);
+      default:
+        return unreachable(target);
+    }
+  }
+
+  /** A node without a link whose turn it is to get one, or undefined. */
+  nextToOpen(nowMs: number): KnownNode | undefined {
+    for (const node of this.#nodes.values()) {
+      if (node.phase.kind === "closed" && node.phase.notBeforeMs <= nowMs) return node;
+    }
+    return undefined;
+  }
+
+  #chooseReplica(avoid: KnownNode | undefined, nowMs: number): Choice {
+    const nodes = [...this.#nodes.values()];
+    this.#rotation = (this.#rotation + 1) % Math.max(1, nodes.length);
+    let isOpening = false;
+    for (let index = 0; index < nodes.length; index++) {
+      const node = nodes[(index + this.#rotation) % nodes.length] as KnownNode;
+      if (node.phase.kind === "up" && node !== avoid) return { kind: "send", node, link: node.phase.link };
+      isOpening ||= node.phase.kind === "opening" && nowMs - node.phase.sinceMs < OPENING_TIMEOUT_MS;
+    }
+    if (isOpening) return WAIT;
+    const closed = this.nextToOpen(nowMs);
+    if (closed !== undefined) return { kind: "open", node: closed };
+    return avoid === undefined ? WAIT : chooseNode(avoid, nowMs);
+  }
+}
+
+function chooseNode(node: KnownNode, nowMs: number): Choice {
+  switch (node.phase.kind) {
+    case "up":
+      return { kind: "send", node, link: node.phase.link };
+    case "opening":
+      return WAIT;
+    case "closed":
+      return node.phase.notBeforeMs <= nowMs ? { kind: "open", node } : WAIT;
+    default:
+      return unreachable(node.phase);
+  }
+}
+
+function isReachable(node: KnownNode, nowMs: number): boolean {
+  switch (node.phase.kind) {
+    case "up":
+      return true;
+    case "opening":
+      return nowMs - node.phase.sinceMs < OPENING_TIMEOUT_MS;
+    case "closed":
+      return node.phase.notBeforeMs <= nowMs;
+    default:
+      return unreachable(node.phase);
+  }
+}

@@ -1,0 +1,433 @@
+import { assert, unreachable } from "../../base/assert.ts";
+import type { Failure } from "../../base/errors.ts";
+import { failure } from "../../base/errors.ts";
+import type { GroupId, Slot } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { Address, Random } from "../../base/seams.ts";
+import { SerialMap } from "../../base/serial-map.ts";
+import { Ticker } from "../../base/ticker.ts";
+import type { LinkId } from "../../transport/service.ts";
+import { encodeRequest } from "../../wire/client-codec.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import { LINEARIZABLE, routedPayload } from "../../wire/clients/shard-codec.ts";
+import { backOffMs } from "./back-off.ts";
+import type { Call, CallOptions } from "./call.ts";
+import { newCall, PARKED, SETTLED, timeUp, verdict } from "./call.ts";
+import { ClusterTime } from "./cluster-time.ts";
+import type { KnownNode } from "./directory.ts";
+import { Directory } from "./directory.ts";
+import type { LinksDeps, LinksHandler } from "./links.ts";
+import { Links } from "./links.ts";
+import { QuorumReads } from "./quorum-reads.ts";
+import { MOVED_RETRY_MS } from "./sections.ts";
+
+/** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
+export const OUTSTANDING_MAX = 65_536;
+/** Outstanding calls are looked over this often: one timer for all of them. */
+const SWEEP_MS = 50;
+/** A tick this late means that the process itself was held up. */
+const LATE_TICK_MS = 90;
+/** Without calls, ticks only keep the links alive. */
+const REST_MS = 250;
+/** Without links they do nothing. */
+const UNLINKED_REST_MS = 60_000;
+/** An attempt that a live node leaves unanswered this long is retried elsewhere. The time-out doubles each time. */
+const ATTEMPT_TIMEOUT_MS = 2_000;
+/** The time-out at a node that forwards the request is shorter, because its leader may be dead. */
+const FORWARD_TIMEOUT_MS = 500;
+const REDIRECTS_MAX = 2;
+
+/** Replica reads in one sweep from which a link to every member pays. */
+const SPREAD_READS_MIN = 4;
+
+/** Sends each call to a node that can answer it, and retries until it is answered or times out. */
+export class Dispatcher implements LinksHandler {
+  readonly directory: Directory;
+  readonly time = new ClusterTime();
+  readonly links: Links;
+  readonly quorumReads: QuorumReads;
+  readonly #deps: LinksDeps;
+  readonly #random: Random;
+  readonly #ticker: Ticker;
+  /** By attempt id; an abandoned attempt stays until its call is settled. */
+  readonly #attempts = new SerialMap<Call>();
+  #parked: Call[] = [];
+  #backingOff: Call[] = [];
+  #lastId = 0;
+  #unsettled = 0;
+  /** Whether the last tick counted as a pause. Two in a row never do, or a slow process would never time out. */
+  #wasLate = false;
+  #lastSweepMs: number;
+  #isClosed = false;
+  #isFetchingMap = false;
+  /** Replica reads since the last sweep. With enough of them, the client opens links to more members. */
+  #replicaReads = 0;
+  /** The session's token: the highest applied slot in any answer. */
+  token = 0 as Slot;
+
+  /** With `onlySeeds`, the client contacts only the seeds, and none of the nodes that they name. */
+  constructor(seeds: readonly Address[], deps: LinksDeps, onlySeeds = false) {
+    this.directory = new Directory(seeds, onlySeeds);
+    this.#deps = deps;
+    this.#random = deps.random;
+    this.links = new Links({ directory: this.directory, time: this.time, handler: this }, deps);
+    const { directory } = this;
+    this.quorumReads = new QuorumReads({ clock: deps.clock, directory, start: (call) => this.start(call) });
+    this.#lastSweepMs = deps.clock.nowMs();
+    this.#ticker = new Ticker(deps, (lateMs) => this.#tick(lateMs));
+    this.#ticker.start();
+  }
+
+  start(options: CallOptions): Call {
+    const call = newCall(options);
+    if (this.#isClosed || this.#unsettled >= OUTSTANDING_MAX) {
+      call.phase = SETTLED;
+      options.fail(
+        this.#isClosed
+          ? failure("unavailable", "not_applied", "the client is closed")
+          : failure("overloaded", "not_applied", `${OUTSTANDING_MAX} requests are outstanding already`),
+      );
+      return call;
+    }
+    this.#ticker.wake();
+    this.#unsettled += 1;
+    if (options.target.kind === "replica") this.#replicaReads += 1;
+    this.#dispatch(call, this.#deps.clock.nowMs());
+    this.links.onRequest(options.changes);
+    return call;
+  }
+
+  /** Ends a call whose caller has lost interest; `reason` goes into the message. */
+  abandon(call: Call, reason: string): void {
+    if (call.phase.kind === "settled") return;
+    const isDoubtful = call.options.changes && (call.isDoubtful || call.phase.kind === "sent");
+    this.#cancel(call);
+    this.#fail(call, failure("timeout", isDoubtful ? "unknown" : "not_applied", reason));
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#ticker.stop();
+    for (const call of this.#unsettledCalls()) this.abandon(call, "the client was closed");
+    this.links.close();
+  }
+
+  onReply(reply: Reply, node: KnownNode): void {
+    if (reply.applied > this.token) this.token = reply.applied;
+    const call = this.#attempts.get(reply.id);
+    // Only home's replies carry a token. Other replies do not name their group, so it is taken from the call.
+    if (reply.applied > 0) this.#learnLeader(GROUP_ZERO, reply, node);
+    else if (call?.phase.kind === "sent" && call.phase.id === reply.id)
+      this.#learnLeader(call.group, reply, node);
+    if (call === undefined) return;
+    const isCurrent = call.phase.kind === "sent" && call.phase.id === reply.id;
+    if (reply.body.kind !== "failure") {
+      this.#finish(call);
+      call.options.settle(reply);
+    } else if (isCurrent) {
+      this.#attempts.delete(reply.id);
+      leave(call);
+      this.#onFailure(call, reply.body.failure, node);
+    }
+  }
+
+  onFlush(): void {
+    this.quorumReads.ask();
+  }
+
+  onOpen(): void {
+    this.#dispatchParked(this.#deps.clock.nowMs());
+  }
+
+  onLost(node: KnownNode): void {
+    if (this.#isClosed) return;
+    const nowMs = this.#deps.clock.nowMs();
+    const unanswered: Call[] = [];
+    for (const [id, call] of this.#attempts.entries()) {
+      if (call.phase.kind === "sent" && call.phase.id === id && call.phase.node === node)
+        unanswered.push(call);
+    }
+    for (const call of unanswered) this.#tryElsewhere(call, node, nowMs);
+    if (this.directory.isClosed) this.#refuseAll();
+    else this.#dispatchParked(nowMs);
+  }
+
+  /** Every node refuses this client, so each waiting call ends now. */
+  #refuseAll(): void {
+    const reason = failure(
+      this.links.refusalCode,
+      "not_applied",
+      this.links.lastRefusal ?? "every node refuses this client",
+    );
+    for (const call of this.#unsettledCalls()) this.#fail(call, verdict(call, reason));
+  }
+
+  #dispatch(call: Call, nowMs: number): void {
+    const { group = GROUP_ZERO } = call.options.target;
+    call.group = typeof group === "number" ? group : group(this.directory.shards.map);
+    const choice = this.directory.choose(call.options.target, call.avoid, nowMs, call.group);
+    switch (choice.kind) {
+      case "send":
+        this.#send(call, choice.node, choice.link, nowMs);
+        return;
+      case "open":
+        this.#park(call);
+        this.links.open(choice.node);
+        return;
+      case "wait":
+        this.#park(call);
+        return;
+      default:
+        unreachable(choice);
+    }
+  }
+
+  /** Tells a node that holds a request open to drop it. */
+  #cancel({ phase, options, group }: Call): void {
+    if (phase.kind !== "sent" || !options.waitMs || this.#isClosed) return;
+    const { id, node } = phase;
+    if (node.phase.kind !== "up") return;
+    this.links.send(
+      node,
+      node.phase.link,
+      encodeRequest({ kind: "cancel", id, group }),
+      this.#deps.clock.nowMs(),
+    );
+  }
+
+  #park(call: Call): void {
+    call.phase = PARKED;
+    this.#parked.push(call);
+  }
+
+  #dispatchParked(nowMs: number): void {
+    if (this.#parked.length === 0) return;
+    const parked = this.#parked;
+    this.#parked = [];
+    for (const call of parked) if (call.phase.kind === "parked") this.#dispatch(call, nowMs);
+  }
+
+  #send(call: Call, node: KnownNode, link: LinkId, nowMs: number): void {
+    if (nowMs < node.fullUntilMs) {
+      this.#backOff(call, node.fullUntilMs);
+      return;
+    }
+    this.#lastId += 1;
+    const id = this.#lastId;
+    const remainingMs = Math.max(1, Math.ceil(call.options.giveUpMs - nowMs));
+    const { group, options } = call;
+    const { target, waitMs = 0 } = options;
+    const { scope } = target;
+    const payload = routedPayload(
+      encodeRequest(options.request(id, remainingMs)),
+      scope === undefined ? { group } : { group, scope },
+    );
+    if (!this.links.send(node, link, payload, nowMs)) {
+      this.#backOff(call, node.fullUntilMs);
+      return;
+    }
+    // The node's silence counts from here, because no prompt answer was due before.
+    if (node.outstanding === node.longPolls) node.quietSinceMs = nowMs;
+    node.outstanding += 1;
+    if (waitMs > 0) node.longPolls += 1;
+    const isForwarded = target.kind === "leader" && node !== this.directory.leaderOf(group);
+    const baseMs = isForwarded ? FORWARD_TIMEOUT_MS : ATTEMPT_TIMEOUT_MS;
+    const timeoutMs = waitMs + (baseMs << Math.min(call.abandoned.length, 4));
+    call.phase = { kind: "sent", id, node, atMs: nowMs, timeoutMs };
+    this.#attempts.set(id, call);
+  }
+
+  #backOff(call: Call, untilMs: number): void {
+    call.phase = { kind: "backing-off", untilMs };
+    this.#backingOff.push(call);
+  }
+
+  /** The attempt at `node` got no answer, so its outcome is unknown. */
+  #tryElsewhere(call: Call, node: KnownNode, nowMs: number): void {
+    if (call.phase.kind !== "sent") return;
+    call.abandoned = [...call.abandoned, call.phase.id];
+    leave(call);
+    call.isDoubtful = true;
+    call.retries += 1;
+    call.avoid = node;
+    this.#dispatch(call, nowMs);
+  }
+
+  #onFailure(call: Call, refusal: Failure, node: KnownNode): void {
+    if (refusal.outcome === "unknown") call.isDoubtful = true;
+    const isMoved = refusal.code === "moved";
+    const nowMs = this.#deps.clock.nowMs();
+    if (isMoved) this.#fetchMap(nowMs);
+    if (
+      !refusal.retryable ||
+      (isMoved && typeof call.options.target.group !== "function") ||
+      refusal.code === call.options.lastingCode
+    ) {
+      this.#fail(call, verdict(call, refusal));
+      return;
+    }
+    call.lastFailure = refusal;
+    call.avoid = node;
+    if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
+    // A group that no node reaches may have been replaced.
+    if (call.group !== GROUP_ZERO && call.retries > 0) this.#fetchMap(nowMs);
+    const leader = this.directory.leaderOf(call.group);
+    if (
+      refusal.code === "not_leader" &&
+      leader !== undefined &&
+      leader !== node &&
+      call.redirects < REDIRECTS_MAX
+    ) {
+      call.redirects += 1;
+      this.#dispatch(call, nowMs);
+      return;
+    }
+    call.redirects = 0;
+    call.retries += 1;
+    this.#backOff(call, nowMs + backOffMs(call.retries, this.#random));
+  }
+
+  /** One request for the map serves all calls that wait for a move. */
+  #fetchMap(nowMs: number): void {
+    if (this.#isFetchingMap) return;
+    this.#isFetchingMap = true;
+    const known = this.directory.shards.map.epoch;
+    this.start({
+      target: { kind: "leader" },
+      changes: false,
+      timeoutMs: ATTEMPT_TIMEOUT_MS,
+      giveUpMs: nowMs + ATTEMPT_TIMEOUT_MS,
+      request: (id, timeoutMs) => ({ kind: "map", id, timeoutMs, known, consistency: LINEARIZABLE }),
+      settle: ({ body }) => {
+        this.#isFetchingMap = false;
+        if (body.kind !== "shards" || body.content.length === 0) return;
+        this.directory.learnMap(body.content);
+        if (this.directory.shards.map.epoch === known) return;
+        for (const call of this.#backingOff)
+          if (call.phase.kind === "backing-off" && call.lastFailure?.code === "moved")
+            call.phase = { kind: "backing-off", untilMs: 0 };
+        this.#wakeBackedOff(this.#deps.clock.nowMs());
+      },
+      fail: () => {
+        this.#isFetchingMap = false;
+      },
+    });
+  }
+
+  #learnLeader(group: GroupId, { leader, servedBy }: Reply, node: KnownNode): void {
+    const known = this.directory.leaderOf(group);
+    if (leader === undefined) {
+      if (known === node) this.directory.setLeader(group, undefined);
+    } else if (leader.name === servedBy) {
+      // Keep the address from which the leader answered, even if the membership has another.
+      this.directory.setLeader(group, node);
+    } else if (known?.address.port !== leader.port || known.address.host !== leader.host) {
+      this.directory.setLeader(group, this.directory.named(leader));
+    }
+  }
+
+  #finish(call: Call): void {
+    assert(call.phase.kind !== "settled", "a call ends once");
+    if (call.phase.kind === "sent") {
+      this.#attempts.delete(call.phase.id);
+      leave(call);
+    }
+    for (const id of call.abandoned) this.#attempts.delete(id);
+    call.phase = SETTLED;
+    this.#unsettled -= 1;
+  }
+
+  #fail(call: Call, final: Failure): void {
+    // When calls fail in a row, the handler of one may already have ended another.
+    if (call.phase.kind === "settled") return;
+    this.#finish(call);
+    call.options.fail(final);
+  }
+
+  #tick(lateMs: number): void {
+    const nowMs = this.#deps.clock.nowMs();
+    this.#wasLate = lateMs > LATE_TICK_MS && !this.#wasLate;
+    if (this.#wasLate) {
+      // Datagrams that arrived meanwhile must be read before a node counts as silent.
+      this.links.forgiveSilence(nowMs);
+      this.#lastSweepMs = nowMs;
+    }
+    this.#wakeBackedOff(nowMs);
+    this.quorumReads.tick(nowMs);
+    if (nowMs - this.#lastSweepMs >= SWEEP_MS) {
+      this.#lastSweepMs = nowMs;
+      this.#sweep(nowMs);
+    }
+    this.links.tick(nowMs);
+    if (this.#unsettled > 0) this.#ticker.wake();
+    else this.#ticker.rest(this.links.count > 0 ? REST_MS : UNLINKED_REST_MS);
+  }
+
+  #wakeBackedOff(nowMs: number): void {
+    if (this.#backingOff.length === 0) return;
+    const waiting = this.#backingOff;
+    this.#backingOff = [];
+    for (const call of waiting) {
+      if (call.phase.kind !== "backing-off") continue;
+      // An attempt after the time-out would only make the outcome unknown.
+      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
+      else if (call.phase.untilMs > nowMs) this.#backingOff.push(call);
+      else this.#dispatch(call, nowMs);
+    }
+  }
+
+  #sweep(nowMs: number): void {
+    for (const call of this.#unsettledCalls()) {
+      if (nowMs >= call.options.giveUpMs) this.#fail(call, timeUp(call, this.#silenceReason(call)));
+      else if (call.phase.kind === "sent") {
+        if (nowMs - call.phase.atMs >= call.phase.timeoutMs) this.#tryElsewhere(call, call.phase.node, nowMs);
+      }
+    }
+    this.links.watchSilence(nowMs);
+    this.#dispatchParked(nowMs);
+    this.#spread(nowMs);
+  }
+
+  /** Opens one more link when reads are coming that any replica may serve. */
+  #spread(nowMs: number): void {
+    if (this.#replicaReads < SPREAD_READS_MIN) return;
+    this.#replicaReads = 0;
+    const node = this.directory.nextToOpen(nowMs);
+    if (node !== undefined) this.links.open(node);
+  }
+
+  #unsettledCalls(): readonly Call[] {
+    const calls: Call[] = [];
+    for (const [id, call] of this.#attempts.entries()) {
+      if (call.phase.kind === "sent" && call.phase.id === id) calls.push(call);
+    }
+    for (const call of this.#parked) if (call.phase.kind === "parked") calls.push(call);
+    for (const call of this.#backingOff) if (call.phase.kind === "backing-off") calls.push(call);
+    return calls;
+  }
+
+  #silenceReason({ options: { target } }: Call): string {
+    const asked = target.kind === "node" ? [this.directory.add(target.address)] : [...this.directory.nodes()];
+    const refusal = this.links.lastRefusal;
+    if (refusal !== undefined && target.kind !== "node") return `: ${refusal}`;
+    const known = asked.flatMap(({ endpoint, obstacle }) =>
+      obstacle ? [`${endpoint} ${obstacle.text}`] : [],
+    );
+    if (known.length > 0) return `: ${known.join("; ")}`;
+    if (refusal !== undefined) return `: ${refusal}`;
+    if (this.directory.members.length > 0) return "";
+    const endpoints = asked.map(({ endpoint }) => endpoint).join(", ");
+    return ` from ${endpoints}: is kvd running there? The network has to pass UDP packets of 1,200 bytes`;
+  }
+}
+
+/** Ends the call's current attempt. The phase changes with the node's counts, so no attempt is subtracted twice. */
+function leave(call: Call): void {
+  assert(call.phase.kind === "sent", "only an attempt that was sent can end");
+  const { node } = call.phase;
+  call.phase = PARKED;
+  node.outstanding -= 1;
+  if (call.options.waitMs) node.longPolls -= 1;
+  assert(node.longPolls >= 0 && node.outstanding >= node.longPolls, "a node's attempts are counted exactly");
+}

@@ -1,0 +1,206 @@
+import { type ErrorCode, type Failure, failure, KvdError } from "../../base/errors.ts";
+import type { Result } from "../../kv/command.ts";
+import type { Reply, ReplyBody } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import { LINEARIZABLE, STALE } from "../../wire/clients/shard-codec.ts";
+import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
+import type { Dispatcher } from "./dispatcher.ts";
+import type { RequestOptions } from "../options.ts";
+import type { Round } from "./quorum-reads.ts";
+import type { Answered } from "../replies.ts";
+import type { Target } from "./target.ts";
+import type { Mutation, Named, Writer } from "./writer.ts";
+
+export interface AskOptions extends RequestOptions {
+  /** For how long the node may wait before it answers; 0 by default. */
+  readonly waitMs?: number;
+  /** A retryable refusal that ends the request all the same. */
+  readonly lastingCode?: ErrorCode;
+  /** The request changes something outside the store, so a lost attempt leaves its outcome unknown. */
+  readonly changes?: boolean;
+}
+
+/** The parts of a client that its exchanges use. */
+export interface ExchangeDeps {
+  readonly dispatcher: Dispatcher;
+  readonly writer: Writer;
+  /** For whom a restricted view writes. A node believes only its own HTTP interface. */
+  readonly principal: string | undefined;
+  /** The default time-out of a request. */
+  readonly timeoutMs: number;
+  /** Asks for cluster time, and resolves whether or not an answer comes. */
+  readonly refreshTime: () => Promise<void>;
+}
+
+const ABORTED = "aborted by the caller";
+
+/** Ties a call to its caller's promise and abort signal. As closures, this took a third of a put's memory. */
+abstract class Exchange<Answer> implements CallOptions {
+  abstract readonly changes: boolean;
+  readonly target: Target;
+  readonly timeoutMs: number;
+  readonly waitMs: number;
+  readonly lastingCode: ErrorCode | undefined;
+  giveUpMs = 0;
+  protected readonly deps: ExchangeDeps;
+  readonly #signal: AbortSignal | undefined;
+  #onAbort: (() => void) | undefined;
+  #promise: { resolve(answer: Answer): void; reject(error: KvdError): void } | undefined;
+  #call: Call | undefined;
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions) {
+    this.deps = deps;
+    this.target = target;
+    this.timeoutMs = options.timeoutMs ?? deps.timeoutMs;
+    this.waitMs = options.waitMs ?? 0;
+    this.lastingCode = options.lastingCode;
+    this.#signal = options.signal;
+  }
+
+  abstract request(id: number, timeoutMs: number): Request;
+  abstract settle(reply: Reply): void;
+  abstract fail(final: Failure): void;
+
+  /** Call once. */
+  run(nowMs: number): Promise<Answer> {
+    this.giveUpMs = nowMs + this.timeoutMs;
+    return new Promise((resolve, reject) => {
+      this.#promise = { resolve, reject };
+      if (this.#signal !== undefined) this.#listen(this.#signal);
+      this.start();
+    });
+  }
+
+  protected start(): void {
+    if (this.#signal?.aborted === true) this.fail(failure("timeout", "not_applied", ABORTED));
+    else this.#call = this.deps.dispatcher.start(this);
+  }
+
+  protected abort(): void {
+    if (this.#call !== undefined) this.deps.dispatcher.abandon(this.#call, ABORTED);
+  }
+
+  protected end(outcome: Answer | KvdError): void {
+    if (this.#onAbort !== undefined) this.#signal?.removeEventListener("abort", this.#onAbort);
+    if (outcome instanceof KvdError) this.#promise?.reject(outcome);
+    else this.#promise?.resolve(outcome);
+  }
+
+  #listen(signal: AbortSignal): void {
+    this.#onAbort = () => this.abort();
+    signal.addEventListener("abort", this.#onAbort, { once: true });
+  }
+}
+
+/** Asks for something that needs no request id. */
+export class Question extends Exchange<Reply> {
+  readonly changes: boolean;
+  readonly request: CallOptions["request"];
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, request: CallOptions["request"]) {
+    super(deps, target, options);
+    this.changes = options.changes ?? false;
+    this.request = request;
+  }
+
+  settle(reply: Reply): void {
+    this.end(reply);
+  }
+
+  fail(final: Failure): void {
+    this.end(new KvdError(final));
+  }
+}
+
+/** A linearizable get of the present. With a round it first tries a stale one, which that round may confirm. */
+export class Get extends Exchange<Reply> {
+  readonly changes = false;
+  readonly #key: Uint8Array;
+  #round: Round | undefined;
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, key: Uint8Array) {
+    super(deps, target, options);
+    this.#key = key;
+    this.#round = deps.dispatcher.quorumReads.join();
+  }
+
+  request(id: number, timeoutMs: number): Request {
+    const consistency = this.#round === undefined ? LINEARIZABLE : STALE;
+    return { kind: "get", id, timeoutMs, key: this.#key, consistency };
+  }
+
+  settle(reply: Reply): void {
+    const round = this.#round;
+    if (round === undefined) return this.end(reply);
+    const { quorumReads } = this.deps.dispatcher;
+    if (!round.hasEnded) return quorumReads.waitFor(round, this.giveUpMs, () => this.settle(reply));
+    const { id, body, applied, revision, leader, servedBy } = reply;
+    if (round.confirms(applied))
+      return this.end({ id, body, applied, revision, leader, servedBy, freshness: LINEARIZABLE });
+    if (round.hasIndex) quorumReads.pause();
+    this.#round = undefined;
+    this.start();
+  }
+
+  /** While its value waits for the round, it has no call to abandon. Only its first end counts. */
+  protected override abort(): void {
+    super.abort();
+    this.fail(failure("timeout", "not_applied", ABORTED));
+  }
+
+  fail(final: Failure): void {
+    this.end(new KvdError(final));
+  }
+}
+
+/** Asks the cluster to execute an operation. */
+export class Change extends Exchange<Result & Answered> {
+  readonly changes = true;
+  readonly #mutation: Mutation;
+  readonly #named: Named;
+
+  constructor(deps: ExchangeDeps, target: Target, options: AskOptions & Named, mutation: Mutation) {
+    super(deps, target, options);
+    this.#mutation = mutation;
+    this.#named = options;
+  }
+
+  request(id: number, timeoutMs: number): Request {
+    return this.deps.writer.request(this.#mutation, id, timeoutMs, this.deps.principal);
+  }
+
+  settle(reply: Reply): void {
+    const { body } = reply;
+    this.deps.writer.finish(this.#mutation, "answered");
+    if (body.kind !== "result" || body.result.kind !== this.#mutation.operation.kind)
+      return this.end(surprising(reply));
+    // The result was decoded for this caller, so it can be extended in place. A copy took a tenth of a put's time.
+    const answer = body.result as Result & { servedBy: string; repeated?: true };
+    answer.servedBy = reply.servedBy;
+    if (body.repeated !== undefined) answer.repeated = body.repeated;
+    this.end(answer);
+  }
+
+  fail(final: Failure): void {
+    const { writer, refreshTime } = this.deps;
+    if (writer.canDateAnew(this.#mutation, final)) return void refreshTime().then(() => this.start());
+    writer.finish(this.#mutation, final.outcome);
+    // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.
+    if (final.code === "expired") void refreshTime();
+    this.end(new KvdError(verdictOnRepeat(final, this.#named), writer.requestIdText(this.#mutation)));
+  }
+}
+
+/** Returns the body of a reply. Throws unless it has the expected kind. */
+export function expectBody<Kind extends ReplyBody["kind"]>(
+  reply: Reply,
+  kind: Kind,
+): Extract<ReplyBody, { kind: Kind }> {
+  if (reply.body.kind !== kind) throw surprising(reply);
+  return reply.body as Extract<ReplyBody, { kind: Kind }>;
+}
+
+function surprising(reply: Reply): KvdError {
+  const message = `${reply.servedBy} sent an unexpected reply of kind ${reply.body.kind}`;
+  return new KvdError(failure("bad_request", "unknown", message));
+}

@@ -1,0 +1,389 @@
+import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+import { MESSAGE_BYTES_MAX } from "../../base/limits.ts";
+import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../base/seams.ts";
+import { type Silence, silenceText } from "../../transport/echo.ts";
+import { HINT, hintText, isOfOtherCluster } from "../../transport/handshake/hint.ts";
+import { HostNames } from "../../transport/host-names.ts";
+import type { Credentials } from "../../transport/handshake/keyring.ts";
+import { DATAGRAM_BYTES_SAFE } from "../../transport/packets/packet.ts";
+import { RTT_INITIAL_MS } from "../../transport/delivery/rtt.ts";
+import type {
+  Admission,
+  DownReason,
+  LinkHandler,
+  LinkId,
+  TransportFactory,
+  TransportService,
+} from "../../transport/service.ts";
+import { decodeReply, encodeRequest } from "../../wire/client-codec.ts";
+import { decodeHelloReply, encodeHello } from "../../wire/members/hello-codec.ts";
+import type { HelloReply } from "../../wire/members/hello-messages.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { ClusterTime } from "./cluster-time.ts";
+import type { Directory, KnownNode } from "./directory.ts";
+import { Patience } from "./patience.ts";
+
+type Welcome = Extract<HelloReply, { kind: "welcome" }>;
+
+const LINKS_MAX = 1024;
+const IDLE_TIMEOUT_MS = 5_000;
+/** A silent node gets a probe after `probeMs`, and counts as dead after `silenceMs`. */
+const PRESSING = { probeMs: 150, silenceMs: 400 };
+/** Longer times for links that only wait, so that thousands of watchers do not keep a node busy with probes. */
+const WAITING = { probeMs: 500, silenceMs: 1_300 };
+/** A node that went silent is not tried again before this. */
+const REOPEN_MS = 200;
+/** A host whose name is not known is looked up again after this long. */
+const UNKNOWN_HOST_MS = 1_000;
+/** A node that said no is not likely to change its mind soon. */
+const REFUSED_MS = 2_000;
+/** How long to wait before sending to a link whose queue was full. */
+const FULL_MS = 10;
+const OTHER_CLUSTER =
+  "belongs to another cluster than the one that this client has used; if the cluster was restored or made anew, start the client again";
+const PROBE = encodeRequest({ kind: "ping", id: 0 });
+/** A burst of requests leaves in parts of this length. */
+const PART = 64;
+/**
+ * The length of a burst's first part. It is short for reads, because the node is idle until it arrives. Changes gain
+ * more from sharing a commit.
+ */
+const FIRST_READS = 32;
+const FIRST_CHANGES = 96;
+
+export interface LinksDeps {
+  readonly network: Network;
+  readonly openTransport: TransportFactory;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly crypto: Crypto;
+  /** Absent where hosts are IP addresses only. */
+  readonly lookup?: Lookup;
+  /** The key for an encrypted cluster. Without it the links are plain. */
+  readonly credentials?: Credentials | undefined;
+  /** Reads the key again, after a node has refused it. Undefined if that fails. */
+  readonly readCredentials?: (() => Credentials | undefined) | undefined;
+  /** The largest datagram that leaves this machine in one piece; absent: the size that every path carries. */
+  readonly unfragmentedBytes?: (to: Address) => number;
+}
+
+/** Receives the events of the links. */
+export interface LinksHandler {
+  onReply(reply: Reply, node: KnownNode): void;
+  /** The requests of this turn are about to leave. */
+  onFlush(): void;
+  /** A link came up: requests that waited for one may leave. */
+  onOpen(): void;
+  /** The link to `node` is gone, and with it the answers to what was sent on it. */
+  onLost(node: KnownNode): void;
+}
+
+export interface LinksOptions {
+  readonly directory: Directory;
+  readonly time: ClusterTime;
+  readonly handler: LinksHandler;
+}
+
+/** One socket, and a link to each node that is worth talking to. */
+export class Links implements LinkHandler {
+  readonly #directory: Directory;
+  readonly #time: ClusterTime;
+  readonly #handler: LinksHandler;
+  readonly #deps: LinksDeps;
+  readonly #transport: TransportService;
+  readonly #byLink = new Map<LinkId, KnownNode>();
+  readonly #names: HostNames;
+  readonly #patience = new Patience();
+  /** Nodes that may be older than 0.3.0. Those take the verifier of any key as its whole proof. */
+  readonly #mayBeOlder = new Set<KnownNode>();
+  #credentials: Credentials | undefined;
+  #isFlushDue = false;
+  #requestsOfTurn = 0;
+  /** Empty until the first welcome. From then on, the client accepts only nodes of this cluster. */
+  clusterId: Uint8Array = EMPTY_BYTES;
+  /** The reason of the last node that refused this client. */
+  lastRefusal: string | undefined;
+  /** The code of a call that fails because all nodes refuse this client. */
+  refusalCode: "forbidden" | "foreign_cluster" = "forbidden";
+
+  constructor(options: LinksOptions, deps: LinksDeps) {
+    this.#directory = options.directory;
+    this.#time = options.time;
+    this.#handler = options.handler;
+    this.#deps = deps;
+    this.#credentials = deps.credentials;
+    const { network, openTransport, random, crypto } = deps;
+    this.#names = new HostNames(deps.lookup);
+    this.#transport = openTransport(
+      {
+        receiveBufferBytes: network.receiveBufferBytes,
+        linksMax: LINKS_MAX,
+        messageBytesMax: MESSAGE_BYTES_MAX,
+        isSameHost: isLoopback,
+        unfragmentedBytes: deps.unfragmentedBytes,
+        idleTimeoutMs: IDLE_TIMEOUT_MS,
+      },
+      { random, crypto, transmit: (to, datagram) => network.send(to, datagram), handler: this },
+    );
+    network.onDatagram((datagram, from) => this.#onDatagram(datagram, from));
+  }
+
+  get count(): number {
+    return this.#byLink.size;
+  }
+
+  open(node: KnownNode): void {
+    const nowMs = this.#deps.clock.nowMs();
+    const at = this.#names.at(node.address, () => this.#onNameFound(node));
+    if (at === undefined) {
+      node.phase = { kind: "closed", notBeforeMs: nowMs + UNKNOWN_HOST_MS };
+      return;
+    }
+    this.#directory.place(node, at);
+    const hello = encodeHello({ kind: "client", clusterId: this.clusterId });
+    const link = this.#transport.connect(at, hello, nowMs, this.#credentialsFor(node));
+    node.phase = { kind: "opening", link, sinceMs: nowMs };
+    this.#byLink.set(link, node);
+    this.flushSoon();
+  }
+
+  /** Queues one message; false when the link's queue is full. It leaves at the end of the turn. */
+  send(node: KnownNode, link: LinkId, payload: Uint8Array, nowMs: number): boolean {
+    if (!this.#transport.sendMessage(link, payload)) {
+      node.fullUntilMs = nowMs + FULL_MS;
+      return false;
+    }
+    this.flushSoon();
+    return true;
+  }
+
+  /**
+   * Call after each new request. A long burst leaves in parts, so that the node works on one while this process makes
+   * the next.
+   */
+  onRequest(changes: boolean): void {
+    const further = ++this.#requestsOfTurn - (changes ? FIRST_CHANGES : FIRST_READS);
+    if (further >= 0 && further % PART === 0) this.#transport.flush(this.#deps.clock.nowMs());
+  }
+
+  flushSoon(): void {
+    if (this.#isFlushDue) return;
+    this.#isFlushDue = true;
+    this.#deps.timers.soon(() => {
+      this.#handler.onFlush();
+      this.#isFlushDue = false;
+      this.#requestsOfTurn = 0;
+      this.#transport.flush(this.#deps.clock.nowMs());
+    });
+  }
+
+  tick(nowMs: number): void {
+    this.#transport.tick(nowMs);
+    this.#transport.flush(nowMs);
+  }
+
+  /** Probes the links that have been quiet while an answer is due, and gives up on the silent ones. */
+  watchSilence(nowMs: number): void {
+    this.#patience.tick(this.#directory.leader, nowMs);
+    for (const node of this.#directory.nodes()) {
+      if (node.phase.kind !== "up" || node.outstanding === 0) continue;
+      const { link } = node.phase;
+      const { probeMs, silenceMs } = node.outstanding > node.longPolls ? PRESSING : WAITING;
+      const quietMs = nowMs - node.quietSinceMs;
+      const stats = this.#transport.stats(link);
+      const rttMs = stats?.rttMs || RTT_INITIAL_MS;
+      if (quietMs >= Math.max(silenceMs, this.#patience.factorFor(node) * PRESSING.silenceMs, 8 * rttMs)) {
+        this.#patience.onSilent(node, nowMs);
+        this.#names.doubt(node.address);
+        this.#close(node, link, nowMs + REOPEN_MS);
+      } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
+        if (node.probedMs < node.quietSinceMs && node.outstanding > node.longPolls)
+          this.#alertAnother(node, nowMs);
+        node.probedMs = nowMs;
+        // The transport already repeats whatever is not acknowledged.
+        if (stats?.queuedBytes === 0) this.send(node, link, PROBE, nowMs);
+      }
+    }
+  }
+
+  /** Call after a pause of this process. Answers may still be unread, so no node counts as silent. */
+  forgiveSilence(nowMs: number): void {
+    for (const node of this.#directory.nodes()) node.quietSinceMs = nowMs;
+  }
+
+  close(): void {
+    for (const link of this.#byLink.keys()) this.#transport.close(link);
+    this.#byLink.clear();
+    this.#transport.flush(this.#deps.clock.nowMs());
+    this.#deps.network.close();
+  }
+
+  admit(): Admission {
+    return { kind: "ignore" };
+  }
+
+  onUp(link: LinkId, body: Uint8Array): void {
+    const node = this.#byLink.get(link);
+    if (node === undefined) return;
+    const nowMs = this.#deps.clock.nowMs();
+    const reply = decodeHelloReply(body);
+    if (typeof reply === "string" || reply.kind !== "welcome" || !this.#isOurCluster(reply)) {
+      this.#noteRefusal(node, typeof reply === "string" ? "is not a kvd node" : "belongs to another cluster");
+      this.#close(node, link, nowMs + REFUSED_MS);
+      return;
+    }
+    node.phase = { kind: "up", link };
+    node.refusals = 0;
+    node.obstacle = undefined;
+    this.#mayBeOlder.delete(node);
+    node.quietSinceMs = nowMs;
+    this.#learn(reply, node, nowMs);
+    this.#handler.onOpen();
+  }
+
+  onPayload(link: LinkId, payload: Uint8Array): void {
+    const node = this.#byLink.get(link);
+    if (node === undefined) return;
+    if (payload.length >= DATAGRAM_BYTES_SAFE) node.obstacle = undefined;
+    const reply = decodeReply(payload);
+    if (typeof reply === "string") {
+      this.lastRefusal = `${node.endpoint} answers in a form that this version does not know: ${reply}`;
+      return;
+    }
+    const { body } = reply;
+    if (body.kind === "failure" && body.failure.code === "forbidden" && this.#takeNewKey()) return;
+    this.#handler.onReply(reply, node);
+  }
+
+  onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void {
+    const node = this.#byLink.get(link);
+    if (node === undefined) return;
+    const isForeign = this.#isForeign(reason, detail);
+    if (reason === "hint" && !isForeign && this.#takeNewKey()) return;
+    const isWorthRetry = !this.#mayBeOlder.delete(node) && this.#isOlder(reason, detail);
+    if (isWorthRetry) this.#mayBeOlder.add(node);
+    // A node closes a link that has reached its greatest age, and takes the next one at once.
+    if (isWorthRetry || reason === "closed_by_peer") return this.#forget(node, link, 0);
+    if (reason === "no_answer" || reason === "silent") this.#names.doubt(node.address);
+    if (reason === "refused") this.#noteRefusal(node, `refused: ${refusalText(detail)}`);
+    if (reason === "hint") this.#noteRefusal(node, hintText(detail));
+    if (isForeign) this.#noteRefusal(node, OTHER_CLUSTER);
+    // A node that has just joined refuses every client until it has learned the principals.
+    const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);
+    if (isRefusal) node.refusals++;
+    if (isRefusal) this.refusalCode = isForeign ? "foreign_cluster" : "forbidden";
+    this.#forget(node, link, this.#deps.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
+  }
+
+  onSilence(link: LinkId, cause: Silence): void {
+    const node = this.#byLink.get(link);
+    if (node !== undefined) node.obstacle = { kind: "network", text: silenceText(cause) };
+  }
+
+  #noteRefusal(node: KnownNode, text: string): void {
+    node.obstacle = { kind: "refusal", text };
+    this.lastRefusal = `${node.endpoint} ${text}`;
+  }
+
+  /**
+   * If the key file has a new secret, closes all links, so that their calls are repeated under it. The key of another
+   * principal is ignored, because the cluster would not recognise its repeats.
+   */
+  #takeNewKey(): boolean {
+    const [old, read] = [this.#credentials, this.#deps.readCredentials?.()];
+    if (old?.kind !== "principal" || read?.kind !== "principal") return false;
+    if (read.id !== old.id || equalBytes(read.secret, old.secret)) return false;
+    this.#credentials = read;
+    for (const node of this.#directory.nodes()) node.refusals = 0;
+    for (const [link, node] of [...this.#byLink]) this.#close(node, link, 0);
+    return true;
+  }
+
+  #isForeign(reason: DownReason, detail: Uint8Array): boolean {
+    if (reason === "hint") return isOfOtherCluster(detail, this.clusterId);
+    const reply = reason === "refused" ? decodeHelloReply(detail) : "";
+    return typeof reply !== "string" && reply.kind === "refused" && reply.code === "foreign";
+  }
+
+  #credentialsFor(node: KnownNode): Credentials | undefined {
+    const credentials = this.#credentials;
+    const isWithoutPair = credentials?.kind === "principal" && this.#mayBeOlder.has(node);
+    return isWithoutPair ? { ...credentials, pair: undefined } : credentials;
+  }
+
+  /** Whether this is how an older node refuses a key pair. Forging it gains nothing: a newer node insists on the pair. */
+  #isOlder(reason: DownReason, detail: Uint8Array): boolean {
+    const credentials = this.#credentials;
+    const hasPair = credentials?.kind === "principal" && credentials.pair !== undefined;
+    return hasPair && reason === "hint" && detail[0] === HINT.wrongSecret;
+  }
+
+  /** Wakes a resting cluster, so that its election runs while this client still waits for the silent node. */
+  #alertAnother(silent: KnownNode, nowMs: number): void {
+    for (const [link, node] of this.#byLink) {
+      if (node !== silent && node.phase.kind === "up") return void this.send(node, link, PROBE, nowMs);
+    }
+    const closed = this.#directory.nextToOpen(nowMs);
+    if (closed !== undefined) this.open(closed);
+  }
+
+  #onNameFound(node: KnownNode): void {
+    if (node.phase.kind !== "closed") return;
+    if (this.#names.at(node.address) === undefined) {
+      node.obstacle = { kind: "network", text: "has a host name that is not known here" };
+      this.lastRefusal = `the host '${node.address.host}' is not known`;
+      return;
+    }
+    node.phase = { kind: "closed", notBeforeMs: 0 };
+    this.#handler.onOpen();
+  }
+
+  #onDatagram(datagram: Uint8Array, from: Address): void {
+    const nowMs = this.#deps.clock.nowMs();
+    const node = this.#directory.at(from);
+    if (node !== undefined) node.quietSinceMs = nowMs;
+    this.#transport.receive(datagram, from, nowMs);
+    this.flushSoon();
+  }
+
+  #isOurCluster(welcome: Welcome): boolean {
+    return this.clusterId.length === 0 || equalBytes(this.clusterId, welcome.clusterId);
+  }
+
+  #learn(welcome: Welcome, node: KnownNode, nowMs: number): void {
+    this.clusterId = welcome.clusterId;
+    node.name = welcome.node;
+    this.#directory.members = welcome.members.map((hint) => ({
+      name: hint.name,
+      ...this.#directory.named(hint).address,
+    }));
+    const { leader } = welcome;
+    this.#time.learn(welcome.timeMs, nowMs, leader?.name === welcome.node);
+    if (leader !== undefined) this.#directory.leader = this.#directory.named(leader);
+    else if (this.#directory.leader === node) this.#directory.leader = undefined;
+  }
+
+  #close(node: KnownNode, link: LinkId, notBeforeMs: number): void {
+    this.#transport.close(link);
+    this.#forget(node, link, notBeforeMs);
+    this.flushSoon();
+  }
+
+  #forget(node: KnownNode, link: LinkId, notBeforeMs: number): void {
+    this.#byLink.delete(link);
+    node.phase = { kind: "closed", notBeforeMs };
+    this.#directory.depose(node);
+    this.#handler.onLost(node);
+  }
+}
+
+/** A loopback address: datagrams to it never touch a wire, and may be large. */
+export function isLoopback(address: Address): boolean {
+  return address.host.startsWith("127.") || address.host === "::1";
+}
+
+function refusalText(detail: Uint8Array): string {
+  const reply = decodeHelloReply(detail);
+  return typeof reply !== "string" && reply.kind === "refused" ? reply.message : "no reason given";
+}

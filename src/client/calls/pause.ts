@@ -1,0 +1,14 @@
+import type { Timers } from "../../base/seams.ts";
+
+/** Resolves after a time, or as soon as the signal fires. */
+export function pause(timers: Pick<Timers, "after">, delayMs: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      timer.cancel();
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = timers.after(delayMs, end);
+    signal?.addEventListener("abort", end);
+  });
+}

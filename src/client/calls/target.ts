@@ -1,0 +1,51 @@
+import type { GroupId } from "../../base/ids.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { Address } from "../../base/seams.ts";
+import type { Operation } from "../../kv/command.ts";
+import { keysOfOperation } from "../../kv/operation-keys.ts";
+import { locateTogether } from "../../kv/shards/location.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import { ownerOf } from "../../kv/shards/map.ts";
+import type { Scope } from "../../kv/shards/shard.ts";
+import { entryFor } from "../../kv/shards/shard.ts";
+import { invalidAddressReason } from "../endpoint-text.ts";
+import { misuse } from "../arguments/misuse.ts";
+
+/** Where a request goes: to the leader (possibly forwarded), to any replica, or to one specific node. */
+export type Target = (
+  | { readonly kind: "leader" }
+  | { readonly kind: "replica" }
+  | { readonly kind: "node"; readonly address: Address }
+) & {
+  /**
+   * The group; home by default. A function finds it in the map for each attempt, and the request then waits for a move.
+   * Otherwise `moved` ends the request.
+   */
+  readonly group?: GroupId | ((map: ShardMap) => GroupId);
+  /** Restricts a range or a watch to these shards. */
+  readonly scope?: Scope;
+};
+
+/** The same target, in the group that serves this key. */
+export function atKey({ kind }: { readonly kind: "leader" | "replica" }, key: Uint8Array): Target {
+  return { kind, group: (map) => ownerOf(map, key) };
+}
+
+/** The leader of the group that executes an operation. Home judges one that spans tags, since the map may be old. */
+export function executorOf(operation: Operation): Target {
+  const group = (map: ShardMap): GroupId => {
+    if (map.prefixes.length === 0) return GROUP_ZERO;
+    const location = locateTogether(map.prefixes, keysOfOperation(operation));
+    return "shard" in location
+      ? (entryFor(map.prefixes, location.prefix)?.owners[location.shard] ?? GROUP_ZERO)
+      : GROUP_ZERO;
+  };
+  return { kind: "leader", group };
+}
+
+/** Targets one node. Throws `bad_request` for an invalid address. */
+export function nodeAt(address: Address): Target {
+  const reason = invalidAddressReason(address);
+  if (reason !== undefined) throw misuse(reason);
+  return { kind: "node", address };
+}

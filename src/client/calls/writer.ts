@@ -1,0 +1,103 @@
+import type { Failure, Outcome } from "../../base/errors.ts";
+import type { Clock } from "../../base/seams.ts";
+import type { Operation } from "../../kv/command.ts";
+import { encodeCommand } from "../../wire/commands/command-codec.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import type { ClusterTime } from "./cluster-time.ts";
+import type { ChangeOptions, ChosenIdentity } from "../options.ts";
+import type { RequestId } from "../arguments/request-id.ts";
+import { formatRequestId } from "../arguments/request-id.ts";
+import { SequenceWindow } from "./sequence-window.ts";
+
+/** The options with which a caller gives a change its id. */
+export type Named = Pick<ChangeOptions, "requestId" | "identity">;
+
+/** The state of a change across its attempts. The first attempt fixes its id and its bytes. */
+export interface Mutation {
+  readonly operation: Operation;
+  readonly repeatableMs: number;
+  /** Undefined when the caller named the request. */
+  readonly sequence: number | undefined;
+  readonly chosen: ChosenIdentity | undefined;
+  id: RequestId | undefined;
+  command: Uint8Array | undefined;
+  isDatedAnew: boolean;
+}
+
+/** Gives each change of one client its request id, and tracks which results the cluster may forget. */
+export class Writer {
+  readonly #client: Uint8Array;
+  readonly #time: ClusterTime;
+  readonly #clock: Clock;
+  readonly #window = new SequenceWindow();
+
+  /** `client` is 16 random bytes, never used by another. */
+  constructor(client: Uint8Array, time: ClusterTime, clock: Clock) {
+    this.#client = client;
+    this.#time = time;
+    this.#clock = clock;
+  }
+
+  /** `repeatableMs` counts unless the options name the request. */
+  begin(operation: Operation, repeatableMs: number, { requestId, identity }: Named): Mutation {
+    const isOwn = requestId === undefined && identity === undefined;
+    return {
+      operation,
+      repeatableMs: identity?.repeatableMs ?? repeatableMs,
+      sequence: isOwn ? this.#window.next() : undefined,
+      chosen: identity,
+      id: requestId,
+      command: undefined,
+      isDatedAnew: false,
+    };
+  }
+
+  /** The request of one attempt. Call only once cluster time is known. */
+  request(mutation: Mutation, id: number, timeoutMs: number, principal?: string): Request {
+    mutation.command ??= this.#encode(mutation);
+    const request = { kind: "mutate", id, timeoutMs, command: mutation.command, forwarded: false } as const;
+    return principal === undefined ? request : { ...request, principal };
+  }
+
+  /**
+   * Returns true if `refusal` says that the deadline is too far ahead, and the next attempt gets a new one. This
+   * happens at most once for each change. The first node contacted may have reported a wrong cluster time.
+   */
+  canDateAnew(mutation: Mutation, refusal: Failure): boolean {
+    if (refusal.code !== "deadline_too_far" || refusal.outcome !== "not_applied") return false;
+    const isFixed = mutation.sequence === undefined && mutation.chosen === undefined;
+    if (isFixed || mutation.isDatedAnew) return false;
+    mutation.isDatedAnew = true;
+    mutation.id = undefined;
+    mutation.command = undefined;
+    return true;
+  }
+
+  finish(mutation: Mutation, outcome: Outcome | "answered"): void {
+    if (this.#window.hasDoubts) this.#window.expire(this.#time.at(this.#clock.nowMs()));
+    if (mutation.sequence === undefined) return;
+    if (outcome === "unknown" && mutation.id !== undefined) {
+      this.#window.doubt(mutation.sequence, mutation.id.deadlineMs);
+    } else {
+      this.#window.finish(mutation.sequence);
+    }
+  }
+
+  /** The id for repeating the change; undefined if it was never sent. */
+  requestIdText(mutation: Mutation): string | undefined {
+    return mutation.id === undefined ? undefined : formatRequestId(mutation.id);
+  }
+
+  #encode(mutation: Mutation): Uint8Array {
+    // An id from the caller belongs to another client, whose other requests this one cannot acknowledge.
+    const acknowledged = mutation.sequence === undefined ? 0 : this.#window.acknowledged;
+    mutation.id ??= {
+      client: mutation.chosen?.client ?? this.#client,
+      sequence: mutation.chosen?.sequence ?? mutation.sequence ?? 0,
+      // A time-out may have a fraction, but a deadline is an integer.
+      deadlineMs: Math.ceil(this.#time.at(this.#clock.nowMs()) + mutation.repeatableMs),
+    };
+    const { client, sequence, deadlineMs } = mutation.id;
+    return encodeCommand({ client, sequence, acknowledged, deadlineMs }, mutation.operation);
+  }
+}

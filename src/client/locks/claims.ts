@@ -1,0 +1,88 @@
+import { failure, KvdError } from "../../base/errors.ts";
+import type { Clock, Timers } from "../../base/seams.ts";
+import { contenderKey } from "./contenders.ts";
+import { Deadline } from "../arguments/deadline.ts";
+import { bytesOf } from "../arguments/key-bytes.ts";
+import { type LockQueue, type LockQueueDeps, type NewContender, waitingFor } from "./lock-queue.ts";
+import type { ClaimOptions, RequestOptions } from "../options.ts";
+import type { Claim } from "../replies.ts";
+
+/** The timeout for leaving the queue after the caller's own timeout has passed. */
+const LEAVE_MS = 2_000;
+/** The default timeout. */
+const TIMEOUT_MS = 5_000;
+
+export interface ClaimsDeps extends LockQueueDeps {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Creates the key, or takes over the one that this lease already has. */
+  readonly stand: (entry: NewContender, options: RequestOptions) => Promise<Standing>;
+  /** Deletes the key if it was changed last at this revision. */
+  readonly leave: (key: Uint8Array, revision: number, options: RequestOptions) => Promise<void>;
+}
+
+/** A key in the queue: created at `token`, last changed at `revision`. */
+export interface Standing {
+  readonly token: number;
+  readonly revision: number;
+}
+
+/**
+ * Queues for a lock with a lease that the caller keeps alive. A second call with the same lease takes over
+ * the existing place, which the first call can then no longer give up. Returns undefined if the lock is still
+ * taken after `waitMs`. Rejects with `lease_not_found` if the place is lost. An error with outcome `unknown`
+ * may leave a place behind, which expires with the lease.
+ */
+export async function claimPlace(
+  wanted: { readonly name: Uint8Array; readonly leaseId: number },
+  options: ClaimOptions,
+  queue: LockQueue,
+  deps: ClaimsDeps,
+): Promise<Claim | undefined> {
+  const { name, leaseId } = wanted;
+  const { waitMs = 0, timeoutMs = TIMEOUT_MS } = options;
+  const deadline = new Deadline({ ...options, timeoutMs: waitMs + timeoutMs }, deps);
+  const key = contenderKey(name, leaseId);
+  const ended = new AbortController();
+  const lost = new AbortController();
+  try {
+    deadline.check(waitingFor(name));
+    // This request ignores the abort signal, so that the place is known and can be given up below.
+    const entry = { key, value: bytesOf(options.value ?? ""), leaseId };
+    const { token, revision } = await deps.stand(entry, { timeoutMs });
+    if (waitMs > 0) void whenLost(deps.whenDeleted(key, revision + 1, ended.signal), lost);
+    const lease = {
+      lost: lost.signal,
+      get isHeld() {
+        return !lost.signal.aborted;
+      },
+    };
+    const leave = (): Promise<void> =>
+      deps.leave(key, revision, { timeoutMs: LEAVE_MS }).catch(() => undefined);
+    const over = new AbortController();
+    const timer = deps.timers.after(waitMs, () => over.abort());
+    if (waitMs === 0) over.abort();
+    const turn = await queue
+      .turn({ name, key, token, lease, leave }, deadline, over.signal)
+      .finally(() => timer.cancel());
+    if (turn.kind === "lost") throw lostPlace(leaseId);
+    return turn.kind === "mine" ? { key, token, leaseId, revision: turn.revision } : undefined;
+  } finally {
+    ended.abort();
+    deadline.end();
+  }
+}
+
+/** Ends a long wait as soon as the waiter's own key is deleted. */
+async function whenLost(deleted: Promise<boolean>, lost: AbortController): Promise<void> {
+  try {
+    if (await deleted) lost.abort();
+  } catch {
+    // The watch failed. The next read of the queue shows whether the key exists.
+  }
+}
+
+function lostPlace(leaseId: number): KvdError {
+  const message = `lease ${leaseId} has lost its place in the queue: the lease has ended, or its key was deleted`;
+  return new KvdError(failure("lease_not_found", "not_applied", message));
+}

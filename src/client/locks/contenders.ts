@@ -1,0 +1,46 @@
+import { concatBytes } from "../../base/bytes.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import type { RangeItem } from "../../wire/reply-messages.ts";
+import { bytesOf } from "../arguments/key-bytes.ts";
+import { misuse } from "../arguments/misuse.ts";
+import type { Bytes } from "../options.ts";
+import type { Holder } from "../replies.ts";
+
+const LEASE_DIGITS = 16;
+const decoder = new TextDecoder();
+
+/**
+ * A holder of or waiter for a lock: a key NAME/LEASE attached to that lease. Its token is the key's creation
+ * revision, which is unique. The lowest token holds the lock.
+ */
+export type Contender = Holder;
+
+/** The name of a lock or election as bytes. Throws `bad_request` if it is empty. */
+export function lockName(name: Bytes): Uint8Array {
+  const bytes = bytesOf(name);
+  if (bytes.length === 0) throw misuse("a lock needs a name");
+  return bytes;
+}
+
+export function contenderKey(name: Uint8Array, leaseId: number): Uint8Array {
+  return concatBytes([name, bytesOf(`/${leaseId.toString(16).padStart(LEASE_DIGITS, "0")}`)]);
+}
+
+/** The range that contains the contenders' keys. `contenderOf` filters out other keys in it. */
+export function contenderInterval(name: Uint8Array): KeyInterval {
+  return { start: concatBytes([name, bytesOf("/0")]), end: concatBytes([name, bytesOf("/g")]) };
+}
+
+/** Reads a key as a contender. Undefined for unrelated keys and for other locks below the same name. */
+export function contenderOf(name: Uint8Array, { key, record }: RangeItem): Contender | undefined {
+  const digits = decoder.decode(key.subarray(name.length + 1));
+  if (digits.length !== LEASE_DIGITS || !/^[0-9a-f]+$/.test(digits)) return undefined;
+  const { leaseId, createRevision, value } = record;
+  if (leaseId === 0 || Number.parseInt(digits, 16) !== leaseId) return undefined;
+  return { key, leaseId, token: createRevision, value };
+}
+
+/** Sorts contenders in queue order, the holder first. */
+export function inOrder(contenders: Iterable<Contender>): readonly Contender[] {
+  return [...contenders].sort((left, right) => left.token - right.token);
+}

@@ -1,0 +1,114 @@
+import { failure, KvdError } from "../../base/errors.ts";
+import type { Clock, Timer, Timers } from "../../base/seams.ts";
+import { SuspensionClock } from "../../base/suspension-clock.ts";
+
+/**
+ * The share of its TTL for which a lease is trusted after a keep-alive was sent. Cluster time runs at most 1
+ * % faster than the leader's clock, and the clock rates of two machines differ by less than another 1 %.
+ */
+const RELIABLE_SHARE = 0.98;
+const KEEP_ALIVES_PER_TTL = 3;
+/** Paces the retries after a failed keep-alive. */
+const RETRIES_PER_TTL = 20;
+/** Caps the timeout of a keep-alive, which would otherwise grow with the TTL. */
+const KEEP_ALIVE_MS_MAX = 60_000;
+const RETRY_MS_MAX = 10_000;
+
+export interface HeldLeaseDeps {
+  readonly leaseId: number;
+  readonly ttlMs: number;
+  /** Sends one keep-alive. Rejects with a KvdError. */
+  readonly keepAlive: (timeoutMs: number) => Promise<void>;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/**
+ * A lease that is kept alive. It counts as lost when the cluster says so, or when it may have expired for
+ * lack of confirmed keep-alives. The client notices an expiry before the cluster does, never after. Loss is
+ * permanent.
+ */
+export class HeldLease {
+  readonly leaseId: number;
+  readonly #deps: HeldLeaseDeps;
+  readonly #lost = new AbortController();
+  #reliableUntilMs: number;
+  #renewal: Timer;
+  #deadline: Timer;
+  #isStopped = false;
+
+  /** `sentMs` is when the last confirmed keep-alive was sent. */
+  constructor(deps: HeldLeaseDeps, sentMs: number) {
+    this.leaseId = deps.leaseId;
+    // The lease runs out while this machine is suspended, too.
+    this.#deps = { ...deps, clock: new SuspensionClock(deps.clock) };
+    this.#reliableUntilMs = sentMs + deps.ttlMs * RELIABLE_SHARE;
+    this.#renewal = this.#renewAfter(deps.ttlMs / KEEP_ALIVES_PER_TTL);
+    this.#deadline = this.#awaitDeadline();
+  }
+
+  /** Aborted with a KvdError once the lease is lost; never after `stop`. */
+  get lost(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  /** Whether the lease is certain to be valid right now. */
+  get isHeld(): boolean {
+    if (this.#isStopped) return false;
+    // After a pause of the process, this may run before the timers fire.
+    if (this.#deps.clock.nowMs() >= this.#reliableUntilMs) this.#lose(unconfirmed(this.leaseId));
+    return !this.#lost.signal.aborted;
+  }
+
+  /** How long the lease is certain to last without another keep-alive, in ms; 0 once it is lost. */
+  get heldForMs(): number {
+    return this.isHeld ? this.#reliableUntilMs - this.#deps.clock.nowMs() : 0;
+  }
+
+  /** Stops the keep-alives and lets the lease expire. Idempotent. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#renewal.cancel();
+    this.#deadline.cancel();
+  }
+
+  #renewAfter(delayMs: number): Timer {
+    return this.#deps.timers.after(delayMs, () => this.#renew());
+  }
+
+  #awaitDeadline(): Timer {
+    const leftMs = Math.max(0, this.#reliableUntilMs - this.#deps.clock.nowMs());
+    return this.#deps.timers.after(leftMs, () => this.#lose(unconfirmed(this.leaseId)));
+  }
+
+  #renew(): void {
+    const { clock, ttlMs, keepAlive } = this.#deps;
+    const sentMs = clock.nowMs();
+    keepAlive(Math.max(1, Math.min(this.#reliableUntilMs - sentMs, KEEP_ALIVE_MS_MAX))).then(
+      () => {
+        if (!this.isHeld) return;
+        this.#reliableUntilMs = sentMs + ttlMs * RELIABLE_SHARE;
+        this.#deadline.cancel();
+        this.#deadline = this.#awaitDeadline();
+        this.#renewal = this.#renewAfter(Math.max(0, sentMs + ttlMs / KEEP_ALIVES_PER_TTL - clock.nowMs()));
+      },
+      (error: unknown) => {
+        if (!this.isHeld) return;
+        if (error instanceof KvdError && error.failure.code === "lease_not_found") this.#lose(error);
+        else this.#renewal = this.#renewAfter(Math.min(ttlMs / RETRIES_PER_TTL, RETRY_MS_MAX));
+      },
+    );
+  }
+
+  #lose(reason: KvdError): void {
+    if (this.#isStopped || this.#lost.signal.aborted) return;
+    this.#renewal.cancel();
+    this.#deadline.cancel();
+    this.#lost.abort(reason);
+  }
+}
+
+function unconfirmed(leaseId: number): KvdError {
+  const message = `lease ${leaseId} was not renewed in time; it may have ended`;
+  return new KvdError(failure("lease_not_found", "not_applied", message));
+}

@@ -1,0 +1,55 @@
+import type { Lock } from "./lock.ts";
+import type { Bytes, ChangeOptions, Fence, PutOptions } from "../options.ts";
+
+/** Stores the leader's value under its key. */
+export type Proclaim = (value: Bytes, options: PutOptions) => Promise<unknown>;
+
+/** An election that was won: a lock whose value says who leads. */
+export class Leadership {
+  readonly name: Bytes;
+  readonly key: Uint8Array;
+  /** Greater than the token of every earlier leader. */
+  readonly token: number;
+  readonly leaseId: number;
+  readonly #lock: Lock;
+  readonly #put: Proclaim;
+
+  constructor(lock: Lock, put: Proclaim) {
+    this.name = lock.name;
+    this.key = lock.key;
+    this.token = lock.token;
+    this.leaseId = lock.leaseId;
+    this.#lock = lock;
+    this.#put = put;
+  }
+
+  /** Aborted with a KvdError once the leadership is lost; never after `resign`. */
+  get lost(): AbortSignal {
+    return this.#lock.lost;
+  }
+
+  /** Whether the leadership is certain to be valid right now, by this process's clock. */
+  get isHeld(): boolean {
+    return this.#lock.isHeld;
+  }
+
+  /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
+  get heldForMs(): number {
+    return this.#lock.heldForMs;
+  }
+
+  /** Makes a write conditional on this leadership. */
+  get fence(): Fence {
+    return this.#lock.fence;
+  }
+
+  /** Publishes a new value to observers. Rejects with `fenced` if the leadership was lost. */
+  async proclaim(value: Bytes, options: ChangeOptions = {}): Promise<void> {
+    await this.#put(value, { ...options, leaseId: this.leaseId, fence: this.fence });
+  }
+
+  /** Passes the leadership on. Behaves like `Lock.release`. */
+  resign(): Promise<void> {
+    return this.#lock.release();
+  }
+}

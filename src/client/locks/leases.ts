@@ -1,0 +1,124 @@
+import { failure, KvdError } from "../../base/errors.ts";
+import type { Slot } from "../../base/ids.ts";
+import { LEASES_PAGE_MAX } from "../../base/limits.ts";
+import type { Clock, Timers } from "../../base/seams.ts";
+import { leaseOwner, mayRead, type Rights } from "../../kv/access/rights.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import type { Caller } from "../calls/caller.ts";
+import { expectBody } from "../calls/exchange.ts";
+import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
+import { HeldLease } from "./held-lease.ts";
+import { refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
+import { READ_NAMES } from "../arguments/option-names.ts";
+import type { ChangeOptions, GrantOptions, LeasesOptions, ReadOptions } from "../options.ts";
+import type { GrantReply, KeepAliveReply, LeaseReply, LeasesPage, RevokeReply } from "../replies.ts";
+
+export interface LeasesDeps {
+  readonly caller: Caller;
+  /** The highest applied slot that this client has seen. */
+  readonly token: () => Slot;
+  /** Undefined for an unrestricted client. */
+  readonly rights: Rights | undefined;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+interface Page {
+  readonly from: number;
+  readonly limit: number;
+  readonly keysMax?: number;
+}
+
+/** The leases of the cluster, and those that this client keeps alive. */
+export class Leases {
+  readonly #deps: LeasesDeps;
+  #held: HeldLease[] = [];
+
+  constructor(deps: LeasesDeps) {
+    this.#deps = deps;
+  }
+
+  grant(options: GrantOptions): Promise<GrantReply> {
+    return this.#deps.caller.change(() => {
+      const { ttlMs, leaseId = 0 } = options;
+      return { kind: "lease-grant", leaseId, ttlMs };
+    }, options);
+  }
+
+  keepAlive(leaseId: number, options: ChangeOptions): Promise<KeepAliveReply> {
+    return this.#deps.caller.change(() => ({ kind: "lease-keep-alive", leaseId }), options);
+  }
+
+  revoke(leaseId: number, options: ChangeOptions): Promise<RevokeReply> {
+    return this.#deps.caller.change(() => ({ kind: "lease-revoke", leaseId }), options);
+  }
+
+  /** Waits for one keep-alive, then keeps the lease alive until it is stopped. */
+  async keep(leaseId: number): Promise<HeldLease> {
+    const sentMs = this.#deps.clock.nowMs();
+    const { ttlMs } = await this.keepAlive(leaseId, {});
+    return this.hold({ leaseId, ttlMs }, sentMs);
+  }
+
+  /** Keeps a lease alive that was last confirmed by a request sent at `sentMs`. */
+  hold({ leaseId, ttlMs }: { readonly leaseId: number; readonly ttlMs: number }, sentMs: number): HeldLease {
+    const keepAlive = async (timeoutMs: number): Promise<void> => {
+      await this.keepAlive(leaseId, { timeoutMs });
+    };
+    const { clock, timers } = this.#deps;
+    const held = new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, sentMs);
+    this.#held = [...this.#held.filter((other) => other.isHeld), held];
+    return held;
+  }
+
+  /** Stops all keep-alives. */
+  stopAll(): void {
+    for (const held of this.#held) held.stop();
+    this.#held = [];
+  }
+
+  /** One page of all leases. Forbidden for a principal with a key prefix. */
+  async page(options: LeasesOptions): Promise<LeasesPage> {
+    refuseUnfit("option", options, READ_NAMES.leases);
+    if (this.#owner() !== undefined) {
+      const message = `principal ${this.#owner()} is restricted to a key prefix, and cannot list all leases`;
+      throw new KvdError(failure("forbidden", "not_applied", message));
+    }
+    return this.#page(options, {
+      from: wholeNumber(options.from ?? 0, "from"),
+      limit: options.limit ?? LEASES_PAGE_MAX,
+    });
+  }
+
+  async one(leaseId: number, options: ReadOptions): Promise<LeaseReply> {
+    const page = await this.#page(options, {
+      from: wholeNumber(leaseId, "a lease's id"),
+      limit: 1,
+      keysMax: LEASES_PAGE_MAX,
+    });
+    const { leases, more, ...answered } = page;
+    const found = leases.find(({ id }) => id === leaseId);
+    const { rights } = this.#deps;
+    if (found === undefined || rights === undefined) return { ...answered, lease: found };
+    if (this.#owner() !== undefined && found.owner !== this.#owner())
+      return { ...answered, lease: undefined };
+    return { ...answered, lease: { ...found, keys: found.keys.filter((key) => mayRead(rights, key)) } };
+  }
+
+  async #page(options: ReadOptions, { from, limit, keysMax = 0 }: Page): Promise<LeasesPage> {
+    const { caller, token } = this.#deps;
+    const consistency = consistencyOf(options, READ_NAMES.leases);
+    const request = (id: number, timeoutMs: number): Request => {
+      return { kind: "leases", id, timeoutMs, from, limit, keysMax, consistency: consistency(token()) };
+    };
+    const reply = await caller.ask(readTarget(options), request, options);
+    const { leases, more } = expectBody(reply, "leases");
+    return { leases, more, ...answeredAs(reply, options) };
+  }
+
+  /** The principal whose leases this client sees; undefined if it sees all. */
+  #owner(): string | undefined {
+    const { rights } = this.#deps;
+    return rights && leaseOwner(rights);
+  }
+}

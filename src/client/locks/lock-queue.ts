@@ -1,0 +1,129 @@
+import { KvdError } from "../../base/errors.ts";
+import type { Timers } from "../../base/seams.ts";
+import { type Contender, inOrder } from "./contenders.ts";
+import type { Deadline } from "../arguments/deadline.ts";
+import type { HeldLease } from "./held-lease.ts";
+import type { ReadOptions } from "../options.ts";
+
+/** The pause before a failed read is retried. */
+const PAUSE_MS = 250;
+
+/** The contenders for one lock, unordered. A missing one has left, or arrived after `revision`. */
+export interface Contenders {
+  readonly found: readonly Contender[];
+  readonly revision: number;
+}
+
+export interface NewContender {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly leaseId: number;
+}
+
+export interface LockQueueDeps {
+  readonly timers: Timers;
+  /** `keysOnly`: without their values. */
+  readonly contenders: (
+    name: Uint8Array,
+    options: ReadOptions & { readonly keysOnly: boolean },
+  ) => Promise<Contenders>;
+  /** Waits until the key is deleted, at `from` or later; false when `signal` ended the wait. */
+  readonly whenDeleted: (key: Uint8Array, from: number, signal: AbortSignal) => Promise<boolean>;
+}
+
+/** A contender's own place in the queue of a name. */
+export interface Place {
+  readonly name: Uint8Array;
+  readonly key: Uint8Array;
+  readonly token: number;
+  /** Whether the place still exists, as far as this process knows. */
+  readonly lease: Pick<HeldLease, "isHeld" | "lost">;
+  /** Leaves the queue, so that others need not wait for the lease to expire. Never rejects. */
+  readonly leave: () => Promise<void>;
+}
+
+/** A contender's position in the queue as of `revision`. */
+export type Turn =
+  | { readonly kind: "mine"; readonly revision: number }
+  | { readonly kind: "lost" }
+  | { readonly kind: "behind"; readonly key: Uint8Array; readonly revision: number };
+
+/**
+ * A queue of keys, each attached to a lease. The oldest key holds the lock. Each waiter watches only its
+ * predecessor, so a release wakes exactly one.
+ */
+export class LockQueue {
+  readonly #deps: LockQueueDeps;
+
+  constructor(deps: LockQueueDeps) {
+    this.#deps = deps;
+  }
+
+  /**
+   * Waits until the place holds the lock, is lost, or `over` fires. Leaves the queue on an error and on every
+   * result except `mine`.
+   */
+  async turn(place: Place, deadline: Deadline, over?: AbortSignal): Promise<Turn> {
+    try {
+      const turn = await this.#awaited(place, deadline, over);
+      if (turn.kind !== "mine") await place.leave();
+      return turn;
+    } catch (error) {
+      await place.leave();
+      throw error;
+    }
+  }
+
+  async #awaited(place: Place, deadline: Deadline, over: AbortSignal | undefined): Promise<Turn> {
+    for (;;) {
+      const turn = await this.#turnOf(place, deadline);
+      if (turn.kind !== "behind" || over?.aborted === true) return turn;
+      const ends = [deadline.signal, place.lease.lost, ...(over === undefined ? [] : [over])];
+      await this.#whenGone(turn, ends);
+    }
+  }
+
+  /** Reads the position in the queue, and retries through outages while the lease is held. */
+  async #turnOf({ name, token, lease }: Place, deadline: Deadline): Promise<Turn> {
+    for (;;) {
+      deadline.check(waitingFor(name));
+      if (!lease.isHeld) return { kind: "lost" };
+      try {
+        const options = { ...deadline.request, keysOnly: true };
+        const { found, revision } = await this.#deps.contenders(name, options);
+        const queue = inOrder(found);
+        const index = queue.findIndex((contender) => contender.token === token);
+        if (index === -1) return { kind: "lost" };
+        const before = queue[index - 1];
+        return before === undefined
+          ? { kind: "mine", revision }
+          : { kind: "behind", key: before.key, revision };
+      } catch (error) {
+        deadline.check(waitingFor(name));
+        if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
+        await new Promise<void>((resolve) => void this.#deps.timers.after(PAUSE_MS, resolve));
+      }
+    }
+  }
+
+  /** Waits until the predecessor's key is deleted or one of the signals fires. */
+  async #whenGone(turn: Extract<Turn, { kind: "behind" }>, signals: readonly AbortSignal[]): Promise<void> {
+    const either = new AbortController();
+    const end = (): void => either.abort();
+    for (const signal of signals) signal.addEventListener("abort", end, { once: true });
+    try {
+      if (signals.some(({ aborted }) => aborted)) return;
+      await this.#deps.whenDeleted(turn.key, turn.revision + 1, either.signal);
+    } catch (error) {
+      // The history was compacted. The caller reads the queue again.
+      if (!(error instanceof KvdError) || error.failure.code !== "compacted") throw error;
+    } finally {
+      for (const signal of signals) signal.removeEventListener("abort", end);
+    }
+  }
+}
+
+/** Describes the wait, for a timeout message. */
+export function waitingFor(name: Uint8Array): string {
+  return `waiting for the lock ${new TextDecoder().decode(name)}`;
+}

@@ -1,0 +1,101 @@
+import { failure, KvdError } from "../../base/errors.ts";
+import type { HeldLease } from "./held-lease.ts";
+import type { Bytes, Fence } from "../options.ts";
+
+/** The key and lease behind a lock. */
+export interface LockDeps {
+  readonly name: Bytes;
+  readonly key: Uint8Array;
+  readonly token: number;
+  readonly held: HeldLease;
+  /** Whether the key was deleted; false when `signal` ended the wait. */
+  readonly whenDeleted: (signal: AbortSignal) => Promise<boolean>;
+  /** Ends the lease, and with it the key. */
+  readonly revoke: () => Promise<void>;
+}
+
+type Phase = { readonly kind: "held" } | { readonly kind: "released" };
+
+/**
+ * An acquired lock. It is lost when its lease may have expired or its key is deleted; the next holder gets a
+ * greater token. Pass `fence` with protected writes: the cluster refuses them once the lock is lost, even
+ * before the holder knows.
+ */
+export class Lock {
+  readonly name: Bytes;
+  readonly key: Uint8Array;
+  /** Greater than the token of every earlier holder. */
+  readonly token: number;
+  readonly leaseId: number;
+  readonly #deps: LockDeps;
+  readonly #lost = new AbortController();
+  readonly #stop = new AbortController();
+  #phase: Phase = { kind: "held" };
+
+  constructor(deps: LockDeps) {
+    this.name = deps.name;
+    this.key = deps.key;
+    this.token = deps.token;
+    this.leaseId = deps.held.leaseId;
+    this.#deps = deps;
+    const { lost } = deps.held;
+    if (lost.aborted) this.#lose(lost.reason);
+    lost.addEventListener("abort", () => this.#lose(lost.reason), { once: true });
+    void this.#watchKey();
+  }
+
+  /** Aborted with a KvdError once the lock is lost; never after `release`. */
+  get lost(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  /** Whether the lock is certain to be held right now, by this process's clock. */
+  get isHeld(): boolean {
+    return this.#phase.kind === "held" && this.#deps.held.isHeld && !this.#lost.signal.aborted;
+  }
+
+  /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
+  get heldForMs(): number {
+    return this.isHeld ? this.#deps.held.heldForMs : 0;
+  }
+
+  /** Makes a write conditional on holding this lock. */
+  get fence(): Fence {
+    return { key: this.key, token: this.token };
+  }
+
+  /**
+   * Releases the lock. Rejects with a KvdError if that is not confirmed; the lock then expires with its
+   * lease. Idempotent.
+   */
+  async release(): Promise<void> {
+    if (this.#phase.kind === "released") return;
+    this.#phase = { kind: "released" };
+    this.#stop.abort();
+    this.#deps.held.stop();
+    try {
+      await this.#deps.revoke();
+    } catch (error) {
+      if (!(error instanceof KvdError) || error.failure.code !== "lease_not_found") throw error;
+    }
+  }
+
+  /** Notices a deleted key or a revoked lease without waiting for the next keep-alive. */
+  async #watchKey(): Promise<void> {
+    try {
+      if (!(await this.#deps.whenDeleted(this.#stop.signal))) return;
+    } catch {
+      // The watch failed. The keep-alives still detect a lost lease.
+      return;
+    }
+    const message = `the key of the lock with token ${this.token} is gone: its lease expired or was revoked`;
+    this.#lose(new KvdError(failure("lease_not_found", "not_applied", message)));
+  }
+
+  #lose(reason: unknown): void {
+    if (this.#phase.kind === "released" || this.#lost.signal.aborted) return;
+    this.#stop.abort();
+    this.#deps.held.stop();
+    this.#lost.abort(reason);
+  }
+}

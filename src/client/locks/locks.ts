@@ -1,0 +1,133 @@
+import { KvdError } from "../../base/errors.ts";
+import type { Clock } from "../../base/seams.ts";
+import { type ClaimsDeps, claimPlace } from "./claims.ts";
+import { contenderKey, inOrder, lockName } from "./contenders.ts";
+import { Deadline } from "../arguments/deadline.ts";
+import type { HeldLease } from "./held-lease.ts";
+import { bytesOf } from "../arguments/key-bytes.ts";
+import { Lock } from "./lock.ts";
+import { LockQueue, type NewContender, type Place, waitingFor } from "./lock-queue.ts";
+import { wholeNumber } from "../arguments/misuse.ts";
+import type { Bytes, ClaimOptions, LockOptions, ReadOptions, RequestOptions } from "../options.ts";
+import type { Claim, LockReply } from "../replies.ts";
+
+const TTL_MS = 15_000;
+/** The timeout for leaving the queue after the caller's own timeout has passed. */
+const LEAVE_MS = 2_000;
+
+/** The requests that locks are made of; all reject with a KvdError. */
+export interface LocksDeps extends ClaimsDeps {
+  readonly clock: Clock;
+  /** Grants a lease and keeps it alive. */
+  readonly holdNew: (ttlMs: number, options: RequestOptions) => Promise<HeldLease>;
+  /** Creates the key and returns its creation revision. */
+  readonly create: (entry: NewContender, options: RequestOptions) => Promise<number>;
+  readonly revoke: (leaseId: number, options: RequestOptions) => Promise<void>;
+}
+
+/** A place whose lease this process keeps alive. */
+interface OwnPlace extends Place {
+  readonly lease: HeldLease;
+}
+
+/** Locks as queues of keys that live as long as their leases. */
+export class Locks {
+  readonly #deps: LocksDeps;
+  readonly #queue: LockQueue;
+
+  constructor(deps: LocksDeps) {
+    this.#deps = deps;
+    this.#queue = new LockQueue(deps);
+  }
+
+  /** Waits for the lock. Rejects on timeout or abort. */
+  async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
+    const bytes = lockName(name);
+    const deadline = new Deadline(options, this.#deps);
+    try {
+      for (;;) {
+        const place = await this.#enter(bytes, options, deadline);
+        const turn = await this.#queue.turn(place, deadline);
+        if (turn.kind === "mine") return this.#lockAt(name, place, turn.revision);
+        // The lease expired during an outage, and the place with it. Queue again at the end.
+      }
+    } finally {
+      deadline.end();
+    }
+  }
+
+  /** Takes the lock if it is free; otherwise returns undefined. */
+  async tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
+    const bytes = lockName(name);
+    const deadline = new Deadline(options, this.#deps);
+    try {
+      const place = await this.#enter(bytes, options, deadline);
+      const turn = await this.#queue.turn(place, deadline, AbortSignal.abort());
+      return turn.kind === "mine" ? this.#lockAt(name, place, turn.revision) : undefined;
+    } finally {
+      deadline.end();
+    }
+  }
+
+  /** Takes the lock with a lease that the caller keeps alive. Undefined if it stays taken. */
+  claim(name: Bytes, leaseId: number, options: ClaimOptions): Promise<Claim | undefined> {
+    const wanted = { name: lockName(name), leaseId: wholeNumber(leaseId, "a lease's id") };
+    return claimPlace(wanted, options, this.#queue, this.#deps);
+  }
+
+  /** Returns the holder and the number of waiters. */
+  async holder(name: Bytes, options: ReadOptions): Promise<LockReply> {
+    const { found, revision } = await this.#deps.contenders(lockName(name), { ...options, keysOnly: false });
+    const [holder, ...waiters] = inOrder(found);
+    return { holder, waiters: waiters.length, revision };
+  }
+
+  /** Joins the queue. On failure, anything left in the queue expires with its lease. */
+  async #enter(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
+    deadline.check(waitingFor(name));
+    try {
+      return await this.#stand(name, options, deadline);
+    } catch (error) {
+      deadline.check(waitingFor(name));
+      throw notEntered(error);
+    }
+  }
+
+  async #stand(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
+    const lease = await this.#deps.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
+    const { leaseId } = lease;
+    const key = contenderKey(name, leaseId);
+    const value = bytesOf(options.value ?? "");
+    const leave = (): Promise<void> => this.#leave(lease);
+    try {
+      const token = await this.#deps.create({ key, value, leaseId }, deadline.request);
+      return { name, key, token, lease, leave };
+    } catch (error) {
+      await leave();
+      throw error;
+    }
+  }
+
+  /** `revision` is one at which the place held the lock. */
+  #lockAt(name: Bytes, { key, token, lease }: OwnPlace, revision: number): Lock {
+    const { whenDeleted, revoke } = this.#deps;
+    return new Lock({
+      name,
+      key,
+      token,
+      held: lease,
+      whenDeleted: (signal) => whenDeleted(key, revision + 1, signal),
+      revoke: () => revoke(lease.leaseId, {}),
+    });
+  }
+
+  async #leave(held: HeldLease): Promise<void> {
+    held.stop();
+    await this.#deps.revoke(held.leaseId, { timeoutMs: LEAVE_MS }).catch(() => undefined);
+  }
+}
+
+/** A failed request never gives the caller the lock, so the error needs no unknown outcome or request id. */
+function notEntered(error: unknown): unknown {
+  return error instanceof KvdError ? new KvdError({ ...error.failure, outcome: "not_applied" }) : error;
+}

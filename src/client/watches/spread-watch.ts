@@ -1,0 +1,220 @@
+import { equalBytes } from "../../base/bytes.ts";
+import { compacted, failure, hasCode, KvdError } from "../../base/errors.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { PAST_MOVES_MAX } from "../../base/limits.ts";
+import { shownKey } from "../../kv/key-text.ts";
+import { locate } from "../../kv/shards/location.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import { groupOf } from "../../kv/shards/map.ts";
+import { pause } from "../calls/pause.ts";
+import type { WatchEvent } from "../replies.ts";
+import type { WatchDeps, WatchPage, WatchPlan } from "./watch-poll.ts";
+import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
+import { MOVED_RETRY_MS } from "../calls/sections.ts";
+import { formatCursor } from "../spread/watch-cursor.ts";
+import type { Lane, WatchPosition } from "../spread/watch-position.ts";
+import { advanced, lanesOf, nextRevisionOf, placedMarks } from "../spread/watch-position.ts";
+
+/** After this many `moved` answers in a row with no move under way, assume that the map has dropped a needed move. */
+const LOST_AFTER = 100;
+
+/** A request of one lane, until its answer is taken. */
+interface LanePoll {
+  readonly lane: Lane;
+  readonly stop: AbortController;
+  outcome?: { readonly page: WatchPage } | { readonly error: unknown };
+}
+
+/**
+ * The changes of a watch whose keys are, or were, in several groups. It polls each group, and follows a shard to its
+ * next owner only when the former one has reported all of its changes.
+ */
+export class SpreadWatch {
+  readonly #plan: WatchPlan;
+  readonly #deps: WatchDeps;
+  readonly #signal: AbortSignal;
+  /** In the order in which they were begun, so that no busy group starves another. */
+  readonly #polls = new Map<string, LanePoll>();
+  #position: WatchPosition;
+  /** The lane whose page is being read, and the revision at which that page ends. */
+  #reading: { readonly lane: Lane; readonly next: number } | undefined;
+  /** A lane whose page ended within a revision. It goes on before all others, so that revisions stay whole. */
+  #unfinished: { readonly lane: Lane; readonly skip: number } | undefined;
+  #needsCursor: boolean;
+  #movedInARow = 0;
+  #onOutcome: (() => void) | undefined;
+
+  /** `from` is the revision that the watch had reached in home. It is ignored if the plan has a position. */
+  constructor(
+    plan: WatchPlan,
+    deps: WatchDeps,
+    { from, signal }: { readonly from: number; readonly signal: AbortSignal },
+  ) {
+    this.#plan = plan;
+    this.#deps = deps;
+    this.#signal = signal;
+    this.#position = plan.position ?? [{ start: plan.start, end: plan.end, from }];
+    this.#needsCursor = plan.position !== undefined;
+    signal.addEventListener("abort", () => this.#keepOnly(new Map()), { once: true });
+  }
+
+  /** Undefined while all keys have one tag, so that a revision says where the watch stands. */
+  get cursor(): string | undefined {
+    return this.#needsCursor ? formatCursor(this.#position) : undefined;
+  }
+
+  /** The first revision of a key that has not been reported. */
+  nextRevisionOf(key: Uint8Array): number {
+    return nextRevisionOf(this.#position, key);
+  }
+
+  /** Resolves to the first events, once every group has said where the watch begins. Rejects after the plan's time-out. */
+  async first(): Promise<readonly WatchEvent[]> {
+    let isLate = false;
+    const timer = this.#deps.timers.after(this.#plan.timeoutMs, () => {
+      isLate = true;
+    });
+    try {
+      for (;;) {
+        const events = await this.#page(0);
+        if (events !== undefined && this.#position.every(({ from }) => from > 0)) return events;
+        if (isLate || this.#signal.aborted)
+          throw new KvdError(
+            failure("timeout", "not_applied", "the groups of this watch have not all answered in time"),
+          );
+      }
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  /** The next events of any one group; empty after a wait for a move. Call `pass` for each of them. */
+  async next(): Promise<readonly WatchEvent[]> {
+    return (await this.#page(WAIT_MS)) ?? [];
+  }
+
+  /** An event is about to be reported. */
+  pass(event: WatchEvent): void {
+    if (this.#reading !== undefined && event.kind !== "progress" && event.endsRevision)
+      this.#position = advanced(this.#position, this.#reading.lane, event.revision + 1);
+  }
+
+  async #page(waitMs: number): Promise<readonly WatchEvent[] | undefined> {
+    this.#endPage();
+    const lanes =
+      this.#unfinished === undefined ? this.#lanes() : new Map([["unfinished", this.#unfinished.lane]]);
+    this.#keepOnly(lanes);
+    for (const [name, lane] of lanes)
+      if (!this.#polls.has(name) && !this.#signal.aborted) this.#polls.set(name, this.#poll(lane, waitMs));
+    const { lane, outcome } = (await this.#answered()) ?? {};
+    if (lane === undefined || outcome === undefined) return undefined;
+    if ("error" in outcome) return this.#onError(lane, outcome.error);
+    const { events: items, next, skip } = outcome.page;
+    const events = eventsOf(
+      items.filter(({ key, revision }) => revision >= this.nextRevisionOf(key)),
+      next,
+    );
+    this.#movedInARow = 0;
+    this.#reading = { lane, next };
+    this.#unfinished = skip === 0 ? undefined : { lane: { ...lane, from: next }, skip };
+    if (events[0]?.kind === "progress") this.#endPage();
+    return events;
+  }
+
+  #endPage(): void {
+    if (this.#reading !== undefined)
+      this.#position = advanced(this.#position, this.#reading.lane, this.#reading.next);
+    this.#reading = undefined;
+  }
+
+  #lanes(): ReadonlyMap<string, Lane> {
+    const map = this.#deps.map();
+    const marks = placedMarks(map, this.#position);
+    const sharded = marks.find(
+      ({ scope }) => scope !== undefined && locate([scope], this.#plan).kind === "spread",
+    )?.scope;
+    if (sharded !== undefined && !this.#needsCursor) this.#refuseForeignRevision(map, sharded.prefix);
+    this.#needsCursor ||= sharded !== undefined;
+    this.#position = marks;
+    const gone = marks.find(({ group }) => group !== GROUP_ZERO && groupOf(map, group) === undefined);
+    if (gone !== undefined) throw forgotten(map, gone);
+    const starting = marks.filter(({ from }) => from === 0);
+    return lanesOf(map, starting.length > 0 ? starting : marks);
+  }
+
+  /** A watch over several tags can start from a revision only if home held all of them at that revision. */
+  #refuseForeignRevision(map: ShardMap, prefix: Uint8Array): void {
+    const before = this.#position
+      .filter(({ from }) => from > 1)
+      .map((mark) => ({ ...mark, from: mark.from - 1 }));
+    if (placedMarks(map, before).every(({ group }) => group === GROUP_ZERO)) return;
+    const message = `${shownKey(prefix)} is sharded, and each group counts its own revisions: resume from the cursor of a watch, not from a revision`;
+    throw new KvdError(failure("cross_shard", "not_applied", message));
+  }
+
+  #keepOnly(lanes: ReadonlyMap<string, Lane>): void {
+    for (const [name, { stop }] of this.#polls) {
+      if (lanes.has(name)) continue;
+      this.#polls.delete(name);
+      stop.abort();
+    }
+    this.#onOutcome?.();
+  }
+
+  #poll(lane: Lane, waitMs: number): LanePoll {
+    const { start, end, from, ...routing } = lane;
+    const { timers, ask } = this.#deps;
+    const poll: LanePoll = { lane, stop: new AbortController() };
+    const { signal } = poll.stop;
+    const request = pollRequest(this.#plan, this.#deps, {
+      start,
+      end,
+      from,
+      skip: this.#unfinished?.skip ?? 0,
+      waitMs,
+    });
+    void ask({ request, routing, waitMs, timeoutMs: waitMs + this.#plan.timeoutMs, signal })
+      .then(
+        (page) => {
+          poll.outcome = { page };
+        },
+        async (error: unknown) => {
+          // Only this lane waits for the move.
+          if (hasCode(error, "moved")) await pause(timers, MOVED_RETRY_MS, signal);
+          poll.outcome = { error };
+        },
+      )
+      .then(() => this.#onOutcome?.());
+    return poll;
+  }
+
+  /** Takes the first poll that has ended; undefined when the watch was closed. */
+  async #answered(): Promise<LanePoll | undefined> {
+    while (this.#polls.size > 0) {
+      for (const [name, poll] of this.#polls)
+        if (poll.outcome !== undefined && this.#polls.delete(name)) return poll;
+      await new Promise<void>((resolve) => {
+        this.#onOutcome = resolve;
+      });
+    }
+    return undefined;
+  }
+
+  #onError(lane: Lane, error: unknown): undefined {
+    if (!hasCode(error, "moved")) throw error;
+    // The lane may be cut anew, so its revision is read again from the start. The watch drops what it has reported.
+    this.#unfinished = undefined;
+    const map = this.#deps.map();
+    if (map.move === undefined && map.past.length === PAST_MOVES_MAX && ++this.#movedInARow > LOST_AFTER)
+      throw forgotten(map, lane);
+  }
+}
+
+/** The changes of a lane are gone with their group, or the map no longer says where they are. */
+function forgotten({ past }: ShardMap, { from, scope }: Lane): KvdError {
+  const last = past.findLast(
+    ({ prefix, shards }) =>
+      scope !== undefined && equalBytes(prefix, scope.prefix) && (shards & scope.shards) !== 0n,
+  );
+  return new KvdError(compacted(from, Math.max(from, last?.adoptedAt ?? 0) + 1));
+}

@@ -1,0 +1,73 @@
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX } from "../../base/limits.ts";
+import type { Timers } from "../../base/seams.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
+import type { Consistency, Request, Routing, WatchRequest } from "../../wire/request-messages.ts";
+import type { WatchOptions } from "../options.ts";
+import type { KeyChange, WatchEvent } from "../replies.ts";
+import type { WatchPosition } from "../spread/watch-position.ts";
+
+/** How long a node waits for a change before it reports progress. */
+export const WAIT_MS = 5_000;
+/** The pause before a failed poll is retried. */
+export const PAUSE_MS = 250;
+
+export type WatchPage = Extract<ReplyBody, { kind: "events" }>;
+
+/** One long-poll request of a watch. */
+export interface Poll {
+  readonly request: (id: number, timeoutMs: number) => Request;
+  /** Includes `waitMs`. */
+  readonly timeoutMs: number;
+  /** For how long the node may wait before it answers. */
+  readonly waitMs: number;
+  readonly signal: AbortSignal;
+  readonly routing?: Routing;
+}
+
+export interface WatchDeps {
+  /** One page, from whichever node can give it; rejects with a KvdError. */
+  readonly ask: (poll: Poll) => Promise<WatchPage>;
+  readonly timers: Timers;
+  /** The client's copy of the map. It is fetched again after each `moved` answer. */
+  readonly map: () => ShardMap;
+  /** How the current revision is read for a watch that starts now. */
+  readonly consistency: () => Consistency;
+}
+
+export interface WatchPlan extends KeyInterval {
+  /** The first revision to report; 0 means the next one. */
+  readonly from: number;
+  /** Takes the place of `from` when the watch goes on from a cursor. */
+  readonly position?: WatchPosition;
+  readonly previous: boolean;
+  readonly progress: boolean;
+  /** The timeout of the first reply. After that, the watch retries indefinitely. */
+  readonly timeoutMs: number;
+  readonly onOutage?: WatchOptions["onOutage"];
+}
+
+/** Makes the attempts of one poll. `place` may narrow the plan's interval. */
+export function pollRequest(
+  plan: WatchPlan,
+  { consistency }: WatchDeps,
+  place: Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs">,
+): Poll["request"] {
+  const page = { previous: plan.previous, limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX };
+  return (id, timeoutMs) => ({ kind: "watch", id, timeoutMs, ...place, ...page, consistency: consistency() });
+}
+
+/** An empty page becomes a progress event. */
+export function eventsOf(items: readonly EventItem[], next: number): readonly WatchEvent[] {
+  if (items.length === 0) return [{ kind: "progress", revision: next - 1 }];
+  return items.map((item, index) => {
+    const endsRevision = (items[index + 1]?.revision ?? next) > item.revision;
+    return { ...changeOf(item), previous: item.previous, endsRevision };
+  });
+}
+
+export function changeOf({ key, revision, previousRevision, record }: EventItem): KeyChange {
+  if (record === undefined) return { kind: "delete", key, revision, previousRevision };
+  return { kind: "put", key, revision, previousRevision, record };
+}

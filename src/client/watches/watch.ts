@@ -1,0 +1,168 @@
+import { type Failure, hasCode, KvdError } from "../../base/errors.ts";
+import { keyText, textBytes } from "../../kv/key-text.ts";
+import { pause } from "../calls/pause.ts";
+import type { WatchEvent } from "../replies.ts";
+import { SpreadWatch } from "./spread-watch.ts";
+import type { WatchDeps, WatchPlan } from "./watch-poll.ts";
+import { eventsOf, PAUSE_MS, pollRequest, WAIT_MS } from "./watch-poll.ts";
+
+type Phase =
+  | { readonly kind: "open" }
+  /** Closed by the caller. */
+  | { readonly kind: "closed" }
+  | { readonly kind: "failed"; readonly error: KvdError };
+
+/**
+ * A running watch, which can be iterated once. It reports every change exactly once and in order, even when
+ * nodes fail. The next page is requested only after the previous one was read, so a slow reader holds one
+ * page. The iteration ends on `close` or abort, and throws if the watch cannot continue.
+ */
+export class Watch implements AsyncIterable<WatchEvent> {
+  /**
+   * Resolves to the first watched revision. Every change requested after that is reported. Rejects with a
+   * KvdError if no node answers in time.
+   */
+  readonly started: Promise<number>;
+  readonly #plan: WatchPlan;
+  readonly #deps: WatchDeps;
+  readonly #stop = new AbortController();
+  readonly #onEnd: () => void;
+  #phase: Phase = { kind: "open" };
+  #first: Promise<readonly WatchEvent[]>;
+  #from: number;
+  #skip = 0;
+  /** Takes over when home answers that it does not have all of the keys. */
+  #spread: SpreadWatch | undefined;
+  /** The reported changes of revisions that are not complete. They come again if the keys are divided meanwhile. */
+  readonly #partial = new Map<string, number>();
+
+  /** `onEnd` is called once, when it has ended for whatever reason. */
+  constructor(plan: WatchPlan, deps: WatchDeps, onEnd: () => void) {
+    this.#plan = plan;
+    this.#deps = deps;
+    this.#onEnd = onEnd;
+    this.#from = plan.from;
+    this.#first = plan.position === undefined ? this.#ask(0, plan.timeoutMs) : this.#beginSpread().first();
+    this.started = this.#first.then(([event]) => this.#startOf(event));
+    // The iteration reports the same error.
+    this.started.catch(() => undefined);
+  }
+
+  /**
+   * Where to go on after the last whole revision that was reported: pass it as the option `cursor`. Undefined unless the
+   * watch spans several tags of a sharded prefix; then revisions do not say where it stands. Read it after `started`.
+   */
+  get cursor(): string | undefined {
+    return this.#spread?.cursor;
+  }
+
+  /** The first revision of this key that the watch will report. Call it after `started`, and before the iteration. */
+  async firstRevisionOf(key: Uint8Array): Promise<number> {
+    return this.#spread?.nextRevisionOf(key) ?? this.started;
+  }
+
+  /** Stops polling and ends the iteration. Idempotent. */
+  close(): void {
+    this.#end({ kind: "closed" });
+  }
+
+  /** Ends the watch, and makes the iteration throw. */
+  fail(reason: Failure): void {
+    this.#end({ kind: "failed", error: new KvdError(reason) });
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
+    try {
+      for (let page = await this.#firstPage(); page !== undefined; page = await this.#nextPage()) {
+        for (const event of page) {
+          if (this.#hasEnded()) return;
+          this.#spread?.pass(event);
+          if (event.kind === "progress" ? this.#plan.progress : this.#isNew(event)) yield event;
+        }
+      }
+    } finally {
+      this.close();
+    }
+  }
+
+  async #firstPage(): Promise<readonly WatchEvent[] | undefined> {
+    try {
+      return await this.#first;
+    } catch (error) {
+      if (this.#hasEnded()) return undefined;
+      throw error;
+    }
+  }
+
+  async #nextPage(): Promise<readonly WatchEvent[] | undefined> {
+    // Lets the first page be garbage-collected.
+    this.#first = Promise.resolve([]);
+    for (let failures = 0; !this.#hasEnded(); failures++) {
+      try {
+        return await (this.#spread?.next() ?? this.#ask(WAIT_MS, WAIT_MS + this.#plan.timeoutMs));
+      } catch (error) {
+        if (this.#hasEnded()) return undefined;
+        if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
+        if (failures === 0) this.#plan.onOutage?.(error);
+        await pause(this.#deps.timers, PAUSE_MS, this.#stop.signal);
+      }
+    }
+    return undefined;
+  }
+
+  async #ask(waitMs: number, timeoutMs: number): Promise<readonly WatchEvent[]> {
+    const { start, end } = this.#plan;
+    const request = pollRequest(this.#plan, this.#deps, {
+      start,
+      end,
+      from: this.#from,
+      skip: this.#skip,
+      waitMs,
+    });
+    try {
+      const reply = await this.#deps.ask({ request, timeoutMs, waitMs, signal: this.#stop.signal });
+      this.#from = reply.next;
+      this.#skip = reply.skip;
+      return eventsOf(reply.events, reply.next);
+    } catch (error) {
+      if (!hasCode(error, "moved")) throw error;
+      return this.#beginSpread().first();
+    }
+  }
+
+  #beginSpread(): SpreadWatch {
+    this.#spread = new SpreadWatch(this.#plan, this.#deps, { from: this.#from, signal: this.#stop.signal });
+    return this.#spread;
+  }
+
+  #isNew({ key, revision, endsRevision }: Exclude<WatchEvent, { kind: "progress" }>): boolean {
+    if (endsRevision && this.#partial.size === 0) return true;
+    const text = keyText(key);
+    const isNew = this.#partial.get(text) !== revision;
+    if (!endsRevision) this.#partial.set(text, revision);
+    else
+      for (const [other, at] of this.#partial)
+        if ((this.#spread?.nextRevisionOf(textBytes(other)) ?? revision + 1) > at)
+          this.#partial.delete(other);
+    return isNew;
+  }
+
+  /** The requested revision, or else the one after the store's revision at the start. */
+  #startOf(first: WatchEvent | undefined): number {
+    if (this.#plan.from > 0) return this.#plan.from;
+    return first === undefined ? this.#from : first.revision + 1;
+  }
+
+  /** Throws if the watch has failed. */
+  #hasEnded(): boolean {
+    if (this.#phase.kind === "failed") throw this.#phase.error;
+    return this.#phase.kind === "closed";
+  }
+
+  #end(phase: Phase): void {
+    if (this.#phase.kind !== "open") return;
+    this.#phase = phase;
+    this.#stop.abort();
+    this.#onEnd();
+  }
+}

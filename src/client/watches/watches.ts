@@ -1,0 +1,81 @@
+import { type Failure, failure, KvdError } from "../../base/errors.ts";
+import type { Slot } from "../../base/ids.ts";
+import { invalidKeyReason, invalidRangeReason } from "../../kv/arguments/invalid-key-reason.ts";
+import type { KeyInterval } from "../../kv/key-record.ts";
+import { consistencyOf } from "../arguments/freshness.ts";
+import { bytesOf, intervalOf, keyAfter } from "../arguments/key-bytes.ts";
+import { misuse, positiveRevision } from "../arguments/misuse.ts";
+import { READ_NAMES } from "../arguments/option-names.ts";
+import type { WatchOptions } from "../options.ts";
+import { parseCursor } from "../spread/watch-cursor.ts";
+import { Watch } from "./watch.ts";
+import type { WatchDeps } from "./watch-poll.ts";
+
+export interface WatchesDeps extends Omit<WatchDeps, "consistency"> {
+  /** The highest applied slot that this client has seen. */
+  readonly token: () => Slot;
+  /** The default timeout of a watch's first reply. */
+  readonly timeoutMs: number;
+}
+
+/** The watches of one client. */
+export class Watches {
+  readonly #deps: WatchesDeps;
+  readonly #open = new Set<Watch>();
+
+  constructor(deps: WatchesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Throws a KvdError for invalid options. */
+  begin(options: WatchOptions): Watch {
+    const consistency = consistencyOf(options, READ_NAMES.watch);
+    const { signal, from, cursor } = options;
+    if (from !== undefined && cursor !== undefined)
+      throw misuse("from and cursor exclude each other; name one");
+    const interval = watchedInterval(options);
+    const plan = {
+      ...interval,
+      from: from === undefined ? 0 : positiveRevision(from),
+      ...(cursor === undefined ? {} : { position: parseCursor(String(cursor).trim(), interval) }),
+      previous: options.previous ?? false,
+      progress: options.progress ?? false,
+      timeoutMs: options.timeoutMs ?? this.#deps.timeoutMs,
+      onOutage: options.onOutage,
+    };
+    const { ask, timers, map } = this.#deps;
+    const deps = { ask, timers, map, consistency: () => consistency(this.#deps.token()) };
+    const close = (): void => watch.close();
+    const watch = new Watch(plan, deps, () => {
+      this.#open.delete(watch);
+      signal?.removeEventListener("abort", close);
+    });
+    this.#open.add(watch);
+    signal?.addEventListener("abort", close);
+    if (signal?.aborted === true) close();
+    return watch;
+  }
+
+  /** Makes every iteration throw, so that readers do not mistake this for a normal end. */
+  failAll(): void {
+    const reason = failure("unavailable", "not_applied", "the client was closed");
+    for (const watch of this.#open) watch.fail(reason);
+  }
+}
+
+function watchedInterval(options: WatchOptions): KeyInterval {
+  if (options.key === undefined) {
+    const interval = intervalOf(options);
+    refuse(invalidRangeReason(interval));
+    return interval;
+  }
+  if (options.prefix !== undefined || options.start !== undefined || options.end !== undefined)
+    throw misuse("key cannot be combined with prefix, start or end");
+  const key = bytesOf(options.key);
+  refuse(invalidKeyReason(key));
+  return { start: key, end: keyAfter(key) };
+}
+
+function refuse(reason: Failure | undefined): void {
+  if (reason !== undefined) throw new KvdError(reason);
+}

@@ -1,0 +1,73 @@
+import type { VNode } from "preact";
+import { useMemo } from "preact/hooks";
+import { counted, figure } from "../../figures.ts";
+import type { ClusterReport, FindingReport } from "../../reports.ts";
+import { Activity } from "./activity.tsx";
+import { ClusterMap } from "./cluster-map.tsx";
+import { Facts } from "../facts.tsx";
+import { Groups } from "./groups.tsx";
+import { Members } from "./members.tsx";
+
+/** The cluster now, and the last hour of this node. */
+export function ClusterView({ report }: { readonly report: ClusterReport }): VNode {
+  const { members, findings } = report;
+  const advice = findings.filter(({ severity }) => severity === "advice");
+  const activity = useMemo(() => <Activity members={members} />, [members.map(({ name }) => name).join()]);
+  return (
+    <>
+      <Summary report={report} />
+      <Findings label="Alarms" findings={findings.filter((finding) => !advice.includes(finding))} />
+      <section class="card cluster">
+        <ClusterMap report={report} />
+        <Members members={members} />
+      </section>
+      {report.groups.length > 0 && <Groups groups={report.groups} />}
+      {activity}
+      {advice.length > 0 && (
+        <details>
+          <summary>{counted(advice.length, "piece")} of advice</summary>
+          <Findings label="Advice" findings={advice} />
+        </details>
+      )}
+    </>
+  );
+}
+
+function Summary({ report }: { readonly report: ClusterReport }): VNode {
+  const { leader, ledFor, outage, members, spareVoters } = report;
+  const answering = members.filter(({ figures }) => figures !== undefined).length;
+  const facts = {
+    Answering: `${answering} of ${members.length}`,
+    "Can lose": spareVoters === undefined ? "–" : counted(spareVoters, "voter"),
+    Keys: figure(report.keys),
+    [report.groups.length === 0 ? "Revisions/s" : "Home revs/s"]: figure(report.revisionsPerSecond),
+  };
+  return (
+    <section class="summary">
+      <div>
+        <h1>{outage === undefined ? `${leader} leads` : "The cluster is unavailable"}</h1>
+        <p class="muted">{outage ?? (ledFor && `elected ${ledFor} ago`)}</p>
+      </div>
+      <Facts facts={facts} />
+    </section>
+  );
+}
+
+function Findings(props: { readonly label: string; readonly findings: readonly FindingReport[] }): VNode {
+  return (
+    <ul class="findings" aria-label={props.label}>
+      {props.findings.map(({ severity, subject, evidence, consequence, remedy }, index) => (
+        <li key={index} class={`notice ${severity}`}>
+          <span class="pill">{severity}</span>
+          <div>
+            <strong>
+              {subject}: {evidence}
+            </strong>
+            <p class="muted">{consequence}</p>
+          </div>
+          <code>{remedy.replaceAll("; ", "\n")}</code>
+        </li>
+      ))}
+    </ul>
+  );
+}

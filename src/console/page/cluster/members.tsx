@@ -1,0 +1,74 @@
+import type { VNode } from "preact";
+import { figure } from "../../figures.ts";
+import type { MemberFigures, MemberReport, PathReport } from "../../reports.ts";
+import { colourOf } from "../theme.ts";
+
+/** Smaller losses would be shown as 0.0 %. */
+const LOSS_MIN = 0.001;
+
+const COLUMNS = Object.entries<(figures: MemberFigures) => string>({
+  "Slots behind": ({ lagSlots }) => figure(lagSlots),
+  "Writes/s": ({ writesPerSecond }) => figure(writesPerSecond),
+  "Reads/s": ({ readsPerSecond }) => figure(readsPerSecond),
+  "Write p99": ({ writeP99Ms }) => figure(writeP99Ms, "ms"),
+  "Sync p99": ({ syncP99Ms }) => figure(syncP99Ms, "ms"),
+  Stored: ({ stored }) => stored,
+});
+
+const TONES: Readonly<Record<string, string>> = {
+  leader: "good",
+  follower: "plain",
+  learner: "plain",
+  "no answer": "critical",
+};
+
+/** A row for each member. On a narrow screen each row becomes a block, labelled by `data-label`. */
+export function Members({ members }: { readonly members: readonly MemberReport[] }): VNode {
+  return (
+    <table class="members" aria-label="Members">
+      <thead>
+        <tr>
+          <th class="name">Member</th>
+          <th class="role">Role</th>
+          {COLUMNS.map(([label]) => (
+            <th key={label}>{label}</th>
+          ))}
+          <th class="paths">Round trip to</th>
+        </tr>
+      </thead>
+      <tbody>
+        {members.map(({ name, endpoint, role, figures, paths }) => (
+          <tr key={name} class={figures === undefined ? "silent" : ""}>
+            <th scope="row" class="name">
+              <strong class={`swatch ${colourOf(name, members)}`}>{name}</strong>{" "}
+              <small class="muted">{figures?.version}</small>
+              <p class="muted">{endpoint}</p>
+            </th>
+            <td class="role">
+              <span class={`pill ${TONES[role] ?? "warning"}`}>{role}</span>
+            </td>
+            {COLUMNS.map(([label, of]) => (
+              <td key={label} data-label={label}>
+                {figures === undefined ? "–" : of(figures)}
+              </td>
+            ))}
+            <td class="paths" data-label="Round trip to">
+              {paths.map((path) => (
+                <Path key={path.to} {...path} />
+              ))}
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function Path({ to, up, rttMs, loss }: PathReport): VNode {
+  return (
+    <p>
+      <span class="muted">{to}</span> {up ? figure(rttMs, "ms") : <span class="title critical">no link</span>}
+      {loss >= LOSS_MIN && <span class="title warning"> {(100 * loss).toFixed(1)}% lost</span>}
+    </p>
+  );
+}

@@ -1,0 +1,62 @@
+import type { VNode } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { type Pages, type Problem, problemOf } from "../../api.ts";
+import { Notice } from "../notice.tsx";
+
+/** One click makes at most this many requests, so that no search scans a large store unasked. */
+const REQUESTS_MAX = 25;
+
+export interface Paged<Item> {
+  /** Undefined until the first ones are loaded. */
+  readonly items?: readonly Item[];
+  readonly problem?: Problem;
+  /** Absent at the end of the list. */
+  readonly more?: () => void;
+}
+
+/** Shows a list `step` items at a time. When `trigger` changes, the old items stay until the new ones are there. */
+export function usePages<Item>(open: () => Pages<Item>, step: number, trigger: unknown): Paged<Item> {
+  const [paged, setPaged] = useState<Paged<Item>>({});
+  useEffect(() => {
+    const pages = open();
+    const loaded: Item[] = [];
+    let isOver = false;
+    const load = async (wanted: number): Promise<Paged<Item>> => {
+      for (let requests = 0; loaded.length <= wanted && requests < REQUESTS_MAX && !isOver; requests++) {
+        const page = await pages.next();
+        if (page.done) return { items: loaded };
+        loaded.push(...page.value);
+      }
+      const items = loaded.slice(0, wanted);
+      return { items, more: () => void show(items.length + step) };
+    };
+    const show = async (wanted: number): Promise<void> => {
+      const next = await load(wanted).catch((error) => ({ items: loaded, problem: problemOf(error) }));
+      if (!isOver) setPaged(next);
+      isOver ||= next.problem !== undefined;
+    };
+    void show(Math.max(step, paged.items?.length ?? 0));
+    return () => {
+      isOver = true;
+    };
+  }, [trigger]);
+  return paged;
+}
+
+interface EndProps {
+  readonly paged: Paged<unknown>;
+  readonly empty: string;
+  readonly more?: string;
+}
+
+/** The end of a list: a problem, a button for more, or the text for an empty list. */
+export function ListEnd({ paged, empty, more = "Show more" }: EndProps): VNode | null {
+  if (paged.problem !== undefined) return <Notice text={paged.problem.detail} />;
+  if (paged.items === undefined) return <p class="hint">Loading…</p>;
+  if (paged.more === undefined) return paged.items.length === 0 ? <p class="hint">{empty}</p> : null;
+  return (
+    <button type="button" class="entry more" onClick={paged.more}>
+      {more}
+    </button>
+  );
+}

@@ -1,0 +1,35 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { Rights } from "../../kv/access/rights.ts";
+
+/** The sender of a request, once that is known. */
+export interface Principal {
+  /** Idempotency keys are scoped by this id. Empty when no token is needed. */
+  readonly id: string;
+  /** Undefined: it may do everything. */
+  readonly rights: Rights | undefined;
+  /** Calls `end` once when the principal is no longer admitted, unless `until` has fired. */
+  readonly whenRevoked: (end: () => void, until: AbortSignal) => void;
+}
+
+/** The parts of a request that show who sent it. */
+export interface Credentials {
+  readonly headers: IncomingHttpHeaders;
+  /** Whether the request came over TLS. Otherwise its token may have leaked. */
+  readonly encrypted: boolean;
+  readonly remoteAddress: string;
+  /** Whether the route has the access `status`. */
+  readonly isForStatus?: boolean;
+}
+
+export type Admission =
+  | { readonly kind: "admitted"; readonly principal: Principal }
+  | { readonly kind: "refused"; readonly status: 401 | 403; readonly message: string };
+
+/** Finds out who sent a request, before its body is read. */
+export type Authenticate = (credentials: Credentials) => Promise<Admission>;
+
+/** The sender of a request that needs no token. */
+export const ANONYMOUS: Principal = { id: "", rights: undefined, whenRevoked: () => undefined };
+
+/** Admits every request with all rights. For loopback only. */
+export const admitAnonymous: Authenticate = async () => ({ kind: "admitted", principal: ANONYMOUS });

@@ -1,0 +1,163 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { Timer, Timers } from "../../base/seams.ts";
+import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../io/principal-token.ts";
+import type { PrincipalTable, Principal as StoredPrincipal } from "../../kv/access/principal.ts";
+import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
+import { HttpError } from "../http/http-error.ts";
+
+/** A principal that was revoked longer ago than this is admitted nowhere. */
+const AGE_MS_MAX = 1_000;
+/** At this age the table is refreshed in the background, while requests still use it. */
+const AGE_MS_RENEW = 400;
+/** How often it is checked that the principals of requests under way are still admitted. */
+const SWEEP_MS = 250;
+/** Verifiers that are remembered; beyond it all are forgotten. */
+const VERIFIERS_MAX = 4_096;
+
+const NEEDED = "a token is needed: Authorization: Bearer ID.SECRET; kvadm key create makes one";
+const PLAIN = "a token came over plain HTTP, where others can read it: use https, and rotate the token";
+/**
+ * One message for every reason: a caller that does not know the secret must not learn whether the id exists.
+ */
+const UNKNOWN = "the token is not valid: it is unknown, revoked, or was rotated";
+
+export interface AuthenticatorDeps {
+  /** The table of the node in this process. */
+  readonly table: () => PrincipalTable;
+  /** Lets that node confirm that no later table exists. Rejects when it cannot. */
+  readonly confirm: () => Promise<unknown>;
+  readonly timers: Timers;
+}
+
+/** A request that is under way for a principal. */
+interface Admitted {
+  readonly id: string;
+  readonly verifier: Uint8Array;
+  readonly end: () => void;
+}
+
+/**
+ * Authenticates requests by token, against the local node's table of principals, which is at most a second
+ * old. If no leader confirms the table, every request for data is refused.
+ */
+export class Authenticator {
+  readonly #deps: AuthenticatorDeps;
+  readonly #underWay = new Set<Admitted>();
+  /** The verifiers of tokens that were admitted, by their digests. Deriving one costs as much as a whole request. */
+  readonly #verifiers = new Map<string, Uint8Array>();
+  /** Runs only while requests are under way. */
+  #sweeping: Timer | undefined;
+  #confirming: Promise<unknown> | undefined;
+
+  constructor(deps: AuthenticatorDeps) {
+    this.#deps = deps;
+  }
+
+  /** Rejects with a 503 when this node cannot tell who may be admitted. */
+  readonly authenticate: Authenticate = async (credentials) => {
+    const { authorization } = credentials.headers;
+    if (authorization === undefined) return refused(401, NEEDED);
+    if (!credentials.encrypted && !isThisMachine(credentials.remoteAddress)) return refused(403, PLAIN);
+    const token = parseToken(bearerOf(authorization) ?? "");
+    if (token === undefined) return refused(401, NEEDED);
+    if (credentials.isForStatus !== true) await this.#becomeFresh();
+    const { id } = token;
+    const digest = digestOf(token);
+    const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
+    const table = this.#deps.table();
+    const stored = table.get(id);
+    if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return refused(401, UNKNOWN);
+    if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
+    this.#verifiers.set(digest, verifier);
+    const { role, prefix } = stored;
+    return { kind: "admitted", principal: this.#principal({ id, role, prefix }, verifier) };
+  };
+
+  close(): void {
+    this.#sweeping?.cancel();
+    this.#underWay.clear();
+  }
+
+  #principal(rights: NonNullable<Principal["rights"]>, verifier: Uint8Array): Principal {
+    const { id } = rights;
+    return {
+      id,
+      rights,
+      whenRevoked: (end, until) => {
+        if (until.aborted) return;
+        const admitted = { id, verifier, end };
+        this.#underWay.add(admitted);
+        this.#sweeping ??= this.#deps.timers.every(SWEEP_MS, () => this.#sweep());
+        until.addEventListener("abort", () => this.#underWay.delete(admitted), { once: true });
+      },
+    };
+  }
+
+  async #becomeFresh(): Promise<void> {
+    const { ageMs = Number.POSITIVE_INFINITY } = this.#deps.table();
+    if (ageMs <= AGE_MS_RENEW) return;
+    const confirming = this.#confirm();
+    if (ageMs > AGE_MS_MAX) await confirming;
+    const after = this.#deps.table().ageMs ?? Number.POSITIVE_INFINITY;
+    if (after <= AGE_MS_MAX) return;
+    const message = "this node cannot check tokens now: no leader confirms its list of principals; try again";
+    throw new HttpError(503, "no_leader", message, { retryable: true, headers: { "Retry-After": "1" } });
+  }
+
+  /** One confirmation at a time serves all requests that wait. When it fails, the table's age shows it. */
+  #confirm(): Promise<unknown> {
+    this.#confirming ??= this.#deps
+      .confirm()
+      .catch(() => undefined)
+      .finally(() => {
+        this.#confirming = undefined;
+      });
+    return this.#confirming;
+  }
+
+  #sweep(): void {
+    if (this.#underWay.size === 0) {
+      this.#sweeping?.cancel();
+      this.#sweeping = undefined;
+      return;
+    }
+    const table = this.#deps.table();
+    for (const admitted of this.#underWay) {
+      const stored = table.get(admitted.id);
+      if (stored !== undefined && isGood(stored, admitted.verifier, table.timeMs)) continue;
+      this.#underWay.delete(admitted);
+      admitted.end();
+    }
+    // Without requests nothing else renews the table, and open streams would be judged by an old one.
+    if ((table.ageMs ?? AGE_MS_MAX) > AGE_MS_RENEW) void this.#confirm();
+  }
+}
+
+/**
+ * Where no token is needed, a token that comes over plain HTTP is still refused, so that its owner learns of
+ * the leak.
+ */
+export function tokenOverPlain({ headers, encrypted }: Credentials): Admission | undefined {
+  const isBearer = !encrypted && bearerOf(headers.authorization ?? "") !== undefined;
+  return isBearer ? refused(403, PLAIN) : undefined;
+}
+
+/** Whether the request comes from this machine, and so has never crossed a network. */
+function isThisMachine(remoteAddress: string): boolean {
+  return /^(?:::ffff:)?127\.|^::1$/.test(remoteAddress);
+}
+
+function isGood({ verifier, former }: StoredPrincipal, presented: Uint8Array, timeMs: number): boolean {
+  if (equalVerifiers(verifier, presented)) return true;
+  return former !== undefined && timeMs < former.untilMs && equalVerifiers(former.verifier, presented);
+}
+
+export function bearerOf(
+  authorization: NonNullable<IncomingHttpHeaders["authorization"]>,
+): string | undefined {
+  return /^Bearer +(\S+) *$/i.exec(authorization)?.[1];
+}
+
+function refused(status: 401 | 403, message: string): Admission {
+  return { kind: "refused", status, message };
+}

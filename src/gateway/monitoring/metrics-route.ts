@@ -1,0 +1,41 @@
+import type { HealthOptions } from "./health-routes.ts";
+import { nodeMetrics } from "./node-metrics.ts";
+import type { Route } from "../http/route.ts";
+import { TEXT } from "../http/schemas.ts";
+
+const STATUS_MS = 2_000;
+/** The text format that every version of Prometheus reads. */
+const TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+export interface MetricsOptions extends HealthOptions {
+  /** Returns the figures of the process. Without it they are left out. */
+  readonly processMetrics?: () => Promise<string>;
+}
+
+/** `/metrics` shows figures, but no keys or values, so it needs no principal. */
+export function metricsRoute(options: MetricsOptions): Route {
+  return {
+    method: "GET, HEAD",
+    path: "/metrics",
+    access: "none",
+    bodyBytesMax: 0,
+    parameters: [],
+    document: {
+      tag: "health",
+      summary: "Returns the metrics of this node and its process, for Prometheus.",
+      replies: { 200: { describe: "one sample per line", content: { "text/plain": TEXT } } },
+    },
+    plan: () => ({
+      touches: [],
+      act: async ({ client }) => {
+        const status = await client.status(options.address, { timeoutMs: STATUS_MS });
+        const parts = await Promise.all([nodeMetrics(status), options.processMetrics?.() ?? ""]);
+        return {
+          status: 200,
+          headers: { "Cache-Control": "no-store" },
+          body: { kind: "bytes", type: TYPE, bytes: new TextEncoder().encode(parts.join("")) },
+        };
+      },
+    }),
+  };
+}

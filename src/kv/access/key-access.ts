@@ -1,0 +1,23 @@
+import { compareBytes, equalBytes, prefixEnd } from "../../base/bytes.ts";
+import type { KeyInterval } from "../key-record.ts";
+
+/** The keys that a request reads or writes. */
+export interface KeyAccess extends KeyInterval {
+  readonly access: "read" | "write";
+}
+
+/** The access to one key. */
+export function keyAccess(access: KeyAccess["access"], key: Uint8Array): KeyAccess {
+  // The smallest key above it: nothing lies between.
+  const end = new Uint8Array(key.length + 1);
+  end.set(key);
+  return { access, start: key, end };
+}
+
+/** Whether all keys of the interval start with the prefix. */
+export function isWithin(prefix: Uint8Array, { start, end }: KeyInterval): boolean {
+  if (prefix.length === 0) return true;
+  if (!equalBytes(start.subarray(0, prefix.length), prefix)) return false;
+  const last = prefixEnd(prefix);
+  return last === undefined || (end !== undefined && compareBytes(end, last) <= 0);
+}

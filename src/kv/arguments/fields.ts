@@ -1,0 +1,129 @@
+import type { Failure } from "../../base/errors.ts";
+import { invalidKeyReason, invalidValueReason } from "./invalid-key-reason.ts";
+import { invalidLeaseIdReason, invalidLifetimeReason, invalidTtlReason } from "./invalid-lifetime-reason.ts";
+import type { KeyRecord } from "../key-record.ts";
+import type {
+  Change,
+  Compare,
+  Condition,
+  Entry,
+  Extent,
+  Fence,
+  Lifetime,
+  StepAnswer,
+  TxnStep,
+} from "./operation-parts.ts";
+import type { Role } from "../access/principal.ts";
+
+/**
+ * The types of the fields that operations and results are made of. `wire/commands/field-codecs.ts` says how each travels,
+ * `kv/result-layout.ts` how those of results are stored.
+ */
+export interface FieldTypes {
+  readonly bytes: Uint8Array;
+  readonly bytesIfAny: Uint8Array | undefined;
+  readonly flag: boolean;
+  /** A safe integer from 0 on. */
+  readonly count: number;
+  /** A safe integer from 1 on. */
+  readonly positive: number;
+  readonly principalId: string;
+  /** Absent when it is empty. */
+  readonly owner: string;
+  readonly role: Role;
+  readonly condition: Condition;
+  readonly lifetime: Lifetime;
+  readonly fence: Fence;
+  readonly extent: Extent;
+  readonly entries: readonly Entry[];
+  readonly change: Change;
+  readonly compares: readonly Compare[];
+  readonly steps: readonly TxnStep[];
+  readonly record: KeyRecord | undefined;
+  readonly answers: readonly StepAnswer[];
+}
+
+export interface Field<Type extends keyof FieldTypes = keyof FieldTypes> {
+  readonly type: Type;
+  /**
+   * The field's number in the message, which never changes. A type with several scalars also takes the following
+   * numbers.
+   */
+  readonly number: number;
+  /** The field's name in error messages. */
+  readonly title: string;
+  /** Why no store accepts the value; absent: any will do. */
+  invalidReason?(value: FieldTypes[Type]): Failure | undefined;
+}
+
+export type Fields = Readonly<Record<string, Field>>;
+
+/** The types that a result may have. Results are stored, so that a repeated request gets the same answer. */
+export type StoredType = "flag" | "count" | "positive" | "bytesIfAny" | "record" | "answers";
+export type StoredFields = Readonly<Record<string, Field<StoredType>>>;
+
+/** An object with a value for each field. */
+export type ValuesOf<Declared extends Fields> = {
+  readonly [Name in keyof Declared]: FieldTypes[Declared[Name]["type"]];
+};
+
+/** A field of any type. The functions below are for those that several operations have. */
+export function field<Type extends keyof FieldTypes>(
+  type: Type,
+  number: number,
+  title: string,
+  invalidReason?: (value: FieldTypes[Type]) => Failure | undefined,
+): Field<Type> {
+  return invalidReason === undefined ? { type, number, title } : { type, number, title, invalidReason };
+}
+
+export function flag(number: number): Field<"flag"> {
+  return field("flag", number, "flag");
+}
+
+export function count(number: number, title: string): Field<"count"> {
+  return field("count", number, title);
+}
+
+export function key(number: number): Field<"bytes"> {
+  return field("bytes", number, "key", invalidKeyReason);
+}
+
+export function value(number: number): Field<"bytes"> {
+  return field("bytes", number, "value", invalidValueReason);
+}
+
+export function ttl(number: number): Field<"count"> {
+  return field("count", number, "time to live", invalidTtlReason);
+}
+
+export function leaseId(number: number): Field<"count"> {
+  return field("count", number, "lease id", invalidLeaseIdReason);
+}
+
+/** A condition on a key. It takes three numbers. */
+export function condition(number: number): Field<"condition"> {
+  return field("condition", number, "revision", (condition) =>
+    condition.kind === "value" ? invalidValueReason(condition.value) : undefined,
+  );
+}
+
+/** How long a key lives; takes two numbers. */
+export function lifetime(number: number): Field<"lifetime"> {
+  return field("lifetime", number, "lifetime", invalidLifetimeReason);
+}
+
+/** The lock that has to be held, or nothing is changed; takes two numbers. It is examined before all other fields. */
+export function fence(number: number): Field<"fence"> {
+  return field("fence", number, "fencing token");
+}
+
+/** The principal whose leases the operation finds, when that may access only some keys; absent: it finds all. */
+export function owner(number: number): Field<"owner"> {
+  return field("owner", number, "owner");
+}
+
+/** The record that a change replaced, if it was asked for. */
+export function previous(number: number): Field<"record"> {
+  return field("record", number, "record");
+}

@@ -1,0 +1,115 @@
+import type { KeyInterval, KeyRecord } from "../key-record.ts";
+
+/** How long a key lives after it is put; without one it stays. */
+export type Lifetime =
+  /** The key expires after `ttlMs` of cluster time, without a lease. */
+  | { readonly kind: "ttl"; readonly ttlMs: number }
+  /** The key ends with the lease. */
+  | { readonly kind: "lease"; readonly leaseId: number }
+  /** The key keeps its expiry. A new key lives for `newTtlMs`, or permanently if that is 0. */
+  | { readonly kind: "kept"; readonly newTtlMs: number };
+
+/** A key is changed only if its condition holds. */
+export type Condition =
+  /** The key was last changed at this revision; 0: the key is absent. */
+  | { readonly kind: "revision"; readonly revision: number }
+  /** There is a record, with exactly this value. */
+  | { readonly kind: "value"; readonly value: Uint8Array };
+
+/** A lock that must be held: the record of its key is the one that was made at the revision `token`. */
+export interface Fence {
+  readonly key: Uint8Array;
+  readonly token: number;
+}
+
+/** A change of keys that is done only while the lock is held, if one is named. */
+export interface Fenced {
+  readonly fence?: Fence;
+}
+
+/** How much of a range one request deletes: 10,000 keys at most. */
+export type Extent =
+  /** At most this many keys. The answer says whether there are more. */
+  | { readonly kind: "up-to"; readonly keys: number }
+  /** The whole range if it holds exactly this many keys, and otherwise nothing. */
+  | { readonly kind: "exactly"; readonly keys: number };
+
+export interface Entry {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly lifetime?: Lifetime;
+}
+
+/**
+ * How a value is made from the present one. Numbers are signed 64-bit decimal text; an absent key counts
+ * as 0 for `incr`, as empty for `append` and `prepend`, and as no document for `json-merge` (RFC 7386).
+ */
+export type Change =
+  | {
+      readonly kind: "incr" | "max" | "min" | "append" | "prepend" | "set-if-absent" | "json-merge";
+      readonly argument: Uint8Array;
+    }
+  /** Stores `argument` if the current value equals `expected`. */
+  | { readonly kind: "cas"; readonly expected: Uint8Array; readonly argument: Uint8Array };
+
+export type Relation = "=" | "!=" | "<" | ">";
+
+/**
+ * A condition on a key. For an absent key all numbers are 0, and the value is neither equal to, above nor below any
+ * other.
+ */
+export type Compare =
+  | { readonly target: "exists"; readonly key: Uint8Array; readonly exists: boolean }
+  | {
+      readonly target: "value";
+      readonly key: Uint8Array;
+      readonly relation: Relation;
+      readonly value: Uint8Array;
+    }
+  | {
+      readonly target: "version" | "create-revision" | "mod-revision";
+      readonly key: Uint8Array;
+      readonly relation: Relation;
+      readonly number: number;
+    };
+
+/** One operation of a transaction. A range is deleted whole. */
+export type TxnStep =
+  | {
+      readonly kind: "put";
+      readonly key: Uint8Array;
+      readonly value: Uint8Array;
+      readonly previous: boolean;
+      readonly lifetime?: Lifetime;
+    }
+  /** Answered like a put. `newTtlMs` applies only if this step creates the key; 0 makes it permanent. */
+  | {
+      readonly kind: "modify";
+      readonly key: Uint8Array;
+      readonly change: Change;
+      readonly previous: boolean;
+      readonly newTtlMs: number;
+    }
+  | { readonly kind: "delete"; readonly key: Uint8Array; readonly previous: boolean }
+  | ({ readonly kind: "delete-range" } & KeyInterval)
+  | { readonly kind: "get"; readonly key: Uint8Array };
+
+/** A transaction. Neither of its lists may change a key twice. */
+export interface Txn extends Fenced {
+  readonly compares: readonly Compare[];
+  readonly steps: readonly TxnStep[];
+  readonly otherwise: readonly TxnStep[];
+  readonly owner?: string;
+}
+
+/** The answer of one step of a transaction. */
+export type StepAnswer =
+  | {
+      readonly kind: "put";
+      readonly createRevision: number;
+      readonly version: number;
+      readonly previous: KeyRecord | undefined;
+    }
+  | { readonly kind: "delete"; readonly deleted: boolean; readonly previous: KeyRecord | undefined }
+  | { readonly kind: "delete-range"; readonly count: number }
+  | { readonly kind: "get"; readonly record: KeyRecord | undefined };

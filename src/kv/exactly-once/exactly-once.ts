@@ -1,0 +1,339 @@
+import { assert } from "../../base/assert.ts";
+import { copyBytes, equalBytes } from "../../base/bytes.ts";
+import { failure, type Outcome } from "../../base/errors.ts";
+import type { Slot } from "../../base/ids.ts";
+import { RESULT_GRACE_MS } from "../../base/limits.ts";
+import { SerialMap } from "../../base/serial-map.ts";
+import type { Binding } from "../bindings.ts";
+import { CLIENT_BYTES, type RequestIdentity } from "../command.ts";
+import { Heap } from "../heap.ts";
+import { keyText } from "../key-text.ts";
+import { type CommandOutcome, repeatedOutcome, storedOutcome } from "../outcome.ts";
+import type { ExecutedRecord } from "../slot-effects.ts";
+
+/** More rows than a slot adds, so that a backlog shrinks; few enough that no slot is slow. */
+const ROWS_DROPPED_PER_SLOT_MAX = 16;
+
+/** Expired rows wait this long for a slot that comes anyway, before the leader proposes one for them. */
+const ROWS_OVERDUE_MS = 60_000;
+
+/** Looking up this many sequences in vain costs less than listing a client's results. */
+const SKIPPED_SEQUENCES_MAX = 64;
+
+/** The records of one slot, as long as any of them may count. */
+interface ExecutedRow {
+  readonly slot: Slot;
+  /** Empty once the row is dropped. */
+  records: ExecutedRecord[];
+  /** Records that no later one of the same client has acknowledged. */
+  pending: number;
+  /** After this time none of the records counts. */
+  expiresMs: number;
+  dropped: boolean;
+}
+
+/** One client's latest record, and the results that it has not acknowledged. */
+interface ClientHistory {
+  readonly text: string;
+  /** For a client with a principal: the text of its id alone. */
+  readonly unboundText: string | undefined;
+  readonly client: Uint8Array;
+  /** The row of each result, by its sequence. Releasing a result then reads nothing that has left the processor's cache. */
+  readonly results: SerialMap<ExecutedRow>;
+  latest: ExecutedRecord | undefined;
+}
+
+/** Either the answer, or permission to execute. After executing, the caller calls `record`. */
+export type Verdict =
+  | { readonly kind: "answered"; readonly outcome: CommandOutcome }
+  | { readonly kind: "execute"; readonly history: ClientHistory };
+
+/**
+ * Recognises requests that were executed before. Only cluster time decides whether a record counts, so dropping a
+ * record late changes no answer. Each record carries its client's acknowledgement and keep-time so far. The stored
+ * rows therefore rebuild this table exactly: a row is dropped only when later rows supersede all of it, or when it is
+ * the oldest and has expired.
+ */
+export class ExactlyOnce {
+  readonly #clients = new Map<string, ClientHistory>();
+  readonly #superseded = new Heap<ExecutedRow>((left, right) => left.slot < right.slot);
+  /** Ascending by slot. Dropped rows stay in place until they make up half of the list. */
+  #rows: ExecutedRow[] = [];
+  /** Everything before it in `#rows` is dropped. */
+  #oldest = 0;
+  #droppedCount = 0;
+  #open: ExecutedRow | undefined;
+  /** The known client that was looked up last: most commands come in runs of one client's. */
+  #recent: ClientHistory | undefined;
+  /** The array with which it was looked up. Decoded commands of one client share it. */
+  #recentId: Uint8Array | undefined;
+  #size = 0;
+
+  /** `recovered`: all rows still stored, ascending by slot. */
+  constructor(recovered: Iterable<{ readonly slot: Slot; readonly records: readonly ExecutedRecord[] }>) {
+    for (const { slot, records } of recovered) {
+      for (const record of records) this.#hold(this.#historyOf(record.client), record, this.#openRow(slot));
+      this.closeSlot();
+    }
+  }
+
+  /** Results held for a repeat. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /**
+   * The cluster time at which a slot should be proposed to drop the oldest row; infinite without rows. It is late on
+   * purpose, so that many rows go at once.
+   */
+  get dueMs(): number {
+    const row = this.#oldestRow();
+    return row === undefined ? Number.POSITIVE_INFINITY : row.expiresMs + ROWS_OVERDUE_MS;
+  }
+
+  /**
+   * Checks for a repeat, an acknowledged sequence and a passed deadline, in this order (I20). `checksum` is the
+   * payload's CRC-32.
+   */
+  examine(identity: RequestIdentity, checksum: number, timeMs: number, binding?: Binding): Verdict {
+    const history = this.#historyOf(binding?.client ?? identity.client);
+    const { sequence } = identity;
+    // An earlier attempt may have been executed before requests were bound. No principal can add such a record now.
+    const unbound = history.unboundText === undefined ? undefined : this.#clients.get(history.unboundText);
+    const earlier = recall(history, sequence, timeMs) ?? (unbound && recall(unbound, sequence, timeMs));
+    if (earlier === "acknowledged") {
+      const message = `the client has already acknowledged request ${sequence}, so its result is no longer kept`;
+      return answered({ kind: "failure", failure: failure("acknowledged", "unknown", message) });
+    }
+    if (earlier !== undefined)
+      return answered(
+        repeat(earlier, typeof earlier.payloadHash === "number" ? checksum : binding?.fingerprint),
+      );
+    if (timeMs > identity.deadlineMs) return answered(expired(identity, timeMs));
+    return { kind: "execute", history };
+  }
+
+  /** Remembers an executed command in the open slot's row. */
+  record(slot: Slot, history: ClientHistory, executed: Executed): void {
+    const { identity, timeMs } = executed;
+    const { latest } = history;
+    const present = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
+    const keepUntilMs = identity.deadlineMs + RESULT_GRACE_MS;
+    const record: ExecutedRecord = {
+      client: history.client,
+      sequence: identity.sequence,
+      acknowledged: Math.max(present?.acknowledged ?? 0, identity.acknowledged),
+      payloadHash: executed.payloadHash,
+      keepUntilMs,
+      clientKeepUntilMs: Math.max(present?.clientKeepUntilMs ?? 0, keepUntilMs),
+      outcome: storedOutcome(executed.outcome),
+    };
+    this.#hold(history, record, this.#openRow(slot));
+  }
+
+  /**
+   * Merges a record that came with a shard. The acknowledgements are merged by maximum: otherwise a late duplicate of a
+   * request that the giver has executed and forgotten would be executed again here.
+   */
+  inherit(slot: Slot, record: ExecutedRecord, timeMs: number): void {
+    const history = this.#historyOf(record.client);
+    const { latest } = history;
+    const present = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
+    const own = present && heldRecord(history, record.sequence);
+    // A record that is acknowledged here adds only the time for which its client is kept.
+    const kept =
+      present !== undefined && record.sequence <= present.acknowledged
+        ? present
+        : own !== undefined && timeMs <= own.keepUntilMs
+          ? own
+          : record;
+    const { outcome } = kept;
+    const merged = {
+      ...kept,
+      client: history.client,
+      acknowledged: Math.max(present?.acknowledged ?? 0, record.acknowledged),
+      clientKeepUntilMs: Math.max(present?.clientKeepUntilMs ?? 0, record.clientKeepUntilMs),
+      outcome: outcome.kind === "result" ? storedOutcome(outcome) : outcome,
+    };
+    this.#hold(history, merged, this.#openRow(slot));
+  }
+
+  /** The rows of slot `from` and later, ascending. */
+  *rowsFrom(from: number): Iterable<Pick<ExecutedRow, "slot" | "records">> {
+    for (const row of this.#rows) if (row.slot >= from && !row.dropped) yield row;
+  }
+
+  /** Whether no later record has acknowledged or replaced this one. */
+  holds(record: ExecutedRecord): boolean {
+    return heldRecord(this.#historyOf(record.client), record.sequence) === record;
+  }
+
+  /** The records of the slot that ends here, or undefined when it executed nothing. */
+  closeSlot(): readonly ExecutedRecord[] | undefined {
+    const records = this.#open?.records;
+    this.#open = undefined;
+    return records;
+  }
+
+  /** Forgets some rows that can no longer count, and names them so that they are deleted from disk too. */
+  dropRows(timeMs: number): readonly Slot[] {
+    const slots: Slot[] = [];
+    while (slots.length < ROWS_DROPPED_PER_SLOT_MAX && this.#superseded.size > 0) {
+      const row = this.#superseded.pop();
+      if (row !== undefined && !row.dropped) slots.push(this.#drop(row));
+    }
+    // Only the oldest row goes by age. A younger row may hold the acknowledgement of an older row's records, and a
+    // table rebuilt without it would forget that.
+    while (slots.length < ROWS_DROPPED_PER_SLOT_MAX) {
+      const row = this.#oldestRow();
+      if (row === undefined || timeMs <= row.expiresMs) break;
+      this.#forget(row);
+      slots.push(this.#drop(row));
+    }
+    if (this.#droppedCount * 2 > Math.max(this.#rows.length, ROWS_DROPPED_PER_SLOT_MAX)) this.#compact();
+    return slots;
+  }
+
+  #oldestRow(): ExecutedRow | undefined {
+    while (this.#rows[this.#oldest]?.dropped === true) this.#oldest++;
+    return this.#rows[this.#oldest];
+  }
+
+  #historyOf(client: Uint8Array): ClientHistory {
+    const recent = this.#recent;
+    if (recent !== undefined && (client === this.#recentId || equalBytes(recent.client, client))) {
+      this.#recentId = client;
+      return recent;
+    }
+    const text = keyText(client);
+    const known = this.#clients.get(text);
+    if (known === undefined) {
+      const unboundText =
+        client.length > CLIENT_BYTES ? keyText(client.subarray(0, CLIENT_BYTES)) : undefined;
+      return { text, unboundText, client: copyBytes(client), results: new SerialMap(), latest: undefined };
+    }
+    this.#recent = known;
+    this.#recentId = client;
+    return known;
+  }
+
+  #openRow(slot: Slot): ExecutedRow {
+    if (this.#open === undefined) {
+      this.#open = { slot, records: [], pending: 0, expiresMs: 0, dropped: false };
+      this.#rows.push(this.#open);
+    }
+    assert(this.#open.slot === slot, "I14: one slot is applied at a time");
+    return this.#open;
+  }
+
+  #hold(history: ClientHistory, record: ExecutedRecord, row: ExecutedRow): void {
+    const previous = history.latest;
+    if (previous === undefined) this.#clients.set(history.text, history);
+    history.latest = record;
+    // This comes first: an inherited record may replace the only other one of its row, which must not be dropped then.
+    row.pending++;
+    // A sequence used again after its client was forgotten: the later record supersedes the earlier one, as it does
+    // for a table that is rebuilt when the later one's row is gone already.
+    this.#releaseOne(history.results, record.sequence);
+    history.results.set(record.sequence, row);
+    this.#size++;
+    row.records.push(record);
+    row.expiresMs = Math.max(row.expiresMs, record.clientKeepUntilMs);
+    this.#release(history, previous?.acknowledged ?? 0, record.acknowledged);
+  }
+
+  /** Lets go of the results in (after, through]. */
+  #release(history: ClientHistory, after: number, through: number): void {
+    const { results } = history;
+    // A client may skip any number of sequences.
+    if (through - after > results.size + SKIPPED_SEQUENCES_MAX) {
+      for (const [sequence] of results.entries())
+        if (sequence <= through) this.#releaseOne(results, sequence);
+      return;
+    }
+    for (let sequence = after + 1; sequence <= through; sequence++) this.#releaseOne(results, sequence);
+  }
+
+  #releaseOne(results: SerialMap<ExecutedRow>, sequence: number): void {
+    const row = results.get(sequence);
+    if (row === undefined) return;
+    results.delete(sequence);
+    this.#size--;
+    row.pending--;
+    assert(row.pending >= 0 && this.#size >= 0, "I24: a result is released once");
+    if (row.pending === 0) this.#superseded.push(row);
+  }
+
+  #forget(row: ExecutedRow): void {
+    for (const record of row.records) {
+      const history = this.#clients.get(keyText(record.client));
+      if (history === undefined) continue;
+      if (history.results.get(record.sequence) === row) {
+        history.results.delete(record.sequence);
+        this.#size--;
+      }
+      if (history.latest !== record) continue;
+      this.#clients.delete(history.text);
+      if (this.#recent === history) this.#recent = undefined;
+    }
+  }
+
+  #drop(row: ExecutedRow): Slot {
+    row.dropped = true;
+    // The row stays in the list for a while, and the garbage collector would copy its records meanwhile.
+    row.records = [];
+    this.#droppedCount++;
+    return row.slot;
+  }
+
+  #compact(): void {
+    this.#rows = this.#rows.filter((row) => !row.dropped);
+    this.#oldest = 0;
+    this.#droppedCount = 0;
+  }
+}
+
+/** An executed command, as it is to be remembered. */
+export interface Executed {
+  readonly identity: RequestIdentity;
+  readonly payloadHash: ExecutedRecord["payloadHash"];
+  readonly timeMs: number;
+  readonly outcome: CommandOutcome;
+}
+
+/** What a client's history still knows of a request. */
+function recall(
+  history: ClientHistory,
+  sequence: number,
+  timeMs: number,
+): ExecutedRecord | "acknowledged" | undefined {
+  const { latest } = history;
+  if (latest === undefined || timeMs > latest.clientKeepUntilMs) return undefined;
+  const held = heldRecord(history, sequence);
+  if (held !== undefined && timeMs <= held.keepUntilMs) return held;
+  return sequence <= latest.acknowledged ? "acknowledged" : undefined;
+}
+
+/** Searches the result's row, which only repeats and moves need. Of two records in a row the later one counts. */
+function heldRecord({ client, results }: ClientHistory, sequence: number): ExecutedRecord | undefined {
+  const records = results.get(sequence)?.records;
+  return records?.findLast((record) => record.sequence === sequence && equalBytes(record.client, client));
+}
+
+function answered(outcome: CommandOutcome): Verdict {
+  return { kind: "answered", outcome };
+}
+
+function repeat(record: ExecutedRecord, payloadHash: string | number | undefined): CommandOutcome {
+  if (record.payloadHash === payloadHash) return repeatedOutcome(record.outcome);
+  const message = `request ${record.sequence} of this client was executed before with different content`;
+  return { kind: "failure", failure: failure("sequence_reused", "not_applied", message) };
+}
+
+function expired(identity: RequestIdentity, timeMs: number): CommandOutcome {
+  // Within the grace period an executed request would still have its record, so this one was never executed.
+  const outcome: Outcome = timeMs <= identity.deadlineMs + RESULT_GRACE_MS ? "not_applied" : "unknown";
+  const lateMs = timeMs - identity.deadlineMs;
+  const message = `the request's deadline passed ${lateMs} ms (cluster time) before it could be executed`;
+  return { kind: "failure", failure: failure("expired", outcome, message) };
+}

@@ -1,0 +1,161 @@
+import type { Slot } from "../../base/ids.ts";
+import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
+import type { Crypto } from "../../base/seams.ts";
+import type { Binding } from "../bindings.ts";
+import type { PlainBatch, PlainCommand } from "../command.ts";
+import { crc32Within, joinedCrc32 } from "./crc-parts.ts";
+import { plainChangeBytes } from "../history/event-layout.ts";
+import type { ExactlyOnce } from "../exactly-once/exactly-once.ts";
+import type { Expiries } from "../expiries.ts";
+import { keyHash, NOWHERE } from "../memtable/key-index.ts";
+import { keyText } from "../key-text.ts";
+import type { CommandOutcome } from "../outcome.ts";
+import type { Overlay } from "../memtable/overlay.ts";
+import type { PackedChanges } from "../memtable/packed-changes.ts";
+import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
+import type { Holdings } from "../shards/holdings.ts";
+import type { Row } from "../slot-effects.ts";
+
+/** Up to this length a checksum in JavaScript is faster than the call of a native one. */
+const SHORT_VALUE_BYTES_MAX = 96;
+
+/** The parts of a machine that plain puts use, and its state at the start of the slot. */
+export interface PlainStart {
+  readonly slot: Slot;
+  readonly timeMs: number;
+  readonly revision: number;
+  readonly compacted: number;
+  readonly crypto: Pick<Crypto, "crc32">;
+  readonly executed: ExactlyOnce;
+  readonly expiries: Expiries;
+  readonly holdings: Holdings;
+  /** One for each put; empty while bindings do not count. */
+  readonly bindings: readonly Binding[];
+}
+
+/** Whether all keys and values have valid lengths, and the group serves all keys. */
+export function canSucceed({ bytes, puts }: PlainBatch, holdings: Holdings): boolean {
+  const { isWhole } = holdings;
+  for (const { keyStart, keyEnd, valueStart, end } of puts) {
+    if (keyEnd === keyStart || keyEnd - keyStart > KEY_BYTES_MAX || end - valueStart > VALUE_BYTES_MAX)
+      return false;
+    if (!isWhole && !holdings.serves(bytes.subarray(keyStart, keyEnd))) return false;
+  }
+  return true;
+}
+
+/**
+ * Executes one slot of valid plain puts without a draft. None of them can fail, so each change goes from the bytes of
+ * the batch straight into the overlay's blocks, where the next put finds it.
+ *
+ * This is a shortcut only: `operations/put.ts` and `Draft.put` define a put, and a property test holds both ways equal.
+ */
+export class PlainSlot {
+  readonly changes: PlainChange[] = [];
+  /** The tombstones that are removed. */
+  readonly rows: Row[] = [];
+  revision: number;
+  addedKeys = 0;
+  readonly #start: PlainStart;
+  readonly #batch: PlainBatch;
+  readonly #overlay: Overlay;
+  readonly #packed: PackedChanges;
+  /** The length of the changes of all puts that are still to come. */
+  #restBytes = 0;
+  /** The rows of changes so far, and the length of the changes in the last one. */
+  #rowCount = 0;
+  #rowBytes = 0;
+
+  constructor(batch: PlainBatch, overlay: Overlay, start: PlainStart) {
+    this.#start = start;
+    this.#batch = batch;
+    this.#overlay = overlay;
+    this.#packed = overlay.nextChanges();
+    this.revision = start.revision;
+  }
+
+  /** Returns one outcome for each put. */
+  run(): CommandOutcome[] {
+    const { bytes, puts } = this.#batch;
+    const hashes: number[] = [];
+    for (const put of puts) {
+      hashes.push(keyHash(bytes, put.keyStart, put.keyEnd));
+      this.#restBytes += plainChangeBytes(put);
+    }
+    this.#overlay.prefetch(hashes);
+    const outcomes: CommandOutcome[] = [];
+    for (const put of puts) {
+      const index = outcomes.length;
+      outcomes.push(this.#answer(put, hashes[index] as number, this.#start.bindings[index]));
+      this.#restBytes -= plainChangeBytes(put);
+    }
+    return outcomes;
+  }
+
+  #answer(put: PlainCommand, hash: number, binding: Binding | undefined): CommandOutcome {
+    const { slot, timeMs, crypto, executed } = this.#start;
+    const { bytes, view } = this.#batch;
+    const { identity, payloadStart, valueStart, end } = put;
+    const value = bytes.subarray(valueStart, end);
+    const isShort = end - valueStart <= SHORT_VALUE_BYTES_MAX;
+    const valueSum = isShort ? crc32Within(view, valueStart, end) : crypto.crc32(value);
+    const checksum = joinedCrc32(crc32Within(view, payloadStart, valueStart), valueSum, end - valueStart);
+    const verdict = executed.examine(identity, checksum, timeMs, binding);
+    if (verdict.kind === "answered") return verdict.outcome;
+    const { modRevision: revision, createRevision, version } = this.#put(put, hash, value, valueSum);
+    const outcome: CommandOutcome = {
+      kind: "result",
+      result: { kind: "put", revision, createRevision, version, previous: undefined },
+    };
+    const payloadHash = binding?.fingerprint ?? checksum;
+    executed.record(slot, verdict.history, { identity, payloadHash, timeMs, outcome });
+    return outcome;
+  }
+
+  #put(put: PlainPut, hash: number, value: Uint8Array, valueSum: number): PlainChange {
+    const { expiries } = this.#start;
+    const { view } = this.#batch;
+    const packed = this.#packed;
+    const number = packed.findInPlace(view, put, hash);
+    const key = number === NOWHERE ? this.#keyOf(put) : undefined;
+    const previous = key === undefined ? packed.headOf(number) : this.#overlay.head(key, hash);
+    const revision = ++this.revision;
+    const change: PlainChange = {
+      put,
+      modRevision: revision,
+      previousRevision: previous?.modRevision ?? this.#create(key ?? this.#keyOf(put)),
+      createRevision: previous?.createRevision ?? revision,
+      version: (previous?.version ?? 0) + 1,
+      valueSum,
+    };
+    if (expiries.keyCount > 0) expiries.set(keyText(key ?? this.#keyOf(put)), undefined);
+    this.#makeRoom(plainChangeBytes(put));
+    const position = packed.append(view, change, value);
+    packed.point(key === undefined ? number : packed.enter(key, hash, position), position, change);
+    this.changes.push(change);
+    return change;
+  }
+
+  /** Counts a new key and removes its tombstone. Returns the revision of its delete, or 0 if unknown. */
+  #create(key: Uint8Array): number {
+    const { compacted, holdings } = this.#start;
+    this.addedKeys++;
+    const revision = this.#overlay.tombstone(key) ?? 0;
+    if (revision <= compacted) return 0;
+    this.rows.push({ table: "tombstones", key, revision: undefined });
+    return holdings.isBeforeArrival(key, revision) ? 0 : revision;
+  }
+
+  /** Cuts the rows as `cutEvents` does. */
+  #makeRoom(changeBytes: number): void {
+    this.#rowBytes += changeBytes;
+    if (this.#rowCount > 0 && this.#rowBytes <= EVENT_ROW_BYTES_MAX) return;
+    this.#rowBytes = changeBytes;
+    const roomBytes = Math.max(changeBytes, Math.min(this.#restBytes, EVENT_ROW_BYTES_MAX));
+    this.#packed.beginRow(this.#rowCount++, roomBytes);
+  }
+
+  #keyOf({ keyStart, keyEnd }: PlainPut): Uint8Array {
+    return this.#batch.bytes.subarray(keyStart, keyEnd);
+  }
+}

@@ -1,0 +1,147 @@
+import { FieldReader, FieldWriter, putSafeInteger } from "../../base/layout.ts";
+import type { KeyEvent } from "./event.ts";
+import type { KeyRecord } from "../key-record.ts";
+import type { PlainChange, PlainPut } from "./plain-puts.ts";
+
+/**
+ * The bytes of a row of changes, which are the same in memory and on disk. Readers throw LayoutError, and the
+ * arrays that they return are views.
+ *
+ *   row     header of the storage, number of changes, number of deletes among them, changes
+ *   change  1 for a put or 0 for a delete, key, revision, previous revision
+ *           and for a put: create revision, version, lease id, value
+ */
+
+/** Each row begins with this many zeros, so that the storage can add its checksum without a copy. */
+export const ROW_HEADER_BYTES = 9;
+const COUNTS_BYTES = 8;
+/** The length of a row without its changes. */
+export const EMPTY_ROW_BYTES = ROW_HEADER_BYTES + COUNTS_BYTES;
+const CHANGE_BYTES = 21;
+const RECORD_BYTES = 28;
+const REVISION_BYTES = 8;
+
+/** The length of one change in its row. */
+export function changeBytes({ key, record }: KeyEvent): number {
+  return CHANGE_BYTES + key.length + (record === undefined ? 0 : RECORD_BYTES + record.value.length);
+}
+
+export function plainChangeBytes({ keyStart, keyEnd, valueStart, end }: PlainPut): number {
+  return CHANGE_BYTES + (keyEnd - keyStart) + RECORD_BYTES + (end - valueStart);
+}
+
+/** The length of the row that holds these changes. */
+export function eventRowBytes(events: readonly KeyEvent[]): number {
+  let bytes = EMPTY_ROW_BYTES;
+  for (const event of events) bytes += changeBytes(event);
+  return bytes;
+}
+
+/** Begins a row. Call `writeEvent` for each of its changes afterwards. */
+export function writeRowHead(writer: FieldWriter, events: readonly KeyEvent[]): void {
+  let deletes = 0;
+  for (const { record } of events) if (record === undefined) deletes++;
+  // The block may have been used before, so the zeros of the header are written too.
+  writer.u8(0).double(0).u32(events.length).u32(deletes);
+}
+
+export function writeEvent(writer: FieldWriter, { key, revision, previousRevision, record }: KeyEvent): void {
+  writer.u8(record === undefined ? 0 : 1).bytes(key);
+  writer.safeInteger(revision).safeInteger(previousRevision);
+  if (record === undefined) return;
+  writer.safeInteger(record.createRevision).safeInteger(record.version);
+  writer.safeInteger(record.leaseId).bytes(record.value);
+}
+
+/** Like `writeEvent`, at an offset and up to the length of the value. `source` is the batch. */
+export function writePlainChange(
+  target: DataView,
+  offset: number,
+  source: DataView,
+  change: PlainChange,
+): void {
+  const { keyStart, keyEnd, valueStart, end } = change.put;
+  target.setUint8(offset, 1);
+  target.setUint32(offset + 1, keyEnd - keyStart);
+  let to = offset + 5;
+  let at = keyStart;
+  for (; at + 4 <= keyEnd; at += 4, to += 4) target.setInt32(to, source.getInt32(at, true), true);
+  for (; at < keyEnd; at++, to++) target.setUint8(to, source.getUint8(at));
+  putSafeInteger(target, to, change.modRevision);
+  putSafeInteger(target, to + 8, change.previousRevision);
+  putSafeInteger(target, to + 16, change.createRevision);
+  putSafeInteger(target, to + 24, change.version);
+  putSafeInteger(target, to + 32, 0);
+  target.setUint32(to + 40, end - valueStart);
+}
+
+/** Counts one more put in the head of the row at this offset. */
+export function countPut(target: DataView, offset: number): void {
+  const at = offset + ROW_HEADER_BYTES;
+  target.setUint32(at, target.getUint32(at) + 1);
+}
+
+/** A whole row, in new memory. */
+export function encodeEvents(events: readonly KeyEvent[]): Uint8Array {
+  const writer = new FieldWriter(eventRowBytes(events));
+  writeRowHead(writer, events);
+  for (const event of events) writeEvent(writer, event);
+  return writer.finish();
+}
+
+/** `body` is a row without its header. */
+export function decodeEvents(body: Uint8Array): KeyEvent[] {
+  const reader = new FieldReader(body);
+  const count = reader.u32();
+  reader.u32();
+  const events: KeyEvent[] = [];
+  for (let index = 0; index < count; index++) events.push(readEvent(reader));
+  reader.finish();
+  return events;
+}
+
+/** Like the length of `decodeEvents`, without reading a change. */
+export function eventCount(body: Uint8Array): number {
+  return new FieldReader(body).u32();
+}
+
+/** Like `decodeEvents`, with the offset of each change in the whole row. */
+export function placedEvents(body: Uint8Array): (readonly [number, KeyEvent])[] {
+  let end = EMPTY_ROW_BYTES;
+  return decodeEvents(body).map((event) => {
+    const offset = end;
+    end += changeBytes(event);
+    return [offset, event];
+  });
+}
+
+/** Reads only the key of a change. */
+export function readEventKey(reader: FieldReader): Uint8Array {
+  return reader.skip(1).bytes();
+}
+
+export function hasEventKey(reader: FieldReader, key: Uint8Array): boolean {
+  return reader.skip(1).hasBytes(key);
+}
+
+/** Reads only the record of a change; undefined for a delete. */
+export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
+  if (reader.u8() !== 1) return undefined;
+  const revision = reader.skip(reader.u32()).safeInteger();
+  return readRecord(reader.skip(REVISION_BYTES), revision);
+}
+
+export function readEvent(reader: FieldReader): KeyEvent {
+  const isPresent = reader.u8() === 1;
+  const key = reader.bytes();
+  const revision = reader.safeInteger();
+  const previousRevision = reader.safeInteger();
+  return { key, revision, record: isPresent ? readRecord(reader, revision) : undefined, previousRevision };
+}
+
+function readRecord(reader: FieldReader, modRevision: number): KeyRecord {
+  const createRevision = reader.safeInteger();
+  const version = reader.safeInteger();
+  const leaseId = reader.safeInteger();
+  return { value: reader.bytes(), createRevision, modRevision, version, leaseId };
+}

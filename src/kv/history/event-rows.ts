@@ -1,0 +1,33 @@
+import { EVENT_ROW_BYTES_MAX } from "../../base/limits.ts";
+import { firstAtLeast } from "../../base/lists.ts";
+import type { KeyEvent } from "./event.ts";
+import { changeBytes } from "./event-layout.ts";
+import type { EventRow } from "../state.ts";
+
+/** Cuts the changes of one slot into rows of at most EVENT_ROW_BYTES_MAX. A larger change gets a row of its own. */
+export function cutEvents(events: readonly KeyEvent[]): EventRow[] {
+  const rows: EventRow[] = [];
+  let from = 0;
+  let bytes = 0;
+  for (let index = 0; index < events.length; index++) {
+    const eventBytes = changeBytes(events[index] as KeyEvent);
+    if (index > from && bytes + eventBytes > EVENT_ROW_BYTES_MAX) {
+      rows.push(rowOf(events.slice(from, index), rows.length));
+      from = index;
+      bytes = 0;
+    }
+    bytes += eventBytes;
+  }
+  if (from < events.length) rows.push(rowOf(from === 0 ? events : events.slice(from), rows.length));
+  return rows;
+}
+
+function rowOf(events: readonly KeyEvent[], part: number): EventRow {
+  const last = events[events.length - 1] as KeyEvent;
+  return { table: "events", revision: last.revision, part, events };
+}
+
+/** The index of the first row of revision `from` or later; `rows.length` without such a row. */
+export function firstEventRow(rows: readonly EventRow[], from: number): number {
+  return firstAtLeast(rows, from, (row) => row.revision);
+}

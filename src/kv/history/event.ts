@@ -1,0 +1,45 @@
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { Effort } from "./effort.ts";
+import type { KeyRecord } from "../key-record.ts";
+
+/** A change of one key, as watches report it and the history keeps it. */
+export interface KeyEvent {
+  readonly key: Uint8Array;
+  /** Shared by all changes of one request. */
+  readonly revision: number;
+  /** The record after the change; undefined when the key was deleted or has expired. */
+  readonly record: KeyRecord | undefined;
+  /** The revision of the change of this key before it, a delete included; 0 when none is known. */
+  readonly previousRevision: number;
+}
+
+/**
+ * The changes of the retained window, as of the last applied slot. Nothing may be applied during an iteration, so
+ * finish or abandon it within the turn.
+ */
+export interface EventReader {
+  /** The store's revision: that of the last change. */
+  readonly revision: number;
+  /** The greatest revision whose changes are forgotten; 0 when none are. */
+  readonly compacted: number;
+  /** Changes at `from` and later, in the order in which they were made; `from` is above `compacted`. */
+  events(from: number): Iterable<KeyEvent>;
+  /** A key's change at exactly `revision`, which is one of its own and above `compacted`. */
+  at(key: Uint8Array, revision: number, effort?: Effort): KeyEvent;
+  /** The revision of a key's last change; 0 when none is known. */
+  newest(key: Uint8Array): number;
+}
+
+/**
+ * A `touch` changes no record, but the copy of a shard must find it among the changes. While a key is being copied,
+ * its touch therefore leaves a note: a change of the empty key, which no reader sees, with the key as its value.
+ */
+export function touchNote(key: Uint8Array, revision: number): KeyEvent {
+  const record = { value: key, createRevision: revision, modRevision: revision, version: 1, leaseId: 0 };
+  return { key: EMPTY_BYTES, revision, record, previousRevision: 0 };
+}
+
+/** The key that a note names; undefined for a real change. */
+export function touchedKey(event: KeyEvent): Uint8Array | undefined {
+  return event.key.length === 0 ? event.record?.value : undefined;
+}

@@ -1,0 +1,54 @@
+import { assert } from "../../base/assert.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import type { Effort } from "./effort.ts";
+import type { EventReader, KeyEvent } from "./event.ts";
+
+/** Scanning this many changes costs as much as finding one by its revision. */
+const STEPS_UP = 8;
+
+/**
+ * Finds a key's first change above a revision, over several turns. It alternates between two searches: backwards
+ * through the key's own changes, and forwards through all changes from the revision. The first is fast for a key that
+ * rarely changes, the second for one that changes often.
+ */
+export class NextChange {
+  readonly #events: EventReader;
+  readonly #key: Uint8Array;
+  readonly #revision: number;
+  /** The lowest of the key's changes above the revision that is known. */
+  #lowest: KeyEvent | undefined;
+  /** All changes above the revision and below this are of other keys. */
+  #up: number;
+
+  /** `revision` must be at least `compacted`, now and at each call of `run`. */
+  constructor(events: EventReader, key: Uint8Array, revision: number) {
+    this.#events = events;
+    this.#key = key;
+    this.#revision = revision;
+    this.#up = revision + 1;
+  }
+
+  /** The change, or "none"; undefined when the effort ran out first. A revision is looked at as a whole. */
+  run(effort: Effort): KeyEvent | "none" | undefined {
+    this.#lowest ??= this.#newest(effort);
+    if (this.#lowest === undefined) return "none";
+    let steps = 0;
+    for (const event of this.#events.events(this.#up)) {
+      if (this.#lowest.previousRevision <= this.#revision) return this.#lowest;
+      if (equalBytes(event.key, this.#key)) return event;
+      if (event.revision > this.#up) {
+        this.#up = event.revision;
+        if (effort.isSpent) return undefined;
+      }
+      effort.spend(1);
+      if (++steps % STEPS_UP === 0)
+        this.#lowest = this.#events.at(this.#key, this.#lowest.previousRevision, effort);
+    }
+    assert(false, "I18: the forward search finds the change if the backward search does not");
+  }
+
+  #newest(effort: Effort): KeyEvent | undefined {
+    const newest = this.#events.newest(this.#key);
+    return newest <= this.#revision ? undefined : this.#events.at(this.#key, newest, effort);
+  }
+}

@@ -1,0 +1,90 @@
+import { assert } from "../../base/assert.ts";
+import { compareBytes, concatBytes, equalBytes } from "../../base/bytes.ts";
+import type { Effort } from "./effort.ts";
+import type { KeyRecord } from "../key-record.ts";
+import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
+import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
+import type { ChangeReader, StateReader } from "../state.ts";
+
+/** The cost of moving to the next key, in changes looked at. */
+const KEY_COST = 4;
+const ZERO_BYTE = new Uint8Array(1);
+
+export interface PastRangeQuery extends RangeQuery {
+  /** Above `compacted`, at each run. */
+  readonly revision: number;
+}
+
+/** Lists the present keys and the deleted ones. */
+export type KnownKeys = StateReader & Pick<ChangeReader, "tombstones">;
+
+/**
+ * Computes one page of an interval as of a past revision, over several turns. It walks the present keys and the
+ * tombstones. A key that has not changed since the revision is taken as it is; any other is looked up in its history.
+ * The past does not change, so writes between two turns cannot affect the page.
+ */
+export class PastRange {
+  readonly #source: PastSource<KnownKeys>;
+  readonly #query: PastRangeQuery;
+  readonly #page: RangePage;
+  /** The keys below are done. */
+  #start: Uint8Array;
+  /** The search for the key at `#start`, if it takes more than one turn. */
+  #search: PastRecord | undefined;
+
+  constructor(source: PastSource<KnownKeys>, query: PastRangeQuery) {
+    this.#source = source;
+    this.#query = query;
+    this.#page = new RangePage(query);
+    this.#start = query.start;
+  }
+
+  /** Returns the page, or `forgotten` if one of its records is compacted. Undefined when the effort ran out first. */
+  run(effort: Effort): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
+    for (const [key, known] of this.#knownKeys()) {
+      const found = this.#find(key, known, effort);
+      if (found === undefined) {
+        this.#start = key;
+        return undefined;
+      }
+      if (found.kind === "forgotten") return found;
+      if (found.record !== undefined && !this.#page.offer(key, found.record)) return this.#page.answer(true);
+      effort.spend(KEY_COST);
+      if (effort.isSpent) {
+        this.#start = concatBytes([key, ZERO_BYTE]);
+        return undefined;
+      }
+    }
+    return this.#page.answer(false);
+  }
+
+  #find(key: Uint8Array, known: KeyRecord | number, effort: Effort): FoundRecord | undefined {
+    const { revision } = this.#query;
+    const isDeleted = typeof known === "number";
+    if ((isDeleted ? known : known.modRevision) <= revision)
+      return { kind: "known", record: isDeleted ? undefined : known };
+    const search = this.#search ?? new PastRecord(this.#source, key, revision);
+    assert(equalBytes(search.key, key), "I18: a key with a change in the window has a record or a tombstone");
+    const found = search.run(effort);
+    this.#search = found === undefined ? search : undefined;
+    return found;
+  }
+
+  /** Keys from `#start` on, ascending, each with its record or the revision of its delete. */
+  *#knownKeys(): Iterable<readonly [Uint8Array, KeyRecord | number]> {
+    const { state } = this.#source;
+    const { end } = this.#query;
+    const deleted = state.tombstones(this.#start, end)[Symbol.iterator]();
+    try {
+      let next = deleted.next();
+      for (const item of state.range(this.#start, end)) {
+        for (; next.done !== true && compareBytes(next.value[0], item[0]) < 0; next = deleted.next())
+          yield next.value;
+        yield item;
+      }
+      for (; next.done !== true; next = deleted.next()) yield next.value;
+    } finally {
+      deleted.return?.();
+    }
+  }
+}

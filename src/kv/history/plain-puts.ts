@@ -1,0 +1,24 @@
+import type { KeyHead } from "../key-record.ts";
+
+/** A put without options, as offsets in the bytes of its batch. The value is the end of the payload. */
+export interface PlainPut {
+  readonly payloadStart: number;
+  readonly keyStart: number;
+  readonly keyEnd: number;
+  readonly valueStart: number;
+  readonly end: number;
+}
+
+/** What an executed put has changed. Its key has no lease. */
+export interface PlainChange extends KeyHead {
+  readonly put: PlainPut;
+  readonly previousRevision: number;
+  /** The CRC-32 of the value. */
+  readonly valueSum: number;
+}
+
+/** The changes that a plain batch has made, in order. */
+export interface PlainChanges {
+  readonly view: DataView;
+  readonly changes: readonly PlainChange[];
+}

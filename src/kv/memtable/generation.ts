@@ -1,0 +1,145 @@
+import { assert, unreachable } from "../../base/assert.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import type { Slot } from "../../base/ids.ts";
+import { SLICE_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
+import { SerialMap } from "../../base/serial-map.ts";
+import { keyText } from "../key-text.ts";
+import { PackedChanges } from "./packed-changes.ts";
+import { resultBytes } from "../result-memory.ts";
+import type { StateSlice } from "./slice.ts";
+import type { Row, SlotEffects } from "../slot-effects.ts";
+import type { MachineMeta, TombstoneRow } from "../state.ts";
+
+/** The memory of a slot without its rows, roughly. */
+const SLOT_BYTES = 300;
+
+/** The memory of a row without its key, and of an executed command without its answer, roughly. */
+const ROW_BYTES = 200;
+const EXECUTED_BYTES = 250;
+
+type ExecutedRow = Extract<Row, { table: "executed" }>;
+
+/**
+ * The merged effects of consecutive whole slots, each row as the last of them left it. Merged while they
+ * are applied: a row that is overwritten a thousand times reaches the disk once, and no walk over the
+ * slots has to find that out later.
+ */
+export class Generation {
+  readonly from: Slot;
+  readonly changes = new PackedChanges();
+  readonly #executed = new SerialMap<{ readonly row: ExecutedRow; readonly bytes: number }>();
+  readonly #leases = new Map<number, Row>();
+  readonly #expiries = new Map<string, Row>();
+  readonly #principals = new Map<string, Row>();
+  readonly #tombstones = new Map<string, TombstoneRow>();
+  #watermark: Slot;
+  #meta: MachineMeta | undefined;
+  #bytes = 0;
+
+  constructor(from: Slot) {
+    this.from = from;
+    this.#watermark = from;
+  }
+
+  /** One past the last slot in it. */
+  get watermark(): Slot {
+    return this.#watermark;
+  }
+
+  /** A key's tombstone row; undefined when these slots did not change it. */
+  tombstone(key: Uint8Array): TombstoneRow | undefined {
+    return this.#tombstones.size === 0 ? undefined : this.#tombstones.get(keyText(key));
+  }
+
+  /** The memory in use, roughly. */
+  get bytes(): number {
+    return this.#bytes + this.changes.bytes;
+  }
+
+  /** Whether no further slot should go in. A slot is never cut, so a generation may be past its bounds. */
+  get isFull(): boolean {
+    const { keys, rows } = this.changes;
+    const others = this.#executed.size + this.#leases.size + this.#expiries.size + this.#principals.size;
+    // Changes are appended to their table, which costs less than rows all over it, so they count apart.
+    const isLong = keys.length + others > SLICE_ROWS_MAX || rows.revisions.length > SLICE_ROWS_MAX;
+    return isLong || this.bytes > SLICE_BYTES_MAX;
+  }
+
+  /** Keeps no reference to the memory of the slot's batch. */
+  add(effects: SlotEffects): void {
+    assert(effects.slot === this.#watermark, "I14: a generation holds consecutive slots");
+    this.#watermark = (effects.slot + 1) as Slot;
+    this.#meta = effects.meta;
+    this.#bytes += SLOT_BYTES;
+    for (const row of effects.rows) this.#addRow(row);
+  }
+
+  slice(): StateSlice {
+    const meta = this.#meta;
+    assert(meta !== undefined, "I14: a slice holds at least one slot");
+    const rows: Row[] = this.#executed.values().map(({ row }) => row);
+    for (const table of [this.#leases, this.#expiries, this.#principals])
+      for (const row of table.values()) rows.push(row);
+    this.#addTombstones(rows, meta.compacted);
+
+    return { from: this.from, watermark: this.#watermark, rows, changes: this.changes, meta };
+  }
+
+  /** A tombstone that is compacted already becomes a removal. */
+  #addTombstones(rows: Row[], compacted: number): void {
+    for (const row of this.#tombstones.values()) {
+      const { table, key, revision } = row;
+      const isForgotten = revision !== undefined && revision <= compacted;
+      rows.push(isForgotten ? { table, key, revision: undefined } : row);
+    }
+  }
+
+  #addRow(row: Row): void {
+    switch (row.table) {
+      case "keys":
+        // For other keys, their last change in the slot says the same.
+        if (row.isMoved) this.changes.addMoved(row);
+        return;
+      case "events":
+        return this.changes.add(row);
+      case "executed":
+        return this.#addExecuted(row);
+      case "leases":
+        return this.#set(this.#leases, row.id, row);
+      case "expiries":
+        return this.#set(this.#expiries, keyText(row.key), row);
+      case "principals":
+        return this.#set(this.#principals, row.id, row);
+      case "tombstones":
+        return this.#set(this.#tombstones, keyText(row.key), { ...row, key: copyBytes(row.key) });
+      default:
+        unreachable(row);
+    }
+  }
+
+  #set<Id, Kept extends Row>(table: Map<Id, Kept>, id: Id, row: Kept): void {
+    table.set(id, row);
+    this.#bytes += ROW_BYTES + ("key" in row ? row.key.length : 0);
+  }
+
+  #addExecuted(row: ExecutedRow): void {
+    const written = this.#executed.get(row.slot);
+    if (written === undefined) {
+      const bytes = executedBytes(row);
+      this.#executed.set(row.slot, { row, bytes });
+      this.#bytes += bytes;
+      return;
+    }
+    assert(row.records === undefined, "I14: a slot is executed once");
+    // The row was written and dropped within this generation, so it never needs to reach the disk.
+    this.#executed.delete(row.slot);
+    this.#bytes -= written.bytes;
+  }
+}
+
+function executedBytes({ records = [] }: ExecutedRow): number {
+  let bytes = ROW_BYTES;
+  for (const { outcome } of records)
+    bytes += EXECUTED_BYTES + (outcome.kind === "result" ? resultBytes(outcome.result) : 0);
+  return bytes;
+}

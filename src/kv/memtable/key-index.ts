@@ -1,0 +1,128 @@
+import { assert } from "../../base/assert.ts";
+import { keyText } from "../key-text.ts";
+
+/** A cell holds a key's number plus one in these bits, and the upper bits of its hash above them. */
+const NUMBER_MASK = 2 ** 22 - 1;
+const CELLS_MIN = 8;
+/** Clients can choose keys that collide. Such keys go to a Map, whose hash they cannot predict. */
+const PROBES_MAX = 16;
+export const NOWHERE = -1;
+
+/** FNV-1a, with the upper bits folded into the lower ones. The key is in [start, end). */
+export function keyHash(bytes: Uint8Array, start = 0, end = bytes.length): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = start; at < end; at++) hash = Math.imul(hash ^ (bytes[at] as number), 0x01000193);
+  return hash ^ (hash >>> 15);
+}
+
+/** Tells an index where its owner keeps the keys. */
+export interface NumberedKeys {
+  keyOf(number: number): Uint8Array;
+  hasKey(number: number, key: Uint8Array): boolean;
+}
+
+/**
+ * A hash table that numbers keys from 0, in the order in which they are added. A Map would need a string for every
+ * lookup, and would leave one for each key to the garbage collector. `hash` is always `keyHash(key)`.
+ */
+export class KeyIndex {
+  readonly #keys: NumberedKeys;
+  readonly #hashes: number[] = [];
+  /** Probed linearly, and at most half full. Its length is a power of two. */
+  #cells: number[];
+  #crowded: Map<string, number> | undefined;
+
+  /** The index need not grow for the first `expected` keys. */
+  constructor(keys: NumberedKeys, expected = 0) {
+    this.#keys = keys;
+    this.#cells = emptyCells(expected);
+  }
+
+  /** NOWHERE for a key that was not added. */
+  numberOf(key: Uint8Array, hash: number): number {
+    const cell = this.#cellOf(key, hash);
+    if (cell === NOWHERE) return this.#crowded?.get(keyText(key)) ?? NOWHERE;
+    return ((this.#cells[cell] as number) & NUMBER_MASK) - 1;
+  }
+
+  /** The number that a key with this hash probably has; NOWHERE if it probably has none. */
+  guess(hash: number): number {
+    const cells = this.#cells;
+    for (let probe = 0; probe < PROBES_MAX; probe++) {
+      const content = cells[(hash + probe) & (cells.length - 1)] as number;
+      if (content === 0) break;
+      if (mayMatch(content, hash)) return (content & NUMBER_MASK) - 1;
+    }
+    return NOWHERE;
+  }
+
+  /** Loads the cells of these hashes into the processor's cache. The result has no meaning. */
+  prefetch(hashes: readonly number[]): number {
+    const cells = this.#cells;
+    let sum = 0;
+    for (const hash of hashes) sum ^= cells[hash & (cells.length - 1)] as number;
+    return sum;
+  }
+
+  /** Gives the next number to a key that is known to be absent. The owner must keep it under that number already. */
+  add(hash: number): void {
+    const count = this.#hashes.push(hash);
+    if (2 * count > this.#cells.length) this.#grow();
+    else this.#place(count - 1);
+  }
+
+  /**
+   * Takes back the last `add`, while the owner still keeps its key. No other key was placed after it, so no probe
+   * depends on its cell.
+   */
+  removeLast(): void {
+    const key = this.#keys.keyOf(this.#hashes.length - 1);
+    const cell = this.#cellOf(key, this.#hashes.pop() as number);
+    if (cell === NOWHERE) this.#crowded?.delete(keyText(key));
+    else this.#cells[cell] = 0;
+  }
+
+  /** The cell of the key, or else the first free one. */
+  #cellOf(key: Uint8Array | undefined, hash: number): number {
+    const cells = this.#cells;
+    for (let probe = 0; probe < PROBES_MAX; probe++) {
+      const cell = (hash + probe) & (cells.length - 1);
+      const content = cells[cell] as number;
+      if (content === 0) return cell;
+      if (key === undefined || !mayMatch(content, hash)) continue;
+      if (this.#keys.hasKey((content & NUMBER_MASK) - 1, key)) return cell;
+    }
+    return NOWHERE;
+  }
+
+  #place(number: number): void {
+    const hash = this.#hashes[number] as number;
+    const cell = this.#cellOf(undefined, hash);
+    if (cell !== NOWHERE) {
+      this.#cells[cell] = (hash & ~NUMBER_MASK) | (number + 1);
+      return;
+    }
+    this.#crowded ??= new Map();
+    this.#crowded.set(keyText(this.#keys.keyOf(number)), number);
+  }
+
+  #grow(): void {
+    this.#cells = emptyCells(2 * this.#cells.length);
+    this.#crowded = undefined;
+    for (let number = 0; number < this.#hashes.length; number++) this.#place(number);
+  }
+}
+
+function mayMatch(content: number, hash: number): boolean {
+  return ((content ^ hash) & ~NUMBER_MASK) === 0;
+}
+
+function emptyCells(keyCount: number): number[] {
+  assert(keyCount < NUMBER_MASK / 2, "the number of every key fits a cell");
+  let length = CELLS_MIN;
+  while (length < 2 * keyCount) length *= 2;
+  const cells = new Array<number>(length);
+  // `fill` is a call into the engine, which costs more than the loop for the index of a slot.
+  for (let cell = 0; cell < length; cell++) cells[cell] = 0;
+  return cells;
+}

@@ -1,0 +1,213 @@
+import { assert } from "../../base/assert.ts";
+import { compareBytes } from "../../base/bytes.ts";
+import type { Slot } from "../../base/ids.ts";
+import { Generation } from "./generation.ts";
+import { keyHash, NOWHERE } from "./key-index.ts";
+import type { KeyHead, KeyInterval, KeyRecord } from "../key-record.ts";
+import type { PackedChanges } from "./packed-changes.ts";
+import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
+import type { StateSlice } from "./slice.ts";
+import type { SlotEffects } from "../slot-effects.ts";
+import { releaseBlocks } from "./spare-blocks.ts";
+import type { AppliedState, EventRow } from "../state.ts";
+
+const PREFETCHED_KEYS_MIN = 4;
+
+/** Keys with their content, ascending. */
+type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
+
+/**
+ * Holds the applied effects that are not yet on disk, in front of the state on disk: reads see both as one. Effects
+ * gather in generations of whole slots, which leave one by one, oldest first, once they are durable.
+ */
+export class Overlay implements AppliedState {
+  readonly #base: AppliedState;
+  /** Ascending and contiguous. */
+  readonly #generations: Generation[] = [];
+  /** The last generation, while slots are still added to it. All others are sealed. */
+  #open: Generation | undefined;
+  /**
+   * The changes of all generations, newest first, and of the one that became durable last. That one equals the base,
+   * and is faster to read.
+   */
+  readonly #searched: PackedChanges[] = [];
+  #watermark: Slot;
+  #next: Slot;
+  #bytes = 0;
+  /** The part of `#bytes` that belongs to the open generation. */
+  #openBytes = 0;
+
+  /** `watermark`: every slot below is in `base`. */
+  constructor(base: AppliedState, watermark: Slot) {
+    this.#base = base;
+    this.#watermark = watermark;
+    this.#next = watermark;
+  }
+
+  /** The memory of the unflushed slots, roughly; 0 only without any. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The memory of the oldest generation once it is sealed; else 0. */
+  get sealedBytes(): number {
+    const oldest = this.#generations.at(0);
+    return oldest === undefined || oldest === this.#open ? 0 : oldest.bytes;
+  }
+
+  /** Whether a further sealed generation waits behind the oldest. */
+  get isPilingUp(): boolean {
+    return this.#generations.length > (this.#open === undefined ? 1 : 2);
+  }
+
+  /** Applied and not yet flushed. */
+  get slots(): number {
+    return this.#next - this.#watermark;
+  }
+
+  add(effects: SlotEffects): void {
+    assert(effects.slot === this.#next, "I14: effects come in the order of their slots");
+    const generation = this.#opened();
+    this.#next = (effects.slot + 1) as Slot;
+    generation.add(effects);
+    const { bytes } = generation;
+    this.#bytes += bytes - this.#openBytes;
+    this.#openBytes = bytes;
+    if (generation.isFull) this.seal();
+  }
+
+  /** Where the changes of the next slot may be written directly. Its other effects must be added in the same turn. */
+  nextChanges(): PackedChanges {
+    return this.#opened().changes;
+  }
+
+  /** Closes the open generation, if there is one, so that it can be flushed. */
+  seal(): void {
+    this.#openBytes = 0;
+    this.#open = undefined;
+  }
+
+  /**
+   * Prepares for lookups of the keys with these hashes. Each misses the processor's caches twice, which takes as long as
+   * the rest of a put. In tight loops over all keys, the misses overlap.
+   */
+  prefetch(hashes: readonly number[]): void {
+    let wanted = hashes;
+    for (const changes of this.#searched) {
+      if (wanted.length < PREFETCHED_KEYS_MIN) return;
+      wanted = changes.prefetch(wanted);
+    }
+  }
+
+  get(key: Uint8Array, hash = keyHash(key)): KeyRecord | undefined {
+    for (const changes of this.#searched) {
+      const row = changes.get(key, hash);
+      if (row !== undefined) return row.record;
+    }
+    return this.#base.get(key);
+  }
+
+  head(key: Uint8Array, hash = keyHash(key)): KeyHead | undefined {
+    for (const changes of this.#searched) {
+      const number = changes.numberOf(key, hash);
+      if (number !== NOWHERE) return changes.headOf(number);
+    }
+    return this.#base.head(key);
+  }
+
+  range(start: Uint8Array, end: Uint8Array | undefined): Items<KeyRecord> {
+    return this.#merged(this.#base.range(start, end), { start, end }, ({ record }) => record);
+  }
+
+  tombstone(key: Uint8Array): number | undefined {
+    for (let index = this.#generations.length - 1; index >= 0; index--) {
+      const row = this.#generations[index]?.tombstone(key);
+      if (row !== undefined) return row.revision;
+    }
+    return this.#base.tombstone(key);
+  }
+
+  tombstones(start: Uint8Array, end: Uint8Array | undefined): Items<number> {
+    return this.#merged(this.#base.tombstones(start, end), { start, end }, (row) =>
+      row.isDeleted ? this.tombstone(row.key) : undefined,
+    );
+  }
+
+  *eventRows(from: number): Iterable<EventRow> {
+    const first = this.#generations.find(({ changes }) => changes.firstRevision !== undefined)?.changes
+      .firstRevision;
+    // Watches mostly ask for changes that are newer than all on disk.
+    if (first === undefined || from < first) yield* this.#base.eventRows(from);
+    for (const { changes } of this.#generations) yield* packedEventRows(changes, from);
+  }
+
+  /**
+   * The next slice to flush: the oldest generation, once it is sealed and all of its slots are below `limit`, up to
+   * which the log is durable. Changes nothing.
+   */
+  nextSlice(limit: Slot): StateSlice | undefined {
+    const oldest = this.#generations.at(0);
+    return oldest === undefined || oldest === this.#open || oldest.watermark > limit
+      ? undefined
+      : oldest.slice();
+  }
+
+  /** Call when the slice up to `watermark` is durable in the base, and the base's reads see it. */
+  flushed(watermark: Slot): void {
+    const generation = this.#generations.shift();
+    assert(
+      generation !== this.#open && generation?.watermark === watermark,
+      `I18: flushed up to ${watermark}, which was not sealed`,
+    );
+    // The storage may still read the blocks of this slice for a snapshot, but no longer those of the one before.
+    for (const { blocks } of this.#searched.splice(this.#generations.length + 1)) releaseBlocks(blocks);
+    this.#bytes -= generation.bytes;
+    this.#watermark = watermark;
+  }
+
+  #opened(): Generation {
+    if (this.#open !== undefined) return this.#open;
+    const generation = new Generation(this.#next);
+    this.#open = generation;
+    this.#generations.push(generation);
+    this.#searched.unshift(generation.changes);
+    return generation;
+  }
+
+  #merged<Content>(
+    base: Items<Content>,
+    interval: KeyInterval,
+    contentOf: (row: PackedKeyRow) => Content | undefined,
+  ): Items<Content> {
+    return this.#generations.reduce(
+      (older, { changes }) => overlaid(older, changes.within(interval), contentOf),
+      base,
+    );
+  }
+}
+
+/** Merges newer rows into older items. A row hides the item of its key, and is left out if it has no content. */
+function* overlaid<Content>(
+  older: Items<Content>,
+  newer: Iterable<PackedKeyRow>,
+  contentOf: (row: PackedKeyRow) => Content | undefined,
+): Items<Content> {
+  const rows = newer[Symbol.iterator]();
+  let own = rows.next();
+  for (const item of older) {
+    let order = 1;
+    for (; own.done !== true; own = rows.next()) {
+      const { key } = own.value;
+      order = compareBytes(key, item[0]);
+      if (order >= 0) break;
+      const content = contentOf(own.value);
+      if (content !== undefined) yield [key, content];
+    }
+    const isHidden = own.done !== true && order === 0;
+    if (!isHidden) yield item;
+  }
+  for (; own.done !== true; own = rows.next()) {
+    const content = contentOf(own.value);
+    if (content !== undefined) yield [own.value.key, content];
+  }
+}

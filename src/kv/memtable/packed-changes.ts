@@ -1,0 +1,244 @@
+import { assert, present } from "../../base/assert.ts";
+import { FieldReader, FieldWriter } from "../../base/layout.ts";
+import { type KeyEvent, touchedKey } from "../history/event.ts";
+import {
+  countPut,
+  EMPTY_ROW_BYTES,
+  eventRowBytes,
+  hasEventKey,
+  plainChangeBytes,
+  writeEvent,
+  writePlainChange,
+  writeRowHead,
+} from "../history/event-layout.ts";
+import { KeyHeads, SHORT_KEY_BYTES_MAX } from "./key-heads.ts";
+import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./key-index.ts";
+import type { KeyHead, KeyInterval } from "../key-record.ts";
+import { keyText, textBytes } from "../key-text.ts";
+import {
+  BLOCK_BYTES_MAX,
+  blockAt,
+  type ChangeBlocks,
+  PackedKeyRow,
+  type Position,
+  type RowPlaces,
+} from "./packed-rows.ts";
+import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
+import { SortedKeys } from "../sorted-keys.ts";
+import { takeBlock } from "./spare-blocks.ts";
+import type { EventRow, KeyRow } from "../state.ts";
+
+/** Blocks grow from this size on, so that a quiet node needs little memory and a busy one few allocations. */
+const BLOCK_BYTES_MIN = 8 * 1024;
+
+/** A spare block is used in place of one of this size or more. */
+const NEARLY_FULL_BYTES = (BLOCK_BYTES_MAX * 7) / 8;
+
+/** The memory of a row's place, or of an entry in the index without its key, roughly. */
+const ENTRY_BYTES = 80;
+
+const NO_BLOCK = new DataView(new ArrayBuffer(0));
+
+/** A store to this keeps the compiler from leaving out loads whose results nothing needs. */
+const UNUSED = new Int32Array(1);
+
+/**
+ * Consecutive changes of keys, packed into blocks in the layout that they have on disk, and an index of each key's
+ * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
+ * and then mark it again and again, which took a fifth of a busy node's processor time.
+ *
+ * Reads return copies, because the blocks are used again.
+ */
+export class PackedChanges implements ChangeBlocks, NumberedKeys {
+  readonly blocks: Uint8Array[] = [];
+  readonly rows: RowPlaces = { revisions: [], parts: [], positions: [], lengths: [] };
+  readonly keys: Position[] = [];
+  readonly #readers: FieldReader[] = [];
+  readonly #index: KeyIndex = new KeyIndex(this);
+  readonly #heads = new KeyHeads();
+  /** Made for the first range: most generations never see one. */
+  #order: SortedKeys | undefined;
+  #writer: FieldWriter | undefined;
+  /** Of the last block. */
+  #view: DataView = NO_BLOCK;
+  #firstRevision: number | undefined;
+  #bytes = 0;
+
+  /** Undefined before the first change. */
+  get firstRevision(): number | undefined {
+    return this.#firstRevision;
+  }
+
+  /** The memory in use, roughly. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Copies the changes, so the caller's memory is free afterwards. */
+  add(row: EventRow): void {
+    const { events } = row;
+    const writer = this.#writerFor(eventRowBytes(events));
+    const start = this.#position(writer);
+    writeRowHead(writer, events);
+    for (const event of events) {
+      assert(writer.length < BLOCK_BYTES_MAX, "a large change has a row of its own");
+      const position = this.#position(writer);
+      writeEvent(writer, event);
+      if (touchedKey(event) === undefined) this.#note(event, position);
+    }
+    this.#addRow(row.revision, row.part, start, this.#position(writer) - start);
+    this.#firstRevision ??= events[0]?.revision;
+  }
+
+  /** Begins a row for `append`, whose changes will take at most `roomBytes`. */
+  beginRow(part: number, roomBytes: number): void {
+    const writer = this.#writerFor(EMPTY_ROW_BYTES + roomBytes);
+    this.#addRow(0, part, this.#position(writer), EMPTY_ROW_BYTES);
+    writeRowHead(writer, []);
+  }
+
+  /** Copies a change of the batch `source` to the end of the last row. Give its position to `point` next. */
+  append(source: DataView, change: PlainChange, value: Uint8Array): Position {
+    const writer = present(this.#writer, "a row is begun before its changes");
+    const { revisions, positions, lengths } = this.rows;
+    const row = revisions.length - 1;
+    const bytes = plainChangeBytes(change.put);
+    const position = this.#position(writer);
+    const offset = writer.length;
+    // Past the end of the block this throws, so the writer never replaces its memory.
+    writer.memory.set(value, offset + bytes - value.length);
+    writePlainChange(this.#view, offset, source, change);
+    writer.skip(bytes);
+    countPut(this.#view, (positions[row] as Position) % BLOCK_BYTES_MAX);
+    revisions[row] = change.modRevision;
+    lengths[row] = (lengths[row] as number) + bytes;
+    this.#firstRevision ??= change.modRevision;
+    return position;
+  }
+
+  /** Copies a key that comes or leaves with its shard. It is in the index, but in no row of changes. */
+  addMoved({ key, record }: KeyRow): void {
+    const event = { key, revision: record?.modRevision ?? 0, record, previousRevision: 0 };
+    const writer = this.#writerFor(eventRowBytes([event]));
+    const position = this.#position(writer);
+    writeEvent(writer, event);
+    this.#note(event, position);
+  }
+
+  /** The row of a key; undefined when none of the changes is of this key. */
+  get(key: Uint8Array, hash = keyHash(key)): PackedKeyRow | undefined {
+    const number = this.numberOf(key, hash);
+    return number === NOWHERE ? undefined : this.#keyRow(number);
+  }
+
+  /** NOWHERE when none of the changes is of this key. */
+  numberOf(key: Uint8Array, hash: number): number {
+    return this.#index.numberOf(key, hash);
+  }
+
+  /** Like `numberOf`, without a view of the key. It finds only most keys that are here. */
+  findInPlace(source: DataView, { keyStart, keyEnd }: PlainPut, hash: number): number {
+    const number = this.#index.guess(hash);
+    return number !== NOWHERE && this.#heads.hasKeyWithin(number, source, keyStart, keyEnd)
+      ? number
+      : NOWHERE;
+  }
+
+  /** See `Overlay.prefetch`. Returns the hashes of the keys that are probably not here. */
+  prefetch(hashes: readonly number[]): number[] {
+    UNUSED[0] = this.#index.prefetch(hashes);
+    const numbers: number[] = [];
+    const others: number[] = [];
+    for (const hash of hashes) {
+      const number = this.#index.guess(hash);
+      if (number === NOWHERE) others.push(hash);
+      else numbers.push(number);
+    }
+    UNUSED[0] = this.#heads.prefetch(numbers);
+    return others;
+  }
+
+  /** Undefined for a deleted key. */
+  headOf(number: number): KeyHead | undefined {
+    return this.#heads.get(number);
+  }
+
+  /** The rows of the keys in an interval, ascending. */
+  *within({ start, end }: KeyInterval): Iterable<PackedKeyRow> {
+    if (this.#order === undefined) {
+      this.#order = new SortedKeys(() => true);
+      for (let number = 0; number < this.keys.length; number++) this.#order.add(keyText(this.keyOf(number)));
+    }
+    const endText = end && keyText(end);
+    for (const text of this.#order.from(keyText(start))) {
+      if (endText !== undefined && text >= endText) return;
+      yield this.get(textBytes(text)) as PackedKeyRow;
+    }
+  }
+
+  keyOf(number: number): Uint8Array {
+    return this.#keyRow(number).key;
+  }
+
+  hasKey(number: number, key: Uint8Array): boolean {
+    if (key.length <= SHORT_KEY_BYTES_MAX) return this.#heads.hasKey(number, key);
+    const position = this.keys[number] as Position;
+    return hasEventKey(blockAt(this.#readers, position).seek(position % BLOCK_BYTES_MAX), key);
+  }
+
+  /** The number of a key, which is added if it is new. A change of it is at this position. */
+  enter(key: Uint8Array, hash: number, position: Position): number {
+    const known = this.#index.numberOf(key, hash);
+    if (known !== NOWHERE) return known;
+    const number = this.keys.push(position) - 1;
+    this.#heads.add(number, key);
+    this.#index.add(hash);
+    this.#order?.add(keyText(key));
+    this.#bytes += ENTRY_BYTES + key.length;
+    return number;
+  }
+
+  /** Makes the change at this position the last one of its key. Without a head it is a delete. */
+  point(number: number, position: Position, head: KeyHead | undefined): void {
+    this.keys[number] = position;
+    this.#heads.set(number, head);
+  }
+
+  #note({ key, record }: KeyEvent, position: Position): void {
+    this.point(this.enter(key, keyHash(key), position), position, record);
+  }
+
+  #addRow(revision: number, part: number, position: Position, length: number): void {
+    this.rows.revisions.push(revision);
+    this.rows.parts.push(part);
+    this.rows.positions.push(position);
+    this.rows.lengths.push(length);
+    this.#bytes += ENTRY_BYTES;
+  }
+
+  /** Where the writer of the last block stands. */
+  #position(writer: FieldWriter): Position {
+    return (this.blocks.length - 1) * BLOCK_BYTES_MAX + writer.length;
+  }
+
+  #keyRow(number: number): PackedKeyRow {
+    return new PackedKeyRow(this.#readers, this.keys[number] as Position);
+  }
+
+  #writerFor(rowBytes: number): FieldWriter {
+    const last = this.#writer;
+    if (last !== undefined && last.length + rowBytes <= last.memory.length) return last;
+    const usualBytes = Math.min(BLOCK_BYTES_MIN + this.#bytes, BLOCK_BYTES_MAX);
+    // A multiple of the row's length wastes nothing when all rows are alike.
+    const bytes = Math.max(1, Math.floor(usualBytes / rowBytes)) * rowBytes;
+    const isSpareSized = usualBytes === BLOCK_BYTES_MAX && bytes >= NEARLY_FULL_BYTES && bytes <= usualBytes;
+    const writer = new FieldWriter(isSpareSized ? takeBlock() : bytes);
+    const { buffer, byteOffset, length } = writer.memory;
+    this.#writer = writer;
+    this.#view = new DataView(buffer, byteOffset, length);
+    this.blocks.push(writer.memory);
+    this.#readers.push(new FieldReader(writer.memory));
+    this.#bytes += writer.memory.length;
+    return writer;
+  }
+}

@@ -1,0 +1,24 @@
+import { SLICE_BYTES_MAX } from "../../base/limits.ts";
+import { BLOCK_BYTES_MAX } from "./packed-rows.ts";
+
+// Blocks of changes live for seconds, so only a full collection would free them, and their size would trigger one every
+// few seconds. A busy node therefore uses the same blocks again and again.
+
+/** Enough for the next generation, and for the copy of a slice. */
+const SPARE_BLOCKS_MAX = (2 * SLICE_BYTES_MAX) / BLOCK_BYTES_MAX;
+
+/** Held weakly, so that the next full collection gives the memory back once the load has ended. */
+let spare = new WeakRef<Uint8Array[]>([]);
+
+/** A block of BLOCK_BYTES_MAX with a buffer of its own. Its content is arbitrary. */
+export function takeBlock(): Uint8Array {
+  return spare.deref()?.pop() ?? new Uint8Array(BLOCK_BYTES_MAX);
+}
+
+/** Keeps the full-sized ones for `takeBlock`. Nothing may refer to the memory of these blocks any more. */
+export function releaseBlocks(blocks: readonly Uint8Array[]): void {
+  const kept = spare.deref() ?? [];
+  for (const block of blocks)
+    if (block.length === BLOCK_BYTES_MAX && kept.length < SPARE_BLOCKS_MAX) kept.push(block);
+  spare = new WeakRef(kept);
+}

@@ -1,0 +1,166 @@
+import type { Conflict } from "../../../base/errors.ts";
+import type { Operation, Result } from "../../../kv/command.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import type { StepAnswer } from "../../../kv/arguments/operation-parts.ts";
+import type { Ended } from "../reference/model.ts";
+import { demand } from "../violation.ts";
+
+/** An operation that changes or reads the store atomically. Keys in `ended` are text. */
+export type StoreOperation =
+  | Operation
+  | { readonly kind: "get"; readonly key: Uint8Array }
+  | {
+      readonly kind: "range";
+      readonly start: Uint8Array;
+      readonly end: Uint8Array | undefined;
+      readonly limit?: number;
+    }
+  /** These keys have expired. */
+  | { readonly kind: "ended"; readonly keys: readonly string[] };
+
+export type StoreAnswer =
+  | { readonly kind: "result"; readonly result: Result }
+  | { readonly kind: "record"; readonly record: KeyRecord | undefined }
+  /** The keys of the range, ascending. `more`: the limit has left some out. */
+  | {
+      readonly kind: "range";
+      readonly items: readonly { readonly key: Uint8Array; readonly record: KeyRecord }[];
+      readonly more?: boolean;
+    }
+  /** A condition did not hold. */
+  | { readonly kind: "conflict"; readonly conflict: Conflict | undefined }
+  /** The present value does not fit the change. */
+  | { readonly kind: "bad-value" }
+  | { readonly kind: "ended" };
+
+export interface StoreCall {
+  readonly client: string;
+  readonly operation: StoreOperation;
+  /** A sequential read may show any earlier moment that includes what its own client was told. */
+  readonly level: "linearizable" | "sequential";
+  /** Positions in the one order of all calls and answers. */
+  readonly invoked: number;
+  /** Undefined as long as no client has been told of the effect. */
+  returned: number | undefined;
+  answer: StoreAnswer | undefined;
+  /** The store's revision according to the answer; refusals name none. */
+  revision: number | undefined;
+  readonly revisionFloor: number;
+}
+
+/**
+ * The calls and answers of clients that change the same few keys by every kind of operation, in the order in
+ * which the lab saw them. Only the log knows when a key's time is over. An expiry is recorded as a call of the
+ * log's own: it may take effect once its slot is chosen, and has taken effect before any client is told of
+ * its revision.
+ */
+export class CallLog {
+  readonly #calls: StoreCall[] = [];
+  #ending: StoreCall[] = [];
+  /** The greatest revision that each client has seen. */
+  readonly #toldTo = new Map<string, number>();
+  readonly #taken = new Set<number>();
+  #order = 0;
+  #revisionMax = 0;
+
+  /** In the order of their calls. */
+  get calls(): readonly StoreCall[] {
+    return this.#calls;
+  }
+
+  /** The greatest revision that any client was told of. */
+  get revisionMax(): number {
+    return this.#revisionMax;
+  }
+
+  /** Call when any client receives a revision of the store. */
+  onRevision(revision: number): void {
+    this.#revisionMax = Math.max(this.#revisionMax, revision);
+    const told = this.#ending.filter((call) => (call.revision ?? 0) <= revision);
+    if (told.length === 0) return;
+    this.#ending = this.#ending.filter((call) => !told.includes(call));
+    for (const call of told) call.returned = this.#next();
+  }
+
+  invoke(client: string, operation: StoreOperation, level: StoreCall["level"] = "linearizable"): StoreCall {
+    const call: StoreCall = {
+      client,
+      operation,
+      level,
+      invoked: this.#next(),
+      returned: undefined,
+      answer: undefined,
+      revision: undefined,
+      revisionFloor: level === "sequential" ? (this.#toldTo.get(client) ?? 0) : this.#revisionMax,
+    };
+    this.#calls.push(call);
+    return call;
+  }
+
+  /**
+   * `revision` is undefined when the answer names none. `isOwn` is false when another client repeated the request and got
+   * the answer, which the caller's session then has not seen.
+   */
+  finish(call: StoreCall, answer: StoreAnswer, revision: number | undefined, isOwn = true): void {
+    if (revision !== undefined) {
+      demand(
+        revision >= call.revisionFloor,
+        "revisions follow real-time order",
+        () =>
+          `${call.client} was answered at revision ${revision}, after a client had seen revision ${call.revisionFloor}`,
+      );
+      if (answer.kind === "result" && tookRevision(answer.result)) this.#take(call, revision);
+      if (isOwn) this.#toldTo.set(call.client, Math.max(this.#toldTo.get(call.client) ?? 0, revision));
+      this.onRevision(revision);
+    }
+    call.returned = this.#next();
+    call.answer = answer;
+    call.revision = revision;
+  }
+
+  /** Removes a call that surely had no effect, and told nothing. */
+  drop(call: StoreCall): void {
+    const at = this.#calls.lastIndexOf(call);
+    if (at >= 0) this.#calls.splice(at, 1);
+  }
+
+  onEnded({ revision, keys }: Ended): void {
+    const call = this.invoke("log", { kind: "ended", keys });
+    call.answer = { kind: "ended" };
+    call.revision = revision;
+    this.#ending.push(call);
+  }
+
+  #take({ client, revisionFloor }: StoreCall, revision: number): void {
+    demand(
+      revision > revisionFloor && !this.#taken.has(revision),
+      "a revision is taken once",
+      () => `a change of ${client} took revision ${revision}, which was in use`,
+    );
+    this.#taken.add(revision);
+  }
+
+  #next(): number {
+    this.#order += 1;
+    return this.#order;
+  }
+}
+
+/** Whether the answer shows that the operation has changed a key. */
+function tookRevision(answer: Result | StepAnswer): boolean {
+  switch (answer.kind) {
+    case "put":
+    case "put-all":
+      return true;
+    case "delete":
+      return answer.deleted;
+    case "delete-range":
+      return answer.count > 0;
+    case "modify":
+      return answer.changed;
+    case "txn":
+      return answer.answers.some(tookRevision);
+    default:
+      return false;
+  }
+}

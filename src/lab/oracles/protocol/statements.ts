@@ -1,0 +1,73 @@
+import { BALLOT_ZERO, type Ballot, formatBallot, type Slot, slot } from "../../../base/ids.ts";
+import type { MemoryLog } from "../../../storage/memory/memory-disk.ts";
+import { demand } from "../violation.ts";
+
+/**
+ * Remembers what one member has told others about its own disk. From the moment at which any of them has
+ * heard it, the disk must confirm it, through every crash, unless the slot was truncated, or damaged on
+ * purpose (I8).
+ */
+export class Statements {
+  readonly #name: string;
+  #promised: Ballot = BALLOT_ZERO;
+  readonly #accepted = new Map<Slot, Ballot>();
+
+  constructor(name: string) {
+    this.#name = name;
+  }
+
+  /** Called when a Promise of this member has arrived; `log` is the member's disk at that moment. */
+  onPromise(ballot: Ballot, log: MemoryLog): void {
+    if (ballot > this.#promised) this.#promised = ballot;
+    this.#demandPromise(ballot, log);
+  }
+
+  /** Called when an Accepted of this member has arrived. */
+  onAccepted(ballot: Ballot, slots: readonly Slot[], log: MemoryLog): void {
+    this.onPromise(ballot, log);
+    for (const at of slots) {
+      this.#demandAcceptance(at, ballot, log);
+      // Slots below the learned watermark are covered by the rule for the whole log (I16).
+      if (at < log.summary.learned) continue;
+      if (ballot > (this.#accepted.get(at) ?? BALLOT_ZERO)) this.#accepted.set(at, ballot);
+    }
+  }
+
+  /** Called with the member's disk after the end of its process. */
+  onImage(log: MemoryLog): void {
+    this.#demandPromise(this.#promised, log);
+    for (const [at, ballot] of this.#accepted) {
+      this.#demandAcceptance(at, ballot, log);
+      if (at < log.summary.learned) this.#accepted.delete(at);
+    }
+    const { firstKept, learned } = log.summary;
+    for (let at = firstKept; at < learned; at = slot(at + 1)) {
+      demand(
+        log.entries.has(at) || log.damaged.has(at),
+        "I16 no hole in the log",
+        () => `${this.#name} has lost slot ${at} of [${firstKept}, ${learned})`,
+      );
+    }
+  }
+
+  #demandPromise(ballot: Ballot, log: MemoryLog): void {
+    demand(
+      log.summary.promised >= ballot,
+      "I8 promises and votes are on disk before they are sent",
+      () =>
+        `${this.#name} said that it promised ${formatBallot(ballot)}, but its disk has ${formatBallot(log.summary.promised)}`,
+    );
+  }
+
+  #demandAcceptance(at: Slot, ballot: Ballot, log: MemoryLog): void {
+    if (at < log.summary.learned || log.damaged.has(at)) return;
+    const held = log.entries.get(at);
+    demand(
+      held !== undefined && (held.chosen || held.ballot >= ballot),
+      "I8 promises and votes are on disk before they are sent",
+      () =>
+        `${this.#name} said that it accepted ${formatBallot(ballot)} in slot ${at}, but its disk has ` +
+        `${held === undefined ? "nothing" : formatBallot(held.ballot)} there`,
+    );
+  }
+}

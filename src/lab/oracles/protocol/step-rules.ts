@@ -1,0 +1,161 @@
+import { BALLOT_ZERO, formatBallot, nodeOf, offsetSlot, type Slot } from "../../../base/ids.ts";
+import { IN_FLIGHT_SLOTS_MAX } from "../../../base/limits.ts";
+import type { Step } from "../../../node/step.ts";
+import type { AcceptMessage, Message } from "../../../paxos/messages.ts";
+import type { MemberTrack } from "./member-track.ts";
+import { demand } from "../violation.ts";
+
+/**
+ * After a hand-over, a member must not hand over for a slow disk for this long, by its own clock. Clock drift does not
+ * matter here.
+ */
+const LEADERSHIP_STAYS_MS = 60_000;
+
+/** Checks one step against the process's state before it: I4, I6, I36, I40, and when its messages may leave. */
+export function checkStep(track: MemberTrack, step: Step): void {
+  const { effects, view, input } = step;
+  const { name, promised } = track;
+  demand(
+    view.promised >= promised,
+    "I4 the promise never falls",
+    () => `${name} goes from ${formatBallot(promised)} to ${formatBallot(view.promised)}`,
+  );
+  demand(
+    track.overtaken.onStep(step),
+    "no voter is left behind",
+    () =>
+      `${name} still leads with ${formatBallot(view.ballot)}, though a voter has promised a higher ballot`,
+  );
+  if (effects.writes.length > 0) checkWrites(track, step);
+  // Most steps send nothing.
+  if (effects.messages.length > 0)
+    for (const { message } of effects.messages) checkMessage(track, step, message);
+  for (const { message } of effects.messagesAfterWrites) {
+    if (message.kind === "prepare" && message.handOver !== BALLOT_ZERO && message.ballot > promised) {
+      demand(
+        promised <= message.handOver,
+        "a late hand-over is not obeyed",
+        () =>
+          `${name} follows a hand-over from ${formatBallot(message.handOver)}, although it has promised ${formatBallot(promised)}`,
+      );
+    }
+    if (message.kind !== "accepted") continue;
+    demand(
+      message.ballot >= promised,
+      "I6 nothing is accepted below the promise",
+      () => `${name} accepts ${formatBallot(message.ballot)} after it promised ${formatBallot(promised)}`,
+    );
+  }
+  checkHandOver(track, step);
+  track.grants.onStep(step, promised);
+  if (input.kind !== "received" || input.message.kind !== "pre-vote") return;
+  for (const write of effects.writes) {
+    demand(
+      write.kind !== "promised" || nodeOf(write.ballot) === track.id,
+      "I36 a pre-vote changes nothing",
+      () => `${name} writes a promise to ${input.from} because of its pre-vote`,
+    );
+  }
+}
+
+/** Leadership moves from a slow disk only to a quicker one, and not back and forth. */
+function checkHandOver(track: MemberTrack, { effects, input, nowMs }: Step): void {
+  for (const notice of effects.notices) {
+    if (notice.kind !== "slow-disk") continue;
+    const told = input.kind === "received" && "progress" in input.message ? input.message : undefined;
+    demand(
+      input.kind === "received" &&
+        input.from === notice.target &&
+        (told?.progress.writeAgeMs ?? Number.POSITIVE_INFINITY) * 2 < notice.writeAgeMs,
+      "leadership goes to a faster disk",
+      () => `${track.name} hands over to n${notice.target}, which has not reported that its disk keeps up`,
+    );
+    demand(
+      nowMs - track.leadershipMovedMs >= LEADERSHIP_STAYS_MS,
+      "leadership stays for a minute",
+      () => `${track.name} hands over again, ${nowMs - track.leadershipMovedMs} ms after the last hand-over`,
+    );
+    track.leadershipMovedMs = nowMs;
+  }
+  const stands = ({ message }: { message: Message }): boolean =>
+    message.kind === "prepare" && message.handOver !== BALLOT_ZERO;
+  if (effects.messagesAfterWrites.some(stands)) track.leadershipMovedMs = nowMs;
+}
+
+function checkWrites(track: MemberTrack, { effects, view }: Step): void {
+  for (const write of effects.writes) {
+    if (write.kind !== "entry" || write.entry.chosen) continue;
+    const { ballot, slot } = write.entry;
+    demand(
+      ballot >= track.promised && ballot <= view.promised,
+      "I6 nothing is accepted below the promise",
+      () =>
+        `${track.name} accepts ${formatBallot(ballot)} in slot ${slot}, although it has promised ${formatBallot(track.promised)}`,
+    );
+  }
+}
+
+/** Checks a message that may leave before this step's writes are on disk. */
+function checkMessage(track: MemberTrack, { view }: Step, message: Message): void {
+  switch (message.kind) {
+    case "promise":
+    case "accepted":
+      demand(
+        false,
+        "I8 promises and votes are on disk before they are sent",
+        () => `${track.name} sends ${message.kind} before its write`,
+      );
+      return;
+    case "heartbeat-ack":
+      demand(
+        message.ballot >= track.promised,
+        "I6 no leader is followed below the promise",
+        () =>
+          `${track.name} follows ${formatBallot(message.ballot)}, although it has promised ${formatBallot(track.promised)}`,
+      );
+      return;
+    case "hand-over":
+      track.handedOver = message.ballot;
+      return;
+    case "accept":
+      demand(
+        message.ballot !== track.handedOver,
+        "a ballot that was handed over proposes nothing",
+        () => `${track.name} proposes in slot ${message.slot} at ${formatBallot(message.ballot)}`,
+      );
+      demand(
+        message.slot < message.chosen + IN_FLIGHT_SLOTS_MAX,
+        "I40 at most 64 slots in flight",
+        () => `${track.name} proposes in slot ${message.slot} with ${message.chosen} chosen`,
+      );
+      demand(
+        nodeOf(message.ballot) === track.id && message.chosen <= view.chosen,
+        "I14 a leader announces only slots that it has learned",
+        () =>
+          `${track.name} announces slots below ${message.chosen} as chosen, but has learned only up to ${view.chosen}`,
+      );
+      checkOrder(track, message);
+      return;
+    case "heartbeat":
+      demand(
+        nodeOf(message.ballot) === track.id && message.chosen <= view.chosen,
+        "I14 a leader announces only slots that it has learned",
+        () =>
+          `${track.name} announces slots below ${message.chosen} as chosen, but has learned only up to ${view.chosen}`,
+      );
+      return;
+    default:
+      return;
+  }
+}
+
+/** Checks that a leader skips no slot, because the slots above a gap could never be learned. */
+function checkOrder(track: MemberTrack, { ballot, slot, chosen }: AcceptMessage): void {
+  const end = ballot === track.proposed.ballot ? Math.max(track.proposed.end, chosen) : chosen;
+  demand(
+    slot <= end,
+    "I9 no slot is left out",
+    () => `${track.name} proposes slot ${slot} at ${formatBallot(ballot)}, and nothing yet in slot ${end}`,
+  );
+  track.proposed = { ballot, end: offsetSlot(slot, 1) > end ? offsetSlot(slot, 1) : (end as Slot) };
+}

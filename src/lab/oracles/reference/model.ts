@@ -1,0 +1,350 @@
+import { equalBytes } from "../../../base/bytes.ts";
+import type { Ballot, Slot } from "../../../base/ids.ts";
+import { RESULT_GRACE_MS } from "../../../base/limits.ts";
+import { decodeBindings } from "../../../kv/bindings.ts";
+import type { Batch, Command } from "../../../kv/command.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import { keyText } from "../../../kv/key-text.ts";
+import type { Principal } from "../../../kv/access/principal.ts";
+import { type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../../kv/state.ts";
+import { withoutEnded } from "./plain-expiry.ts";
+import { perform, roomOf } from "./plain-operations.ts";
+import type { PlainOutcome } from "./plain-refusal.ts";
+import { PlainStore } from "./plain-store.ts";
+import { demand } from "../violation.ts";
+
+/**
+ * One executed command, which the model never forgets. A command whose operation was refused counts as
+ * executed, too. Times are in cluster ms.
+ */
+export interface Execution {
+  readonly slot: Slot;
+  readonly command: Command;
+  /** The client's id as text, followed by its principal's. */
+  readonly client: string;
+  readonly outcome: PlainOutcome;
+  /** The store's revision after it. */
+  readonly revision: number;
+  readonly keepUntilMs: number;
+  /**
+   * As of this execution: the sequence number up to which the client had acknowledged its results, and until
+   * when the last of its results is kept.
+   */
+  readonly acknowledged: number;
+  readonly clientKeepUntilMs: number;
+}
+
+/** Keys that expired at one revision. */
+export interface Ended {
+  readonly slot: Slot;
+  readonly revision: number;
+  readonly keys: readonly string[];
+}
+
+export interface Change {
+  readonly slot: Slot;
+  readonly revision: number;
+  /** Undefined: deleted. */
+  readonly record: KeyRecord | undefined;
+  /**
+   * The revision of the previous change; 0 if there was none, or if it was compacted before the key was created again.
+   */
+  readonly previousRevision: number;
+}
+
+/** One item in the order of all changes. */
+export interface LoggedChange {
+  readonly key: string;
+  readonly change: Change;
+}
+
+/** The content of an item from a slot on; undefined if that slot removed it. */
+interface Standing<Content> {
+  readonly slot: Slot;
+  readonly content: Content | undefined;
+}
+
+/** Returns `CLIENT:SEQUENCE`, which names a command in maps. */
+export function executionKey(client: Uint8Array, sequence: number): string {
+  return `${keyText(client)}:${sequence}`;
+}
+
+/**
+ * A second, deliberately simple implementation of the state machine: it applies every chosen batch in slot order to
+ * maps that keep their whole past, and remembers every request for ever. Whatever is executed is executed once (I20).
+ */
+export class Model {
+  #store = new PlainStore();
+  #binds = false;
+  readonly #changes = new Map<string, Change[]>();
+  readonly #leases = new Map<number, Standing<Lease>[]>();
+  readonly #ends = new Map<string, Standing<Expiry>[]>();
+  readonly #principals = new Map<string, Standing<Principal>[]>();
+  readonly #executions = new Map<string, Execution>();
+  readonly #rows = new Map<Slot, Execution[]>();
+  /** Each client's executions, in order. */
+  readonly #ofClients = new Map<string, Execution[]>();
+  readonly #log: LoggedChange[] = [];
+  /** The number of key changes up to each revision. */
+  readonly #changeCounts: number[] = [0];
+  /** Item `i` is the state at watermark `i + 1`. */
+  readonly #metas: MachineMeta[] = [FRESH_META];
+
+  /** One past the last slot that was applied. */
+  get watermark(): number {
+    return this.#metas.length;
+  }
+
+  /** The executions of each slot, in order. */
+  get executions(): ReadonlyMap<Slot, readonly Execution[]> {
+    return this.#rows;
+  }
+
+  keys(): IterableIterator<string> {
+    return this.#changes.keys();
+  }
+
+  /**
+   * Applies the next slot: its batch, or undefined when it holds no commands. Returns the keys whose time was
+   * over.
+   */
+  apply(slot: Slot, batch: Batch | undefined): Ended | undefined {
+    demand(
+      slot === this.watermark,
+      "I14 the model sees every slot",
+      () => `got slot ${slot} after slot ${this.watermark - 1}`,
+    );
+    const ended = batch === undefined ? undefined : this.#applyBatch(slot, batch);
+    const { revision, timeMs, stampBallot, records, ends, leases, principals } = this.#store;
+    const { lastLeaseId, compacted, leaderLeaseMs } = this.#store;
+    this.#metas.push({
+      revision,
+      timeMs,
+      stampBallot: stampBallot as Ballot,
+      keyCount: records.size,
+      expiryCount: ends.size,
+      leaseCount: leases.size,
+      lastLeaseId,
+      principalCount: principals.size,
+      compacted,
+      leaderLeaseMs,
+      ...(this.#binds && { binds: true }),
+    });
+    return ended;
+  }
+
+  /** The state's counters and times after all slots below `watermark`. */
+  metaAt(watermark: number): MachineMeta {
+    const meta = this.#metas[watermark - 1];
+    demand(
+      meta !== undefined,
+      "I14 only chosen slots are applied",
+      () => `no member has learned up to ${watermark}`,
+    );
+    return meta;
+  }
+
+  /** The key's record after all slots below `watermark`. */
+  recordAt(key: string, watermark: number): KeyRecord | undefined {
+    return lastOf(this.#changes.get(key), (change) => change.slot < watermark)?.record;
+  }
+
+  /** The change of the key that took this revision. */
+  changeOf(key: string, revision: number): Change | undefined {
+    const found = lastOf(this.#changes.get(key), (change) => change.revision <= revision);
+    return found?.revision === revision ? found : undefined;
+  }
+
+  /** The key's last change at or below a revision. */
+  lastChangeOf(key: string, revision: number): Change | undefined {
+    return lastOf(this.#changes.get(key), (change) => change.revision <= revision);
+  }
+
+  /** The key's first change above a revision. */
+  nextChangeOf(key: string, revision: number): Change | undefined {
+    return this.#changes.get(key)?.find((change) => change.revision > revision);
+  }
+
+  /** The revision of the key's last change in the slots below `watermark`. */
+  lastChangeAt(key: string, watermark: number): number | undefined {
+    return lastOf(this.#changes.get(key), (change) => change.slot < watermark)?.revision;
+  }
+
+  /** One change of any key, by its place in the order of all changes, from 0 on. */
+  changeAt(place: number): LoggedChange | undefined {
+    return this.#log[place];
+  }
+
+  /** The place at which the changes of a revision begin, or those after it when it has none. */
+  placeOf(revision: number): number {
+    return this.#changeCounts[Math.min(revision, this.#changeCounts.length) - 1] ?? 0;
+  }
+
+  /** How many changes of keys took revisions in (after, through]. */
+  changeCount(after: number, through: number): number {
+    return (this.#changeCounts[through] ?? 0) - (this.#changeCounts[after] ?? 0);
+  }
+
+  /** The key's record at a revision of the store. */
+  recordAtRevision(key: string, revision: number): KeyRecord | undefined {
+    return lastOf(this.#changes.get(key), (change) => change.revision <= revision)?.record;
+  }
+
+  /** The leases after all slots below `watermark`, including those that are over but still to be removed. */
+  leasesAt(watermark: number): ReadonlyMap<number, Lease> {
+    return standingAt(this.#leases, watermark);
+  }
+
+  /** The principals after all slots below `watermark`, by id. */
+  principalsAt(watermark: number): ReadonlyMap<string, Principal> {
+    return standingAt(this.#principals, watermark);
+  }
+
+  /** The TTL or lease of each key, after all slots below `watermark`. */
+  endsAt(watermark: number): ReadonlyMap<string, Expiry> {
+    return standingAt(this.#ends, watermark);
+  }
+
+  /** The expiry of one key after all slots below `watermark`. */
+  endAt(key: string, watermark: number): Expiry | undefined {
+    return lastOf(this.#ends.get(key), (standing) => standing.slot < watermark)?.content;
+  }
+
+  /** The execution of a request, if it was ever executed. */
+  executionOf(key: string): Execution | undefined {
+    return this.#executions.get(key);
+  }
+
+  /** The last execution for the same client in the slots below `watermark`. */
+  lastOfClient({ client }: Execution, watermark: number): Execution | undefined {
+    return lastOf(this.#ofClients.get(client), (execution) => execution.slot < watermark);
+  }
+
+  #applyBatch(slot: Slot, batch: Batch): Ended | undefined {
+    const isStale = batch.stampBallot < this.#store.stampBallot;
+    if (!isStale && batch.stampMs > this.#store.timeMs) this.#store.timeMs = batch.stampMs;
+    this.#store.stampBallot = Math.max(this.#store.stampBallot, batch.stampBallot);
+    // Comes first, so that no command of the slot sees a key whose time is over.
+    const rest = withoutEnded(this.#store, roomOf(batch));
+    const keys = [...rest.touchedKeys];
+    const hasEnded = rest !== this.#store && keys.length > 0;
+    this.#goOn(slot, rest);
+    this.#binds ||= batch.binds === true;
+    this.#store.isUpgraded = this.#binds;
+    if (!this.#binds)
+      for (const command of batch.commands) this.#perform(slot, command, command.identity.client);
+    else if (batch.bindings !== undefined)
+      for (const [index, { client }] of decodeBindings(batch.bindings, batch.commands).entries())
+        this.#perform(slot, batch.commands[index] as Command, client);
+    return hasEnded ? { slot, revision: rest.revision, keys } : undefined;
+  }
+
+  #perform(slot: Slot, command: Command, bound: Uint8Array): void {
+    const { sequence, acknowledged, deadlineMs } = command.identity;
+    const { timeMs } = this.#store;
+    const client = keyText(bound);
+    const ofClient = listOf(this.#ofClients, client);
+    const latest = ofClient.at(-1);
+    const known = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
+    const key = executionKey(bound, sequence);
+    const isRepeat = this.#executions.has(key);
+    if (known !== undefined && sequence <= known.acknowledged) return;
+    if (timeMs > deadlineMs) return;
+    // A repeat before its deadline gets the stored result, which is kept beyond the deadline.
+    if (isRepeat) return;
+    const { store, outcome } = perform(this.#store, command.operation);
+    this.#goOn(slot, store);
+    const keepUntilMs = deadlineMs + RESULT_GRACE_MS;
+    const execution: Execution = {
+      slot,
+      command,
+      client,
+      outcome,
+      revision: store.revision,
+      keepUntilMs,
+      acknowledged: Math.max(known?.acknowledged ?? 0, acknowledged),
+      clientKeepUntilMs: Math.max(known?.clientKeepUntilMs ?? 0, keepUntilMs),
+    };
+    this.#executions.set(key, execution);
+    ofClient.push(execution);
+    listOf(this.#rows, slot).push(execution);
+  }
+
+  /** Adopts the store that results from one step of the slot, and records its changes. */
+  #goOn(slot: Slot, store: PlainStore): void {
+    if (store === this.#store) return;
+    const before = this.#store;
+    this.#store = store;
+    let changeCount = this.#changeCounts[before.revision] ?? 0;
+    for (const key of store.touchedKeys) {
+      const record = store.records.get(key);
+      if (record !== before.records.get(key)) {
+        this.#change(slot, key, record);
+        changeCount++;
+      }
+      listOf(this.#ends, key).push({ slot, content: store.ends.get(key) });
+    }
+    this.#changeCounts[store.revision] = changeCount;
+    for (const id of store.touchedLeases)
+      listOf(this.#leases, id).push({ slot, content: store.leases.get(id) });
+    for (const id of store.touchedPrincipals)
+      listOf(this.#principals, id).push({ slot, content: store.principals.get(id) });
+  }
+
+  #change(slot: Slot, key: string, record: KeyRecord | undefined): void {
+    const { revision, compacted } = this.#store;
+    const changes = listOf(this.#changes, key);
+    const last = changes.at(-1);
+    const isKnown = last !== undefined && (last.record !== undefined || last.revision > compacted);
+    const change = { slot, revision, record, previousRevision: isKnown ? last.revision : 0 };
+    changes.push(change);
+    this.#log.push({ key, change });
+  }
+}
+
+function listOf<Key, Item>(lists: Map<Key, Item[]>, key: Key): Item[] {
+  const known = lists.get(key);
+  if (known !== undefined) return known;
+  const made: Item[] = [];
+  lists.set(key, made);
+  return made;
+}
+
+function standingAt<Key, Content>(
+  lists: ReadonlyMap<Key, readonly Standing<Content>[]>,
+  watermark: number,
+): ReadonlyMap<Key, Content> {
+  const found = new Map<Key, Content>();
+  for (const [key, list] of lists) {
+    const content = lastOf(list, (standing) => standing.slot < watermark)?.content;
+    if (content !== undefined) found.set(key, content);
+  }
+  return found;
+}
+
+export function equalRecords(left: KeyRecord | undefined, right: KeyRecord | undefined): boolean {
+  if (left === undefined || right === undefined) return left === right;
+  return (
+    left.modRevision === right.modRevision &&
+    left.createRevision === right.createRevision &&
+    left.version === right.version &&
+    left.leaseId === right.leaseId &&
+    (left.value === right.value || equalBytes(left.value, right.value))
+  );
+}
+
+/**
+ * The last item for which `holds` is true. It must be true for all items up to some point, and false after
+ * it.
+ */
+function lastOf<Item>(items: readonly Item[] | undefined, holds: (item: Item) => boolean): Item | undefined {
+  if (items === undefined) return undefined;
+  let low = 0;
+  let high = items.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (holds(items[middle] as Item)) low = middle + 1;
+    else high = middle;
+  }
+  return items[low - 1];
+}

@@ -1,0 +1,330 @@
+import { AssertionError, unreachable } from "../../../base/assert.ts";
+import { compareBytes, equalBytes } from "../../../base/bytes.ts";
+import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
+import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import { keyText } from "../../../kv/key-text.ts";
+import type {
+  Compare,
+  Condition,
+  Lifetime,
+  Relation,
+  StepAnswer,
+  TxnStep,
+} from "../../../kv/arguments/operation-parts.ts";
+import type { Expiry, Lease } from "../../../kv/state.ts";
+import { changedValue } from "./plain-change.ts";
+import { endLease } from "./plain-expiry.ts";
+import { conflictWith, type PlainOutcome, Refused } from "./plain-refusal.ts";
+import { PlainStore } from "./plain-store.ts";
+
+export interface Performed {
+  /** The store after the operation: the very same object when it was refused. */
+  readonly store: PlainStore;
+  readonly outcome: PlainOutcome;
+}
+
+/**
+ * Performs a valid operation on a store. Every operation is written once more here, without a look at how the
+ * state machine does it. Bounds that take megabytes or tens of thousands of keys to reach are left out,
+ * except for how many keys one slot may delete.
+ */
+export function perform(before: PlainStore, operation: Operation): Performed {
+  const store = new PlainStore(before);
+  try {
+    return { store, outcome: { kind: "result", result: resultOf(store, operation) } };
+  } catch (thrown) {
+    if (!(thrown instanceof Refused)) throw thrown;
+    return { store: before, outcome: thrown.outcome };
+  }
+}
+
+function resultOf(store: PlainStore, operation: Operation): Result {
+  switch (operation.kind) {
+    case "put": {
+      const { key, value, condition, lifetime } = operation;
+      demandCondition(store, key, condition);
+      const { record, previous } = store.put(key, value, endOf(store, key, lifetime));
+      const { createRevision, version } = record;
+      const answered = operation.previous ? previous : undefined;
+      return { kind: "put", revision: store.revision, createRevision, version, previous: answered };
+    }
+    case "delete": {
+      demandCondition(store, operation.key, operation.condition);
+      const previous = store.remove(keyText(operation.key));
+      return {
+        kind: "delete",
+        revision: store.revision,
+        deleted: previous !== undefined,
+        previous: operation.previous ? previous : undefined,
+      };
+    }
+    case "delete-range":
+      return deleteRange(store, operation);
+    case "put-all":
+      for (const { key, value, lifetime } of operation.entries)
+        store.put(key, value, endOf(store, key, lifetime));
+      return { kind: "put-all", revision: store.revision, count: operation.entries.length };
+    case "modify":
+      return modify(store, operation);
+    case "txn":
+      return txn(store, operation);
+    case "touch":
+      return touch(store, operation);
+    case "lease-grant":
+      return grant(store, operation);
+    case "lease-keep-alive":
+    case "lease-revoke":
+      return prolongOrEnd(store, operation);
+    case "compact": {
+      const { revision } = store;
+      store.compacted = Math.max(store.compacted, Math.min(operation.revision, revision));
+      return { kind: "compact", revision, compacted: store.compacted };
+    }
+    case "configure":
+      store.leaderLeaseMs = operation.leaderLeaseMs;
+      return { kind: "configure", revision: store.revision, leaderLeaseMs: store.leaderLeaseMs };
+    case "principal-create":
+    case "principal-rotate":
+    case "principal-revoke":
+      setPrincipal(store, operation);
+      return { kind: operation.kind, revision: store.revision };
+    case "change-map":
+    case "repair-map":
+    case "move-step":
+    case "delete-shards":
+      throw new AssertionError("this model does not support shards");
+    default:
+      return unreachable(operation);
+  }
+}
+
+/** How many keys may expire in a slot, besides those that its commands may change. */
+export function roomOf(batch: Batch): number {
+  return batch.commands.reduce((room, { operation }) => room - keysMaxOf(operation), SLOT_KEYS_MAX);
+}
+
+/** How many keys an operation changes at most. */
+export function keysMaxOf(operation: Operation): number {
+  switch (operation.kind) {
+    case "put":
+    case "delete":
+    case "modify":
+      return 1;
+    case "touch":
+    case "lease-grant":
+    case "lease-keep-alive":
+    case "compact":
+    case "configure":
+    case "principal-create":
+    case "principal-rotate":
+    case "principal-revoke":
+      return 0;
+    case "lease-revoke":
+      return SLOT_KEYS_MAX;
+    case "delete-range":
+      return operation.extent.keys;
+    case "put-all":
+      return operation.entries.length;
+    case "txn":
+      return Math.max(keysOfSteps(operation.steps), keysOfSteps(operation.otherwise));
+    case "change-map":
+    case "repair-map":
+    case "move-step":
+    case "delete-shards":
+      throw new AssertionError("this model does not support shards");
+    default:
+      return unreachable(operation);
+  }
+}
+
+/** A range may hold as many keys as a slot may change. */
+function keysOfSteps(steps: readonly TxnStep[]): number {
+  if (steps.some(({ kind }) => kind === "delete-range")) return SLOT_KEYS_MAX;
+  return steps.filter(({ kind }) => kind !== "get").length;
+}
+
+function deleteRange(store: PlainStore, operation: OperationOf<"delete-range">): Result {
+  const { extent } = operation;
+  const keys = store.within(operation);
+  if (extent.kind === "exactly" && keys.length !== extent.keys)
+    throw new Refused("condition_failed", { kind: "count", count: Math.min(keys.length, SLOT_KEYS_MAX + 1) });
+  const gone = keys.slice(0, extent.keys);
+  for (const key of gone) store.remove(key);
+  const { revision } = store;
+  return { kind: "delete-range", revision, count: gone.length, more: keys.length > gone.length };
+}
+
+function modify(store: PlainStore, operation: OperationOf<"modify">): Result {
+  const { key, returnsValue } = operation;
+  const previous = store.get(key);
+  const value = changedValue(operation.change, previous);
+  const record = value === undefined ? previous : store.put(key, value, store.ends.get(keyText(key))).record;
+  if (record === undefined) throw new Error("a change that keeps the value needs a record");
+  return {
+    kind: "modify",
+    revision: store.revision,
+    changed: value !== undefined,
+    createRevision: record.createRevision,
+    modRevision: record.modRevision,
+    version: record.version,
+    value: returnsValue ? record.value : undefined,
+    previous: operation.previous ? previous : undefined,
+  };
+}
+
+function txn(store: PlainStore, { compares, steps, otherwise }: OperationOf<"txn">): Result {
+  const succeeded = compares.every((compare) => isSo(compare, store.get(compare.key)));
+  const answers = (succeeded ? steps : otherwise).map((step) => stepAnswer(store, step));
+  return { kind: "txn", revision: store.revision, succeeded, answers };
+}
+
+function stepAnswer(store: PlainStore, step: TxnStep): StepAnswer {
+  switch (step.kind) {
+    case "put": {
+      const { record, previous } = store.put(step.key, step.value, endOf(store, step.key, step.lifetime));
+      const { createRevision, version } = record;
+      return { kind: "put", createRevision, version, previous: step.previous ? previous : undefined };
+    }
+    case "modify": {
+      const { key, newTtlMs } = step;
+      const previous = store.get(key);
+      const value = changedValue(step.change, previous);
+      const end = endOf(store, key, { kind: "kept", newTtlMs });
+      const record = value === undefined ? previous : store.put(key, value, end).record;
+      if (record === undefined) throw new Error("a change that keeps the value needs a record");
+      const { createRevision, version } = record;
+      return { kind: "put", createRevision, version, previous: step.previous ? previous : undefined };
+    }
+    case "delete": {
+      const previous = store.remove(keyText(step.key));
+      const deleted = previous !== undefined;
+      return { kind: "delete", deleted, previous: step.previous ? previous : undefined };
+    }
+    case "delete-range": {
+      const keys = store.within(step);
+      for (const key of keys) store.remove(key);
+      return { kind: "delete-range", count: keys.length };
+    }
+    case "get":
+      return { kind: "get", record: store.get(step.key) };
+    default:
+      return unreachable(step);
+  }
+}
+
+function touch(store: PlainStore, { key, ttlMs }: OperationOf<"touch">): Result {
+  const text = keyText(key);
+  const end = store.ends.get(text);
+  if (end?.kind === "lease") throw new Refused("bad_value");
+  const isOver = end !== undefined && end.expiresMs <= store.timeMs;
+  const touched = store.records.has(text) && !isOver;
+  if (touched) store.setEnd(text, { kind: "ttl", expiresMs: store.timeMs + ttlMs });
+  return { kind: "touch", revision: store.revision, touched };
+}
+
+function grant(store: PlainStore, operation: OperationOf<"lease-grant">): Result {
+  const { ttlMs, owner } = operation;
+  let { leaseId } = operation;
+  if (leaseId === 0) {
+    leaseId = store.lastLeaseId + 1;
+    while (store.leases.has(leaseId)) leaseId += 1;
+    store.lastLeaseId = leaseId;
+  }
+  if (store.leases.has(leaseId)) throw new Refused("lease_exists");
+  const lease = { ttlMs, expiresMs: store.timeMs + ttlMs };
+  store.setLease(leaseId, owner === undefined ? lease : { ...lease, owner });
+  return { kind: "lease-grant", revision: store.revision, leaseId, ttlMs };
+}
+
+function prolongOrEnd(
+  store: PlainStore,
+  { kind, leaseId, owner }: OperationOf<"lease-keep-alive" | "lease-revoke">,
+): Result {
+  const lease = aliveLease(store, leaseId);
+  if (owner !== undefined && owner !== lease.owner) throw new Refused("lease_not_found");
+  const { ttlMs } = lease;
+  if (kind === "lease-keep-alive") {
+    store.setLease(leaseId, { ...lease, expiresMs: store.timeMs + ttlMs });
+    return { kind, revision: store.revision, leaseId, ttlMs };
+  }
+  const keyCount = store.keysOf(leaseId).length;
+  // The rest of the lease is due at once, and ends in the slots that follow.
+  store.setLease(leaseId, { ...lease, expiresMs: 0 });
+  endLease(store, leaseId, SLOT_KEYS_MAX);
+  const count = Math.min(keyCount, SLOT_KEYS_MAX);
+  return { kind, revision: store.revision, count, more: keyCount > count };
+}
+
+function setPrincipal(
+  store: PlainStore,
+  operation: OperationOf<"principal-create" | "principal-rotate" | "principal-revoke">,
+): void {
+  const { id } = operation;
+  const present = store.principals.get(id);
+  if (operation.kind === "principal-create") {
+    if (present !== undefined) throw new Refused("principal_exists");
+    const { role, prefix, verifier } = operation;
+    for (const [leaseId, { owner, ...unowned }] of [...store.leases])
+      if (store.isUpgraded && owner === id && unowned.expiresMs > store.timeMs)
+        store.setLease(leaseId, unowned);
+    return store.setPrincipal(id, { role, prefix, verifier, former: undefined });
+  }
+  if (present === undefined) throw new Refused("principal_not_found");
+  if (operation.kind === "principal-revoke") return store.setPrincipal(id, undefined);
+  const { verifier, graceMs } = operation;
+  const untilMs = store.timeMs + graceMs;
+  const former = graceMs > 0 ? { verifier: present.verifier, untilMs } : undefined;
+  store.setPrincipal(id, { ...present, verifier, former });
+}
+
+function aliveLease(store: PlainStore, leaseId: number): Lease {
+  const lease = store.leases.get(leaseId);
+  if (lease === undefined || lease.expiresMs <= store.timeMs) throw new Refused("lease_not_found");
+  return lease;
+}
+
+function endOf(store: PlainStore, key: Uint8Array, lifetime: Lifetime | undefined): Expiry | undefined {
+  if (lifetime === undefined) return undefined;
+  if (lifetime.kind === "kept") {
+    if (store.get(key) !== undefined) return store.ends.get(keyText(key));
+    return lifetime.newTtlMs === 0 ? undefined : { kind: "ttl", expiresMs: store.timeMs + lifetime.newTtlMs };
+  }
+  if (lifetime.kind === "ttl") return { kind: "ttl", expiresMs: store.timeMs + lifetime.ttlMs };
+  aliveLease(store, lifetime.leaseId);
+  return { kind: "lease", leaseId: lifetime.leaseId };
+}
+
+function demandCondition(store: PlainStore, key: Uint8Array, condition: Condition | undefined): void {
+  if (condition === undefined) return;
+  const present = store.get(key);
+  const holds =
+    condition.kind === "revision"
+      ? (present?.modRevision ?? 0) === condition.revision
+      : present !== undefined && equalBytes(present.value, condition.value);
+  if (!holds) throw conflictWith(present);
+}
+
+function isSo(compare: Compare, present: KeyRecord | undefined): boolean {
+  switch (compare.target) {
+    case "exists":
+      return (present !== undefined) === compare.exists;
+    case "value":
+      if (present === undefined) return compare.relation === "!=";
+      return isRelated(compareBytes(present.value, compare.value), compare.relation, 0);
+    case "version":
+      return isRelated(present?.version ?? 0, compare.relation, compare.number);
+    case "create-revision":
+      return isRelated(present?.createRevision ?? 0, compare.relation, compare.number);
+    case "mod-revision":
+      return isRelated(present?.modRevision ?? 0, compare.relation, compare.number);
+    default:
+      return unreachable(compare);
+  }
+}
+
+function isRelated(left: number, relation: Relation, right: number): boolean {
+  if (relation === "=") return left === right;
+  if (relation === "!=") return left !== right;
+  return relation === "<" ? left < right : left > right;
+}

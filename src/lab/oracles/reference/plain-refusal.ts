@@ -1,0 +1,22 @@
+import type { Conflict, ErrorCode } from "../../../base/errors.ts";
+import type { Result } from "../../../kv/command.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+
+/** The expected outcome of an operation, without the text of its message. */
+export type PlainOutcome =
+  | { readonly kind: "result"; readonly result: Result }
+  | { readonly kind: "failure"; readonly code: ErrorCode; readonly conflict: Conflict | undefined };
+
+/** Thrown by an operation that must be refused. It does not extend Error, because its stack is never used. */
+export class Refused {
+  readonly outcome: Extract<PlainOutcome, { kind: "failure" }>;
+
+  constructor(code: ErrorCode, conflict?: Conflict) {
+    this.outcome = { kind: "failure", code, conflict };
+  }
+}
+
+/** The refusal of a condition on a key that does not hold. */
+export function conflictWith(present: KeyRecord | undefined): Refused {
+  return new Refused("condition_failed", { kind: "revision", revision: present?.modRevision ?? 0 });
+}

@@ -1,0 +1,130 @@
+import { BALLOT_ZERO, type Ballot, type NodeId } from "../../base/ids.ts";
+import { LEASE_MS_MAX } from "../../base/limits.ts";
+import type { QuorumSystem } from "../membership/quorum.ts";
+
+/** The largest error assumed for the rate of a clock, as a fraction. */
+const RATE_ERROR = 0.005;
+/** A leader relies on this much less than it was granted, in case a clock errs in another way. */
+const MARGIN_MS = 10;
+/** Heartbeat rounds that are remembered. Older ones were sent longer ago than the longest lease. */
+const ROUNDS_MAX = 64;
+
+/**
+ * How long a leader may rely on a lease of `leaseMs`. The result is for its own clock, the lease runs on the
+ * acceptor's.
+ */
+export function reliedOnMs(leaseMs: number): number {
+  return (leaseMs * (1 - RATE_ERROR)) / (1 + RATE_ERROR) - MARGIN_MS;
+}
+
+interface Grant {
+  readonly ballot: Ballot;
+  readonly untilMs: number;
+}
+
+/**
+ * The leases that this acceptor has granted. While one lasts, no Prepare of another node is answered. Grants
+ * are not on disk, so a restarted process assumes that an earlier one had just granted the longest lease to
+ * an unknown node. Source: Gray and Cheriton 1989, "Leases"; Chandra, Griesemer, Redstone 2007, "Paxos Made
+ * Live", 5.2.
+ */
+export class LeaseGrants {
+  readonly #startedUntilMs: number;
+  readonly #grants = new Map<NodeId, Grant>();
+  /** The length of leases in this cluster, as far as this node has applied the log; 0 when leases are off. */
+  settingMs = 0;
+
+  /** `isRestarted`: an earlier process on this disk may have granted a lease. */
+  constructor(isRestarted: boolean, nowMs: number) {
+    this.#startedUntilMs = isRestarted ? nowMs + LEASE_MS_MAX : nowMs;
+  }
+
+  /**
+   * Grants the lease that a heartbeat of `ballot` asks for. Refuses unless both nodes have applied the same
+   * setting.
+   */
+  grant(leader: NodeId, ballot: Ballot, leaseMs: number, nowMs: number): boolean {
+    if (leaseMs === 0 || leaseMs !== this.settingMs) return false;
+    this.#grants.set(leader, { ballot, untilMs: nowMs + leaseMs });
+    return true;
+  }
+
+  /**
+   * Whether a Prepare of `candidate` may be answered. A grant to the leader of `handedOver` no longer binds,
+   * because that leader gave up its lease before it handed over.
+   */
+  allows(candidate: NodeId, handedOver: Ballot, nowMs: number): boolean {
+    if (nowMs < this.#startedUntilMs) return false;
+    for (const [leader, { ballot, untilMs }] of this.#grants) {
+      const isBinding = leader !== candidate && nowMs < untilMs;
+      if (isBinding && (handedOver === BALLOT_ZERO || ballot !== handedOver)) return false;
+    }
+    return true;
+  }
+}
+
+interface Round {
+  readonly round: number;
+  readonly sentMs: number;
+}
+
+/**
+ * The lease of the leader of one ballot. It counts from the moment at which the leader sent a heartbeat round
+ * that a quorum has granted. While it lasts no other node can have been elected, so this leader's watermark
+ * is the group's.
+ */
+export class LeaderLease {
+  readonly #self: NodeId;
+  readonly #quorum: QuorumSystem;
+  /** Ascending. All of them asked for a lease of `#leaseMs`. */
+  #rounds: Round[] = [];
+  #leaseMs = 0;
+  readonly #granted = new Map<NodeId, number>();
+  #untilMs = Number.NEGATIVE_INFINITY;
+
+  constructor(self: NodeId, quorum: QuorumSystem) {
+    this.#self = self;
+    this.#quorum = quorum;
+  }
+
+  /** The end of the lease on the leader's own clock. */
+  get untilMs(): number {
+    return this.#untilMs;
+  }
+
+  onRound(round: number, leaseMs: number, nowMs: number): void {
+    if (leaseMs !== this.#leaseMs) {
+      this.#rounds = [];
+      this.#leaseMs = leaseMs;
+      this.#untilMs = Number.NEGATIVE_INFINITY;
+    }
+    if (leaseMs === 0) return;
+    this.#rounds.push({ round, sentMs: nowMs });
+    if (this.#rounds.length > ROUNDS_MAX) this.#rounds.shift();
+    this.#settle();
+  }
+
+  /** Call when a voter has granted the lease that the heartbeat of `round` asked for. */
+  onGranted(voter: NodeId, round: number): void {
+    if (round <= (this.#granted.get(voter) ?? 0)) return;
+    this.#granted.set(voter, round);
+    this.#settle();
+  }
+
+  #settle(): void {
+    while (this.#rounds.length > 0) {
+      const last = this.#rounds.findLast(({ round }) => this.#isGranted(round));
+      if (last === undefined) return;
+      this.#untilMs = Math.max(this.#untilMs, last.sentMs + reliedOnMs(this.#leaseMs));
+      this.#rounds = this.#rounds.filter(({ round }) => round > last.round);
+    }
+  }
+
+  #isGranted(round: number): boolean {
+    let set = this.#quorum.bitOf(this.#self);
+    for (const [voter, granted] of this.#granted) {
+      if (granted >= round) set |= this.#quorum.bitOf(voter);
+    }
+    return this.#quorum.isQuorum(set);
+  }
+}

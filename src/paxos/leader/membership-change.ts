@@ -1,0 +1,119 @@
+import type { NodeId } from "../../base/ids.ts";
+import { ELECTION_TIMEOUT_MS_MAX, IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
+import type { ChangeRefusal } from "../membership/change-refusal.ts";
+import type { Configuration } from "../membership/configuration.ts";
+import type { Followers } from "./followers.ts";
+import type { Log } from "../log/log.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { MembershipEntry } from "../membership/membership-entry.ts";
+import { isStep, namesDisksOf } from "../membership/membership-step.ts";
+import type { Outbox } from "../outbox.ts";
+import { QuorumSystem } from "../membership/quorum.ts";
+
+/** A change is given up when it cannot be proposed within this time, because new writes wait for it. */
+const DRAIN_MS = ELECTION_TIMEOUT_MS_MAX;
+
+type ChangeState =
+  | { readonly kind: "none" }
+  /** Nothing new is proposed until everything in flight is chosen. */
+  | { readonly kind: "draining"; readonly next: Membership; readonly untilMs: number }
+  /** The entry is proposed. Once it is chosen a new Leadership begins, at the same ballot or a later one. */
+  | { readonly kind: "proposed" };
+
+const NONE: ChangeState = { kind: "none" };
+
+export interface ChangeOverDeps {
+  readonly self: NodeId;
+  /** The quorums of the membership with which this leadership began. */
+  readonly quorum: QuorumSystem;
+  readonly configuration: Configuration;
+  readonly log: Log;
+  readonly outbox: Outbox;
+  readonly followers: Followers;
+}
+
+/** The leader's present state, and the two things that a change needs it to do. */
+export interface MembershipChangeLeader {
+  readonly isServing: boolean;
+  readonly isHandingOver: boolean;
+  /** Whether every slot below the next one is chosen and applied. */
+  readonly isDrained: boolean;
+  readonly startRound: () => number;
+  readonly proposeMembership: (entry: MembershipEntry) => void;
+}
+
+/**
+ * The leader's side of membership changes. There is one change at a time: its entry is proposed behind
+ * everything else, and the next change waits until this one is settled.
+ */
+export class MembershipChange {
+  readonly #deps: ChangeOverDeps;
+  #state: ChangeState = NONE;
+
+  constructor(deps: ChangeOverDeps) {
+    this.#deps = deps;
+  }
+
+  get isUnderWay(): boolean {
+    return this.#state.kind !== "none";
+  }
+
+  begin(next: Membership, nowMs: number): void {
+    this.#state = { kind: "draining", next, untilMs: nowMs + DRAIN_MS };
+  }
+
+  /** Why the group cannot change to `next` now; undefined when it can. */
+  refusal(next: Membership, leader: MembershipChangeLeader, nowMs: number): ChangeRefusal | undefined {
+    const { configuration, followers, log, quorum, self } = this.#deps;
+    // A new cluster serves nothing until its log names its disks, and no other change is possible before
+    // that.
+    const isReady = configuration.isFounded
+      ? leader.isServing
+      : leader.isDrained && namesDisksOf(configuration.membership, next);
+    if (!isReady) return "not-serving";
+    if (leader.isHandingOver) return "busy";
+    if (!configuration.isSettled) return "unsettled";
+    const entry = { replaces: configuration.epoch, membership: next };
+    if (!isStep(configuration.membership, entry)) return "no-step";
+    const nextQuorum = new QuorumSystem(next);
+    const answered = followers.answered(nextQuorum, nowMs);
+    const fresh = nextQuorum.voters.filter((voter) => !quorum.isVoter(voter));
+    const isBehind = fresh.some((voter) => followers.learned(voter) + IN_FLIGHT_SLOTS_MAX < log.learned);
+    if (isBehind) return "behind";
+    if (!nextQuorum.isQuorum(answered)) return "no-quorum";
+    // This check comes last, so that a leader does not hand over for a change that is refused anyway.
+    if (!nextQuorum.isVoter(self)) return "removes-leader";
+    // A silent learner may be gone for good, even if it had caught up. It would become a voter that never answers.
+    const isSilent = fresh.some((voter) => (answered & nextQuorum.bitOf(voter)) === 0);
+    return isSilent ? "behind" : undefined;
+  }
+
+  settle(leader: MembershipChangeLeader, nowMs: number): void {
+    this.#settleLast(leader);
+    if (this.#state.kind !== "draining") return;
+    const { configuration, outbox } = this.#deps;
+    const { next, untilMs } = this.#state;
+    const reason = this.refusal(next, leader, nowMs);
+    if (reason === undefined && !leader.isDrained && nowMs < untilMs) return;
+    if (reason === undefined && leader.isDrained) {
+      this.#state = { kind: "proposed" };
+      leader.proposeMembership({ replaces: configuration.epoch, membership: next });
+    } else {
+      this.#state = NONE;
+      outbox.notice({ kind: "change-dropped", epoch: next.epoch, reason: reason ?? "busy" });
+    }
+  }
+
+  /** Once a majority has the last change on disk, the members that it removed are no longer needed. */
+  #settleLast(leader: MembershipChangeLeader): void {
+    const { configuration, followers, log, outbox, quorum } = this.#deps;
+    if (configuration.isSettled) return;
+    const { epoch } = configuration;
+    const ownEpoch = configuration.durableEpoch(log.durableSequence);
+    if (!quorum.isQuorum(followers.reported(quorum, epoch, ownEpoch))) return;
+    // This round tells the removed members, for the last time, how far the group is.
+    leader.startRound();
+    configuration.onSettled(epoch);
+    outbox.notice({ kind: "membership-settled", epoch });
+  }
+}

@@ -1,0 +1,66 @@
+import type { Slot } from "../../base/ids.ts";
+import { LOG_TAIL_BYTES, LOG_TAIL_SLOTS } from "../../base/limits.ts";
+
+/**
+ * How much of the log is kept for members that are behind. The tail ends at the bound that is reached first.
+ */
+export interface LogTailBounds {
+  readonly slots: number;
+  readonly bytes: number;
+}
+
+export const LOG_TAIL: LogTailBounds = { slots: LOG_TAIL_SLOTS, bytes: LOG_TAIL_BYTES };
+
+/** The log's size in bytes is known only at marks. Each bound is divided by at most this many. */
+const MARKS_PER_TAIL = 100;
+
+interface Mark {
+  readonly slot: Slot;
+  /** Bytes of all values learned between the start of this process and `slot`. */
+  readonly bytes: number;
+}
+
+/**
+ * Finds where the tail of a log begins. Byte counts exist only for values learned since this process started;
+ * older values count by their slots only. So a restart can make the tail longer, by less than its bound in
+ * bytes.
+ */
+export class LogTail {
+  readonly #bounds: LogTailBounds;
+  /** Ascending. Once an earlier mark was dropped, the first mark is where the tail begins by its bytes. */
+  #marks: Mark[];
+  #isFull = false;
+
+  constructor(bounds: LogTailBounds, learned: Slot) {
+    this.#bounds = bounds;
+    this.#marks = [{ slot: learned, bytes: 0 }];
+  }
+
+  /**
+   * The first slot of the tail; 0 while everything fits. `learnedBytes` counts all values learned since this
+   * process started.
+   */
+  from(learned: Slot, learnedBytes: number): number {
+    this.#mark(learned, learnedBytes);
+    const bySlots = Math.max(0, learned - this.#bounds.slots);
+    const [first] = this.#marks;
+    return this.#isFull && first !== undefined && first.slot > bySlots ? first.slot : bySlots;
+  }
+
+  #mark(learned: Slot, learnedBytes: number): void {
+    const { slots, bytes } = this.#bounds;
+    const last = this.#marks.at(-1);
+    const isApart =
+      last === undefined ||
+      learned - last.slot >= slots / MARKS_PER_TAIL ||
+      learnedBytes - last.bytes >= bytes / MARKS_PER_TAIL;
+    if (last === undefined || (isApart && learned > last.slot)) {
+      this.#marks.push({ slot: learned, bytes: learnedBytes });
+    }
+    let past = 0;
+    while (past < this.#marks.length - 1 && learnedBytes - (this.#marks[past]?.bytes ?? 0) > bytes) past++;
+    if (past === 0) return;
+    this.#isFull = true;
+    this.#marks = this.#marks.slice(past);
+  }
+}

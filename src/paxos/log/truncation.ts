@@ -1,0 +1,84 @@
+import { type Slot, slot } from "../../base/ids.ts";
+import type { Log } from "./log.ts";
+import { LogTail, type LogTailBounds } from "./log-tail.ts";
+import type { Outbox } from "../outbox.ts";
+
+/** Slots are dropped in steps of at most this many: each deletes a bounded range of rows. */
+const STEP_SLOTS_MAX = 500;
+/** The tail is this many steps long, so that each step is worth its write. */
+const STEPS_PER_TAIL = 20;
+
+/**
+ * Truncates the log below this node's durable state. Slots that the state of every other member covers too go
+ * at once; of the rest a tail stays for members that are slightly behind. A member that lacks a truncated
+ * slot needs a snapshot.
+ */
+export class Truncation {
+  readonly #log: Log;
+  readonly #outbox: Outbox;
+  readonly #bounds: LogTailBounds;
+  readonly #tail: LogTail;
+  #stateDurable: Slot = slot(1);
+  #everywhere: Slot = slot(1);
+  /** The log from this slot on follows a snapshot that is still relied on; infinity without one. */
+  #keptFrom = Number.POSITIVE_INFINITY;
+  /** Slots below this one need not be kept for other members. */
+  #unwanted = 0;
+  /** The log's `learnedBytes` at the last truncation. */
+  #truncatedAtBytes = 0;
+
+  constructor(log: Log, outbox: Outbox, bounds: LogTailBounds) {
+    this.#log = log;
+    this.#outbox = outbox;
+    this.#bounds = bounds;
+    this.#tail = new LogTail(bounds, log.learned);
+  }
+
+  /** This node's durable state covers every slot below. */
+  get stateDurable(): Slot {
+    return this.#stateDurable;
+  }
+
+  /**
+   * The durable states of all members cover every slot below, as far as this node was told, or found out as
+   * leader.
+   */
+  get everywhere(): Slot {
+    return this.#everywhere;
+  }
+
+  onStateDurable(watermark: Slot): void {
+    if (watermark > this.#stateDurable) this.#stateDurable = watermark;
+  }
+
+  onEverywhere(watermark: Slot): void {
+    if (watermark > this.#everywhere) this.#everywhere = watermark;
+  }
+
+  /** Keeps everything from `from` on, even if every member has it. Undefined ends this. */
+  keepFrom(from: Slot | undefined): void {
+    this.#keptFrom = from ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Call when slots below `below` need not be kept for other members any more. */
+  stopKeepingBelow(below: number): void {
+    this.#unwanted = Math.max(this.#unwanted, below);
+  }
+
+  onTick(): void {
+    const { learned, firstKept, learnedBytes } = this.#log;
+    const tailFrom = this.#tail.from(learned, learnedBytes);
+    const allowed = Math.min(this.#stateDurable, learned, this.#keptFrom);
+    const unwanted = Math.min(this.#unwanted, allowed);
+    const limit = Math.min(Math.max(this.#everywhere, tailFrom, unwanted), allowed);
+    const step = Math.min(STEP_SLOTS_MAX, Math.max(1, Math.floor(this.#bounds.slots / STEPS_PER_TAIL)));
+    // Less than a step, in slots and in bytes, is dropped only on request, and then no more than was requested.
+    const isLarge = learnedBytes - this.#truncatedAtBytes >= this.#bounds.bytes / STEPS_PER_TAIL;
+    const worthIt = isLarge || limit >= firstKept + step ? limit : unwanted;
+    const below = Math.min(worthIt, firstKept + STEP_SLOTS_MAX);
+    if (below <= firstKept) return;
+    this.#truncatedAtBytes = learnedBytes;
+    this.#log.truncate(slot(below));
+    this.#outbox.writeTruncate(slot(below));
+  }
+}

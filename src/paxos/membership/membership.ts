@@ -1,0 +1,35 @@
+import type { NodeId, Slot } from "../../base/ids.ts";
+import type { Address } from "../../base/seams.ts";
+
+/** `joining`: a learner that the leader gives a vote once it has caught up. */
+export type MemberRole = "voter" | "learner" | "joining";
+
+export interface Member {
+  readonly id: NodeId;
+  /** The name that users type, such as `n1`. */
+  readonly name: string;
+  readonly address: Address;
+  readonly role: MemberRole;
+  /** 16 random bytes that `init` makes. They differ when a disk was wiped, or belongs to another node. */
+  readonly incarnation: Uint8Array;
+  /** Its X25519 public key, 32 bytes. Absent in a cluster whose links are plain. */
+  readonly key?: Uint8Array;
+}
+
+/** The members of a group. It governs from the slot after its entry on, and the genesis from slot 1. */
+export interface Membership {
+  /** Rises by one with each change; the genesis has 1. */
+  readonly epoch: number;
+  /** Ascending by id, at least one voter. */
+  readonly members: readonly Member[];
+  /**
+   * The id of the next node that joins. It is above the ids of all members ever, because no id is used again.
+   */
+  readonly nextNodeId: number;
+}
+
+/** A membership and the first slot that it governs. */
+export interface GoverningMembership {
+  readonly since: Slot;
+  readonly membership: Membership;
+}

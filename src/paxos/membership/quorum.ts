@@ -1,0 +1,82 @@
+import { assert, present } from "../../base/assert.ts";
+import type { NodeId } from "../../base/ids.ts";
+import type { Membership } from "./membership.ts";
+
+/**
+ * A set of voters: bit `index` stands for `voters[index]`. A node without a vote has no bit, so it never
+ * counts.
+ */
+export type VoterSet = number;
+
+/** The voters must fit the bits of a small integer, see VoterSet. */
+export const VOTERS_MAX = 30;
+
+/**
+ * `everyone` is for the founding entry, which every voter must accept. Such a quorum shares a voter with
+ * every majority.
+ */
+export type QuorumRule = "majority" | "everyone";
+
+/**
+ * The voters of a membership, and how many of them are a quorum. Phase 1 and phase 2 both need a majority, so
+ * any two quorums share a voter. Source: Lamport 2001, "Paxos Made Simple", 2.2.
+ */
+export class QuorumSystem {
+  /** Ascending by id. */
+  readonly voters: readonly NodeId[];
+  readonly threshold: number;
+  readonly #rule: QuorumRule;
+  readonly #indexes: ReadonlyMap<NodeId, number>;
+
+  constructor(membership: Membership, rule: QuorumRule = "majority") {
+    this.voters = membership.members.filter((member) => member.role === "voter").map((member) => member.id);
+    assert(this.voters.length >= 1 && this.voters.length <= VOTERS_MAX, "I39: 1 to 30 voters");
+    this.#rule = rule;
+    this.threshold = rule === "everyone" ? this.voters.length : Math.floor(this.voters.length / 2) + 1;
+    this.#indexes = new Map(this.voters.map((voter, index) => [voter, index]));
+    assert(this.#indexes.size === this.voters.length, "a voter is listed once");
+  }
+
+  isVoter(node: NodeId): boolean {
+    return this.#indexes.has(node);
+  }
+
+  /** The position of a voter in `voters`. Throws an AssertionError for any other node. */
+  indexOf(voter: NodeId): number {
+    return present(this.#indexes.get(voter), `I13: ${voter} has no vote`);
+  }
+
+  /** The set with only this voter; empty for a node without a vote. */
+  bitOf(node: NodeId): VoterSet {
+    const index = this.#indexes.get(node);
+    return index === undefined ? 0 : 1 << index;
+  }
+
+  isQuorum(set: VoterSet): boolean {
+    return count(set) >= this.threshold;
+  }
+
+  /** Whether definite reports from these voters reveal every value that can have been chosen in a slot. */
+  isConclusive(set: VoterSet): boolean {
+    // A value that needs everyone was accepted by each voter, so one report is enough.
+    return this.#rule === "everyone" ? set !== 0 : this.isQuorum(set);
+  }
+
+  /**
+   * Whether the voters outside this set are too few for a quorum. If the whole set refuses, the ballot cannot
+   * succeed.
+   */
+  isBlocking(set: VoterSet): boolean {
+    return this.voters.length - count(set) < this.threshold;
+  }
+}
+
+function count(set: VoterSet): number {
+  let rest = set;
+  let bits = 0;
+  while (rest !== 0) {
+    rest &= rest - 1;
+    bits++;
+  }
+  return bits;
+}

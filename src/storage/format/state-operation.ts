@@ -1,0 +1,90 @@
+import { unreachable } from "../../base/assert.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { encodeEvents } from "../../kv/history/event-layout.ts";
+import { encodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
+import type { Row } from "../../kv/slot-effects.ts";
+import { encodeExpiry, encodeLease } from "./expiry-rows.ts";
+import { encodeKeyRecord } from "./key-rows.ts";
+import type { RowOperation } from "./record.ts";
+import { encodePrincipal } from "./principal-rows.ts";
+import {
+  addChecksum,
+  labelRecord,
+  RECORD_HEADER_BYTES,
+  RECORD_TYPE,
+  type RecordType,
+  unsealedRecord,
+} from "./record.ts";
+import { eventKey, leaseKey, principalKey, slotKey, userKey } from "./schema.ts";
+import { encodeTombstone } from "./tombstone-rows.ts";
+
+/** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */
+export function stateOperation(crypto: Crypto, group: GroupId, row: Row): RowOperation {
+  return withChecksum(crypto, unsealedOperation(group, row));
+}
+
+/** Adds the checksum to the operation's record, in place. */
+export function withChecksum(crypto: Pick<Crypto, "crc32">, operation: RowOperation): RowOperation {
+  if (operation.value !== undefined) addChecksum(crypto, operation.key, operation.value);
+  return operation;
+}
+
+/** Like `stateOperation`, for a commit that adds the checksums. */
+export function unsealedOperation(group: GroupId, row: Row): RowOperation {
+  switch (row.table) {
+    case "keys": {
+      const key = userKey(group, row.key);
+      const { record } = row;
+      const value = record && encodeKeyRecord(record, RECORD_HEADER_BYTES);
+      if (value !== undefined) labelRecord(RECORD_TYPE.key, value);
+      return { table: "keys", key, value };
+    }
+    case "events": {
+      const key = eventKey(group, row.revision, row.part);
+      const value = row.encoded ?? encodeEvents(row.events);
+      labelRecord(RECORD_TYPE.events, value);
+      // Revisions only rise, and a state directory holds one group, so this is the last row of the table.
+      return { table: "events", key, value, isLast: group === GROUP_ZERO };
+    }
+    case "executed": {
+      const key = slotKey(group, row.slot);
+      const value = row.records && encodeExecuted(row.records, RECORD_HEADER_BYTES);
+      if (value !== undefined) labelRecord(RECORD_TYPE.executed, value);
+      return { table: "executed", key, value };
+    }
+    case "leases":
+    case "expiries":
+    case "principals":
+    case "tombstones":
+      return rareOperation(group, row);
+    default:
+      return unreachable(row);
+  }
+}
+
+type RareRow = Extract<Row, { table: "leases" | "expiries" | "principals" | "tombstones" }>;
+
+function rareOperation(group: GroupId, row: RareRow): RowOperation {
+  const operation = (type: RecordType, key: Uint8Array, body: Uint8Array | undefined): RowOperation => ({
+    table: row.table,
+    key,
+    value: body && unsealedRecord(type, body),
+  });
+  switch (row.table) {
+    case "leases":
+      return operation(RECORD_TYPE.lease, leaseKey(group, row.id), row.lease && encodeLease(row.lease));
+    case "expiries":
+      return operation(RECORD_TYPE.expiry, userKey(group, row.key), row.expiry && encodeExpiry(row.expiry));
+    case "principals": {
+      const body = row.principal && encodePrincipal(row.principal);
+      return operation(RECORD_TYPE.principal, principalKey(group, row.id), body);
+    }
+    case "tombstones": {
+      const body = row.revision === undefined ? undefined : encodeTombstone(row.revision);
+      return operation(RECORD_TYPE.tombstone, userKey(group, row.key), body);
+    }
+    default:
+      return unreachable(row);
+  }
+}

@@ -1,0 +1,93 @@
+import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import { type Ballot, isBallot, isSlot } from "../../base/ids.ts";
+import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
+import { readMembership, writeMembership } from "./membership-record.ts";
+import type { RowTable } from "./schema.ts";
+import type { StateMark } from "../snapshot.ts";
+
+/**
+ * Bodies of the records in a state environment. Every decoder throws LayoutError. Arrays are views of the
+ * body.
+ */
+
+/** How many rows each table of a state must have, for the tables that its mark counts. */
+export function rowCounts({ machine, counts }: StateMark): Readonly<Partial<Record<RowTable, number>>> {
+  return {
+    keys: machine.keyCount,
+    leases: machine.leaseCount,
+    expiries: machine.expiryCount,
+    principals: machine.principalCount,
+    events: counts.eventRows,
+    tombstones: counts.tombstones,
+  };
+}
+
+export function encodeStateMark(mark: StateMark): Uint8Array {
+  const writer = new FieldWriter(512);
+  writeStateMark(writer, mark);
+  return writer.finish();
+}
+
+/** Appends a mark. Nothing may follow it, because its last fields are optional. */
+export function writeStateMark(writer: FieldWriter, mark: StateMark): void {
+  const { revision, timeMs, keyCount, expiryCount, leaseCount, lastLeaseId } = mark.machine;
+  writer
+    .safeInteger(mark.watermark)
+    .double(mark.digest)
+    .safeInteger(mark.stateHash)
+    .safeInteger(revision)
+    .double(timeMs)
+    .safeInteger(mark.machine.stampBallot)
+    .safeInteger(keyCount)
+    .safeInteger(expiryCount)
+    .safeInteger(leaseCount)
+    .safeInteger(lastLeaseId)
+    .safeInteger(mark.machine.principalCount)
+    .safeInteger(mark.machine.compacted)
+    .safeInteger(mark.machine.leaderLeaseMs)
+    .safeInteger(mark.counts.eventRows)
+    .safeInteger(mark.counts.tombstones);
+  writeMembership(writer, mark.membership);
+  const { sharding, binds } = mark.machine;
+  if (sharding !== undefined || binds) writer.bytes(sharding ?? EMPTY_BYTES);
+  if (binds) writer.u8(1);
+}
+
+export function decodeStateMark(body: Uint8Array): StateMark {
+  const reader = new FieldReader(body);
+  const mark = readStateMark(reader);
+  reader.finish();
+  return mark;
+}
+
+/** Reads a mark, which is the last field of its record. The arrays in it are copies. */
+export function readStateMark(reader: FieldReader): StateMark {
+  const watermark = reader.safeInteger();
+  const digest = reader.double();
+  const stateHash = reader.safeInteger();
+  const machine = {
+    revision: reader.safeInteger(),
+    timeMs: reader.double(),
+    stampBallot: readBallot(reader),
+    keyCount: reader.safeInteger(),
+    expiryCount: reader.safeInteger(),
+    leaseCount: reader.safeInteger(),
+    lastLeaseId: reader.safeInteger(),
+    principalCount: reader.safeInteger(),
+    compacted: reader.safeInteger(),
+    leaderLeaseMs: reader.safeInteger(),
+  };
+  const counts = { eventRows: reader.safeInteger(), tombstones: reader.safeInteger() };
+  if (!isSlot(watermark)) throw new LayoutError("the watermark is not a valid slot");
+  const membership = readMembership(reader);
+  const sharding = reader.isAtEnd ? EMPTY_BYTES : copyBytes(reader.bytes());
+  const binds = !reader.isAtEnd && reader.u8() === 1;
+  const optional = { ...(binds && { binds }), ...(sharding.length > 0 && { sharding }) };
+  return { watermark, digest, stateHash, membership, machine: { ...machine, ...optional }, counts };
+}
+
+function readBallot(reader: FieldReader): Ballot {
+  const value = reader.safeInteger();
+  if (!isBallot(value)) throw new LayoutError("the stored ballot of the leader is invalid");
+  return value;
+}

@@ -1,0 +1,65 @@
+import { unreachable } from "../../base/assert.ts";
+import { LayoutError } from "../../base/layout.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { decodeEvents } from "../../kv/history/event-layout.ts";
+import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
+import type { Row } from "../../kv/slot-effects.ts";
+import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
+import { decodeKeyRecord } from "./key-rows.ts";
+import { decodePrincipal } from "./principal-rows.ts";
+import { isSoundRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
+import {
+  type RowTable,
+  readChunk,
+  readLeaseId,
+  readPrincipalId,
+  readRevision,
+  readSlot,
+  readUserKey,
+} from "./schema.ts";
+import type { StoredRow } from "./snapshot-chunks.ts";
+import { decodeTombstone } from "./tombstone-rows.ts";
+
+const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
+  keys: RECORD_TYPE.key,
+  executed: RECORD_TYPE.executed,
+  leases: RECORD_TYPE.lease,
+  expiries: RECORD_TYPE.expiry,
+  principals: RECORD_TYPE.principal,
+  events: RECORD_TYPE.events,
+  tombstones: RECORD_TYPE.tombstone,
+};
+
+/** Whether the row is a removal, or is what was written under its key. */
+export function isSoundRow(crypto: Crypto, { table, key, value }: StoredRow): boolean {
+  return value === undefined || isSoundRecord(crypto, RECORD_TYPES[table], key, value);
+}
+
+/**
+ * Decodes a row. Throws LayoutError when it is not what was written, and when it removes changes, because a
+ * Row cannot express that.
+ */
+export function decodeStoredRow(crypto: Crypto, stored: StoredRow): Row {
+  const { table, key } = stored;
+  const body = stored.value && openRecord(crypto, RECORD_TYPES[table], key, stored.value);
+  if (body === undefined && stored.value !== undefined) throw new LayoutError("a row fails its checks");
+  switch (table) {
+    case "keys":
+      return { table, key: readUserKey(key), record: body && decodeKeyRecord(body) };
+    case "executed":
+      return { table, slot: readSlot(key), records: body && decodeExecuted(body) };
+    case "leases":
+      return { table, id: readLeaseId(key), lease: body && decodeLease(body) };
+    case "expiries":
+      return { table, key: readUserKey(key), expiry: body && decodeExpiry(body) };
+    case "principals":
+      return { table, id: readPrincipalId(key), principal: body && decodePrincipal(body) };
+    case "tombstones":
+      return { table, key: readUserKey(key), revision: body && decodeTombstone(body) };
+    case "events":
+      if (body === undefined) throw new LayoutError("a row of changes has no body");
+      return { table, revision: readRevision(key), part: readChunk(key), events: decodeEvents(body) };
+    default:
+      return unreachable(table);
+  }
+}

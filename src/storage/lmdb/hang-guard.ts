@@ -1,0 +1,50 @@
+import { STORAGE_HANG_MS } from "../../base/limits.ts";
+import type { Fatal, Timer, Timers } from "../../base/seams.ts";
+
+const CHECK_MS = 1000;
+/** What a check counts for while a thread is busy. It is above zero, so that a thread that never ends is noticed too. */
+const BUSY_CHECK_MS = 50;
+
+/**
+ * Ends the process when commits are under way and none has ended for STORAGE_HANG_MS: such a disk has failed.
+ * It counts checks and reads no clock, so a suspension counts as one check. A thread that computes or waits for a
+ * processor is not waiting for the disk, so that time counts for little.
+ */
+export class HangGuard {
+  readonly #timers: Timers;
+  readonly #onHang: () => never;
+  /** One timer serves all commits. It ends when it finds none under way. */
+  #timer: Timer | undefined;
+  #outstanding = 0;
+  #waitedMs = 0;
+
+  /** `what` names the environment in the message. */
+  constructor(timers: Timers, fatal: Fatal, what: string) {
+    this.#timers = timers;
+    this.#onHang = () => fatal(`${what}: a commit has not ended after ${STORAGE_HANG_MS} ms: the disk hangs`);
+  }
+
+  begin(): void {
+    if (this.#outstanding === 0) this.#waitedMs = 0;
+    this.#outstanding++;
+    this.#timer ??= this.#timers.every(CHECK_MS, () => this.#check());
+  }
+
+  end(): void {
+    this.#outstanding--;
+    this.#waitedMs = 0;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #check(): void {
+    if (this.#outstanding === 0) return this.stop();
+    // Under steady load every check is the first since a commit ended, and asking the system would be a waste.
+    const isBusy = this.#waitedMs > 0 && this.#timers.isOtherThreadBusy?.() === true;
+    this.#waitedMs += isBusy ? BUSY_CHECK_MS : CHECK_MS;
+    if (this.#waitedMs >= STORAGE_HANG_MS) this.#onHang();
+  }
+}

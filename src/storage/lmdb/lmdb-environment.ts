@@ -1,0 +1,383 @@
+import { type RowOperation } from "../format/record.ts";
+import * as lmdb from "lmdb";
+import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
+import { present } from "../../base/assert.ts";
+import { newCopy } from "../../base/new-bytes.ts";
+import type { Fatal } from "../../base/seams.ts";
+import { unwritable } from "../directory/data-directory-error.ts";
+import { groupMapBytes, mapBytes } from "./map-bytes.ts";
+import { GROUPS_DIRECTORY } from "../format/schema.ts";
+
+/**
+ * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
+ *
+ * - With `overlappingSync: false` a batch's promise resolves after the fdatasync of its pages and the
+ *   synchronous write of the meta page, so the batch is durable then. With the default setting a device that
+ *   detaches may lose it. An environment must never change between the two.
+ * - lmdb hands a batch to its thread in the next turn of the event loop, unless `eventTurnBatching` is off and
+ *   a further instruction passes `txnStartThreshold`.
+ * - A read without a transaction starts a timer, which wakes the process a millisecond later.
+ * - `put` keeps a reference to the value until the commit, so every value must be in new memory.
+ * - While a prefetch of any environment is under way, `close` may resolve before it has closed.
+ * - lmdb keeps its list of free pages in memory, and a later commit saves only the parts that have changed. When no newer
+ *   pages became free meanwhile, as under a pinned reader, it can save them in the wrong place. So it must keep nothing.
+ * - A failed commit may leave the environment unusable, so nothing is ever tried again.
+ * - A failure in a large map ends the process by a signal, not by an error. So files are checked before they
+ *   are opened, and never made by opening them.
+ */
+export const PAGE_BYTES = 4096;
+
+/**
+ * Computed for the first environment. All later ones use it too, because they share the same address space.
+ */
+let mapSize: number | undefined;
+const OF_SHARD_GROUP = new RegExp(`/${GROUPS_DIRECTORY}/[0-9]+/[a-z]+-[0-9]+$`);
+const TABLES_MAX = 16;
+const START_AT_ONCE = { eventTurnBatching: false, txnStartThreshold: 1 };
+const RELOAD_FREE_PAGES = { maxFreeSpaceToRetain: 0 };
+
+/** Of the four threads in Node's pool, a prefetch leaves one to the log. */
+const PREFETCH_THREADS = 3;
+const PREFETCH_KEYS_MAX = 1024;
+/** The prefetch that is under way in any environment, and the number of environments that are closing. */
+let prefetching: Promise<unknown> | undefined;
+let closing = 0;
+
+/** Everything that shapes the files, as recorded at `init`. A start refuses a directory with another text. */
+export const STORAGE_OPTIONS = `lmdb 3.5; overlappingSync=false; pageSize=${PAGE_BYTES}; keys and values binary; named tables`;
+
+export interface EnvironmentOptions {
+  readonly path: string;
+  readonly tables: readonly string[];
+  /** `create` only for a new environment: a missing file must never become an empty database. */
+  readonly mode: "create" | "write" | "read";
+  /**
+   * Leaves out every sync. Only for data that nothing relies on yet, and for tests that show what would be
+   * lost.
+   */
+  readonly unsafeNoSync?: boolean;
+}
+
+
+/** The types of lmdb leave out this export. */
+const OPENED = (lmdb as unknown as { readonly allDbs: Map<string, unknown> }).allDbs;
+
+/** The types of lmdb allow only a version here, but lmdb also takes options. */
+const APPEND = { append: true } as PutOptions as unknown as number;
+
+/** Without this codec, lmdb asks the system for memory for each row of a range. */
+const POOLED_VALUES = {
+  encoder: {
+    encode: (value: Uint8Array) => value,
+    decode: (shared: Uint8Array, length: number) => newCopy(plainView(shared, length)),
+  },
+};
+
+export interface Row {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+export interface RangeBounds {
+  readonly start: Uint8Array;
+  /** Exclusive. */
+  readonly end: Uint8Array;
+}
+
+export interface TableBytes {
+  readonly branches: number;
+  /** Of the pages that hold the rows, or lead to the large ones. */
+  readonly leaves: number;
+  /** Of the rows that have pages of their own. */
+  readonly large: number;
+}
+
+/** The types of lmdb leave out these fields. */
+type Statistics = Readonly<
+  Record<
+    "entryCount" | "treeBranchPageCount" | "treeLeafPageCount" | "overflowPages" | "lastPageNumber",
+    number
+  >
+>;
+
+type Table = Database<Uint8Array, Uint8Array>;
+export type ReadTransaction = ReturnType<Table["useReadTransaction"]>;
+
+/** The types of lmdb leave out these options. */
+interface FastReads {
+  getBinaryFast(
+    key: Uint8Array,
+    options: { transaction: ReadTransaction | undefined },
+  ): Uint8Array | undefined;
+}
+
+/** The types of lmdb leave out this result, which says whether the row was written. */
+interface SyncAppends {
+  putSync(key: Uint8Array, value: Uint8Array, options: PutOptions): boolean;
+}
+
+/** An LMDB environment with its tables. Reads throw the errors of lmdb; the caller decides what they mean. */
+export class LmdbEnvironment {
+  readonly options: EnvironmentOptions;
+  readonly #root: RootDatabase<Uint8Array, Uint8Array>;
+  readonly #tables = new Map<string, Table>();
+  /** lmdb may return the same transaction for several pins. */
+  readonly #pinned: ReadTransaction[] = [];
+
+  /** Throws when the environment or a table cannot be opened. */
+  constructor(options: EnvironmentOptions) {
+    this.options = options;
+    mapSize ??= mapBytes();
+    const noSync = options.unsafeNoSync === true ? { noSync: true } : {};
+    this.#root = open<Uint8Array, Uint8Array>({
+      path: options.path,
+      noSubdir: false,
+      overlappingSync: false,
+      ...START_AT_ONCE,
+      ...RELOAD_FREE_PAGES,
+      encoding: "binary",
+      keyEncoding: "binary",
+      pageSize: PAGE_BYTES,
+      mapSize: OF_SHARD_GROUP.test(options.path) ? groupMapBytes(mapSize) : mapSize,
+      maxDbs: TABLES_MAX,
+      // Keys are read at random, and a page that is not in memory stalls the main thread. Reading ahead made that five
+      // times as long. Scans of such pages take twice as long without it.
+      ...(options.tables.includes("keys") && { noReadAhead: true }),
+      readOnly: options.mode === "read",
+      ...noSync,
+    });
+    for (const name of options.tables) {
+      const create = { create: options.mode === "create" };
+      const table: Table | undefined = this.#root.openDB<Uint8Array, Uint8Array>({
+        name,
+        encoding: "binary",
+        keyEncoding: "binary",
+        ...create,
+        ...POOLED_VALUES,
+      });
+      if (table === undefined) throw new Error(`table ${name} is missing in ${options.path}`);
+      this.#tables.set(name, table);
+    }
+  }
+
+  /** The value, in new memory, as of `transaction` or else of the latest commit. */
+  get(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
+    const shared = this.peek(table, key, transaction);
+    return shared && newCopy(shared);
+  }
+
+  /** Like `get`, but the next read of any environment overwrites the memory. */
+  peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
+    const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
+    return shared && plainView(shared);
+  }
+
+  /**
+   * Has other threads bring the pages of these rows into the page cache, while the caller reads them in this order. Does
+   * nothing while an earlier prefetch is under way.
+   */
+  prefetch(table: string, keys: readonly Uint8Array[]): void {
+    if (prefetching !== undefined || closing > 0) return;
+    // The caller's own thread takes every fourth key.
+    const shares = Array.from({ length: PREFETCH_THREADS }, (_, thread) =>
+      keys.filter((_, index) => index < PREFETCH_KEYS_MAX && index % (PREFETCH_THREADS + 1) === thread + 1),
+    );
+    prefetching = Promise.all(shares.map((share) => this.#table(table).prefetch(share))).then(() => {
+      prefetching = undefined;
+    });
+  }
+
+  /** Rows in [start, end), ascending, each in new memory. Consume them within the turn. */
+  *range(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): Generator<Row> {
+    const at = transaction === undefined ? {} : { transaction };
+    yield* this.#table(table).getRange({ ...bounds, ...at });
+  }
+
+  /** The row of `key`, or else the one before the place at which the search for it ends. */
+  rowUpTo(table: string, key: Uint8Array, transaction: ReadTransaction): Row | undefined {
+    const [row] = this.#table(table).getRange({ start: key, reverse: true, limit: 1, transaction });
+    return row;
+  }
+
+  /** Keys in [start, end), ascending. Consume them within the turn. */
+  *keys(table: string, bounds: RangeBounds): Generator<Uint8Array> {
+    yield* this.#table(table).getKeys({ ...bounds });
+  }
+
+  /** The highest key of the table; undefined when it is empty. */
+  lastKey(table: string): Uint8Array | undefined {
+    const [key] = this.#table(table).getKeys({ reverse: true, limit: 1 });
+    return key;
+  }
+
+  /** Number of rows in [start, end), counted by walking them. */
+  count(table: string, bounds: Partial<RangeBounds>, transaction?: ReadTransaction): number {
+    return this.#table(table).getKeysCount({ ...bounds, ...(transaction && { transaction }) });
+  }
+
+  /**
+   * Takes a snapshot of the environment as it is now, which later commits do not change. LMDB cannot reuse
+   * the pages that those commits free until `unpin` or `close` ends it.
+   */
+  pin(table: string, key: Uint8Array): ReadTransaction {
+    // The transaction that this turn's reads use may hold an older snapshot.
+    this.#root.resetReadTxn();
+    const transaction = this.#root.useReadTransaction();
+    // LMDB takes the snapshot only at the first read.
+    this.get(table, key, transaction);
+    this.#pinned.push(transaction);
+    return transaction;
+  }
+
+  /** Ends the snapshot. From here on reads without one see the latest commit. */
+  unpin(transaction: ReadTransaction): void {
+    this.#pinned.splice(this.#pinned.indexOf(transaction), 1);
+    transaction.done();
+    this.#root.resetReadTxn();
+  }
+
+  /**
+   * Starts one atomic commit. Resolves when it is durable. After a rejection the environment must not be
+   * used.
+   */
+  commit(operations: Iterable<RowOperation>): Promise<unknown> {
+    const appends: Promise<boolean>[] = [];
+    // The promises of other puts resolve before the commit, so that of the batch counts.
+    const durable = this.#root.batch(() =>
+      this.#write(operations, (table, key, value) => appends.push(table.put(key, value, APPEND))),
+    );
+    // This empty batch starts the thread now. Only the outcome of the first one matters.
+    this.#root.batch(ignore).catch(ignore);
+    return appends.length === 0 ? durable : Promise.all([durable, ...appends]).then(refuseDropped);
+  }
+
+  /** Like `commit`, but blocks the thread until the commit is durable, and throws when it fails. */
+  commitNow(operations: Iterable<RowOperation>): void {
+    // The callback must return nothing: for a promise, lmdb would commit later.
+    this.#root.transactionSync(() =>
+      this.#write(operations, (table, key, value) =>
+        refuseDropped([(table as unknown as SyncAppends).putSync(key, value, { append: true })]),
+      ),
+    );
+  }
+
+  /** Number of rows in the table, from LMDB's own statistics. */
+  rows(table: string): number {
+    return this.#statistics(table).entryCount;
+  }
+
+  /** The bytes of a table's pages, by their kind. */
+  tableBytes(table: string): TableBytes {
+    const { treeBranchPageCount, treeLeafPageCount, overflowPages } = this.#statistics(table);
+    return {
+      branches: treeBranchPageCount * PAGE_BYTES,
+      leaves: treeLeafPageCount * PAGE_BYTES,
+      large: overflowPages * PAGE_BYTES,
+    };
+  }
+
+  /** Bytes of the pages in use by the tables. */
+  bytes(): number {
+    let bytes = 0;
+    for (const table of this.#tables.keys()) {
+      const { branches, leaves, large } = this.tableBytes(table);
+      bytes += branches + leaves + large;
+    }
+    return bytes;
+  }
+
+  /** Bytes of the file, which never shrinks. */
+  fileBytes(): number {
+    return ((this.#root.getStats() as Statistics).lastPageNumber + 1) * PAGE_BYTES;
+  }
+
+  async close(): Promise<void> {
+    for (const transaction of this.#pinned.splice(0)) transaction.done();
+    closing++;
+    try {
+      if (prefetching !== undefined) await prefetching;
+      await this.#root.close();
+    } finally {
+      closing--;
+    }
+    // lmdb keeps every database that it ever opened, by the name of its directory, and the memory that
+    // belongs to it.
+    const own = new Set<unknown>([this.#root, ...this.#tables.values()]);
+    for (const [name, database] of OPENED) if (own.has(database)) OPENED.delete(name);
+  }
+
+  #write(
+    operations: Iterable<RowOperation>,
+    append: (table: Table, key: Uint8Array, value: Uint8Array) => void,
+  ): void {
+    for (const { table, key, value, isLast } of operations) {
+      if (value === undefined) this.#table(table).remove(key);
+      else if (isLast === true) append(this.#table(table), key, value);
+      else this.#table(table).put(key, value);
+    }
+  }
+
+  #statistics(table: string): Statistics {
+    return this.#table(table).getStats() as Statistics;
+  }
+
+  #table(name: string): Table {
+    return present(this.#tables.get(name), "a table is opened with its environment");
+  }
+}
+
+function refuseDropped(written: readonly boolean[]): void {
+  if (written.includes(false))
+    throw new Error("a row could not be appended, because the keys of its table are out of order");
+}
+
+/** lmdb returns a longer array whose `length` it has overridden. */
+function plainView(shared: Uint8Array, length = shared.length): Uint8Array {
+  return new Uint8Array(shared.buffer, shared.byteOffset, length);
+}
+
+function ignore(): void {}
+
+/**
+ * Makes an environment with empty tables and opens it. Makes it without a sync, because each table would wait
+ * for one of its own. The files are on disk with the first commit.
+ */
+export async function createEnvironment(path: string, tables: readonly string[]): Promise<LmdbEnvironment> {
+  const made = new LmdbEnvironment({ path, tables, mode: "create", unsafeNoSync: true });
+  await made.close();
+  return new LmdbEnvironment({ path, tables, mode: "write" });
+}
+
+export const COMMIT_FAILED = "a commit failed";
+
+/**
+ * Ends the process after a failed commit, which is never tried again. Handles both promises of that commit
+ * first.
+ */
+export function failStop(what: string, fatal: Fatal, error: unknown): never {
+  commitErrorOf(error)?.catch(() => undefined);
+  return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
+}
+
+/**
+ * Commits to an environment that is still being made, in the directory `path`, so that nothing depends on it
+ * yet. Rejects with DataDirectoryError `unreadable`.
+ */
+export async function commitNew(
+  environment: Pick<LmdbEnvironment, "commit">,
+  path: string,
+  operations: readonly RowOperation[],
+): Promise<void> {
+  try {
+    await environment.commit(operations);
+  } catch (error) {
+    // LMDB gives the reason later, in a second promise.
+    const cause: unknown = (await commitErrorOf(error)?.catch((reason: unknown) => reason)) ?? error;
+    throw unwritable(path, cause);
+  }
+}
+
+function commitErrorOf(error: unknown): Promise<unknown> | undefined {
+  const isOfCommit = error instanceof Error && "commitError" in error;
+  return isOfCommit && error.commitError instanceof Promise ? error.commitError : undefined;
+}

@@ -1,0 +1,41 @@
+import type { RowOperation } from "../format/record.ts";
+
+/** Encoding or hashing this much takes about a millisecond. */
+const ROWS_MAX = 256;
+const BYTES_MAX = 256 * 1024;
+
+/** Takes as many rows as `turns` turns of the loop may work on. The iterator stays open for the next turn. */
+export function takeForTurn(
+  rows: Iterator<RowOperation>,
+  turns = 1,
+): {
+  readonly taken: readonly RowOperation[];
+  readonly hasEnded: boolean;
+} {
+  const taken: RowOperation[] = [];
+  let bytes = 0;
+  while (taken.length < turns * ROWS_MAX && bytes <= turns * BYTES_MAX) {
+    const { done, value: row } = rows.next();
+    if (done === true) return { taken, hasEnded: true };
+    taken.push(row);
+    bytes += row.key.length + (row.value?.length ?? 0);
+  }
+  return { taken, hasEnded: false };
+}
+
+/** Long work that yields wherever the loop should get a turn. */
+export type Turns<Result> = Generator<undefined, Result>;
+
+/** Gives `use` the rows of one turn at a time, and returns its results. */
+export function* mapInTurns<Result>(
+  rows: Iterator<RowOperation>,
+  use: (taken: readonly RowOperation[]) => Result,
+): Turns<Result[]> {
+  const results: Result[] = [];
+  for (;;) {
+    const { taken, hasEnded } = takeForTurn(rows);
+    results.push(use(taken));
+    if (hasEnded) return results;
+    yield;
+  }
+}

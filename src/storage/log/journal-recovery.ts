@@ -1,0 +1,57 @@
+import { equalBytes } from "../../base/bytes.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { fileSystemError, hasCode } from "../directory/data-directory-error.ts";
+import { encodeCount } from "../format/identity-record.ts";
+import { JOURNAL_FILE, readRing } from "./journal-file.ts";
+import type { JournalChecksums } from "./journal-layout.ts";
+import { decodeJournal } from "./journal-layout.ts";
+import type { EnvironmentOptions } from "../lmdb/lmdb-environment.ts";
+import type { RowOperation } from "../format/record.ts";
+import { makeRecord, RECORD_TYPE } from "../format/record.ts";
+import { JOURNAL_KEY } from "../format/schema.ts";
+import type { Identity } from "../storage.ts";
+
+/** In place of a position: LMDB has every commit, and the journal's file does not matter. */
+export const NO_JOURNAL = 0;
+
+/** The row that says from which position on LMDB lacks the journal's commits. */
+export function journalOperation(crypto: Crypto, position: number): RowOperation {
+  const value = makeRecord(crypto, RECORD_TYPE.journal, JOURNAL_KEY, encodeCount(position));
+  return { table: "meta", key: JOURNAL_KEY, value };
+}
+
+export function journalChecksums(crypto: Crypto, { incarnation, startCount }: Identity): JournalChecksums {
+  return { crypto, salt: crypto.crc32(incarnation, startCount >>> 0) };
+}
+
+export interface RecoveredJournal {
+  /** The commits before the first one that is lost. */
+  readonly operations: readonly RowOperation[];
+  /** Why later commits may be lost, to follow the log's path; undefined when none can be. */
+  readonly loss: string | undefined;
+}
+
+/** The commits that a node has left in its journal. Throws DataDirectoryError `unreadable`. */
+export function recoverJournal(
+  { path, mode }: Pick<EnvironmentOptions, "path" | "mode">,
+  checksums: JournalChecksums,
+  position: number,
+): RecoveredJournal {
+  if (position === NO_JOURNAL) return { operations: [], loss: undefined };
+  const ring = ringOf(path);
+  if (ring === undefined) return { operations: [], loss: "has lost its journal" };
+  const { operations, isDamaged } = decodeJournal(checksums, ring, position);
+  // A reader holds no lock, and a journal that is written while it is read looks damaged.
+  const isLost = isDamaged && (mode !== "read" || equalBytes(ring, ringOf(path) ?? ring));
+  return { operations, loss: isLost ? "has a damaged journal" : undefined };
+}
+
+/** Undefined when the file is missing. */
+function ringOf(path: string): Uint8Array | undefined {
+  try {
+    return readRing(path);
+  } catch (error) {
+    if (hasCode(error, "ENOENT")) return undefined;
+    throw fileSystemError(`${path}/${JOURNAL_FILE}`, error);
+  }
+}

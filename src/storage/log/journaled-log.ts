@@ -1,0 +1,144 @@
+import type { Crypto, Fatal, Timer, Timers } from "../../base/seams.ts";
+import { commitOrFail } from "../lmdb/guarded-commit.ts";
+import { COMMIT_SECTORS_MAX, type JournalFile } from "./journal-file.ts";
+import { commitSectors, FIRST_POSITION, RING_SECTORS, SECTOR_BYTES } from "./journal-layout.ts";
+import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
+import { failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { RowOperation } from "../format/record.ts";
+import { RecentRows, type RowReader } from "./recent-rows.ts";
+import { TableEnd } from "../lmdb/table-end.ts";
+
+/** A checkpoint begins when the journal has gained this much, so that it takes the main thread about a millisecond. */
+const CHECKPOINT_SECTORS = RING_SECTORS / 8;
+const CHECKPOINT_ROWS = 1024;
+/** And at the latest after this long, so that a node at rest has everything in LMDB. */
+const CHECKPOINT_MS = 250;
+
+export interface JournaledLogDeps {
+  readonly environment: RowReader & Pick<LmdbEnvironment, "commit" | "lastKey" | "bytes" | "close">;
+  /** Blank, and named by the environment's `journalOperation` at FIRST_POSITION. */
+  readonly journal: Pick<JournalFile, "write" | "close">;
+  readonly crypto: Crypto;
+  readonly timers: Timers;
+  readonly fatal: Fatal;
+}
+
+/**
+ * The log's environment behind a write-ahead journal. An LMDB commit writes four pages or more and syncs twice, and one in
+ * the journal is a single write. A checkpoint moves many commits into LMDB, together with the position of the next one.
+ * Any failed write ends the process.
+ */
+export class JournaledLog {
+  readonly #deps: JournaledLogDeps;
+  readonly #recent: RecentRows;
+  readonly #entries: TableEnd;
+  /** The journal is durable below this position. */
+  #end = FIRST_POSITION;
+  /** LMDB has all commits below this position, so their sectors may be overwritten. */
+  #saved = FIRST_POSITION;
+  /** What the journal has gained since the last checkpoint began. */
+  #gained = { sectors: 0, rows: 0 };
+  #garbage: RowOperation[] = [];
+  #checkpoints = 0;
+  #lastCheckpoint: Promise<void> = Promise.resolve();
+  #timer: Timer | undefined;
+
+  constructor(deps: JournaledLogDeps) {
+    this.#deps = deps;
+    this.#recent = new RecentRows(deps.environment);
+    this.#entries = new TableEnd(deps.environment, "entries");
+  }
+
+  /** Shows every commit that is done. */
+  get rows(): RowReader {
+    return this.#recent;
+  }
+
+  /** Makes one atomic commit at a time, through the journal if it has room. `done` runs when it is durable. */
+  append(operations: readonly RowOperation[], done: () => void): void {
+    const sectors = commitSectors(operations);
+    if (sectors > COMMIT_SECTORS_MAX || this.#end + sectors > this.#saved + RING_SECTORS) {
+      void this.checkpoint(operations).then(done);
+      return;
+    }
+    this.#deps.journal.write(this.#end, operations, (error) => {
+      if (error !== undefined) failStop("log", this.#deps.fatal, error);
+      this.#end += sectors;
+      this.#recent.add(operations);
+      this.#gained.sectors += sectors;
+      this.#gained.rows += operations.length;
+      this.#planCheckpoint();
+      done();
+    });
+  }
+
+  /**
+   * Leaves these removals to the next checkpoint, so a crash may undo them. Only for rows that a durable commit has made
+   * garbage, and that nothing writes again.
+   */
+  discard(removals: readonly RowOperation[]): void {
+    this.#garbage.push(...removals);
+    this.#gained.rows += removals.length;
+  }
+
+  /**
+   * Moves the journal's commits into LMDB, and `operations` after them. Appends may go on meanwhile, unless they touch the
+   * rows of `operations`. Checkpoints wait for each other, so that none follows a failed one.
+   */
+  checkpoint(operations: readonly RowOperation[] = []): Promise<void> {
+    // Readers see a commit in LMDB before the recent rows in front of it are dropped. A checkpoint of its own empties those
+    // first, so that no reader joins old and new rows of one slot.
+    if (operations.some((operation) => this.#replacesRecentEntry(operation))) void this.checkpoint();
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#checkpoints++;
+    this.#lastCheckpoint = this.#lastCheckpoint.then(() => this.#save(operations));
+    return this.#lastCheckpoint;
+  }
+
+  /** Bytes in use, without the journal's free part. */
+  bytes(): number {
+    return this.#deps.environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
+  }
+
+  /** Leaves a log that needs no journal. No append may be under way. */
+  async close(): Promise<void> {
+    await this.checkpoint([journalOperation(this.#deps.crypto, NO_JOURNAL)]);
+    this.#deps.journal.close();
+    await this.#deps.environment.close();
+  }
+
+  #replacesRecentEntry({ table, key, value }: RowOperation): boolean {
+    return table === "entries" && value !== undefined && this.#recent.has(table, key);
+  }
+
+  #planCheckpoint(): void {
+    const { sectors, rows } = this.#gained;
+    if (this.#checkpoints > 0 || sectors === 0) return;
+    if (sectors >= CHECKPOINT_SECTORS || rows >= CHECKPOINT_ROWS) void this.checkpoint();
+    else this.#timer ??= this.#deps.timers.after(CHECKPOINT_MS, () => void this.checkpoint());
+  }
+
+  async #save(operations: readonly RowOperation[]): Promise<void> {
+    const end = this.#end;
+    const rows = this.#recent.seal().concat(this.#garbage);
+    if (end !== this.#saved) rows.push(journalOperation(this.#deps.crypto, end));
+    this.#garbage = [];
+    this.#gained = { sectors: 0, rows: 0 };
+
+    await commitOrFail(
+      this.#deps,
+      this.#deps,
+      rows.concat(operations).map((one) => this.#placed(one)),
+    );
+    this.#recent.forgetSealed();
+    this.#saved = end;
+    this.#checkpoints--;
+    this.#planCheckpoint();
+  }
+
+  #placed(operation: RowOperation): RowOperation {
+    const { table, key, value } = operation;
+    return table === "entries" && value !== undefined ? this.#entries.put(key, value) : operation;
+  }
+}

@@ -1,0 +1,89 @@
+import { join, resolve } from "node:path";
+import { present } from "../../base/assert.ts";
+import { GROUP_ZERO, type GroupId, offsetSlot } from "../../base/ids.ts";
+import type { Crypto } from "../../base/seams.ts";
+import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
+import { checkDataDirectory } from "../directory-contents.ts";
+import { joinEntry } from "../format/entry-rows.ts";
+import { type OpenedLog, openLogDirectory, stateNumberOf } from "../log/log-directory.ts";
+import { recoveredLog } from "../log/log-group.ts";
+import { scanSlots } from "../log/log-recovery.ts";
+import { entryKey, LOG_DIRECTORY } from "../format/schema.ts";
+import type { Identity } from "../storage.ts";
+
+/** The log of one group in the directory of a stopped node, or in a copy of one. */
+export interface GroupLog {
+  readonly group: GroupId;
+  readonly identity: Identity;
+  readonly recovered: RecoveredLog;
+  /** Why the log may lack its latest commits, such as "has lost its journal". */
+  readonly loss: string | undefined;
+  /** N of the `state-N` in use. */
+  readonly stateNumber: number;
+  /** The sound entries from the first kept slot on, ascending. Consume them within the turn. */
+  entries(): Iterable<LogEntry>;
+  /** Reads any slot of the log. */
+  readonly reader: LogReader;
+}
+
+/** Home's log, with those of the node's other groups. */
+export interface OfflineLog extends GroupLog {
+  readonly others: readonly GroupLog[];
+  close(): Promise<void>;
+}
+
+/**
+ * Reads a log without a lock, and without counting as a start. Only `salvage` accepts a retired directory, or a
+ * journal that has lost commits. Rejects with DataDirectoryError.
+ */
+export async function readLogOffline(
+  directory: string,
+  crypto: Crypto,
+  mode: "read" | "salvage" = "read",
+): Promise<OfflineLog> {
+  const path = resolve(directory);
+  checkDataDirectory(path, mode === "salvage" ? "read" : "start");
+  const log = await openLogDirectory({ path: join(path, LOG_DIRECTORY), crypto, mode });
+  const others = [...log.groups.keys()].filter((group) => group !== GROUP_ZERO);
+  return {
+    ...groupLog(log, GROUP_ZERO, crypto),
+    others: others.map((group) => groupLog(log, group, crypto)),
+    close: () => log.environment.close(),
+  };
+}
+
+function groupLog(log: OpenedLog, group: GroupId, crypto: Crypto): GroupLog {
+  const found = present(log.groups.get(group), "the log has the group");
+  const { firstKept, end } = found.summary;
+  return {
+    group,
+    identity: log.identity,
+    recovered: recoveredLog(found),
+    loss: log.loss,
+    stateNumber: stateNumberOf(log, group),
+    *entries() {
+      for (const { slot, read } of scanSlots(log.rows, crypto, group, firstKept)) {
+        if (read !== undefined && slot < end) yield read.entry;
+      }
+    },
+    reader: {
+      read(at) {
+        if (at < firstKept || at >= end) return undefined;
+        if (found.damaged.has(at)) return "damaged";
+        const bounds = {
+          start: entryKey(group, at, 0),
+          end: entryKey(group, offsetSlot(at, 1), 0),
+        };
+        const rows = [...log.rows.range("entries", bounds)];
+        return rows.length === 0 ? undefined : (joinEntry(crypto, at, rows)?.entry ?? "damaged");
+      },
+    },
+  };
+}
+
+/** The identity of a data directory, read without opening it for use. Rejects with DataDirectoryError. */
+export async function readIdentity(directory: string, crypto: Crypto): Promise<Identity> {
+  const log = await readLogOffline(directory, crypto);
+  await log.close();
+  return log.identity;
+}

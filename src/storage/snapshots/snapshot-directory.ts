@@ -1,0 +1,243 @@
+import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { equalBytes } from "../../base/bytes.ts";
+import type { Slot } from "../../base/ids.ts";
+import { LayoutError } from "../../base/layout.ts";
+import type { Crypto, Fatal } from "../../base/seams.ts";
+import { removeInBackground, syncInBackground } from "../directory/files.ts";
+import { DataDirectoryError } from "../directory/data-directory-error.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
+import { createEnvironment, failStop, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { RowOperation } from "../format/record.ts";
+import { makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
+import {
+  MANIFEST_KEY,
+  readSlot,
+  SNAPSHOT_DIRECTORY_PATTERN,
+  SNAPSHOT_TABLES,
+  snapshotDirectoryName,
+  WANTED_KEY,
+} from "../format/schema.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { chunkKey, openChunk } from "../format/snapshot-chunks.ts";
+import { decodeManifest } from "../format/snapshot-manifest.ts";
+
+const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
+
+export interface SnapshotDirectoryDeps {
+  readonly crypto: Crypto;
+  readonly fatal: Fatal;
+  readonly guard: HangGuard;
+}
+
+/**
+ * The row that holds the manifest: `whole` for a complete snapshot, `wanted` for one that is being received.
+ */
+type ManifestRow = "whole" | "wanted";
+const MANIFEST_KEYS: Readonly<Record<ManifestRow, Uint8Array>> = { whole: MANIFEST_KEY, wanted: WANTED_KEY };
+
+/** The environment `snapshot-N`, with chunks and a manifest. */
+export class SnapshotDirectory {
+  readonly number: number;
+  readonly #path: string;
+  readonly #deps: SnapshotDirectoryDeps;
+  readonly #opening: Promise<LmdbEnvironment>;
+  #environment: LmdbEnvironment | undefined;
+  /** The commit that was begun last. */
+  #committed: Promise<unknown>;
+  #isClosed = false;
+
+  private constructor(
+    path: string,
+    number: number,
+    deps: SnapshotDirectoryDeps,
+    opening: Promise<LmdbEnvironment>,
+  ) {
+    this.number = number;
+    this.#path = path;
+    this.#deps = deps;
+    this.#opening = opening;
+    this.#committed = opening;
+    opening.then(
+      (environment) => {
+        this.#environment = environment;
+      },
+      (error: unknown) => failStop("snapshot", deps.fatal, error),
+    );
+  }
+
+  /** Makes an empty snapshot. It is not on disk before the first commit. */
+  static create(dataDirectory: string, number: number, deps: SnapshotDirectoryDeps): SnapshotDirectory {
+    const path = join(dataDirectory, snapshotDirectoryName(number));
+    mkdirSync(path, { mode: 0o700 });
+    return new SnapshotDirectory(path, number, deps, createEnvironment(path, SNAPSHOT_TABLES));
+  }
+
+  /** Throws when the environment is not sound. */
+  static async open(
+    dataDirectory: string,
+    number: number,
+    deps: SnapshotDirectoryDeps,
+  ): Promise<SnapshotDirectory> {
+    const path = join(dataDirectory, snapshotDirectoryName(number));
+    checkLmdbFile(path);
+    const environment = new LmdbEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
+    const directory = new SnapshotDirectory(path, number, deps, Promise.resolve(environment));
+    await directory.#opening;
+    return directory;
+  }
+
+  /** Undefined when there is no such manifest, or it is not sound. */
+  manifest(row: ManifestRow): SnapshotManifest | undefined {
+    const { crypto } = this.#deps;
+    const key = MANIFEST_KEYS[row];
+    const record = this.#environment?.get("meta", key);
+    const body = record && openRecord(crypto, RECORD_TYPE.snapshotManifest, key, record);
+    try {
+      return body && decodeManifest(crypto, body);
+    } catch (error) {
+      if (error instanceof LayoutError) return undefined;
+      throw error;
+    }
+  }
+
+  manifestOperation(row: ManifestRow, manifest: SnapshotManifest | undefined): RowOperation {
+    const key = MANIFEST_KEYS[row];
+    const { crypto } = this.#deps;
+    const value = manifest && makeRecord(crypto, RECORD_TYPE.snapshotManifest, key, manifest.encoded);
+    return { table: "meta", key, value };
+  }
+
+  /** Indexes of the stored chunks. */
+  *indexes(): Generator<number> {
+    if (this.#environment === undefined) return;
+    for (const key of this.#environment.keys("chunks", EVERY_CHUNK)) yield readSlot(key);
+  }
+
+  /** The sealed chunk; undefined when it is missing or damaged. */
+  chunk(index: number): Uint8Array | undefined {
+    const chunk = this.#environment?.get("chunks", chunkKey(index));
+    return chunk && openChunk(this.#deps.crypto, index, chunk) && chunk;
+  }
+
+  /** Makes one durable commit. `done` does not run once the snapshot is closed. */
+  commit(operations: readonly RowOperation[], done: () => void): void {
+    const { guard, fatal } = this.#deps;
+    guard.begin();
+    const committed = this.#opening.then((environment) => environment.commit(operations));
+    this.#committed = committed;
+    committed.then(
+      () => {
+        guard.end();
+        if (!this.#isClosed) done();
+      },
+      (error: unknown) => failStop("snapshot", fatal, error),
+    );
+  }
+
+  /**
+   * Marks the snapshot as complete. When `done` runs, the names of its files and of its directory are on disk
+   * as well.
+   */
+  commitWhole(manifest: SnapshotManifest, done: () => void): void {
+    const rows = [this.manifestOperation("wanted", undefined), this.manifestOperation("whole", manifest)];
+    this.commit(rows, () => {
+      this.#committed = this.#syncNames();
+      this.#committed.then(
+        () => {
+          if (!this.#isClosed) done();
+        },
+        (error: unknown) => failStop("snapshot", this.#deps.fatal, error),
+      );
+    });
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    await this.#committed;
+    const environment = await this.#opening;
+    this.#environment = undefined;
+    await environment.close();
+  }
+
+  async #syncNames(): Promise<void> {
+    await syncInBackground(this.#path);
+    await syncInBackground(dirname(this.#path));
+  }
+
+  /** Closes and deletes the snapshot in the background. */
+  async remove(): Promise<void> {
+    await this.close();
+    await removeInBackground(this.#path);
+  }
+}
+
+/** The useful snapshots of a data directory. */
+export interface FoundSnapshots {
+  readonly latest: SnapshotDirectory | undefined;
+  readonly receiving: SnapshotDirectory | undefined;
+  /** The greatest number of any snapshot that was there. */
+  readonly lastNumber: number;
+}
+
+/** The facts that decide which snapshots are useful. */
+export interface SnapshotUse {
+  readonly clusterId: Uint8Array;
+  readonly learned: Slot;
+}
+
+/**
+ * Opens the last complete snapshot, and the one that is being received if it is ahead of this node. Removes
+ * all others, including unfinished and damaged ones, because a snapshot can be made again.
+ */
+export async function openSnapshots(
+  dataDirectory: string,
+  deps: SnapshotDirectoryDeps,
+  use: SnapshotUse,
+): Promise<FoundSnapshots> {
+  let latest: SnapshotDirectory | undefined;
+  let receiving: SnapshotDirectory | undefined;
+  const numbers = snapshotNumbers(dataDirectory);
+  for (const number of numbers) {
+    const found = await openSound(dataDirectory, number, deps);
+    if (found === undefined) continue;
+    const manifests = { whole: found.manifest("whole"), wanted: found.manifest("wanted") };
+    const manifest = manifests.whole ?? manifests.wanted;
+    const isOurs = manifest !== undefined && equalBytes(manifest.clusterId, use.clusterId);
+    let unused: SnapshotDirectory | undefined = found;
+    if (isOurs && manifests.whole !== undefined && manifest.watermark <= use.learned) {
+      [unused, latest] = [latest, found];
+    } else if (isOurs && manifests.whole === undefined && manifest.watermark > use.learned) {
+      [unused, receiving] = [receiving, found];
+    }
+    await unused?.remove();
+  }
+  return { latest, receiving, lastNumber: numbers.at(-1) ?? 0 };
+}
+
+/** Ascending. A later snapshot has a higher watermark. */
+function snapshotNumbers(dataDirectory: string): number[] {
+  const numbers: number[] = [];
+  for (const name of readdirSync(dataDirectory)) {
+    const number = SNAPSHOT_DIRECTORY_PATTERN.exec(name)?.[1];
+    if (number !== undefined) numbers.push(Number(number));
+  }
+  return numbers.sort((left, right) => left - right);
+}
+
+async function openSound(
+  dataDirectory: string,
+  number: number,
+  deps: SnapshotDirectoryDeps,
+): Promise<SnapshotDirectory | undefined> {
+  try {
+    return await SnapshotDirectory.open(dataDirectory, number, deps);
+  } catch (error) {
+    // The system may give later what it refuses to read now, so only a damaged snapshot is removed.
+    if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;
+    rmSync(join(dataDirectory, snapshotDirectoryName(number)), { recursive: true, force: true });
+    return undefined;
+  }
+}

@@ -1,0 +1,256 @@
+import { assert } from "../../base/assert.ts";
+import { compareBytes, copyBytes } from "../../base/bytes.ts";
+import type { Crypto, Timers } from "../../base/seams.ts";
+import type { RowOperation } from "../format/record.ts";
+import { ROW_TABLES, type RowTable } from "../format/schema.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import {
+  CHUNK_BYTES,
+  type CutChunks,
+  type SealedChunk,
+  STREAM_START,
+  type StoredRow,
+  type StreamParts,
+  streamOf,
+} from "../format/snapshot-chunks.ts";
+import { makeManifest } from "../format/snapshot-manifest.ts";
+import { takeForTurn } from "../lmdb/turn-rows.ts";
+
+/** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
+const CHUNKS_WAITING_MAX = 4;
+
+/** After a large flush the walk takes this many times its bytes, so that it overtakes even flushes without a gap. */
+const WALKED_PER_FLUSHED = 2;
+
+/** The rows of a table above a key; without a key, all of them. */
+export interface WalkStart {
+  readonly table: RowTable;
+  readonly after: Uint8Array | undefined;
+}
+
+/** Consecutive rows of one table. */
+export interface WalkStep {
+  readonly stream: Uint8Array<ArrayBuffer>;
+  /** The key of the last row; undefined at the end of the table. */
+  readonly last: Uint8Array | undefined;
+}
+
+/** Takes as many rows as `turns` turns may process, and closes the generator. */
+export function walkStep(rows: Generator<StoredRow>, turns = 1): WalkStep {
+  const { taken, hasEnded } = takeForTurn(rows, turns);
+  rows.return(undefined);
+  const last = hasEnded ? undefined : taken.at(-1)?.key;
+  return { stream: streamOf(taken), last: last && copyBytes(last) };
+}
+
+/** The state that is walked. */
+export interface WalkedState {
+  /** `done` gets the rows as readers see them when it is called, which may be at once. */
+  walk(start: WalkStart, done: (step: WalkStep) => void): void;
+  /** Runs `cutChunks`, in a thread if there is one. `done` may run at once. */
+  cut(parts: StreamParts, done: (cut: CutChunks) => void): void;
+  readonly mark: StateMark;
+}
+
+/** Takes the finished chunks. One call at a time. */
+export interface ChunkSink {
+  /** Makes one durable commit. `done` runs in a turn of its own. */
+  write(chunks: readonly SealedChunk[], done: () => void): void;
+}
+
+export interface SnapshotWriterDeps {
+  readonly crypto: Crypto;
+  readonly timers: Pick<Timers, "soon">;
+  readonly clusterId: Uint8Array;
+  readonly state: WalkedState;
+  readonly sink: ChunkSink;
+  /** Called when all chunks are on disk. */
+  readonly onEnd: (manifest: SnapshotManifest) => void;
+}
+
+/** The position of the walk. The stream holds the present version of all rows up to here. */
+type Position = Walking | { readonly kind: "ended"; readonly mark: StateMark };
+
+export interface Walking {
+  readonly kind: "walking";
+  readonly table: number;
+  readonly after: Uint8Array | undefined;
+}
+
+/**
+ * Writes a state's rows as a stream of chunks while the state keeps changing. It walks the tables in the
+ * order of their keys, some rows a turn. A row that is written behind the walk follows later in the stream
+ * ("fuzzy walk and redo"). At every moment the stream, applied in order to an empty state, gives the present
+ * state up to the position of the walk. So at the end of the walk it gives the whole state as of that moment,
+ * and the manifest takes that state's mark.
+ */
+export class SnapshotWriter {
+  readonly #deps: SnapshotWriterDeps;
+  #progress = STREAM_START;
+  /** Parts of the stream that wait to be cut. */
+  readonly #streams: Uint8Array[] = [];
+  /** The bytes of the stream that are in no chunk yet. */
+  #uncutBytes = 0;
+  #position: Position = { kind: "walking", table: 0, after: undefined };
+  /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
+  #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
+  #onRedone: (() => void) | undefined;
+  /** What the walk still has to take before the next flush. */
+  #owedBytes = 0;
+  #isStepping = false;
+  #isSinkBusy = false;
+  #isTurnDue = false;
+  #isDropped = false;
+
+  constructor(deps: SnapshotWriterDeps) {
+    this.#deps = deps;
+    this.#continue();
+  }
+
+  /** How far the walk has come; undefined once it needs no more rows. */
+  get passed(): Walking | undefined {
+    return this.#position.kind === "ended" || this.#isDropped ? undefined : this.#position;
+  }
+
+  /** Runs `action` once the last flush is in the stream and the walk has had its share, which may be at once. */
+  whenRedone(action: () => void): void {
+    assert(this.#onRedone === undefined, "one flush at a time");
+    if ((this.#mayFlush() && !this.#isStepping) || this.#isDropped) action();
+    else this.#onRedone = action;
+  }
+
+  /**
+   * Call in the turn in which readers begin to see these rows of a flush. Their order is that of the flush.
+   */
+  onFlushed(operations: Iterable<RowOperation>): void {
+    assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
+    // A step that is under way sees this flush itself.
+    const { passed } = this;
+    if (passed === undefined) return;
+    const rows = operations[Symbol.iterator]();
+    this.#redo = () => {
+      const { taken, hasEnded } = takeForTurn(rows);
+      return { stream: redoStream(taken, passed), hasEnded };
+    };
+  }
+
+  /** Like `onFlushed`, with the `redoStream` of all rows. The walk must not have moved since it was made. */
+  onFlushedStream(stream: Uint8Array, flushedBytes: number): void {
+    assert(this.#redo === undefined, "I18: a flush waits until the one before is in the stream");
+    if (this.passed === undefined) return;
+    this.#redo = () => ({ stream, hasEnded: true });
+    this.#owedBytes = WALKED_PER_FLUSHED * flushedBytes;
+  }
+
+  /** Stops the writer for good. */
+  drop(): void {
+    this.#isDropped = true;
+    this.#redo = undefined;
+    this.#releaseFlush();
+  }
+
+  #continue(): void {
+    if (this.#isTurnDue) return;
+    this.#isTurnDue = true;
+    this.#deps.timers.soon(() => {
+      this.#isTurnDue = false;
+      if (!this.#isDropped && !this.#isStepping) this.#turn();
+    });
+  }
+
+  #turn(): void {
+    this.#addRedo();
+    // The walk goes on before the next flush does. Otherwise one flush after the other could keep it in the same place.
+    if (this.#redo === undefined) this.#walk();
+    else this.#endTurn();
+  }
+
+  #endTurn(): void {
+    if (this.#mayFlush()) this.#releaseFlush();
+    this.#write();
+    if (this.#position.kind === "walking" && this.#uncutBytes < CHUNKS_WAITING_MAX * CHUNK_BYTES)
+      this.#continue();
+  }
+
+  #addRedo(): void {
+    if (this.#redo === undefined) return;
+    const { stream, hasEnded } = this.#redo();
+    this.#add(stream);
+    if (hasEnded) this.#redo = undefined;
+  }
+
+  #add(stream: Uint8Array): void {
+    this.#streams.push(stream);
+    this.#uncutBytes += stream.length;
+  }
+
+  #mayFlush(): boolean {
+    return this.#redo === undefined && (this.#owedBytes <= 0 || this.#position.kind === "ended");
+  }
+
+  #releaseFlush(): void {
+    const action = this.#onRedone;
+    this.#onRedone = undefined;
+    action?.();
+  }
+
+  #walk(): void {
+    const position = this.#position;
+    if (position.kind === "ended") return this.#endTurn();
+    const table = ROW_TABLES[position.table];
+    if (table === undefined) {
+      this.#position = { kind: "ended", mark: this.#deps.state.mark };
+      return this.#endTurn();
+    }
+    this.#isStepping = true;
+    this.#deps.state.walk({ table, after: position.after }, ({ stream, last }) => {
+      this.#isStepping = false;
+      if (this.#isDropped) return;
+      this.#add(stream);
+      this.#owedBytes -= stream.length;
+      this.#position = { kind: "walking", table: position.table + (last === undefined ? 1 : 0), after: last };
+      this.#endTurn();
+    });
+  }
+
+  #write(): void {
+    if (this.#isSinkBusy || this.#isDropped) return;
+    const position = this.#position;
+    const isEnd = position.kind === "ended";
+    if (isEnd && this.#uncutBytes === 0) return this.#end(position.mark);
+    if (!isEnd && this.#uncutBytes < CHUNK_BYTES) return;
+    this.#isSinkBusy = true;
+    this.#uncutBytes = isEnd ? 0 : this.#uncutBytes % CHUNK_BYTES;
+    const { state, sink } = this.#deps;
+    state.cut(
+      { progress: this.#progress, streams: this.#streams.splice(0), isEnd },
+      ({ progress, sealed }) => {
+        this.#progress = progress;
+        if (!this.#isDropped) sink.write(sealed, () => this.#onWritten());
+      },
+    );
+  }
+
+  #onWritten(): void {
+    this.#isSinkBusy = false;
+    if (this.#position.kind === "walking") this.#continue();
+    this.#write();
+  }
+
+  #end(mark: StateMark): void {
+    const { crypto, clusterId, onEnd } = this.#deps;
+    const { chunks, bytes, chain } = this.#progress;
+    onEnd(makeManifest(crypto, { ...mark, clusterId, chunks, bytes, chain }));
+  }
+}
+
+/** The rows of a flush that lie behind the walk, as a part of the stream. */
+export function redoStream(rows: readonly RowOperation[], passed: Walking): Uint8Array {
+  return streamOf(rows.filter((row) => isPassed(row, passed)));
+}
+
+function isPassed({ table, key }: RowOperation, position: Walking): boolean {
+  const index = ROW_TABLES.indexOf(table as RowTable);
+  if (index !== position.table) return index >= 0 && index < position.table;
+  return position.after !== undefined && compareBytes(key, position.after) <= 0;
+}

@@ -1,0 +1,61 @@
+import { AssertionError } from "../../base/assert.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import { emptyState } from "./founding-state.ts";
+import type { RecoveredState, StateStorage } from "../storage.ts";
+
+/**
+ * Takes the place of a state that is lost or must not be used, until a state from a snapshot replaces it. It
+ * has no rows, and must not be written.
+ */
+export class AbsentState implements StateStorage {
+  readonly isLost = true;
+  readonly fence: string | undefined;
+  readonly recovered: RecoveredState;
+
+  /** `fence` says why an existing state is not used. */
+  constructor(genesis: Membership, fence?: string) {
+    this.fence = fence;
+    const { watermark, machine, digest, stateHash, membership } = emptyState(genesis).mark;
+    this.recovered = {
+      watermark,
+      meta: machine,
+      digest,
+      stateHash,
+      membership,
+      executed: () => [],
+      leases: () => [],
+      expiries: () => [],
+      principals: () => [],
+    };
+  }
+
+  get(): undefined {}
+
+  head(): undefined {}
+
+  range(): [] {
+    return [];
+  }
+
+  tombstone(): undefined {}
+
+  tombstones(): [] {
+    return [];
+  }
+
+  eventRows(): [] {
+    return [];
+  }
+
+  flush(): never {
+    throw new AssertionError("I18: nothing is written to a state that is lost");
+  }
+
+  snapshotBytesMax(): number {
+    return this.bytes();
+  }
+
+  bytes(): number {
+    return 0;
+  }
+}

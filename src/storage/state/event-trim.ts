@@ -1,0 +1,150 @@
+import { broken } from "../../base/assert.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import type { KeyEvent } from "../../kv/history/event.ts";
+import { eventCount, placedEvents } from "../../kv/history/event-layout.ts";
+import { keyText } from "../../kv/key-text.ts";
+import type { ChangePlace } from "../../kv/memtable/packed-rows.ts";
+import type { RangeBounds } from "../lmdb/lmdb-environment.ts";
+import type { RowOperation } from "../format/record.ts";
+import type { FirstRows } from "../lmdb/lmdb-trees.ts";
+import { type PinnedState, rowsAfter } from "./pinned-state.ts";
+import { eventKey, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
+import type { ChangeCounts } from "../snapshot.ts";
+import { unsealedOperation } from "../format/state-operation.ts";
+import { TrimAllowance } from "./trim-allowance.ts";
+import { isReferred } from "./value-references.ts";
+
+/** Reading much more in one turn would hold up everything else. */
+const ROWS_PER_STEP_MAX = 256;
+const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
+
+/** The changes in a page, on average. */
+const PAGE_CONTENT_BYTES = 3200;
+
+/** What a trim has to know of its slice. */
+export interface TrimmingSlice {
+  readonly compacted: number;
+  /** The length of each row of changes that the slice adds. */
+  readonly changeBytes: readonly number[];
+  /** Whether the slice writes or removes this key. */
+  writes(key: Uint8Array): boolean;
+}
+
+/**
+ * Removes some of the forgotten changes from disk as part of a slice, with the tombstones that belong to them. Moves
+ * the values that keys still refer to into their rows, and counts the rows that are there afterwards.
+ */
+export class EventTrim {
+  readonly #stored: PinnedState;
+  readonly #slice: TrimmingSlice;
+  readonly #allowance = new TrimAllowance();
+  /** Unsealed. These come before the slice's own rows, because the slice may write the same keys again. */
+  readonly operations: RowOperation[] = [];
+  /** Keys of the removed tombstones, as text. */
+  readonly #removed = new Set<string>();
+  #last: Uint8Array | undefined;
+  /** With `#part`, the position of the last row of changes. */
+  #revision: number;
+  #part = Number.POSITIVE_INFINITY;
+  #eventRows: number;
+  #tombstones: number;
+
+  constructor(stored: PinnedState, slice: TrimmingSlice) {
+    const { machine, counts } = stored.mark;
+    this.#stored = stored;
+    this.#slice = slice;
+    for (const bytes of slice.changeBytes) this.#allowance.add(bytes);
+    this.#revision = machine.revision;
+    this.#eventRows = counts.eventRows;
+    this.#tombstones = counts.tombstones;
+  }
+
+  /** The row counts once the slice is written. */
+  get counts(): ChangeCounts {
+    return { eventRows: this.#eventRows, tombstones: this.#tombstones };
+  }
+
+  /** The rows that the steps will read, roughly. */
+  get wanted(): FirstRows {
+    const { end } = forgottenRows(undefined, this.#slice.compacted);
+    return { table: "events", end, pagesMax: Math.ceil(this.#allowance.bytes / PAGE_CONTENT_BYTES) };
+  }
+
+  /** Removes a bounded number of rows. True when there may be more to remove. */
+  step(): boolean {
+    const { compacted } = this.#slice;
+    if (this.#eventRows === 0 || compacted === 0) return false;
+    let rows = 0;
+    let bytes = 0;
+    for (const { key, body } of this.#stored.eventBodies(forgottenRows(this.#last, compacted))) {
+      if (this.#allowance.isSpent) return false;
+      if (rows === ROWS_PER_STEP_MAX || bytes > BYTES_PER_STEP_MAX) return true;
+      this.#take(key, body);
+      rows++;
+      bytes += body.length;
+    }
+    return false;
+  }
+
+  /** Counts a row of the slice. Call after all steps, with the rows of changes in their order. */
+  count(row: RowOperation): void {
+    if (row.table === "events") this.countChanges(readRevision(row.key), readChunk(row.key));
+    if (row.table !== "tombstones") return;
+    const key = readUserKey(row.key);
+    const wasThere = !this.#removed.has(keyText(key)) && this.#stored.tombstone(key) !== undefined;
+    if (wasThere) this.#tombstones--;
+    if (row.value !== undefined) this.#tombstones++;
+  }
+
+  /** Like `count`, for a row of changes. */
+  countChanges(revision: number, part: number): void {
+    const isAbove = revision > this.#revision || (revision === this.#revision && part > this.#part);
+    // These rows are appended, and LMDB would silently leave out one that is not in order.
+    if (!isAbove)
+      broken(`I18: changes of revision ${revision} are out of order: they follow revision ${this.#revision}`);
+    this.#revision = revision;
+    this.#part = part;
+    this.#eventRows++;
+  }
+
+  #take(key: Uint8Array, body: Uint8Array): void {
+    this.#last = key;
+    this.#allowance.take(body.length);
+    this.operations.push({ table: "events", key, value: undefined });
+    this.#eventRows--;
+    const [revision, part] = [readRevision(key), readChunk(key)];
+    for (const [offset, event] of placedEvents(body)) {
+      if (event.record === undefined) this.#removeTombstone(event);
+      else if (isReferred(event.record)) this.#rescue(event, { revision, part, offset });
+    }
+  }
+
+  #rescue({ key, record }: KeyEvent, place: ChangePlace): void {
+    // If the same commit overwrote the rescued value, LMDB would keep its pages.
+    if (this.#slice.writes(key)) return;
+    if (this.#stored.references.refers(userKey(GROUP_ZERO, key), place))
+      this.operations.push(unsealedOperation(GROUP_ZERO, { table: "keys", key, record }));
+  }
+
+  #removeTombstone({ key, revision }: KeyEvent): void {
+    // If the key was made and deleted again since, its tombstone is younger and stays.
+    if (this.#stored.tombstone(key) !== revision) return;
+    this.operations.push({ table: "tombstones", key: userKey(GROUP_ZERO, key), value: undefined });
+    this.#removed.add(keyText(key));
+    this.#tombstones--;
+  }
+}
+
+/** Whether a trim would find more than this many changes, each of which may dirty the page of its key. */
+export function trimsMoreThan(stored: PinnedState, compacted: number, changesMax: number): boolean {
+  let changes = 0;
+  for (const { body } of stored.eventBodies(forgottenRows(undefined, compacted))) {
+    changes += eventCount(body);
+    if (changes > changesMax) return true;
+  }
+  return false;
+}
+
+function forgottenRows(after: Uint8Array | undefined, compacted: number): RangeBounds {
+  return { ...rowsAfter(after), end: eventKey(GROUP_ZERO, compacted + 1, 0) };
+}

@@ -1,0 +1,90 @@
+import { concatBytes } from "../../base/bytes.ts";
+import { BALLOT_ZERO, GROUP_ZERO, type NodeId, slot } from "../../base/ids.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { Holdings } from "../../kv/shards/holdings.ts";
+import { ALL_SHARDS } from "../../kv/shards/shard.ts";
+import { FRESH_META } from "../../kv/state.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import type { RowTable } from "../format/schema.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import type { StoredRow } from "../format/snapshot-chunks.ts";
+import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
+import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
+
+/**
+ * The revisions of a restored cluster begin this far above the snapshot's. So a revision that a client got
+ * from the old cluster after the snapshot never means another change here.
+ */
+export const RESTORED_REVISION_GAP = 1_000_000;
+
+/** A new cluster does not take over the old one's requests, nor its history of changes and deleted keys. */
+const LEFT_OUT: ReadonlySet<RowTable> = new Set(["executed", "events", "tombstones"]);
+
+/** The state with which a new cluster begins. Its log begins at the state's watermark. */
+export interface FoundingState {
+  readonly mark: StateMark;
+  /** When several rows have the same key, the last one counts. */
+  rows(): AsyncIterable<readonly StoredRow[]>;
+}
+
+/** Whether the node is the only member, so that no other could give back what it has lost. */
+export function isAlone({ members }: Membership, node: NodeId): boolean {
+  return members.every(({ id }) => id === node);
+}
+
+/** An empty state. Its first slot is 1. */
+export function emptyState(membership: Membership): FoundingState {
+  const counts = { eventRows: 0, tombstones: 0 };
+  return {
+    mark: { watermark: slot(1), digest: 0, stateHash: 0, membership, machine: FRESH_META, counts },
+    async *rows() {},
+  };
+}
+
+/**
+ * A snapshot's keys, leases and principals. The state stands for slot 1, so that its log never looks like one
+ * that reaches back to the beginning. The chain digest begins with the snapshot's hash, so that members
+ * restored from different snapshots are told apart. All keys are in home. Throws SnapshotFileError for the snapshot
+ * of one group among several.
+ */
+export function restoredState(source: SnapshotSource, membership: Membership): FoundingState {
+  const { hash, stateHash } = source.manifest;
+  const { sharding: _, ...machine } = source.manifest.machine;
+  refusePartial(source.manifest);
+  const revision = machine.revision + RESTORED_REVISION_GAP;
+  return {
+    mark: {
+      watermark: slot(2),
+      digest: new DataView(hash.buffer, hash.byteOffset, hash.length).getUint32(0),
+      stateHash,
+      membership,
+      machine: { ...machine, revision, compacted: revision, stampBallot: BALLOT_ZERO },
+      counts: { eventRows: 0, tombstones: 0 },
+    },
+    async *rows() {
+      for await (const rows of source.rows()) yield rows.filter(({ table }) => !LEFT_OUT.has(table));
+    },
+  };
+}
+
+/** Throws SnapshotFileError unless the snapshot has every key of its cluster. */
+export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machine">): void {
+  const { map, held } = new Holdings(GROUP_ZERO, sharding);
+  // Only home has a map.
+  if (sharding === undefined || (map.epoch > 0 && held.every(({ shards }) => shards === ALL_SHARDS))) return;
+  const message =
+    "the snapshot has only one group of a sharded cluster, so keys are missing; make another with kvadm snapshot save";
+  throw new SnapshotFileError("other_format", message);
+}
+
+/**
+ * The id of the cluster that the members of a cluster file make from the snapshot. It differs from the ids
+ * that either gives without the other.
+ */
+export function restoredClusterId(
+  crypto: Pick<Crypto, "sha256">,
+  clusterId: Uint8Array,
+  { hash }: SnapshotManifest,
+): Uint8Array {
+  return crypto.sha256(concatBytes([clusterId, hash]));
+}

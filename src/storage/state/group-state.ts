@@ -1,0 +1,264 @@
+import { assert } from "../../base/assert.ts";
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
+import type { Crypto, Fatal, Timers } from "../../base/seams.ts";
+import { NO_CHANGES } from "../../kv/memtable/packed-rows.ts";
+import { releaseBlocks } from "../../kv/memtable/spare-blocks.ts";
+import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
+import { trimsMoreThan } from "./event-trim.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import type { LazyThread, StateThread } from "./lazy-thread.ts";
+import { failStop, type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
+import { packSlice, withOwnBlocks } from "./packed-slice.ts";
+import { type OnDamage, PinnedState } from "./pinned-state.ts";
+import { ROW_TABLES, userKey } from "../format/schema.ts";
+import { SliceCommit } from "./slice-commit.ts";
+import { QUEUES } from "./slice-pieces.ts";
+import type { StateMark } from "../snapshot.ts";
+import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
+import {
+  type SnapshotWriter,
+  type WalkedState,
+  type WalkStart,
+  type WalkStep,
+  walkStep,
+} from "../snapshots/snapshot-writer.ts";
+import { type FlushEnd, StateDamage } from "./state-jobs.ts";
+import { StateScrub } from "./state-scrub.ts";
+import type { RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
+import { mapInTurns, type Turns } from "../lmdb/turn-rows.ts";
+
+export interface GroupStateDeps {
+  readonly environment: LmdbEnvironment;
+  readonly thread: LazyThread;
+  /** Whether the process has had to read from the disk lately. */
+  readonly hasReadDisk?: (() => boolean) | undefined;
+  readonly crypto: Crypto;
+  readonly timers: Pick<Timers, "soon" | "after">;
+  readonly guard: HangGuard;
+  readonly fatal: Fatal;
+  /** Marks the whole state as damaged, so that the next start rebuilds it, and ends the process. */
+  readonly damaged: OnDamage;
+}
+
+/** lmdb takes this many rows in about two milliseconds. More are work for the state's thread. */
+export const SMALL_ROWS_MAX = 2048;
+
+/** The applied state of one group in LMDB. Readers see a slice from the turn in which its flush is done. */
+export class GroupState extends PinnedState implements StateStorage, WalkedState {
+  readonly isLost = false;
+  readonly fence = undefined;
+  readonly recovered: RecoveredState;
+  readonly scrub: StateScrub;
+  readonly #deps: GroupStateDeps;
+  readonly #pace = new DiskPace();
+  /** As of the last whole slice. */
+  #size: { readonly bytes: number; readonly rewrittenBytes: number };
+  #isFlushing = false;
+  #flushedPart = 0;
+  /** No forgotten change was found since the last commit. */
+  #isTrimmed = false;
+  /** Resolves when readers see the last commit. */
+  #committed = Promise.resolve();
+  /** Writes a snapshot of this state, while one is being made. */
+  writer: SnapshotWriter | undefined;
+  /** Resolves when the last step of a walk has ended. The environment must stay open until then. */
+  walked = Promise.resolve();
+
+  constructor(deps: GroupStateDeps, mark: StateMark) {
+    super(deps, mark, deps.damaged);
+    this.#deps = deps;
+    this.#size = this.#measure();
+    this.scrub = new StateScrub(this, deps.timers, deps.damaged);
+    this.recovered = {
+      watermark: mark.watermark,
+      meta: mark.machine,
+      digest: mark.digest,
+      stateHash: mark.stateHash,
+      membership: mark.membership,
+      executed: () => this.executed(),
+      leases: () => this.leases(),
+      expiries: () => this.expiries(),
+      principals: () => this.principals(),
+    };
+  }
+
+  get isFlushing(): boolean {
+    return this.#isFlushing;
+  }
+
+  get flushedPart(): number {
+    return this.#flushedPart;
+  }
+
+  override bytes(): number {
+    return this.#size.bytes;
+  }
+
+  get room(): StateRoom {
+    const { bytes, rewrittenBytes } = this.#size;
+    return { spareBytes: this.#deps.environment.fileBytes() - bytes, rewrittenBytes };
+  }
+
+  prefetch(keys: () => readonly Uint8Array[]): void {
+    const { environment, hasReadDisk } = this.#deps;
+    // While all pages are in the cache, this would only look each key up twice.
+    if (hasReadDisk?.() !== true) return;
+    const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
+    environment.prefetch(
+      "keys",
+      valid.map((key) => userKey(GROUP_ZERO, key)),
+    );
+  }
+
+  flush(slice: Slice, done: () => void, isBehind = (): boolean => false): void {
+    const { watermark } = this.mark;
+    assert(slice.from === watermark, `I14: a slice from ${slice.from} cannot follow ${watermark}`);
+    assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
+    this.#write(slice, done, isBehind);
+  }
+
+  trim(done: () => void): boolean {
+    const { machine: meta, watermark, digest, stateHash, membership } = this.mark;
+    this.#isTrimmed ||= !trimsMoreThan(this, meta.compacted, 0);
+    if (this.#isTrimmed) return false;
+    const nothing = { from: watermark, watermark, rows: [], changes: NO_CHANGES };
+    this.#write({ ...nothing, meta, digest, stateHash, membership }, done, () => false);
+    return true;
+  }
+
+  #write(slice: Slice, done: () => void, isBehind: () => boolean): void {
+    assert(!this.#isFlushing, "one flush at a time");
+    this.#isFlushing = true;
+    // Small commits of several groups overlap, while the thread would sync them one after the other.
+    const opening = this.#isLarge(slice) ? this.#deps.thread.open(true) : undefined;
+    const begin = (thread?: StateThread): void =>
+      this.#inTurns(
+        thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done, isBehind),
+      );
+    if (opening === undefined) begin();
+    // The start of a thread is work for the processor, so the guard does not count it.
+    else void opening.then(begin);
+  }
+
+  walk(start: WalkStart, done: (step: WalkStep) => void): void {
+    const { machine, counts } = this.mark;
+    const { thread } = this.#deps;
+    const opening = thread.open(machine.keyCount + counts.eventRows > SMALL_ROWS_MAX);
+    const walkHere = (): WalkStep => walkStep(this.snapshotRows(start));
+    if (opening === undefined) return done(walkHere());
+    // The thread reads the latest commit, so readers must see that too. The writer holds the next one back meanwhile.
+    const stepping = Promise.all([opening, this.#committed]).then(
+      ([opened]) =>
+        opened && this.#guarded(opened.run("walk", { mark: this.mark, start }).catch(() => undefined)),
+    );
+    // A failed step is repeated in the main thread, because a failure of the worker has harmed nothing.
+    this.walked = stepping.then((step) => done(step ?? walkHere()));
+  }
+
+  cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
+    const { thread, crypto } = this.#deps;
+    if (thread.opened === undefined) done(cutChunks(crypto, parts));
+    else void this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done);
+  }
+
+  /** Whether the slice is work for the state's thread: it has many rows, or it may need more than one piece. */
+  #isLarge({ rows, changes, meta }: Slice): boolean {
+    const scattered = changes.keys.length + rows.filter(({ table }) => !QUEUES.has(table)).length;
+    const spare = PIECE_PAGES_MIN - scattered - bytesOf(changes.blocks) / PAGE_BYTES;
+    return rows.length > SMALL_ROWS_MAX || spare < 0 || trimsMoreThan(this, meta.compacted, spare);
+  }
+
+  *#flushHere(slice: Slice, done: () => void): Turns<void> {
+    const { environment, crypto } = this.#deps;
+    const commit = new SliceCommit(this, yield* packSlice(slice), crypto);
+    while (commit.trim()) yield;
+    const operations = (yield* mapInTurns(commit.operations(), (taken) => taken)).flat();
+    this.#whenRedone(() =>
+      this.#guarded(environment.commit(operations)).then(() => {
+        this.writer?.onFlushed(commit.wholeOperations());
+        this.#onCommitted(commit.mark, done);
+      }),
+    );
+  }
+
+  *#flushIn(thread: StateThread, slice: Slice, done: () => void, isBehind: () => boolean): Turns<void> {
+    const packed = yield* withOwnBlocks(yield* packSlice(slice));
+    this.#whenRedone(async () => {
+      // This writer's walk waits for the last piece, and one that begins meanwhile has passed no row.
+      const { writer, mark: before } = this;
+      const job = { before, slice: packed, passed: writer?.passed };
+      const parts = [...packed.rows, ...packed.changes.blocks];
+      const flushedBytes = bytesOf(parts);
+      await this.#guarded(thread.run("flush", job, parts));
+      const { mark, redo, blocks } = await this.#writePieces(thread, isBehind);
+      releaseBlocks(blocks);
+      writer?.onFlushedStream(redo, flushedBytes);
+      this.#onCommitted(mark, done);
+    });
+  }
+
+  async #writePieces(thread: StateThread, isBehind: () => boolean): Promise<FlushEnd> {
+    for (;;) {
+      const job = { pagesMax: this.#pace.pages(isBehind()) };
+      const { pages, tookMs, part, end } = await this.#guarded(thread.run("piece", job));
+      this.#pace.onPiece(pages, tookMs);
+      if (end !== undefined) {
+        this.#pace.onSliceEnd();
+        return end;
+      }
+      this.#flushedPart = part;
+      // A snapshot's walk stands still during a flush, so rests could keep it from ending.
+      if (!isBehind() && this.writer === undefined)
+        await new Promise<void>((resolve) => this.#deps.timers.after(REST_MS, resolve));
+    }
+  }
+
+  #onCommitted(mark: StateMark, done: () => void): void {
+    this.advance(mark);
+    this.#size = this.#measure();
+    this.#flushedPart = 0;
+    this.#isTrimmed = false;
+    this.#isFlushing = false;
+    done();
+  }
+
+  #measure() {
+    const { environment } = this.#deps;
+    const scattered = ROW_TABLES.filter((table) => !QUEUES.has(table));
+    const leaves = scattered.reduce((bytes, table) => bytes + environment.tableBytes(table).leaves, 0);
+    return {
+      bytes: super.bytes(),
+      rewrittenBytes: Math.min(leaves, SLICE_ROWS_MAX * PAGE_BYTES),
+    };
+  }
+
+  #whenRedone(commit: () => Promise<void>): void {
+    const begin = (): void => {
+      this.#committed = commit();
+    };
+    if (this.writer === undefined) begin();
+    else this.writer.whenRedone(begin);
+  }
+
+  #inTurns(turns: Turns<void>): void {
+    if (turns.next().done !== true) this.#deps.timers.soon(() => this.#inTurns(turns));
+  }
+
+  /** Ends the process when the work fails or hangs. */
+  async #guarded<Result>(work: Promise<Result>): Promise<Result> {
+    const { guard, fatal, damaged } = this.#deps;
+    guard.begin();
+    try {
+      const result = await work;
+      guard.end();
+      return result;
+    } catch (error) {
+      return error instanceof StateDamage ? damaged(error.message) : failStop("state", fatal, error);
+    }
+  }
+}
+
+function bytesOf(parts: readonly Uint8Array[]): number {
+  return parts.reduce((sum, { length }) => sum + length, 0);
+}

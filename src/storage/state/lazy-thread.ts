@@ -1,0 +1,51 @@
+import type { EnvironmentOptions } from "../lmdb/lmdb-environment.ts";
+import type { JobKind, StateJobs } from "./state-jobs.ts";
+
+/** Another thread that has the same environment open, and runs `STATE_JOBS` one at a time. */
+export interface StateThread {
+  /** The arrays in `moved` go to the thread without a copy, and must not be used again. */
+  run<Kind extends JobKind>(
+    kind: Kind,
+    input: StateJobs[Kind]["input"],
+    moved?: readonly Uint8Array[],
+  ): Promise<StateJobs[Kind]["output"]>;
+  close(): Promise<void>;
+}
+
+/** Resolves to undefined when the system grants no thread. Commits are as safe without one. */
+export type OpenStateThread = (options: EnvironmentOptions) => Promise<StateThread | undefined>;
+
+/** Starts an environment's thread with its first large job, so that a small, quiet node never has one. */
+export class LazyThread {
+  readonly #options: EnvironmentOptions;
+  readonly #openThread: OpenStateThread | undefined;
+  #opening: Promise<StateThread | undefined> | undefined;
+  #opened: StateThread | undefined;
+
+  constructor(options: EnvironmentOptions, openThread: OpenStateThread | undefined) {
+    this.#options = options;
+    this.#openThread = openThread;
+  }
+
+  get opened(): StateThread | undefined {
+    return this.#opened;
+  }
+
+  /** Starts the thread for a large job. Returns it if it was ever started. */
+  open(isLarge: boolean): Promise<StateThread | undefined> | undefined {
+    if (isLarge)
+      this.#opening ??= this.#openThread?.(this.#options).then((thread) => {
+        this.#opened = thread;
+        return thread;
+      });
+    return this.#opening;
+  }
+
+  /** Call before the environment is closed. */
+  async close(): Promise<void> {
+    await this.#opening;
+    const thread = this.#opened;
+    this.#opened = undefined;
+    await thread?.close();
+  }
+}

@@ -1,0 +1,141 @@
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import type { Crypto, Fatal } from "../../base/seams.ts";
+import { removeInBackground, syncInBackground } from "../directory/files.ts";
+import { BUILD_PASSES, writeChunks } from "./built-rows.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
+import { createEnvironment, failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import { MARK_KEY } from "./pinned-state.ts";
+import { makeRecord, RECORD_TYPE } from "../format/record.ts";
+import { IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { CHUNK_BYTES, type StreamProgress } from "../format/snapshot-chunks.ts";
+import type { BuildStep, NewState } from "./state-build.ts";
+import { encodeStateMark, rowCounts } from "../format/state-rows.ts";
+
+export interface NewStateDeps {
+  readonly crypto: Crypto;
+  readonly fatal: Fatal;
+  readonly guard: HangGuard;
+  /** The encoded identity of the data directory. */
+  readonly identity: Uint8Array;
+  readonly openStateThread?: OpenStateThread;
+}
+
+/** The main thread reads this many chunks in about two milliseconds. The other thread commits them with one sync. */
+const THREAD_STEP_CHUNKS = 8;
+
+/** A `state-N` that is being built from a snapshot. The log's pointer does not name it yet. */
+export class NewStateDirectory implements NewState {
+  readonly passes = BUILD_PASSES;
+  readonly number: number;
+  readonly path: string;
+  readonly #dataDirectory: string;
+  readonly #deps: NewStateDeps;
+  readonly #opening: Promise<LmdbEnvironment>;
+  #thread: LazyThread | undefined;
+  #committed: Promise<unknown>;
+  #isRemoved = false;
+
+  /** Nothing of it is on disk before the first rows. Removes anything that is in its place. */
+  constructor(dataDirectory: string, number: number, deps: NewStateDeps) {
+    this.number = number;
+    this.path = join(dataDirectory, stateDirectoryName(number));
+    this.#dataDirectory = dataDirectory;
+    this.#deps = deps;
+    this.#opening = this.#create();
+    this.#committed = this.#opening;
+    this.#opening.catch((error: unknown) => failStop("state", deps.fatal, error));
+  }
+
+  stepChunks(): number {
+    return this.#thread?.opened === undefined ? 1 : THREAD_STEP_CHUNKS;
+  }
+
+  write(step: BuildStep, done: (progress: StreamProgress | undefined) => void): void {
+    const { crypto, openStateThread } = this.#deps;
+    this.#commit(async (environment) => {
+      this.#thread ??= new LazyThread(environment.options, openStateThread);
+      const thread = await this.#thread.open(step.chunks.some(({ length }) => length >= CHUNK_BYTES));
+      return (
+        thread?.run("build", step, step.chunks) ??
+        writeChunks({ crypto, environment }, step, (operations) => environment.commit(operations))
+      );
+    }, done);
+  }
+
+  finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void {
+    const { crypto, identity } = this.#deps;
+    const mark = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(manifest));
+    const owner = makeRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity);
+    const operations = [
+      { table: "meta", key: MARK_KEY, value: mark },
+      { table: "meta", key: IDENTITY_KEY, value: owner },
+    ];
+    this.#commit(
+      async (environment) => {
+        await this.#thread?.close();
+        await environment.commit(operations);
+      },
+      () => {
+        this.#syncNames().then(
+          () => this.#check(manifest, done),
+          (error: unknown) => failStop("state", this.#deps.fatal, error),
+        );
+      },
+    );
+  }
+
+  async remove(): Promise<void> {
+    this.#isRemoved = true;
+    await this.#committed;
+    const environment = await this.#opening;
+    await this.#thread?.close();
+    await environment.close();
+    await removeInBackground(this.path);
+  }
+
+  /** Gives the environment to the caller, who owns it from now on. */
+  async take(): Promise<LmdbEnvironment> {
+    await this.#committed;
+    return this.#opening;
+  }
+
+  async #create(): Promise<LmdbEnvironment> {
+    await removeInBackground(this.path);
+    mkdirSync(this.path, { mode: 0o700 });
+    return createEnvironment(this.path, STATE_TABLES);
+  }
+
+  #commit<Result>(
+    commit: (environment: LmdbEnvironment) => Promise<Result>,
+    done: (result: Result) => void,
+  ): void {
+    const { guard, fatal } = this.#deps;
+    guard.begin();
+    const committed = this.#opening.then(commit);
+    this.#committed = committed;
+    committed.then(
+      (result) => {
+        guard.end();
+        if (!this.#isRemoved) done(result);
+      },
+      (error: unknown) => failStop("state", fatal, error),
+    );
+  }
+
+  /** Syncs the names of the files, and of the directory. */
+  async #syncNames(): Promise<void> {
+    await syncInBackground(this.path);
+    await syncInBackground(this.#dataDirectory);
+  }
+
+  async #check(manifest: SnapshotManifest, done: (isSound: boolean) => void): Promise<void> {
+    const environment = await this.#opening;
+    const isSound = Object.entries(rowCounts(manifest)).every(
+      ([table, rows]) => environment.rows(table) === rows,
+    );
+    if (!this.#isRemoved) done(isSound);
+  }
+}

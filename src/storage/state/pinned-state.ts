@@ -1,0 +1,288 @@
+import { compareBytes, concatBytes } from "../../base/bytes.ts";
+import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { decodeEvents } from "../../kv/history/event-layout.ts";
+import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
+import type { KeyHead, KeyRecord } from "../../kv/key-record.ts";
+import type { Principal } from "../../kv/access/principal.ts";
+import type { ExecutedRecord } from "../../kv/slot-effects.ts";
+import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
+import { decodeExpiry, decodeLease } from "../format/expiry-rows.ts";
+import {
+  type LmdbEnvironment,
+  PAGE_BYTES,
+  type RangeBounds,
+  type ReadTransaction,
+  type Row,
+} from "../lmdb/lmdb-environment.ts";
+import { decodePrincipal } from "../format/principal-rows.ts";
+import { isIntact, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
+import {
+  eventKey,
+  groupKey,
+  type RowTable,
+  readChunk,
+  readLeaseId,
+  readPrincipalId,
+  readRevision,
+  readSlot,
+  readUserKey,
+  userKey,
+} from "../format/schema.ts";
+import type { StateMark } from "../snapshot.ts";
+import type { StoredRow } from "../format/snapshot-chunks.ts";
+import type { WalkStart } from "../snapshots/snapshot-writer.ts";
+import { isSoundRow } from "../format/stored-row.ts";
+import { decodeTombstone } from "../format/tombstone-rows.ts";
+import { ValueReferences } from "./value-references.ts";
+
+/** The key of a state's mark. */
+export const MARK_KEY = groupKey(GROUP_ZERO);
+export const ALL_ROWS: RangeBounds = {
+  start: groupKey(GROUP_ZERO),
+  end: groupKey((GROUP_ZERO + 1) as GroupId),
+};
+
+/** The environment of a state, and what verifies its records. */
+export interface StateFiles {
+  readonly environment: LmdbEnvironment;
+  readonly crypto: Crypto;
+}
+
+/** Ends the use of a state that is damaged. */
+export type OnDamage = (reason: string, cause?: unknown) => never;
+
+/** Two neighbouring keys of a table. Undefined stands for the table's start or end. */
+interface Gap {
+  readonly after: Uint8Array | undefined;
+  readonly before: Uint8Array | undefined;
+}
+
+/**
+ * Reads and verifies the rows of a state as of one commit. Later commits stay hidden until `advance`.
+ *
+ * A damaged key hides its own row, and can send the search for other keys astray. Such a search always ends next to the
+ * damaged row, or between two rows that do not enclose its key. So a miss, and each end of a range, verifies those rows.
+ */
+export class PinnedState implements AppliedState {
+  readonly references: ValueReferences;
+  readonly #environment: LmdbEnvironment;
+  readonly #crypto: Crypto;
+  readonly #damaged: OnDamage;
+  /** The gap of each table's last miss. New keys often follow each other, and then need no further check. */
+  readonly #gaps = new Map<RowTable, Gap>();
+  #snapshot: ReadTransaction;
+  #mark: StateMark;
+
+  /** `mark` is that of the latest commit. */
+  constructor({ environment, crypto }: StateFiles, mark: StateMark, damaged: OnDamage) {
+    this.#environment = environment;
+    this.#crypto = crypto;
+    this.#damaged = damaged;
+    this.#mark = mark;
+    this.#snapshot = environment.pin("meta", MARK_KEY);
+    this.references = new ValueReferences(crypto, (table, key) => this.#read(table, key), damaged);
+  }
+
+  get mark(): StateMark {
+    return this.#mark;
+  }
+
+  /** Moves on to the latest commit, which has this mark. */
+  advance(mark: StateMark): void {
+    this.release();
+    this.#snapshot = this.#reading(() => this.#environment.pin("meta", MARK_KEY));
+    this.#mark = mark;
+    this.#gaps.clear();
+  }
+
+  /** Lets LMDB reuse the pages of the pinned commit. */
+  release(): void {
+    this.#environment.unpin(this.#snapshot);
+  }
+
+  bytes(): number {
+    return this.#reading(() => this.#environment.bytes());
+  }
+
+  snapshotBytesMax(): number {
+    // A snapshot has each referenced value twice. A key refers to one change, which is large or takes at most half a leaf.
+    const { leaves, large } = this.#reading(() => this.#environment.tableBytes("events"));
+    return this.bytes() + large + Math.min(leaves, (this.#mark.machine.keyCount * PAGE_BYTES) / 2);
+  }
+
+  /** The rows as a snapshot has them. */
+  *snapshotRows({ table, after }: WalkStart): Generator<StoredRow> {
+    for (const { key, value } of this.#rows(table, rowsAfter(after))) {
+      const row = this.references.whole({ table, key, value });
+      yield isSoundRow(this.#crypto, row) ? row : this.#damaged("a record fails its checks");
+    }
+  }
+
+  /** The rows of a table above a key, as they are stored. Each is verified. */
+  *storedRows(table: RowTable, after: Uint8Array | undefined): Generator<Row> {
+    for (const row of this.#rows(table, rowsAfter(after))) yield this.#intact(row);
+  }
+
+  /** Walks all pages of the table at once. */
+  countRows(table: RowTable): number {
+    return this.#reading(() => this.#environment.count(table, ALL_ROWS, this.#snapshot));
+  }
+
+  get(key: Uint8Array): KeyRecord | undefined {
+    const rowKey = userKey(GROUP_ZERO, key);
+    const record = this.#read("keys", rowKey);
+    return record && this.references.resolve(rowKey, record);
+  }
+
+  head(key: Uint8Array): KeyHead | undefined {
+    const rowKey = userKey(GROUP_ZERO, key);
+    const record = this.#read("keys", rowKey);
+    return record && this.references.head(rowKey, record);
+  }
+
+  *range(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, KeyRecord]> {
+    for (const row of this.#rows("keys", this.#within(start, end))) {
+      yield [readUserKey(row.key), this.references.resolve(row.key, row.value)];
+    }
+  }
+
+  tombstone(key: Uint8Array): number | undefined {
+    if (this.#mark.counts.tombstones === 0) return undefined;
+    const rowKey = userKey(GROUP_ZERO, key);
+    const record = this.#read("tombstones", rowKey);
+    return record && decodeTombstone(this.#open(RECORD_TYPE.tombstone, rowKey, record));
+  }
+
+  *tombstones(start: Uint8Array, end: Uint8Array | undefined): Generator<readonly [Uint8Array, number]> {
+    for (const row of this.#rows("tombstones", this.#within(start, end))) {
+      yield [readUserKey(row.key), decodeTombstone(this.#open(RECORD_TYPE.tombstone, row.key, row.value))];
+    }
+  }
+
+  *eventRows(from: number): Generator<EventRow> {
+    const bounds = { start: eventKey(GROUP_ZERO, from, 0), end: ALL_ROWS.end };
+    for (const { key, body } of this.eventBodies(bounds)) {
+      const events = decodeEvents(body);
+      yield { table: "events", revision: readRevision(key), part: readChunk(key), events };
+    }
+  }
+
+  *executed(): Generator<{ slot: Slot; records: readonly ExecutedRecord[] }> {
+    for (const row of this.#rows("executed", ALL_ROWS)) {
+      const records = decodeExecuted(this.#open(RECORD_TYPE.executed, row.key, row.value));
+      yield { slot: readSlot(row.key), records };
+    }
+  }
+
+  *leases(): Generator<{ id: number; lease: Lease }> {
+    for (const row of this.#rows("leases", ALL_ROWS)) {
+      const lease = decodeLease(this.#open(RECORD_TYPE.lease, row.key, row.value));
+      yield { id: readLeaseId(row.key), lease };
+    }
+  }
+
+  *expiries(): Generator<{ key: Uint8Array; expiry: Expiry }> {
+    for (const row of this.#rows("expiries", ALL_ROWS)) {
+      const expiry = decodeExpiry(this.#open(RECORD_TYPE.expiry, row.key, row.value));
+      yield { key: readUserKey(row.key), expiry };
+    }
+  }
+
+  *principals(): Generator<{ id: string; principal: Principal }> {
+    for (const row of this.#rows("principals", ALL_ROWS)) {
+      const principal = decodePrincipal(this.#open(RECORD_TYPE.principal, row.key, row.value));
+      yield { id: readPrincipalId(row.key), principal };
+    }
+  }
+
+  /** The range of the rows whose user keys are in [start, end). */
+  #within(start: Uint8Array, end: Uint8Array | undefined): RangeBounds {
+    return {
+      start: userKey(GROUP_ZERO, start),
+      end: end === undefined ? ALL_ROWS.end : userKey(GROUP_ZERO, end),
+    };
+  }
+
+  *eventBodies(bounds: RangeBounds): Generator<{ key: Uint8Array; body: Uint8Array }> {
+    for (const { key, value } of this.#rows("events", bounds))
+      yield { key, body: this.#open(RECORD_TYPE.events, key, value) };
+  }
+
+  /** The caller verifies the rows that it gets. */
+  *#rows(table: RowTable, { start, end }: RangeBounds): Generator<Row> {
+    let last = this.#keyUpTo(table, start);
+    // A row at or above `start` must be the first of the range.
+    let isDue = last !== undefined && compareBytes(last, start) >= 0;
+    for (const row of this.#rowsFrom(table, start)) {
+      const order = last === undefined ? -1 : compareBytes(last, row.key);
+      this.#expectOrder((isDue ? order === 0 : order < 0) && compareBytes(start, row.key) <= 0);
+      if (compareBytes(row.key, end) >= 0) return void this.#intact(row);
+      last = row.key;
+      isDue = false;
+      yield row;
+    }
+    this.#expectOrder(!isDue);
+  }
+
+  *#rowsFrom(table: RowTable, start: Uint8Array): Generator<Row> {
+    try {
+      // An error of the caller's loop does not arrive here: it only closes the range.
+      yield* this.#environment.range(table, { start }, this.#snapshot);
+    } catch (error) {
+      this.#damaged("it cannot be read", error);
+    }
+  }
+
+  /** The next read overwrites the result. */
+  #read(table: RowTable, key: Uint8Array): Uint8Array | undefined {
+    if (isInGap(key, this.#gaps.get(table))) return undefined;
+    const record = this.#reading(() => this.#environment.peek(table, key, this.#snapshot));
+    if (record !== undefined) return record;
+    const [next] = this.#rowsFrom(table, key);
+    const gap = { after: this.#keyUpTo(table, key), before: next && this.#intact(next).key };
+    this.#expectOrder(isInGap(key, gap));
+    this.#gaps.set(table, gap);
+    return undefined;
+  }
+
+  #keyUpTo(table: RowTable, key: Uint8Array): Uint8Array | undefined {
+    const row = this.#reading(() => this.#environment.rowUpTo(table, key, this.#snapshot));
+    return row && this.#intact(row).key;
+  }
+
+  #intact(row: Row): Row {
+    return isIntact(this.#crypto, row.key, row.value) ? row : this.#damaged("a record fails its checks");
+  }
+
+  #expectOrder(isOrdered: boolean): void {
+    if (!isOrdered) this.#damaged("its keys are out of order");
+  }
+
+  #open(type: RecordType, key: Uint8Array, record: Uint8Array): Uint8Array {
+    const body = openRecord(this.#crypto, type, key, record);
+    return body ?? this.#damaged("a record fails its checks");
+  }
+
+  #reading<Result>(read: () => Result): Result {
+    try {
+      return read();
+    } catch (error) {
+      return this.#damaged("it cannot be read", error);
+    }
+  }
+}
+
+/** The range of the rows above a key; without a key, of all rows. */
+export function rowsAfter(key: Uint8Array | undefined): RangeBounds {
+  return key === undefined ? ALL_ROWS : { start: concatBytes([key, new Uint8Array(1)]), end: ALL_ROWS.end };
+}
+
+function isInGap(key: Uint8Array, gap: Gap | undefined): boolean {
+  if (gap === undefined) return false;
+  const { after, before } = gap;
+  return (
+    (after === undefined || compareBytes(after, key) < 0) &&
+    (before === undefined || compareBytes(key, before) < 0)
+  );
+}

@@ -1,0 +1,87 @@
+import { GROUP_ZERO } from "../../base/ids.ts";
+import { firstAtLeast } from "../../base/lists.ts";
+import type { Crypto } from "../../base/seams.ts";
+import { keyText } from "../../kv/key-text.ts";
+import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
+import { EventTrim } from "./event-trim.ts";
+import type { RowOperation } from "../format/record.ts";
+import type { FirstRows } from "../lmdb/lmdb-trees.ts";
+import type { PackedSlice } from "./packed-slice.ts";
+import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
+import { makeRecord, RECORD_TYPE } from "../format/record.ts";
+import type { StateMark } from "../snapshot.ts";
+import { splitRows } from "../format/snapshot-chunks.ts";
+import { stateOperation, unsealedOperation, withChecksum } from "../format/state-operation.ts";
+import { encodeStateMark } from "../format/state-rows.ts";
+import { keyOperation } from "./value-references.ts";
+
+/** The operations that write a slice into a state, in whichever thread: the trim, the slice's rows, and the new mark. */
+export class SliceCommit {
+  readonly #slice: PackedSlice;
+  readonly #crypto: Crypto;
+  readonly #trim: EventTrim;
+  /** All rows of the slice but those in its blocks. `operations` adds their checksums in place. */
+  readonly #rows: RowOperation[];
+  #writtenKeys: ReadonlySet<string> | undefined;
+
+  constructor(before: PinnedState, slice: PackedSlice, crypto: Crypto) {
+    const { compacted } = slice.mark.machine;
+    this.#slice = slice;
+    this.#crypto = crypto;
+    this.#rows = slice.rows.flatMap((stream) => splitRows(stream).rows);
+    const { revisions, lengths } = slice.changes.rows;
+    const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
+    for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
+    this.#trim = new EventTrim(before, { compacted, changeBytes, writes: (key) => this.#writes(key) });
+  }
+
+  /** The state's mark after the commit. It is known once `operations` has ended. */
+  get mark(): StateMark {
+    return { ...this.#slice.mark, counts: this.#trim.counts };
+  }
+
+  /** The rows that `trim` will read, roughly. */
+  get trimmed(): FirstRows {
+    return this.#trim.wanted;
+  }
+
+  /** Looks for compacted changes to remove, for one turn. Call until it returns false, and before `operations`. */
+  trim(): boolean {
+    return this.#trim.step();
+  }
+
+  /** Encodes lazily, so that the main thread can spread the work over turns. Consume it once, before any is written. */
+  *operations(): Generator<RowOperation> {
+    const crypto = this.#crypto;
+    const { changes, mark } = this.#slice;
+    for (const operation of this.#trim.operations) yield withChecksum(crypto, operation);
+    for (const operation of this.#rows) {
+      this.#trim.count(operation);
+      yield withChecksum(crypto, operation);
+    }
+    for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1)) {
+      this.#trim.countChanges(row.revision, row.part);
+      yield stateOperation(crypto, GROUP_ZERO, row);
+    }
+    for (const row of packedKeyRows(changes))
+      yield withChecksum(crypto, keyOperation(row, changes.rows, mark.machine.compacted));
+    const value = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(this.mark));
+    yield { table: "meta", key: MARK_KEY, value };
+  }
+
+  /** The committed rows with whole records, for a snapshot that is being written. Call after `operations`. */
+  *wholeOperations(): Generator<RowOperation> {
+    yield* this.#trim.operations;
+    yield* this.#rows;
+    const { changes, mark } = this.#slice;
+    // `operations` has written the checksums of these rows into the blocks.
+    for (const row of eventRowsInPlace(changes, mark.machine.compacted + 1))
+      yield unsealedOperation(GROUP_ZERO, row);
+    for (const row of packedKeyRows(changes)) yield stateOperation(this.#crypto, GROUP_ZERO, row);
+  }
+
+  #writes(key: Uint8Array): boolean {
+    this.#writtenKeys ??= new Set(Array.from(packedKeyRows(this.#slice.changes), (row) => keyText(row.key)));
+    return this.#writtenKeys.has(keyText(key));
+  }
+}

@@ -1,0 +1,221 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { equalBytes } from "../../base/bytes.ts";
+import type { Crypto, Fatal, Timers } from "../../base/seams.ts";
+import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
+import { removeInBackground, syncInBackground } from "../directory/files.ts";
+import type { FoundingState } from "./founding-state.ts";
+import { GroupState, type GroupStateDeps } from "./group-state.ts";
+import { commitOrFail } from "../lmdb/guarded-commit.ts";
+import { HangGuard } from "../lmdb/hang-guard.ts";
+import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
+import { checkLmdbFile, DATA_FILE } from "../lmdb/lmdb-check.ts";
+import { commitNew, createEnvironment, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
+import { isIntact, makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
+import { IDENTITY_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
+import type { StateMark } from "../snapshot.ts";
+import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
+import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-rows.ts";
+import { rollBack } from "./undo-rows.ts";
+
+/** A file that marks a state directory as found damaged while it was in use. */
+export const CONDEMNED_FILE = "condemned";
+
+export interface StateDirectoryDeps {
+  readonly dataDirectory: string;
+  readonly crypto: Crypto;
+  readonly fatal: Fatal;
+  readonly timers: Timers;
+  /** The encoded identity. A state with another one belongs to another data directory, and is refused. */
+  readonly identity: Uint8Array;
+  readonly openStateThread?: OpenStateThread;
+  readonly watchDiskReads?: () => () => boolean;
+  readonly unsafeNoSync?: boolean;
+}
+
+/** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
+export class StateDirectory {
+  readonly number: number;
+  readonly state: GroupState;
+  readonly #environment: LmdbEnvironment;
+  readonly #guard: HangGuard;
+  readonly #deps: GroupStateDeps;
+
+  readonly #path: string;
+
+  private constructor(
+    number: number,
+    deps: StateDirectoryDeps,
+    environment: LmdbEnvironment,
+    mark: StateMark,
+  ) {
+    const path = statePath(deps, number);
+    this.number = number;
+    this.#path = path;
+    this.#environment = environment;
+
+    this.#guard = new HangGuard(deps.timers, deps.fatal, "state");
+    const damaged: OnDamage = (reason, cause) => {
+      writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
+      return deps.fatal(`state: ${reason}: it will be rebuilt at the next start`, cause);
+    };
+    this.#deps = {
+      environment,
+      thread: new LazyThread(environment.options, deps.openStateThread),
+      hasReadDisk: deps.watchDiskReads?.(),
+      crypto: deps.crypto,
+      timers: deps.timers,
+      guard: this.#guard,
+      fatal: deps.fatal,
+      damaged,
+    };
+    this.state = new GroupState(this.#deps, mark);
+  }
+
+  /**
+   * Opens the state, takes back a slice that a crash has cut short, and checks the state against the log of its group.
+   * Rejects with an Error that says why it is not usable.
+   */
+  static async open(number: number, deps: StateDirectoryDeps, log: RecoveredLog): Promise<StateDirectory> {
+    const path = statePath(deps, number);
+    const condemned = join(path, CONDEMNED_FILE);
+    if (existsSync(condemned)) {
+      throw new Error(`it was found damaged before: ${readFileSync(condemned, "utf8").trim()}`);
+    }
+    if (!existsSync(join(path, DATA_FILE))) throw new Error(`${join(path, DATA_FILE)} is missing`);
+    checkLmdbFile(path, (key, value) => isIntact(deps.crypto, key, value));
+    // After a crash of the process the last commit may be only in the page cache, and the log is truncated behind it.
+    if (deps.unsafeNoSync !== true) await syncInBackground(join(path, DATA_FILE));
+    const unsafe = deps.unsafeNoSync === true ? { unsafeNoSync: true } : {};
+    const environment = new LmdbEnvironment({ path, tables: STATE_TABLES, mode: "write", ...unsafe });
+    try {
+      const mark = readMark(environment, deps);
+      for (const operations of rollBack(environment, deps.crypto))
+        await commitOrFail({ environment }, deps, operations, "state");
+      checkState(environment, mark, log);
+      return new StateDirectory(number, deps, environment, mark);
+    } catch (error) {
+      await environment.close();
+      throw error;
+    }
+  }
+
+  /** Takes over the environment of a state that was built here from a snapshot and verified. */
+  static adopt(number: number, deps: StateDirectoryDeps, environment: LmdbEnvironment): StateDirectory {
+    return new StateDirectory(number, deps, environment, readMark(environment, deps));
+  }
+
+  async close(): Promise<void> {
+    this.#guard.stop();
+    this.state.scrub.stop();
+    await this.state.walked;
+    await this.#deps.thread.close();
+    await this.#environment.close();
+  }
+
+  /** Closes and deletes the state in the background. */
+  async remove(): Promise<void> {
+    await this.close();
+    await removeInBackground(this.#path);
+  }
+}
+
+function statePath({ dataDirectory }: StateDirectoryDeps, number: number): string {
+  return join(dataDirectory, stateDirectoryName(number));
+}
+
+/** The state's mark. Throws when it is lost, or belongs to another node. */
+function readMark(environment: LmdbEnvironment, deps: StateDirectoryDeps): StateMark {
+  const { crypto } = deps;
+  // An undo row with a damaged key would not be missed.
+  for (const { key, value } of environment.range("meta", {}))
+    if (!isIntact(crypto, key, value)) throw new Error("a record fails its checks");
+  const owner = environment.get("meta", IDENTITY_KEY);
+  const identity = owner && openRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, owner);
+  if (identity === undefined || !equalBytes(identity, deps.identity))
+    throw new Error("it does not belong to this node");
+  const record = environment.get("meta", MARK_KEY);
+  const body = record && openRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, record);
+  if (body === undefined) throw new Error("its watermark is lost");
+  return decodeStateMark(body);
+}
+
+/** Throws when the state cannot be trusted. */
+function checkState(environment: LmdbEnvironment, meta: StateMark, log: RecoveredLog): void {
+  if (meta.watermark < log.firstKept || meta.watermark > log.learned) {
+    throw new Error(
+      `its watermark ${meta.watermark} is outside of the log's ${log.firstKept} to ${log.learned}`,
+    );
+  }
+  if (meta.watermark === log.learned && meta.digest !== log.digest) {
+    throw new Error(`its digest ${meta.digest} at ${meta.watermark} is not the log's ${log.digest}`);
+  }
+  // The check of the file has compared LMDB's counts with its pages. A damaged key may still lie outside of the group.
+  for (const [table, expected] of Object.entries(rowCounts(meta))) {
+    const rows =
+      environment.rows(table) -
+      environment.count(table, { start: ALL_ROWS.end }) -
+      environment.count(table, { end: ALL_ROWS.start });
+    if (rows !== expected) throw new Error(`it holds ${rows} ${table} instead of ${expected}`);
+  }
+}
+
+/**
+ * Makes a `state-N` from the rows in `founding`. It is on disk when this resolves. Removes anything in its
+ * place. Rejects with SnapshotFileError when the number of rows differs from the mark.
+ */
+export async function createStateDirectory(
+  dataDirectory: string,
+  number: number,
+  { crypto, identity }: Pick<StateDirectoryDeps, "crypto" | "identity">,
+  founding: FoundingState,
+): Promise<void> {
+  const path = join(dataDirectory, stateDirectoryName(number));
+  rmSync(path, { recursive: true, force: true });
+  mkdirSync(path, { mode: 0o700 });
+  const environment = await createEnvironment(path, STATE_TABLES);
+  try {
+    for await (const rows of founding.rows()) await commitNew(environment, path, rows);
+    const wrong = miscounted(environment, founding.mark);
+    if (wrong !== undefined) throw wrong;
+    const mark = makeRecord(crypto, RECORD_TYPE.stateMeta, MARK_KEY, encodeStateMark(founding.mark));
+    const owner = makeRecord(crypto, RECORD_TYPE.identity, IDENTITY_KEY, identity);
+    await commitNew(environment, path, [
+      { table: "meta", key: MARK_KEY, value: mark },
+      { table: "meta", key: IDENTITY_KEY, value: owner },
+    ]);
+  } finally {
+    await environment.close();
+  }
+  for (const made of [join(path, DATA_FILE), path, dataDirectory]) await syncInBackground(made);
+}
+
+function miscounted(environment: LmdbEnvironment, { machine }: StateMark): SnapshotFileError | undefined {
+  for (const [table, expected] of [
+    ["keys", machine.keyCount],
+    ["leases", machine.leaseCount],
+    ["expiries", machine.expiryCount],
+    ["principals", machine.principalCount],
+  ] as const) {
+    const rows = environment.rows(table);
+    if (rows === expected) continue;
+    const message = `the snapshot holds ${rows} ${table} instead of ${expected}: it is damaged; use another copy`;
+    return new SnapshotFileError("damaged", message);
+  }
+  return undefined;
+}
+
+/** Removes the state directories that the log's pointer does not name. */
+export function removeOtherStates(dataDirectory: string, number: number): void {
+  for (const name of readdirSync(dataDirectory)) {
+    if (!STATE_DIRECTORY_PATTERN.test(name) || name === stateDirectoryName(number)) continue;
+    rmSync(join(dataDirectory, name), { recursive: true, force: true });
+  }
+}
+
+/** Deletes, in the background, a state that could not be opened and that another has replaced. */
+export function removeUnusableState(dataDirectory: string, number: number): Promise<void> {
+  return removeInBackground(join(dataDirectory, stateDirectoryName(number)));
+}
+

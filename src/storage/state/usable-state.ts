@@ -1,0 +1,107 @@
+import type { GroupId, Slot } from "../../base/ids.ts";
+import { GROUP_ZERO, slot } from "../../base/ids.ts";
+import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
+import type { Membership } from "../../paxos/membership/membership.ts";
+import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
+import { emptyState, isAlone } from "./founding-state.ts";
+import { commitOrFail } from "../lmdb/guarded-commit.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import type { OpenedLog } from "../log/log-directory.ts";
+import { pointerOperation } from "../log/log-directory.ts";
+import { NewStateDirectory } from "./new-state-directory.ts";
+import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
+import { StateBuild } from "./state-build.ts";
+import type { StateDirectoryDeps } from "./state-directory.ts";
+import { createStateDirectory, removeOtherStates, StateDirectory } from "./state-directory.ts";
+
+/**
+ * `rebuilt`: made again from the whole log, or from a snapshot and the log. `fetched`: only another member
+ * can provide it.
+ */
+export type StateRemedy = "rebuilt" | "fetched";
+
+/** Called with the reason when a state is not usable. An operator should look at the disk. */
+export type OnStateLost = (reason: string, remedy: StateRemedy) => void;
+
+interface OpenStateDeps extends StateDirectoryDeps {
+  readonly log: OpenedLog;
+  readonly guard: HangGuard;
+  readonly onStateLost?: OnStateLost;
+}
+
+/** The parts of one group on disk, from which its state is opened or rebuilt. */
+export interface StateSource {
+  readonly group: GroupId;
+  readonly log: RecoveredLog;
+  readonly stateNumber: number;
+  readonly genesis: Membership;
+  readonly latest: SnapshotDirectory | undefined;
+}
+
+/**
+ * Opens the state that the log points to, or makes one that replay completes. Undefined when only another
+ * member can provide a state. The pointer then stays as it is until that has happened, so that every start
+ * finds the same.
+ */
+export async function openUsableState(
+  deps: OpenStateDeps,
+  source: StateSource,
+): Promise<StateDirectory | undefined> {
+  const { dataDirectory: path, log } = deps;
+  const { group, log: recovered, stateNumber } = source;
+  removeOtherStates(path, stateNumber);
+
+  try {
+    return await StateDirectory.open(stateNumber, deps, recovered);
+  } catch (error) {
+    const number = stateNumber + 1;
+    const reason = group === GROUP_ZERO ? reasonOf(error) : `group ${group}: ${reasonOf(error)}`;
+    if (!(await makeState(number, deps, source))) {
+      if (isAlone(recovered.membership.membership, log.identity.node)) throw unusableState(path, error);
+      deps.onStateLost?.(reason, "fetched");
+      return undefined;
+    }
+    deps.onStateLost?.(reason, "rebuilt");
+    await commitOrFail(log, deps, [pointerOperation(deps.crypto, group, number)]);
+    removeOtherStates(path, number);
+    return StateDirectory.open(number, deps, recovered);
+  }
+}
+
+/**
+ * Makes `state-N`: empty when the log is whole, else from the last snapshot when the log continues from
+ * there. False when neither is possible.
+ */
+async function makeState(
+  number: number,
+  deps: OpenStateDeps,
+  { log, genesis, latest }: StateSource,
+): Promise<boolean> {
+  const isWhole = (from: Slot): boolean =>
+    log.firstKept <= from && from <= log.learned && log.damaged.every((at) => at < from || at >= log.learned);
+  if (isWhole(slot(1))) {
+    await createStateDirectory(deps.dataDirectory, number, deps, emptyState(genesis));
+    return true;
+  }
+  const manifest = latest?.manifest("whole");
+  if (latest === undefined || manifest === undefined || !isWhole(manifest.watermark)) return false;
+  const state = new NewStateDirectory(deps.dataDirectory, number, deps);
+  const readChunk = (index: number): Uint8Array | undefined => latest.chunk(index);
+  const isSound = await new Promise<boolean>((resolve) => {
+    new StateBuild({ ...deps, manifest, readChunk, state, onEnd: resolve });
+  });
+  if (isSound) await (await state.take()).close();
+  else await state.remove();
+  return isSound;
+}
+
+function unusableState(path: string, cause: unknown): DataDirectoryError {
+  const message =
+    `the state in ${path} is not usable (${reasonOf(cause)}), it cannot be rebuilt from the log and snapshots ` +
+    `here, and no other member can provide it: ${RESTORE_ADVICE}`;
+  return new DataDirectoryError("damaged", message, { cause });
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,215 @@
+import { assert } from "../../base/assert.ts";
+import { Fifo } from "../fifo.ts";
+import {
+  BACKGROUND_PLACES_MAX,
+  BULK_ACTIVE_MAX,
+  FRAGMENTED_IDS_AHEAD_MAX,
+  fragmentAt,
+  fragmentCount,
+  MEDIUM_ACTIVE_MAX,
+  MEDIUM_BYTES_MAX,
+} from "./fragment.ts";
+import { ABANDON_BYTES, FRAGMENT_OVERHEAD_BYTES, type Room, writeAbandon, writeFragment } from "../packets/frame.ts";
+import type { Outgoing, Pieces } from "./outgoing.ts";
+import { PART_ABANDON, type SentPacket } from "./retransmit.ts";
+import type { Urgency } from "../service.ts";
+import type { WithdrawMarks } from "./withdraw-marks.ts";
+
+/** Messages of one class, which share a bounded number of reassembly places at the receiver. */
+interface Lane {
+  readonly waiting: Fifo<Outgoing>;
+  /** Places taken by the active messages. */
+  places: number;
+}
+
+/**
+ * Sends the messages of one link that do not fit a packet. A bounded number are active at once, which bounds
+ * the receiver's memory. They take turns piece by piece, so a short one never waits for a long one.
+ */
+export class FragmentSender {
+  #pieceBytes = 0;
+  readonly #marks: WithdrawMarks;
+  readonly #release: (message: Outgoing) => void;
+  readonly #medium: Lane = { waiting: new Fifo(), places: 0 };
+  readonly #bulk: Lane = { waiting: new Fifo(), places: 0 };
+  readonly #background: Lane = { waiting: new Fifo(), places: 0 };
+  /** Ascending by id; abandoned ones stay until the peer knows. */
+  readonly #active: Outgoing[] = [];
+  /** Messages whose abandon frame has yet to be sent, or was lost. */
+  readonly #abandons = new Fifo<Outgoing>();
+  #turn = 0;
+  #idNext = 0;
+
+  /** `release` is called once for each message when its payload is let go. */
+  constructor(pieceBytes: number, marks: WithdrawMarks, release: (message: Outgoing) => void) {
+    this.#marks = marks;
+    this.#release = release;
+    this.resize(pieceBytes);
+  }
+
+  /** Messages that start from now on are cut into pieces of this size. */
+  resize(pieceBytes: number): void {
+    assert(
+      pieceBytes > 0 && pieceBytes <= MEDIUM_BYTES_MAX,
+      `a piece size of ${pieceBytes} bytes is out of range`,
+    );
+    this.#pieceBytes = pieceBytes;
+  }
+
+  get hasAbandons(): boolean {
+    return this.#abandons.length > 0;
+  }
+
+  submit(message: Outgoing): void {
+    this.#laneOf(message).waiting.push(message);
+  }
+
+  /** Whether a piece of this urgency waits to be sent. Abandon frames count as prompt. */
+  hasWork(urgency: Urgency): boolean {
+    if (this.#isEmpty()) return false;
+    if (this.#abandons.length > 0 && urgency === "prompt") return true;
+    this.#activate();
+    return this.#active.some((message) => message.urgency === urgency && nextPiece(message) >= 0);
+  }
+
+  /** Abandons the active messages that were withdrawn. */
+  onWithdrawn(): void {
+    for (const message of this.#active) {
+      if (message.state !== "open" || !this.#marks.isWithdrawn(message)) continue;
+      this.#release(message);
+      message.end("abandoned");
+      this.#abandons.push(message);
+    }
+  }
+
+  packAbandons(room: Room, packet: SentPacket): void {
+    while (this.#abandons.length > 0 && room.offset + ABANDON_BYTES <= room.end) {
+      const message = this.#abandons.shift() as Outgoing;
+      room.offset = writeAbandon(room.bytes, room.offset, message.id);
+      packet.carry(message, PART_ABANDON);
+    }
+  }
+
+  /** Writes the next piece of this urgency, if one is due and fits. */
+  packOne(room: Room, packet: SentPacket, urgency: Urgency): boolean {
+    if (this.#isEmpty()) return false;
+    this.#activate();
+    const active = this.#active;
+    for (let step = 0; step < active.length; step++) {
+      // Background messages go one after the other, since only a complete chunk is useful.
+      const at = urgency === "background" ? step : (this.#turn + step) % active.length;
+      const message = active[at] as Outgoing;
+      const index = message.urgency === urgency ? nextPiece(message) : -1;
+      if (index < 0) continue;
+      const pieces = message.pieces as Pieces;
+      const body = fragmentAt(message.payload, index, pieces.bytes);
+      if (room.offset + FRAGMENT_OVERHEAD_BYTES + body.length > room.end) continue;
+      if (pieces.lost.length > 0) pieces.lost.pop();
+      else pieces.next++;
+      const place = { id: message.id, index, count: pieces.count };
+      room.offset = writeFragment(room.bytes, room.offset, place, body);
+      packet.carry(message, index);
+      if (urgency === "prompt") this.#turn = at + 1;
+      return true;
+    }
+    return false;
+  }
+
+  onAcked(message: Outgoing, part: number): void {
+    if (part === PART_ABANDON) {
+      this.#finish(message);
+      return;
+    }
+    const pieces = message.pieces;
+    assert(pieces !== undefined, "a piece in flight belongs to a fragmented message");
+    if (message.state !== "open") return;
+    assert(pieces.acked[part] === 0, "a piece is acknowledged once");
+    pieces.acked[part] = 1;
+    pieces.ackedCount++;
+    if (pieces.ackedCount < pieces.count) return;
+    this.#release(message);
+    this.#finish(message);
+  }
+
+  onLost(message: Outgoing, part: number): void {
+    if (part === PART_ABANDON) this.#abandons.push(message);
+    else if (message.state === "open") message.pieces?.lost.push(part);
+  }
+
+  /** Forgets withdrawn messages that have not started. */
+  purge(): void {
+    for (const { waiting } of [this.#medium, this.#bulk, this.#background]) {
+      waiting.filter((message) => !this.#forgetWithdrawn(message));
+    }
+  }
+
+  #isEmpty(): boolean {
+    const waiting = this.#medium.waiting.length + this.#bulk.waiting.length + this.#background.waiting.length;
+    return waiting + this.#active.length === 0;
+  }
+
+  #activate(): void {
+    const [medium, bulk, background] = [this.#medium, this.#bulk, this.#background];
+    const isShared = background.places > 0 || background.waiting.length > 0;
+    this.#start(medium, isShared ? MEDIUM_ACTIVE_MAX - BACKGROUND_PLACES_MAX : MEDIUM_ACTIVE_MAX);
+    this.#start(bulk, BULK_ACTIVE_MAX);
+    if (isShared) this.#start(background, Math.min(BACKGROUND_PLACES_MAX, MEDIUM_ACTIVE_MAX - medium.places));
+  }
+
+  /** Starts waiting messages while the lane has places and their ids fit the receiver's window. */
+  #start(lane: Lane, placesMax: number): void {
+    for (let next = lane.waiting.peek(); next !== undefined; next = lane.waiting.peek()) {
+      if (lane.places + placesOf(next) > placesMax) return;
+      const oldest = this.#active[0];
+      if (oldest !== undefined && this.#idNext - oldest.id >= FRAGMENTED_IDS_AHEAD_MAX) return;
+      lane.waiting.shift();
+      if (!this.#forgetWithdrawn(next)) this.#begin(next, lane);
+    }
+  }
+
+  #begin(message: Outgoing, lane: Lane): void {
+    message.id = this.#idNext++;
+    message.startPieces(fragmentCount(message.payload.length, this.#pieceBytes), this.#pieceBytes);
+    lane.places += placesOf(message);
+    this.#active.push(message);
+  }
+
+  #forgetWithdrawn(message: Outgoing): boolean {
+    if (!this.#marks.isWithdrawn(message)) return false;
+    this.#release(message);
+    message.end("done");
+    return true;
+  }
+
+  /** Frees the message's places. The peer holds its pieces until it is complete or known to be abandoned. */
+  #finish(message: Outgoing): void {
+    message.end("done");
+    this.#laneOf(message).places -= placesOf(message);
+    const at = this.#active.indexOf(message);
+    assert(at >= 0, "a fragmented message ends once");
+    this.#active.splice(at, 1);
+  }
+
+  #laneOf(message: Outgoing): Lane {
+    if (isOfBackground(message)) return this.#background;
+    return message.length > MEDIUM_BYTES_MAX ? this.#bulk : this.#medium;
+  }
+}
+
+/** A message too long for the background lane uses the bulk lane, but keeps its low priority. */
+function isOfBackground({ urgency, length }: Outgoing): boolean {
+  return urgency === "background" && length <= BACKGROUND_PLACES_MAX * MEDIUM_BYTES_MAX;
+}
+
+function placesOf(message: Outgoing): number {
+  return isOfBackground(message) ? Math.ceil(message.length / MEDIUM_BYTES_MAX) : 1;
+}
+
+/** The piece to send next, lost ones first; -1 when all are in flight or arrived, or it is abandoned. */
+function nextPiece(message: Outgoing): number {
+  const pieces = message.pieces;
+  if (pieces === undefined || message.state !== "open") return -1;
+  const lost = pieces.lost.at(-1);
+  if (lost !== undefined) return lost;
+  return pieces.next < pieces.count ? pieces.next : -1;
+}

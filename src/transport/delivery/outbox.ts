@@ -1,0 +1,220 @@
+import { assert } from "../../base/assert.ts";
+import { Fifo } from "../fifo.ts";
+import { FragmentSender } from "./fragment-sender.ts";
+import { type Room, WHOLE_OVERHEAD_BYTES, writeWhole } from "../packets/frame.ts";
+import { MESSAGE_OVERHEAD_BYTES, Outgoing } from "./outgoing.ts";
+import { PART_WHOLE, type SentPacket } from "./retransmit.ts";
+import type { SendMemory } from "./send-memory.ts";
+import type { Urgency, Withdrawable } from "../service.ts";
+import { WithdrawMarks } from "./withdraw-marks.ts";
+
+/**
+ * Whole messages that may start after the oldest unacknowledged one: the receiver tells ids apart only
+ * within this window, so a message that fell behind it would be taken for a repeat.
+ */
+export const WHOLE_IDS_AHEAD_MAX = 65_536;
+
+/** The payload sizes that fit the link's packets. */
+export interface Cut {
+  /** A message up to this travels whole. */
+  readonly wholeBytesMax: number;
+  readonly pieceBytes: number;
+}
+
+export interface OutboxLimits {
+  readonly messageBytesMax: number;
+  /** Everything not yet acknowledged, with overhead. */
+  readonly heldBytesMax: number;
+  /** Shared with the other links. */
+  readonly memory: SendMemory;
+}
+
+/**
+ * Holds the reliable messages of one link until they are acknowledged or withdrawn. Messages that fit a
+ * packet leave in order. Every second packet starts with a piece of a fragmented message, if there is one, so
+ * a large message delays a small one by at most a packet. Background messages get the remaining room.
+ */
+export class Outbox {
+  readonly #limits: OutboxLimits;
+  readonly #marks = new WithdrawMarks();
+  /** Lost messages, which are retransmitted before new ones. */
+  readonly #again = new Fifo<Outgoing>();
+  readonly #whole = new Fifo<Outgoing>();
+  /** By id; done ones leave at the front, so that the front is the oldest unacknowledged one. */
+  readonly #wholeByAge = new Fifo<Outgoing>();
+  readonly #fragmented: FragmentSender;
+  /** The newest held message for each position. */
+  readonly #byPosition = new Map<number | string, Outgoing>();
+  #wholeBytesMax: number;
+  #wholeIdNext = 0;
+  #orderNext = 0;
+  #heldBytes = 0;
+  #isFragmentTurn = false;
+  #purgedAtMark = 0;
+
+  constructor(cut: Cut, limits: OutboxLimits) {
+    this.#limits = limits;
+    this.#wholeBytesMax = cut.wholeBytesMax;
+    this.#fragmented = new FragmentSender(cut.pieceBytes, this.#marks, (message) => this.#release(message));
+  }
+
+  /** Bytes not yet acknowledged, with what their bookkeeping costs. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** Whether the peer has yet to be told that a message will never be complete. */
+  get hasAbandons(): boolean {
+    return this.#fragmented.hasAbandons;
+  }
+
+  /** Call when the datagram size has grown. */
+  resize({ wholeBytesMax, pieceBytes }: Cut): void {
+    this.#wholeBytesMax = wholeBytesMax;
+    this.#fragmented.resize(pieceBytes);
+  }
+
+  /** False, and nothing queued, when the message is too long or the memory of the link is used up. */
+  submit(payload: Uint8Array, about: Withdrawable | undefined, urgency: Urgency = "prompt"): boolean {
+    if (payload.length > this.#limits.messageBytesMax) return false;
+    if (about !== undefined && this.#isOnItsWay(about)) return true;
+    const heldBytes = payload.length + MESSAGE_OVERHEAD_BYTES;
+    if (this.#heldBytes + heldBytes > this.#limits.heldBytesMax) {
+      this.#purge();
+      if (this.#heldBytes + heldBytes > this.#limits.heldBytesMax) return false;
+    }
+    if (!this.#limits.memory.take(heldBytes)) return false;
+    const message = new Outgoing(payload, this.#orderNext++, about, urgency);
+    this.#heldBytes += heldBytes;
+    if (about !== undefined) this.#byPosition.set(positionKey(about), message);
+    if (payload.length <= this.#wholeBytesMax) this.#whole.push(message);
+    else this.#fragmented.submit(message);
+    return true;
+  }
+
+  /** Returns this link's memory to the shared budget. */
+  end(): void {
+    this.#limits.memory.giveBack(this.#heldBytes);
+    this.#heldBytes = 0;
+  }
+
+  withdraw(below: Withdrawable): void {
+    this.#marks.raise(below, this.#orderNext);
+    this.#fragmented.onWithdrawn();
+  }
+
+  /** Whether a message of this urgency waits. Messages that fit one packet are always prompt. */
+  hasWork(urgency: Urgency): boolean {
+    if (urgency === "prompt" && this.#nextWhole() !== undefined) return true;
+    return this.#fragmented.hasWork(urgency);
+  }
+
+  /** Fills `room` with a piece from the background. */
+  packBackground(room: Room, packet: SentPacket): void {
+    while (this.#fragmented.packOne(room, packet, "background"));
+  }
+
+  /** Fills `room` with everything that is prompt, and notes it in `packet`. */
+  pack(room: Room, packet: SentPacket): void {
+    this.#fragmented.packAbandons(room, packet);
+    if (this.#isFragmentTurn) this.#fragmented.packOne(room, packet, "prompt");
+    this.#isFragmentTurn = !this.#isFragmentTurn;
+    for (let message = this.#nextWhole(); message !== undefined; message = this.#nextWhole()) {
+      if (room.offset + WHOLE_OVERHEAD_BYTES + message.payload.length > room.end) break;
+      this.#takeWhole(message);
+      room.offset = writeWhole(room.bytes, room.offset, message.id, message.payload);
+      packet.carry(message, PART_WHOLE);
+    }
+    while (this.#fragmented.packOne(room, packet, "prompt"));
+  }
+
+  onAcked(packet: SentPacket): void {
+    for (let index = 0; index < packet.messages.length; index++) {
+      const message = packet.messages[index] as Outgoing;
+      const part = packet.parts[index] as number;
+      if (part === PART_WHOLE) this.#finishWhole(message);
+      else this.#fragmented.onAcked(message, part);
+    }
+  }
+
+  /** Queues the packet's content again, except for withdrawn messages. */
+  onLost(packet: SentPacket): void {
+    for (let index = 0; index < packet.messages.length; index++) {
+      const message = packet.messages[index] as Outgoing;
+      const part = packet.parts[index] as number;
+      if (part !== PART_WHOLE) this.#fragmented.onLost(message, part);
+      else if (message.state === "open" && this.#marks.isWithdrawn(message)) this.#finishWhole(message);
+      else if (message.state === "open") this.#again.push(message);
+    }
+  }
+
+  /**
+   * Detects a repeat of a message that is still held. Callers repeat unanswered messages, and on a slow path
+   * the copies would pile up faster than they leave.
+   */
+  #isOnItsWay(about: Withdrawable): boolean {
+    const held = this.#byPosition.get(positionKey(about));
+    return held?.about?.epoch === about.epoch && !this.#marks.isWithdrawn(held);
+  }
+
+  /** The whole message to send next; withdrawn ones in front of it are forgotten. */
+  #nextWhole(): Outgoing | undefined {
+    const again = this.#firstWanted(this.#again);
+    if (again !== undefined) return again;
+    const oldest = this.#wholeByAge.peek();
+    if (oldest !== undefined && this.#wholeIdNext - oldest.id >= WHOLE_IDS_AHEAD_MAX) return undefined;
+    return this.#firstWanted(this.#whole);
+  }
+
+  #firstWanted(queue: Fifo<Outgoing>): Outgoing | undefined {
+    for (let message = queue.peek(); message !== undefined; message = queue.peek()) {
+      if (message.state === "open" && !this.#marks.isWithdrawn(message)) return message;
+      this.#finishWhole(message);
+      queue.shift();
+    }
+    return undefined;
+  }
+
+  #takeWhole(message: Outgoing): void {
+    if (message.id >= 0) {
+      this.#again.shift();
+      return;
+    }
+    this.#whole.shift();
+    message.id = this.#wholeIdNext++;
+    this.#wholeByAge.push(message);
+  }
+
+  #finishWhole(message: Outgoing): void {
+    if (message.state === "done") return;
+    this.#release(message);
+    message.end("done");
+    while (this.#wholeByAge.peek()?.state === "done") this.#wholeByAge.shift();
+  }
+
+  #release(message: Outgoing): void {
+    const { about } = message;
+    if (about !== undefined && this.#byPosition.get(positionKey(about)) === message) {
+      this.#byPosition.delete(positionKey(about));
+    }
+    this.#heldBytes -= message.heldBytes;
+    this.#limits.memory.giveBack(message.heldBytes);
+    assert(this.#heldBytes >= 0, "held bytes never go below zero");
+  }
+
+  /** Forgets withdrawn messages in the middle of the queues too; once per withdrawal, since it walks them. */
+  #purge(): void {
+    if (this.#purgedAtMark === this.#marks.version) return;
+    this.#purgedAtMark = this.#marks.version;
+    this.#whole.filter((message) => {
+      if (!this.#marks.isWithdrawn(message)) return true;
+      this.#finishWhole(message);
+      return false;
+    });
+    this.#fragmented.purge();
+  }
+}
+
+function positionKey({ channel = 0, position }: Withdrawable): number | string {
+  return channel === 0 ? position : `${channel}:${position}`;
+}

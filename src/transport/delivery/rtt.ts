@@ -1,0 +1,103 @@
+import { TICK_MS } from "../../base/limits.ts";
+
+/** A receiver delays an acknowledgement this long, so that it can share a packet... */
+export const ACK_DELAY_MS = 5;
+/** ...and up to one tick more, since only ticks check the delay. */
+export const ACK_DELAY_MS_MAX = ACK_DELAY_MS + TICK_MS;
+
+/** Before the first sample: a slow local network. */
+export const RTT_INITIAL_MS = 50;
+const VARIATION_MIN_MS = 0.25;
+/** Event loops stall for a few ms under load; a probe earlier than this would mostly be wasted. */
+export const PROBE_MS_MIN = 20;
+export const PROBE_MS_MAX = 160;
+const LOSS_DELAY_MS_MIN = 2;
+/** A floor for samples, since the clock may not advance between two events. */
+const RTT_MS_MIN = 0.01;
+/** Source: RFC 9002, 7.6.1. */
+const PERSISTENT_TIMEOUTS = 3;
+/** The shortest round trip is that of the last one or two periods: routes change. */
+const PERIOD_MS = 2000;
+/** Round trips this far above the shortest mean queueing. Less is jitter, or a busy event loop. */
+const QUEUE_FACTOR = 1.25;
+const QUEUE_MS_MIN = 5;
+
+/** Smoothed round-trip time and what follows from it. Times in ms. Source: RFC 9002, 5 and 6. */
+export class RttEstimator {
+  #smoothedMs = RTT_INITIAL_MS;
+  #variationMs = RTT_INITIAL_MS / 2;
+  #latestMs = RTT_INITIAL_MS;
+  #smallestMs = Number.POSITIVE_INFINITY;
+  /** The smallest of this period and of the one before. */
+  #presentMs = Number.POSITIVE_INFINITY;
+  #formerMs = Number.POSITIVE_INFINITY;
+  #periodEndMs = Number.NEGATIVE_INFINITY;
+
+  get smoothedMs(): number {
+    return this.#smoothedMs;
+  }
+
+  /** Like `smoothedMs`, but 0 instead of a guess before the first sample. */
+  get measuredMs(): number {
+    return Number.isFinite(this.#smallestMs) ? this.#smoothedMs : 0;
+  }
+
+  /** The shortest round trip of the last seconds; 0 before the first sample. */
+  get smallestMs(): number {
+    return Number.isFinite(this.#presentMs) ? Math.min(this.#presentMs, this.#formerMs) : 0;
+  }
+
+  /** Whether round trips show queueing delay. */
+  get isQueueing(): boolean {
+    return this.#smoothedMs > QUEUE_FACTOR * Math.min(this.#presentMs, this.#formerMs) + QUEUE_MS_MIN;
+  }
+
+  /** `ackDelayMs` is what the peer says it waited; it is believed up to ACK_DELAY_MS_MAX. */
+  sample(measuredMs: number, ackDelayMs: number, nowMs: number): void {
+    const roundTripMs = Math.max(RTT_MS_MIN, measuredMs);
+    const isFirst = this.#smallestMs === Number.POSITIVE_INFINITY;
+    this.#smallestMs = Math.min(this.#smallestMs, roundTripMs);
+    const delay = Math.min(ackDelayMs, ACK_DELAY_MS_MAX);
+    const adjusted = roundTripMs - delay >= this.#smallestMs ? roundTripMs - delay : roundTripMs;
+    this.#latestMs = adjusted;
+    this.#notePeriod(adjusted, nowMs);
+    if (isFirst) {
+      this.#smoothedMs = adjusted;
+      this.#variationMs = adjusted / 2;
+      return;
+    }
+    this.#variationMs += (Math.abs(this.#smoothedMs - adjusted) - this.#variationMs) / 4;
+    this.#smoothedMs += (adjusted - this.#smoothedMs) / 8;
+  }
+
+  /** A packet this much older than one that was acknowledged is lost. */
+  get lossDelayMs(): number {
+    return Math.max(LOSS_DELAY_MS_MIN, (9 / 8) * Math.max(this.#smoothedMs, this.#latestMs));
+  }
+
+  /** How long to wait for an acknowledgement before the probe after `unanswered` earlier ones. */
+  probeMs(unanswered: number): number {
+    const timeoutMs = this.#timeoutMs();
+    const first = Math.max(PROBE_MS_MIN, timeoutMs);
+    // A path slower than the cap is still given its round trip.
+    return Math.max(timeoutMs, Math.min(PROBE_MS_MAX, first * 2 ** Math.min(unanswered, 10)));
+  }
+
+  /** Losing every packet for this long is persistent congestion. Infinite before the first sample. */
+  get persistentMs(): number {
+    const isKnown = this.#smallestMs < Number.POSITIVE_INFINITY;
+    return isKnown ? PERSISTENT_TIMEOUTS * this.#timeoutMs() : Number.POSITIVE_INFINITY;
+  }
+
+  #notePeriod(roundTripMs: number, nowMs: number): void {
+    if (nowMs >= this.#periodEndMs) {
+      this.#periodEndMs = nowMs + PERIOD_MS;
+      this.#formerMs = this.#presentMs;
+      this.#presentMs = roundTripMs;
+    } else if (roundTripMs < this.#presentMs) this.#presentMs = roundTripMs;
+  }
+
+  #timeoutMs(): number {
+    return this.#smoothedMs + Math.max(4 * this.#variationMs, VARIATION_MIN_MS) + ACK_DELAY_MS_MAX;
+  }
+}

@@ -1,0 +1,63 @@
+import type { Address } from "../../base/seams.ts";
+import { HANDSHAKE_TIMEOUT_MS, HELLO_REPEAT_MS } from "./handshake.ts";
+import type { LinkId } from "../service.ts";
+
+/** Bounds the extra hellos that forged cookies can cause. */
+const RENEWALS_MAX = 2;
+/** After this long without an answer, a probe looks for the cause. */
+const SUSPECT_MS = 300;
+
+/** A handshake that this side started: when to repeat the hello, and when to give up. `Opening` reads the answer. */
+export class Attempt<Opening extends { readonly hello: Uint8Array }> {
+  readonly id: LinkId;
+  readonly connection: number;
+  readonly to: Address;
+  readonly opening: Opening;
+  #isProbed = false;
+  readonly #startedMs: number;
+  #dueMs: number;
+  #repeatMs = HELLO_REPEAT_MS;
+  #sentMs = 0;
+  #sentCount = 0;
+  #renewals = 0;
+
+  constructor(ids: { id: LinkId; connection: number }, to: Address, opening: Opening, nowMs: number) {
+    this.id = ids.id;
+    this.connection = ids.connection;
+    this.to = to;
+    this.opening = opening;
+    this.#startedMs = nowMs;
+    this.#dueMs = nowMs;
+  }
+
+  /** The hello, if it is to be sent now. */
+  due(nowMs: number): Uint8Array | undefined {
+    if (nowMs < this.#dueMs) return undefined;
+    this.#dueMs = nowMs + this.#repeatMs;
+    this.#repeatMs *= 2;
+    this.#sentMs = nowMs;
+    this.#sentCount++;
+    return this.opening.hello;
+  }
+
+  /** Call when the hello has got a cookie. The next flush sends it again, at most RENEWALS_MAX times. */
+  renew(): void {
+    if (this.#renewals++ < RENEWALS_MAX) this.#dueMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** True once, when the answer is overdue. */
+  takeEcho(nowMs: number): boolean {
+    if (this.#isProbed || nowMs - this.#startedMs < SUSPECT_MS) return false;
+    this.#isProbed = true;
+    return true;
+  }
+
+  isExpired(nowMs: number): boolean {
+    return nowMs - this.#startedMs >= HANDSHAKE_TIMEOUT_MS;
+  }
+
+  /** Undefined when the hello was repeated, because the answer may belong to any copy (Karn's rule). */
+  roundTripMs(nowMs: number): number | undefined {
+    return this.#sentCount === 1 ? nowMs - this.#sentMs : undefined;
+  }
+}

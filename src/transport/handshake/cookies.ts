@@ -1,0 +1,47 @@
+import type { Address, Crypto, Random } from "../../base/seams.ts";
+import { isSameSecret } from "./secrets.ts";
+
+export const COOKIE_BYTES = 16;
+/** A cookie is good for at least this long, and twice that at most. */
+const SECRET_MS = 60_000;
+const SECRET_BYTES = 32;
+
+/**
+ * A cookie proves that the sender of a hello receives at its address. It is an HMAC over the address and the
+ * hello's connection id, under a secret of this process, so the responder keeps no state for it.
+ */
+export class Cookies {
+  readonly #crypto: Crypto;
+  readonly #random: Random;
+  /** The current secret comes first. */
+  #secrets: readonly Uint8Array[] = [];
+  #drawnMs = Number.NEGATIVE_INFINITY;
+
+  constructor(crypto: Crypto, random: Random) {
+    this.#crypto = crypto;
+    this.#random = random;
+  }
+
+  /** The cookie for a hello with this address and connection id. */
+  make(from: Address, connection: number, nowMs: number): Uint8Array {
+    this.#renew(nowMs);
+    return this.#cookie(this.#secrets[0] as Uint8Array, from, connection);
+  }
+
+  isGood(cookie: Uint8Array, from: Address, connection: number, nowMs: number): boolean {
+    this.#renew(nowMs);
+    return this.#secrets.some((secret) => isSameSecret(this.#cookie(secret, from, connection), cookie));
+  }
+
+  #cookie(secret: Uint8Array, from: Address, connection: number): Uint8Array {
+    const text = new TextEncoder().encode(`${from.host} ${from.port} ${connection}`);
+    return this.#crypto.hmac(secret, text).subarray(0, COOKIE_BYTES);
+  }
+
+  #renew(nowMs: number): void {
+    if (nowMs - this.#drawnMs < SECRET_MS) return;
+    const isRecent = nowMs - this.#drawnMs < 2 * SECRET_MS;
+    this.#secrets = [this.#random.bytes(SECRET_BYTES), ...(isRecent ? this.#secrets.slice(0, 1) : [])];
+    this.#drawnMs = nowMs;
+  }
+}

@@ -1,0 +1,68 @@
+import type { Address } from "../../base/seams.ts";
+import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
+import type { LinkPeer } from "../link.ts";
+import type { LinkClaim } from "../service.ts";
+
+/** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, the hellos of a crowd evict each other. */
+export const HALF_OPEN_MAX = 2048;
+
+/** A hello that was answered, whose sender has not yet shown that it got the answer. */
+export interface HalfOpen extends LinkClaim {
+  /** The connection id that this side chose. */
+  readonly connection: number;
+  readonly peer: LinkPeer;
+  readonly hello: Uint8Array;
+  /** The sealed reply, for a repeated hello. */
+  readonly reply: Uint8Array;
+  readonly untilMs: number;
+}
+
+/**
+ * Holds answered hellos until they expire or a packet with the reply's connection id proves them. Only a
+ * sender that receives at its address can do that, so a replayed or forged hello never replaces a live link.
+ */
+export class HalfOpenTable {
+  readonly #byConnection = new Map<number, HalfOpen>();
+  readonly #byHello = new Map<string, HalfOpen>();
+
+  get size(): number {
+    return this.#byConnection.size;
+  }
+
+  /** Returns whether an older entry was evicted. */
+  add(entry: Omit<HalfOpen, "untilMs">, nowMs: number): boolean {
+    const oldest = this.#byConnection.values().next().value;
+    const isFull = this.#byConnection.size >= HALF_OPEN_MAX;
+    if (isFull && oldest !== undefined) this.remove(oldest);
+    const halfOpen = { ...entry, untilMs: nowMs + HANDSHAKE_TIMEOUT_MS };
+    this.#byConnection.set(halfOpen.connection, halfOpen);
+    this.#byHello.set(helloKey(halfOpen.peer.address, halfOpen.peer.connection), halfOpen);
+    return isFull;
+  }
+
+  byConnection(connection: number): HalfOpen | undefined {
+    return this.#byConnection.get(connection);
+  }
+
+  byHello(key: string): HalfOpen | undefined {
+    return this.#byHello.get(key);
+  }
+
+  remove(halfOpen: HalfOpen): void {
+    this.#byConnection.delete(halfOpen.connection);
+    this.#byHello.delete(helloKey(halfOpen.peer.address, halfOpen.peer.connection));
+  }
+
+  /** Entries expire in insertion order. */
+  expire(nowMs: number): void {
+    for (const halfOpen of this.#byConnection.values()) {
+      if (halfOpen.untilMs > nowMs) return;
+      this.remove(halfOpen);
+    }
+  }
+}
+
+/** Identifies a hello by its source address and its sender's connection id. */
+export function helloKey(from: Address, connection: number): string {
+  return `${from.host} ${from.port} ${connection}`;
+}

@@ -1,0 +1,61 @@
+import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+
+/**
+ * A hint says why a hello was rejected. The two sides share no key, so it travels in clear and can be forged.
+ * In every protocol version it is a plain packet whose payload begins with this one byte. Since 0.3.0, a node with keys
+ * adds the start of its cluster's id.
+ */
+export const HINT = {
+  encryptedOnly: 1,
+  plainOnly: 2,
+  clusterKey: 3,
+  nodeKey: 4,
+  unknownPrincipal: 5,
+  wrongSecret: 6,
+  version: 7,
+  noPrincipalsYet: 8,
+  wrongPrivateKey: 9,
+} as const;
+export type Hint = (typeof HINT)[keyof typeof HINT];
+
+const CLUSTER_BYTES = 8;
+
+export function hintPayload(hint: Hint, clusterId: Uint8Array = EMPTY_BYTES): Uint8Array {
+  return concatBytes([Uint8Array.of(hint), clusterId.subarray(0, CLUSTER_BYTES)]);
+}
+
+/** The start of the sender's cluster id; empty if the hint has none. */
+export function hintedCluster(detail: Uint8Array): Uint8Array {
+  return detail.subarray(1, 1 + CLUSTER_BYTES);
+}
+
+/** Whether the hint names another cluster than this one. False if either is unknown. */
+export function isOfOtherCluster(detail: Uint8Array, clusterId: Uint8Array): boolean {
+  const hinted = hintedCluster(detail);
+  return clusterId.length > 0 && !equalBytes(hinted, clusterId.subarray(0, hinted.length));
+}
+
+/** Cause and remedy, as a sentence that follows the name or address of the node that sent the hint. */
+export function hintText(detail: Uint8Array): string {
+  switch (detail[0]) {
+    case HINT.encryptedOnly:
+      return "accepts only encrypted links: a client passes its key with --key-file or KVD_KEY_FILE, or with --context next to -E; a node needs keys in its data directory";
+    case HINT.plainOnly:
+      return "accepts only plain links, because its data directory has no keys: connect without a key";
+    case HINT.clusterKey:
+      return "has another cluster key: it belongs to another cluster, or the key was rotated while one of the two was away; stop the node that `kvadm member ls` lacks";
+    case HINT.nodeKey:
+      return "does not have the key that the membership names for it: another node answers there, or its key was replaced; `kvadm member ls` shows the addresses";
+    case HINT.unknownPrincipal:
+      return "does not know the id of your key: it was revoked, or belongs to another cluster; an admin makes a new one with `kvadm key create`";
+    case HINT.wrongSecret:
+    case HINT.wrongPrivateKey:
+      return "has a different secret for your key: the key was rotated, its file was changed, or it is for another cluster; ask an admin for the current one";
+    case HINT.version:
+      return "speaks another version of the protocol: upgrade the older side";
+    case HINT.noPrincipalsYet:
+      return "has no state yet, and cannot check client keys until it has fetched one: try another node";
+    default:
+      return `refuses this link for a reason that this version does not know (${detail[0]}): upgrade it`;
+  }
+}

@@ -1,0 +1,46 @@
+import type { KeyPair } from "../../base/seams.ts";
+
+export type { KeyPair } from "../../base/seams.ts";
+
+/**
+ * The keys that a node answers handshakes with. They are asked for at each handshake, so that keys may change
+ * while the node runs.
+ */
+export interface Keyring {
+  /** Hints name it, so that a client can tell a wrong key from a wrong cluster. */
+  readonly clusterId?: Uint8Array | undefined;
+  /** The node's own pairs, the one in force first; handshakes that were made for an older one still succeed. */
+  readonly pairs: readonly KeyPair[];
+  /** Keys that all members of the cluster share, 32 bytes each, the one in force first. */
+  readonly clusterKeys: readonly Uint8Array[];
+  /**
+   * The 32 bytes that a principal and the cluster share, the one in force first, then those that a rotation still
+   * leaves valid; empty when there is no such principal (any more). Undefined while the node does not know its principals.
+   */
+  principalKeys(id: string): readonly Uint8Array[] | undefined;
+}
+
+/**
+ * The keys that open a link. Without them the link is plain: its packets have a checksum and no encryption.
+ */
+export type Credentials =
+  /** A member connects to the member whose public key is `key`. */
+  | { readonly kind: "node"; readonly key: Uint8Array }
+  /** A client connects; `secret` is one of the node's `Keyring.principalKeys`. One of format 2 needs the pair that it names. */
+  | {
+      readonly kind: "principal";
+      readonly id: string;
+      readonly secret: Uint8Array;
+      readonly pair?: KeyPair | undefined;
+    };
+
+/** The identity of a link's peer, as proven by the handshake. */
+export type Remote =
+  /** The link is plain. */
+  | { readonly kind: "unproven" }
+  /** It holds the private half of this public key, and this cluster key. */
+  | { readonly kind: "node"; readonly key: Uint8Array; readonly clusterKey: Uint8Array }
+  /** `secret` is the one of the principal's valid secrets that the peer used. */
+  | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
+
+export const UNPROVEN: Remote = { kind: "unproven" };

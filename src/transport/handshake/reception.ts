@@ -1,0 +1,243 @@
+import { assert, unreachable } from "../../base/assert.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import { type Address, TAG_BYTES } from "../../base/seams.ts";
+import { COOKIE_BYTES, Cookies } from "./cookies.ts";
+import type { Drops } from "../drops.ts";
+import { echoPacket } from "../echo.ts";
+import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
+import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
+import { HINT, type Hint, hintPayload } from "./hint.ts";
+import type { LinkPeer } from "../link.ts";
+import { readU32 } from "../packets/octets.ts";
+import { PACKET_OFFSET, PACKET_TYPE, type PacketType, writeHeader } from "../packets/packet.ts";
+import { receivePlain } from "./plain-handshake.ts";
+import { COOKIE_AT, checkSealed, type HelloFault, readSealed, type SealedDeps } from "./sealed-handshake.ts";
+import type { LinkClaim, LinkHandler } from "../service.ts";
+import { Sources } from "./sources.ts";
+import { TokenBucket } from "./token-bucket.ts";
+
+/** Above either limit, a hello needs a cookie before any key exchange. */
+export const HALF_OPEN_CALM = 64;
+const HELLOS_CALM = { perSecond: 100, burst: 200 };
+/** Hellos per host, without and with a cookie. Hundreds of clients may start at once behind one address. */
+const UNPROVEN_SOURCE = { perSecond: 20, burst: 50 };
+const PROVEN_SOURCE = { perSecond: 200, burst: 500 };
+/** Encrypted hellos beyond this rate are dropped unread, since each costs some tenths of a millisecond. */
+const HELLOS_MAX = { perSecond: 5000, burst: 2000 };
+const HINTS_MAX = { perSecond: 100, burst: 100 };
+/** Answers that wait for the end of a turn. */
+const ANSWERS_MAX = 1024;
+
+const HINT_FOR: Readonly<Record<HelloFault, Hint | undefined>> = {
+  hello_malformed: undefined,
+  hello_encrypted: HINT.plainOnly,
+  hello_plain: HINT.encryptedOnly,
+  wrong_cluster_key: HINT.clusterKey,
+  wrong_node_key: HINT.nodeKey,
+  no_principals_yet: HINT.noPrincipalsYet,
+  unknown_principal: HINT.unknownPrincipal,
+  wrong_secret: HINT.wrongSecret,
+  wrong_private_key: HINT.wrongPrivateKey,
+};
+
+export interface ReceptionDeps {
+  readonly handler: LinkHandler;
+  readonly drops: Drops;
+  readonly sealing: SealedDeps;
+  /** Whether one more link fits, once those that it replaces are closed. */
+  readonly hasRoom: (claim: LinkClaim) => boolean;
+  readonly newConnection: () => number;
+  readonly greeting: (connection: number, body: Uint8Array) => Greeting;
+  readonly peer: (
+    greeting: Greeting,
+    from: Address,
+    proven: Pick<LinkPeer, "remote" | "protection">,
+  ) => LinkPeer;
+}
+
+/** Answers hellos, and remembers each until its sender has shown that the answer arrived. */
+export class Reception {
+  readonly #deps: ReceptionDeps;
+  readonly #halfOpen = new HalfOpenTable();
+  /** Replies to hellos whose links are up, by `helloKey`: a late repeat gets the same again. */
+  readonly #replies = new Map<string, Uint8Array>();
+  readonly #cookies: Cookies;
+  readonly #unproven = new Sources(UNPROVEN_SOURCE);
+  readonly #proven = new Sources(PROVEN_SOURCE);
+  readonly #hellos = new TokenBucket(HELLOS_MAX, 0);
+  readonly #calm = new TokenBucket(HELLOS_CALM, 0);
+  readonly #hints = new TokenBucket(HINTS_MAX, 0);
+  readonly #echoes = new TokenBucket(HINTS_MAX, 0);
+  #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
+
+  constructor(deps: ReceptionDeps) {
+    this.#deps = deps;
+    this.#cookies = new Cookies(deps.sealing.crypto, deps.sealing.random);
+  }
+
+  onHello(datagram: Uint8Array, from: Address, nowMs: number): void {
+    const { drops } = this.#deps;
+    if (datagram.length !== HELLO_BYTES) return drops.count("hello_malformed");
+    const key = helloKey(from, readU32(datagram, HELLO_SENDER_AT));
+    const repeated = this.#halfOpen.byHello(key)?.reply ?? this.#replies.get(key);
+    if (repeated !== undefined) {
+      drops.count("hello_repeated");
+      return this.#answer(from, repeated);
+    }
+    const arrival = this.#read(datagram, from, nowMs);
+    if (arrival === undefined) return;
+    if (typeof arrival !== "string") return this.#admit(arrival, from, nowMs);
+    drops.count(arrival);
+    const hint = HINT_FOR[arrival];
+    if (hint !== undefined) this.#hint(hint, datagram, from, nowMs);
+  }
+
+  /** Handles a hello of another protocol version. Its length and checksum are the same in all versions. */
+  onForeignHello(datagram: Uint8Array, from: Address, nowMs: number): void {
+    const isSound = this.#deps.sealing.checksum.open(datagram) !== undefined;
+    if (isSound && datagram.length === HELLO_BYTES) this.#hint(HINT.version, datagram, from, nowMs);
+  }
+
+  onEcho(datagram: Uint8Array, from: Address, nowMs: number): void {
+    const { drops, sealing } = this.#deps;
+    if (datagram.length > HELLO_BYTES || sealing.checksum.open(datagram) === undefined)
+      return drops.count("bad_tag");
+    if (!this.#echoes.take(nowMs)) return drops.count("echo_limited");
+    this.#answer(from, echoPacket(PACKET_TYPE.echoReply, datagram.length, sealing.checksum));
+  }
+
+  /** Charges a packet without a link to its host, whose hellos then need a cookie sooner. */
+  onStray(from: Address, nowMs: number): void {
+    this.#unproven.take(from.host, nowMs);
+  }
+
+  /** Whether the connection id was given out in an answer and has no link yet. */
+  has(connection: number): boolean {
+    return this.#halfOpen.byConnection(connection) !== undefined;
+  }
+
+  /** Takes the half-open handshake that this packet completes, if the packet is valid. */
+  prove(connection: number, datagram: Uint8Array, from: Address): HalfOpen | undefined {
+    const halfOpen = this.#halfOpen.byConnection(connection);
+    if (halfOpen === undefined) return undefined;
+    const { address, protection } = halfOpen.peer;
+    if (from.port !== address.port || from.host !== address.host) return undefined;
+    // The new link opens the packet again.
+    if (protection.open(copyBytes(datagram)) === undefined) return undefined;
+    this.#halfOpen.remove(halfOpen);
+    return halfOpen;
+  }
+
+  /** Keeps the reply of a live link, for late repeats of its hello. */
+  remember({ peer, reply }: HalfOpen): void {
+    this.#replies.set(helloKey(peer.address, peer.connection), reply);
+  }
+
+  forget({ address, connection }: LinkPeer): void {
+    this.#replies.delete(helloKey(address, connection));
+  }
+
+  tick(nowMs: number): void {
+    this.#halfOpen.expire(nowMs);
+  }
+
+  flush(transmit: (to: Address, datagram: Uint8Array) => void): void {
+    if (this.#answers.length === 0) return;
+    for (const { to, datagram } of this.#answers) transmit(to, datagram);
+    this.#answers = [];
+  }
+
+  /** Returns the hello or its fault; undefined when a rate limit held it back. */
+  #read(datagram: Uint8Array, from: Address, nowMs: number): Arrival | HelloFault | undefined {
+    const { sealing } = this.#deps;
+    if (sealing.checksum.open(datagram) === undefined) return "hello_malformed";
+    const isSealed = datagram[PACKET_OFFSET.type] === PACKET_TYPE.sealedHello;
+    if (sealing.keyring === undefined) {
+      return isSealed ? "hello_encrypted" : (receivePlain(datagram, sealing.checksum) ?? "hello_malformed");
+    }
+    if (!isSealed) return "hello_plain";
+    if (!this.#isWelcome(datagram, from, nowMs)) return undefined;
+    const hello = checkSealed(datagram, sealing);
+    return typeof hello === "string" ? hello : readSealed(hello, sealing, nowMs);
+  }
+
+  /** Whether the rate limits allow a key exchange. If not, the sender may get a cookie. */
+  #isWelcome(datagram: Uint8Array, from: Address, nowMs: number): boolean {
+    const { drops } = this.#deps;
+    if (!this.#hellos.take(nowMs)) return refused(drops, "hello_flood");
+    const connection = readU32(datagram, HELLO_SENDER_AT);
+    const cookie = datagram.subarray(COOKIE_AT, COOKIE_AT + COOKIE_BYTES);
+    const hasCookie = cookie.some((byte) => byte !== 0);
+    if (hasCookie && this.#cookies.isGood(cookie, from, connection, nowMs)) {
+      return this.#proven.take(from.host, nowMs) || refused(drops, "source_limited");
+    }
+    const isSparing = this.#unproven.take(from.host, nowMs);
+    if (isSparing && this.#halfOpen.size < HALF_OPEN_CALM && this.#calm.take(nowMs)) return true;
+    this.#answerInClear(PACKET_TYPE.cookie, this.#cookies.make(from, connection, nowMs), datagram, from);
+    return refused(drops, "cookie_asked");
+  }
+
+  #admit(arrival: Arrival, from: Address, nowMs: number): void {
+    const { drops, handler } = this.#deps;
+    const admission = handler.admit(arrival.greeting.body, from, arrival.remote);
+    switch (admission.kind) {
+      case "ignore":
+        return drops.count("hello_ignored");
+      case "refuse": {
+        drops.count("hello_refused");
+        const refusal = arrival.answer(refusalGreeting(admission.reply));
+        if (refusal !== undefined) this.#answer(from, refusal.datagram);
+        return;
+      }
+      case "accept":
+        if (!this.#deps.hasRoom(admission)) return drops.count("links_full");
+        return this.#accept(arrival, admission, { from, nowMs });
+      default:
+        unreachable(admission);
+    }
+  }
+
+  #accept(
+    { greeting, remote, answer }: Arrival,
+    { reply: body, replaces, isReserved }: LinkClaim & { readonly reply: Uint8Array },
+    { from, nowMs }: { readonly from: Address; readonly nowMs: number },
+  ): void {
+    const { drops } = this.#deps;
+    const connection = this.#deps.newConnection();
+    const reply = answer(this.#deps.greeting(connection, body));
+    if (reply === undefined) return drops.count("hello_malformed");
+    assert(reply.datagram.length <= HELLO_BYTES, "a reply is never longer than the hello");
+    const peer = this.#deps.peer(greeting, from, { remote, protection: reply.protection });
+    const halfOpen = { connection, peer, hello: greeting.body, reply: reply.datagram, replaces, isReserved };
+    if (this.#halfOpen.add(halfOpen, nowMs)) drops.count("half_open_full");
+    this.#answer(from, reply.datagram);
+  }
+
+  #answer(to: Address, datagram: Uint8Array): void {
+    if (this.#answers.length >= ANSWERS_MAX) return this.#deps.drops.count("answers_full");
+    this.#answers.push({ to, datagram });
+  }
+
+  #hint(hint: Hint, hello: Uint8Array, from: Address, nowMs: number): void {
+    if (!this.#hints.take(nowMs)) return this.#deps.drops.count("hint_limited");
+    this.#answerInClear(
+      PACKET_TYPE.hint,
+      hintPayload(hint, this.#deps.sealing.keyring?.clusterId),
+      hello,
+      from,
+    );
+  }
+
+  #answerInClear(type: PacketType, payload: Uint8Array, hello: Uint8Array, from: Address): void {
+    const length = PACKET_OFFSET.payload + payload.length;
+    const answer = new Uint8Array(length + TAG_BYTES);
+    writeHeader(answer, { type, receiver: readU32(hello, HELLO_SENDER_AT), number: 0 });
+    answer.set(payload, PACKET_OFFSET.payload);
+    this.#answer(from, this.#deps.sealing.checksum.seal(answer, length));
+  }
+}
+
+function refused(drops: Drops, reason: string): false {
+  drops.count(reason);
+  return false;
+}

@@ -1,0 +1,196 @@
+import { type Aead, type Cipher, type Crypto, NONCE_BYTES, TAG_BYTES } from "../../base/seams.ts";
+import { numberOf, PACKET_OFFSET, PHASE_BIT } from "./packet.ts";
+import type { Protection, Unsealed } from "./protection.ts";
+
+/** How long a key is used at most: new ones follow when either bound is reached. */
+export interface KeyLifetime {
+  readonly packets: number;
+  readonly ms: number;
+}
+
+export const KEY_LIFETIME: KeyLifetime = { packets: 2 ** 30, ms: 600_000 };
+/** For this long after a change, packets under the old keys may still be on their way. */
+export const OLD_KEYS_MS = 30_000;
+
+/** The keys of one direction, until the next key update. */
+interface Keys {
+  /** Used only to derive the key, the salt and the next secret. */
+  readonly secret: Uint8Array;
+  readonly key: Uint8Array;
+  readonly aead: Aead;
+  readonly salt: Uint8Array;
+}
+
+export interface CipherDeps {
+  readonly crypto: Crypto;
+  readonly keyLifetime: KeyLifetime;
+}
+
+/** The cipher of a link and its two secrets of 32 bytes, as the handshake gives them. */
+export interface LinkSecrets {
+  readonly cipher: Cipher;
+  readonly sending: Uint8Array;
+  readonly receiving: Uint8Array;
+}
+
+/**
+ * Encrypts the payload, with the header as associated data. The nonce is the direction's salt, its last
+ * 48 bits XORed with the packet number: numbers are never used again on a link, so nonces are not, either.
+ *
+ * Both directions change their keys together, and the phase bit says which a packet is under. Neither end changes
+ * again before something under the present keys was acknowledged, so that they are never two changes apart.
+ * Source: RFC 9001, 6.
+ */
+export class CipherProtection implements Protection {
+  readonly #crypto: Crypto;
+  readonly #cipher: Cipher;
+  readonly #lifetime: KeyLifetime;
+  readonly #nonce = new Uint8Array(NONCE_BYTES);
+  /** A copy of the current packet's header, which is cheaper than a view. */
+  readonly #header = new Uint8Array(PACKET_OFFSET.payload);
+  #sending: Keys;
+  #receiving: Keys;
+  #receivingBefore: Keys | undefined;
+  #receivingNext: Keys | undefined;
+  #phaseBit = 0;
+  #sealed = 0;
+  /** The first number sealed under the keys in force. */
+  #sealedFrom = 0;
+  #isAcknowledged = false;
+  /** The lowest number that opened under the keys in force; infinite before the first. */
+  #lowest = Number.POSITIVE_INFINITY;
+  #nowMs: number;
+  #changedMs: number;
+  #currentSinceMs = Number.POSITIVE_INFINITY;
+  #newestOpened = -1;
+  #newestSealed = -1;
+
+  constructor(deps: CipherDeps, secrets: LinkSecrets, nowMs: number) {
+    this.#crypto = deps.crypto;
+    this.#cipher = secrets.cipher;
+    this.#lifetime = deps.keyLifetime;
+    this.#sending = this.#keys(secrets.sending);
+    this.#receiving = this.#keys(secrets.receiving);
+    this.#nowMs = nowMs;
+    this.#changedMs = nowMs;
+  }
+
+  get newestOpened(): number {
+    return this.#newestOpened;
+  }
+
+  get newestSealed(): number {
+    return this.#newestSealed;
+  }
+
+  get keysAgeMs(): number {
+    return Math.max(1, this.#nowMs - this.#changedMs);
+  }
+
+  /** Changes to new keys when it is time, and forgets old ones. */
+  tick(nowMs: number): void {
+    this.#nowMs = nowMs;
+    if (nowMs - this.#currentSinceMs >= OLD_KEYS_MS) this.#receivingBefore = undefined;
+    const isOld = nowMs - this.#changedMs >= this.#lifetime.ms || this.#sealed >= this.#lifetime.packets;
+    if (isOld && this.#isAcknowledged) this.#change();
+  }
+
+  onAcknowledged(number: number): void {
+    if (number >= this.#sealedFrom) this.#isAcknowledged = true;
+  }
+
+  seal(buffer: Uint8Array, length: number): Uint8Array {
+    const { payload } = PACKET_OFFSET;
+    this.#beginSealing(buffer);
+    const plaintext = buffer.subarray(payload, length);
+    const sealed = buffer.subarray(payload, length + TAG_BYTES);
+    this.#sending.aead.seal(this.#nonce, this.#header, plaintext, sealed);
+    return buffer.subarray(0, length + TAG_BYTES);
+  }
+
+  unsealed(buffer: Uint8Array, length: number): Unsealed {
+    this.#beginSealing(buffer);
+    const packet = buffer.subarray(0, length + TAG_BYTES);
+    return { packet, cipher: this.#cipher, key: this.#sending.key, nonce: this.#nonce };
+  }
+
+  open(datagram: Uint8Array): Uint8Array | undefined {
+    const number = numberOf(datagram);
+    const isCurrent = ((datagram[PACKET_OFFSET.type] as number) & PHASE_BIT) === this.#phaseBit;
+    // Packet numbers only grow, so a packet older than the current keys uses the previous ones.
+    const isOlder = this.#receivingBefore !== undefined && number < this.#lowest;
+    const former = isCurrent || !isOlder ? undefined : this.#receivingBefore;
+    const keys = isCurrent ? this.#receiving : (former ?? this.#nextReceiving());
+    const payload = this.#openWith(keys, datagram);
+    if (payload === undefined) return undefined;
+    if (number > this.#newestOpened) this.#newestOpened = number;
+    if (former !== undefined) return payload;
+    if (!isCurrent) this.#change();
+    this.#noteCurrent(number);
+    return payload;
+  }
+
+  #beginSealing(buffer: Uint8Array): void {
+    buffer[PACKET_OFFSET.type] = (buffer[PACKET_OFFSET.type] as number) | this.#phaseBit;
+    this.#sealed++;
+    this.#newestSealed = numberOf(buffer);
+    this.#prepare(buffer, this.#sending.salt);
+  }
+
+  #openWith(keys: Keys, datagram: Uint8Array): Uint8Array | undefined {
+    this.#prepare(datagram, keys.salt);
+    return keys.aead.open(this.#nonce, this.#header, datagram.subarray(PACKET_OFFSET.payload));
+  }
+
+  #noteCurrent(number: number): void {
+    if (this.#lowest === Number.POSITIVE_INFINITY) this.#currentSinceMs = this.#nowMs;
+    if (number < this.#lowest) this.#lowest = number;
+  }
+
+  #change(): void {
+    this.#receivingBefore = this.#receiving;
+    this.#receiving = this.#nextReceiving();
+    this.#receivingNext = undefined;
+    this.#sending = this.#keys(this.#expand(this.#sending.secret, LABEL.next));
+    this.#phaseBit ^= PHASE_BIT;
+    this.#sealed = 0;
+    this.#sealedFrom = this.#newestSealed + 1;
+    this.#isAcknowledged = false;
+    this.#lowest = Number.POSITIVE_INFINITY;
+    this.#changedMs = this.#nowMs;
+    this.#currentSinceMs = Number.POSITIVE_INFINITY;
+  }
+
+  /** Cached, so that forged packets cost at most one derivation. */
+  #nextReceiving(): Keys {
+    this.#receivingNext ??= this.#keys(this.#expand(this.#receiving.secret, LABEL.next));
+    return this.#receivingNext;
+  }
+
+  #keys(secret: Uint8Array): Keys {
+    const salt = this.#expand(secret, LABEL.salt).subarray(0, NONCE_BYTES);
+    const key = this.#expand(secret, LABEL.key);
+    return { secret, key, aead: this.#crypto.aead(this.#cipher, key), salt };
+  }
+
+  /** HKDF-Expand for up to 32 bytes. Source: RFC 5869, 2.3. */
+  #expand(secret: Uint8Array, label: Uint8Array): Uint8Array {
+    return this.#crypto.hmac(secret, Uint8Array.of(...label, 1));
+  }
+
+  /** Fills `#header` and `#nonce`, which are equally long, for this packet. */
+  #prepare(packet: Uint8Array, salt: Uint8Array): void {
+    for (let at = 0; at < NONCE_BYTES; at++) {
+      const byte = packet[at] as number;
+      this.#header[at] = byte;
+      this.#nonce[at] = (salt[at] as number) ^ (at < PACKET_OFFSET.number ? 0 : byte);
+    }
+  }
+}
+
+const UTF8 = new TextEncoder();
+const LABEL = {
+  key: UTF8.encode("kvd key"),
+  salt: UTF8.encode("kvd salt"),
+  next: UTF8.encode("kvd next"),
+} as const;

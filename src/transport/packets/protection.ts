@@ -1,0 +1,84 @@
+import { type Address, type Cipher, type Crypto, TAG_BYTES } from "../../base/seams.ts";
+import { readU32, writeU32 } from "./octets.ts";
+import { PACKET_OFFSET } from "./packet.ts";
+
+/** A packet in clear with room for its tag, and what seals it. The memory of `packet` and `nonce` is reused. */
+export interface Unsealed {
+  readonly packet: Uint8Array;
+  readonly cipher: Cipher;
+  readonly key: Uint8Array;
+  readonly nonce: Uint8Array;
+}
+
+/** Encrypts packets outside this thread, and then sends them in their order. */
+export interface Sealer {
+  /** Whether to `send` this packet. It also takes those that would overtake earlier ones, which would then count as lost. */
+  takes(to: Address, isBackground: boolean): boolean;
+  send(to: Address, unsealed: Unsealed): void;
+}
+
+/** Seals and opens the packets of a link, with a cipher or a checksum. */
+export interface Protection {
+  /**
+   * `buffer[0, length)` is a header and its payload in clear, with TAG_BYTES of room behind it. Returns the
+   * datagram, made in the buffer: `length + TAG_BYTES` bytes.
+   */
+  seal(buffer: Uint8Array, length: number): Uint8Array;
+  /** Call instead of `seal`, to leave the cipher to a `Sealer`. Undefined without a cipher. */
+  unsealed(buffer: Uint8Array, length: number): Unsealed | undefined;
+  /**
+   * The payload in clear, without header and tag; undefined when the tag does not match. Either way the
+   * datagram's payload may be overwritten.
+   */
+  open(datagram: Uint8Array): Uint8Array | undefined;
+  /** The other end has opened the packet with this number. */
+  onAcknowledged(number: number): void;
+  /** Updates and discards keys when they are due. */
+  tick(nowMs: number): void;
+  /** The highest numbers of packets that were sealed, and that opened; -1 before the first, or when it is not known. */
+  readonly newestSealed: number;
+  readonly newestOpened: number;
+  /** How long the present keys have been in use, at least 1 ms; undefined without keys. */
+  readonly keysAgeMs: number | undefined;
+}
+
+const CHECKSUM_BYTES = 4;
+
+/**
+ * Plain mode: no secrecy, but damage is found. UDP's own checksum is 16 bits and skipped on loopback, so
+ * the tag carries a CRC-32 of everything before it, then zeros, both checked strictly.
+ */
+export class ChecksumProtection implements Protection {
+  /** One checksum guards all plain links. */
+  readonly newestSealed = -1;
+  readonly newestOpened = -1;
+  readonly keysAgeMs = undefined;
+  readonly #crypto: Pick<Crypto, "crc32">;
+
+  constructor(crypto: Pick<Crypto, "crc32">) {
+    this.#crypto = crypto;
+  }
+
+  seal(buffer: Uint8Array, length: number): Uint8Array {
+    writeU32(buffer, length, this.#crypto.crc32(buffer.subarray(0, length)));
+    buffer.fill(0, length + CHECKSUM_BYTES, length + TAG_BYTES);
+    return buffer.subarray(0, length + TAG_BYTES);
+  }
+
+  unsealed(): undefined {}
+
+  open(datagram: Uint8Array): Uint8Array | undefined {
+    const length = datagram.length - TAG_BYTES;
+    if (length < PACKET_OFFSET.payload) return undefined;
+    for (let index = length + CHECKSUM_BYTES; index < datagram.length; index++) {
+      if (datagram[index] !== 0) return undefined;
+    }
+    const isSound = readU32(datagram, length) === this.#crypto.crc32(datagram.subarray(0, length));
+    return isSound ? datagram.subarray(PACKET_OFFSET.payload, length) : undefined;
+  }
+
+  /** A checksum has no keys to change. */
+  onAcknowledged(): void {}
+
+  tick(): void {}
+}

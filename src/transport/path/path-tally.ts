@@ -1,0 +1,98 @@
+import { ACK_BLOCK_BYTES_MAX } from "../packets/ack-ranges.ts";
+import { DATAGRAM_BYTES_SAFE } from "../packets/packet.ts";
+import type { SentPacket } from "../delivery/retransmit.ts";
+import type { LinkStats } from "../service.ts";
+
+const LOSS_SMOOTHING = 1 / 64;
+/** Above this loss, in either direction, a path counts as lossy. */
+const LOSSY_SHARE = 0.025;
+/** It stays so for this many received packets, since the copies sent over a lossy path hide its gaps. */
+const LOSSY_PACKETS = 512;
+/** Packets of at least this size reveal a path with too small an MTU. */
+const LARGE_BYTES = (DATAGRAM_BYTES_SAFE * 3) / 4;
+/** A longer pause between two retransmissions shows that the messages got through, or were withdrawn. */
+const RETRANSMISSION_GAP_MS_MAX = 2000;
+
+/** Loss statistics of one link. */
+export class PathTally {
+  /** The size that is safe without probing. */
+  readonly #sureBytes: number;
+  #loss = 0;
+  /** Smoothed share of the peer's packets that arrived behind a gap. */
+  #gaps = 0;
+  #gapsSinceFull = 0;
+  #lossyPackets = 0;
+  #acked = 0;
+  #lost = 0;
+  #largeLost = 0;
+  /** The size of the packet whose messages were last sent again; 0 once one as large has arrived. */
+  #stuckBytes = 0;
+  #stuckSinceMs = 0;
+  #stuckUntilMs = 0;
+
+  constructor(sureBytes: number) {
+    this.#sureBytes = sureBytes;
+  }
+
+  /** Share of packets lost lately. */
+  get loss(): number {
+    return this.#loss;
+  }
+
+  /** An idle link sends nothing that is acknowledged, so only gaps in what it receives show the loss. */
+  get isLossy(): boolean {
+    return this.#lossyPackets > 0;
+  }
+
+  /** For how long messages have been sent again and again, while at most smaller packets arrived. */
+  get stuckMs(): number {
+    return this.#stuckBytes === 0 ? 0 : this.#stuckUntilMs - this.#stuckSinceMs;
+  }
+
+  get figures(): Pick<LinkStats, "loss" | "acked" | "lost" | "largeLost"> {
+    return { loss: this.#loss, acked: this.#acked, lost: this.#lost, largeLost: this.#largeLost };
+  }
+
+  /** Whether packets of the peer have gone missing more than once since a full one arrived. */
+  get missesLarge(): boolean {
+    return this.#gapsSinceFull > 1;
+  }
+
+  onReceived(isBehindGap: boolean, bytes: number): void {
+    if (bytes >= DATAGRAM_BYTES_SAFE - ACK_BLOCK_BYTES_MAX) this.#gapsSinceFull = 0;
+    else if (isBehindGap) this.#gapsSinceFull++;
+    this.#gaps += ((isBehindGap ? 1 : 0) - this.#gaps) * LOSS_SMOOTHING;
+    if (Math.max(this.#loss, this.#gaps) > LOSSY_SHARE) this.#lossyPackets = LOSSY_PACKETS;
+    else if (this.#lossyPackets > 0) this.#lossyPackets--;
+  }
+
+  onAcked(packet: SentPacket): void {
+    this.#loss -= this.#loss * LOSS_SMOOTHING;
+    this.#acked++;
+    if (packet.bytes >= this.#stuckBytes) this.#stuckBytes = 0;
+    if (this.#isLarge(packet)) this.#largeLost = 0;
+  }
+
+  onLost(packet: SentPacket): void {
+    this.#loss += (1 - this.#loss) * LOSS_SMOOTHING;
+    this.#lost++;
+    if (this.#isLarge(packet)) this.#largeLost++;
+  }
+
+  /** Call when the messages of a packet have to be sent again. */
+  onRetransmit({ bytes }: SentPacket, nowMs: number): void {
+    const isNew = this.#stuckBytes === 0 || nowMs - this.#stuckUntilMs > RETRANSMISSION_GAP_MS_MAX;
+    if (isNew) this.#stuckSinceMs = nowMs;
+    this.#stuckUntilMs = nowMs;
+    this.#stuckBytes = bytes;
+  }
+
+  /** Call when no message waits for an acknowledgement any more. */
+  onAllDelivered(): void {
+    this.#stuckBytes = 0;
+  }
+
+  #isLarge({ bytes }: SentPacket): boolean {
+    return bytes >= LARGE_BYTES && bytes <= this.#sureBytes;
+  }
+}

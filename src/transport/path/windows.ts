@@ -1,0 +1,128 @@
+import { TICK_MS } from "../../base/limits.ts";
+import { CongestionWindow } from "./congestion.ts";
+import { Deliveries } from "./deliveries.ts";
+import { Pace } from "./pace.ts";
+import { BUSY_LINKS, chargeOf } from "./path.ts";
+import type { PathTally } from "./path-tally.ts";
+import type { SentPacket, SentPackets } from "../delivery/retransmit.ts";
+import type { RttEstimator } from "../delivery/rtt.ts";
+import type { Urgency } from "../service.ts";
+
+/** Background packets fill only this share of the windows, so that prompt ones find room. */
+const BACKGROUND_SHARE = 1 / 2;
+/** Under constant prompt traffic, the background still gets one packet in this many. */
+const BACKGROUND_EVERY = 8;
+/** Loss above this share counts as congestion, even without queueing delay. */
+const LOSS_BY_CHANCE_MAX = 0.3;
+
+/**
+ * Limits a link's bytes in flight by the congestion window and by the peer's receive window, and shares them
+ * between prompt and background traffic.
+ */
+export class Windows {
+  readonly #sent: SentPackets;
+  readonly #rtt: RttEstimator;
+  readonly #tally: PathTally;
+  readonly #peerBytes: number;
+  readonly #congestion: CongestionWindow;
+  readonly #deliveries = new Deliveries();
+  readonly #pace = new Pace();
+  #datagramBytes: number;
+  /** Packets below this number were in flight while the congestion window held others back. */
+  #limitedBelow = 0;
+  /** The share of the window open to the traffic that it last held back. */
+  #limitedShare = 1;
+  /** Packets with prompt content since the last one from the background. */
+  #promptRun = 0;
+
+  /** `peerBytes` is the peer's receive window, in charged bytes. */
+  constructor(
+    { sent, rtt, tally }: { sent: SentPackets; rtt: RttEstimator; tally: PathTally },
+    peerBytes: number,
+    datagramBytes: number,
+  ) {
+    this.#sent = sent;
+    this.#rtt = rtt;
+    this.#tally = tally;
+    this.#peerBytes = peerBytes;
+    this.#congestion = new CongestionWindow(datagramBytes);
+    this.#datagramBytes = datagramBytes;
+  }
+
+  /** The congestion window. */
+  get congestionBytes(): number {
+    return this.#congestion.windowBytes;
+  }
+
+  /** Whether there is room for a packet. */
+  get isOpen(): boolean {
+    return this.#hasRoom(1);
+  }
+
+  /** Whether the background waits for time to pass, not for an acknowledgement. */
+  get isPaced(): boolean {
+    return !this.#pace.isOpen;
+  }
+
+  /** Whether a packet from the background may leave now, beside or without prompt work. */
+  isBackgroundsTurn(hasPrompt: boolean): boolean {
+    if (hasPrompt) return this.#promptRun >= BACKGROUND_EVERY - 1;
+    return this.#pace.isOpen && this.#hasRoom(BACKGROUND_SHARE);
+  }
+
+  /** Call when the datagram size has grown. */
+  resize(datagramBytes: number): void {
+    this.#datagramBytes = datagramBytes;
+    this.#congestion.resize(datagramBytes);
+  }
+
+  onFlush(nowMs: number): void {
+    this.#pace.advance(nowMs, this.#congestion.windowBytes / this.#rtt.smoothedMs, this.#datagramBytes);
+  }
+
+  /** Call for each packet that is filled with messages. */
+  onPacked(urgency: Urgency): void {
+    this.#promptRun = urgency === "prompt" ? this.#promptRun + 1 : 0;
+    if (urgency === "background") this.#pace.spend(this.#datagramBytes);
+  }
+
+  /** Call after a flush. Notes whether the congestion window held messages back. */
+  onFlushed(hasWork: (urgency: Urgency) => boolean): void {
+    const used = this.#sent.bytes / this.#congestion.windowBytes;
+    const isPromptHeldBack = used >= 1 && hasWork("prompt");
+    if (!isPromptHeldBack && !(used >= BACKGROUND_SHARE && hasWork("background"))) return;
+    this.#limitedBelow = this.#sent.next;
+    this.#limitedShare = isPromptHeldBack ? 1 : BACKGROUND_SHARE;
+  }
+
+  onAcked(packet: SentPacket, nowMs: number): void {
+    const isLimited = packet.number < this.#limitedBelow;
+    this.#deliveries.onAcked(packet, nowMs);
+    if (isLimited) this.#congestion.onAcked(packet.bytes, packet.sentMs, this.#isQueueing());
+  }
+
+  onLost({ isProbe, sentMs }: SentPacket, nowMs: number): void {
+    if (isProbe) return;
+    const { isGrowing } = this.#deliveries;
+    const bestBytes = this.#deliveries.bestBytes / this.#limitedShare;
+    this.#congestion.onLost(sentMs, nowMs, { isQueueing: this.#isQueueing(), isGrowing, bestBytes });
+  }
+
+  /** Call with the time span in which every packet was lost. */
+  onNothingArrived(durationMs: number): void {
+    if (durationMs > this.#rtt.persistentMs) this.#congestion.onPersistent();
+  }
+
+  #isQueueing(): boolean {
+    return this.#rtt.isQueueing || this.#tally.loss > LOSS_BY_CHANCE_MAX;
+  }
+
+  /** Whether another packet fits this share of both windows. */
+  #hasRoom(share: number): boolean {
+    if (this.#sent.oldest === undefined) return true;
+    if (this.#sent.bytes >= this.#congestion.windowBytes * share) return false;
+    // On a long path most packets are on the wire, not in the peer's buffer, which is read at least every tick.
+    const stretch = Math.max(1, Math.min(BUSY_LINKS, this.#rtt.smallestMs / TICK_MS));
+    return this.#sent.charge + chargeOf(this.#datagramBytes) <= this.#peerBytes * stretch * share;
+  }
+}

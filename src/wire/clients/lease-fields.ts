@@ -1,0 +1,67 @@
+import type { Lifetime } from "../../kv/arguments/operation-parts.ts";
+import { bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
+import type { LeaseItem } from "../reply-messages.ts";
+import type { kvd } from "../schema.generated.js";
+
+interface LifetimeBody {
+  readonly ttlMs: number;
+  readonly leaseId: number;
+}
+
+/** Together with a time to live, this lease id means "keep the key's current lifetime". */
+const KEPT = 1;
+
+/**
+ * Both numbers are 0 for a key that never expires. Both are above 0 to keep the current lifetime: older versions refuse
+ * that combination, so they cannot apply it differently from newer members.
+ */
+export function lifetimeBody(lifetime: Lifetime | undefined): LifetimeBody {
+  if (lifetime?.kind === "kept") return { ttlMs: lifetime.newTtlMs + 1, leaseId: KEPT };
+  return {
+    ttlMs: lifetime?.kind === "ttl" ? lifetime.ttlMs : 0,
+    leaseId: lifetime?.kind === "lease" ? lifetime.leaseId : 0,
+  };
+}
+
+const STAYS = {};
+
+/** Reads what `lifetimeBody` gave, as the property of an operation. */
+export function lifetimeField(
+  ttlMs: number | null | undefined,
+  leaseId: number | null | undefined,
+): { readonly lifetime?: Lifetime } {
+  const ttl = countField(ttlMs ?? 0, "time to live");
+  const lease = countField(leaseId ?? 0, "lease id");
+  if (ttl > 0 && lease > 0) {
+    if (lease !== KEPT) malformed("a time to live and a lease exclude each other");
+    return { lifetime: { kind: "kept", newTtlMs: ttl - 1 } };
+  }
+  if (ttl > 0) return { lifetime: { kind: "ttl", ttlMs: ttl } };
+  return lease > 0 ? { lifetime: { kind: "lease", leaseId: lease } } : STAYS;
+}
+
+const NO_OWNER = {};
+/** More than any principal's id may have. */
+const OWNER_CHARACTERS_MAX = 256;
+
+/** The owner, if there is one, as the property of a lease or of an operation. */
+export function ownerField(owner: string | null | undefined): { readonly owner?: string } {
+  if (owner === null || owner === undefined || owner === "") return NO_OWNER;
+  return { owner: textField(owner, OWNER_CHARACTERS_MAX, "owner") };
+}
+
+export function leaseBody(item: LeaseItem): kvd.LeaseItem.$Properties {
+  const { id, ttlMs, timeLeftMs, keyCount, keys, owner = "" } = item;
+  return { id, ttlMs, timeLeftMs, keyCount, keys: [...keys], owner };
+}
+
+export function leaseField(body: kvd.LeaseItem.$Properties): LeaseItem {
+  return {
+    id: positiveField(body.id ?? 0, "lease id"),
+    ttlMs: positiveField(body.ttlMs ?? 0, "time to live"),
+    timeLeftMs: countField(body.timeLeftMs ?? 0, "time left"),
+    keyCount: countField(body.keyCount ?? 0, "count of keys"),
+    keys: (body.keys ?? []).map(bytesField),
+    ...ownerField(body.owner),
+  };
+}

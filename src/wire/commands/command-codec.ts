@@ -1,0 +1,91 @@
+import type protobuf from "protobufjs/minimal.js";
+import { BATCH_COMMANDS_MAX, RESULT_GRACE_MS } from "../../base/limits.ts";
+import {
+  type Batch,
+  CLIENT_BYTES,
+  type Command,
+  type Operation,
+  type RequestIdentity,
+} from "../../kv/command.ts";
+import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "../fields.ts";
+import { encodeOperation, readOperation } from "./operation-codec.ts";
+import { decodeBytes, encodeBody } from "../payload.ts";
+import { readPlainBatch, readPlainPut, writePlainPut } from "../fast-path/plain-commands.ts";
+import { PlainReader } from "../fast-path/plain-reader.ts";
+import { kvd } from "../schema.generated.js";
+
+/** Encodes a command as it is sent and stored. A retry must send the same bytes, because their hash identifies it. */
+export function encodeCommand(identity: RequestIdentity, operation: Operation): Uint8Array {
+  return writePlainPut(identity, operation) ?? encodeAnyCommand(identity, operation);
+}
+
+export function encodeAnyCommand(identity: RequestIdentity, operation: Operation): Uint8Array {
+  const payload = encodeOperation(operation);
+  const { client, sequence, acknowledged, deadlineMs } = identity;
+  return encodeBody(kvd.Command, { client, sequence, acknowledged, deadlineMs, payload });
+}
+
+/**
+ * Decodes a command, whose arrays are views of `bytes`, or says why it is malformed. Does not check the sizes of keys
+ * and values.
+ */
+export function decodeCommand(bytes: Uint8Array): Command | string {
+  return readPlainPut(new PlainReader(bytes), bytes.length) ?? decodeAnyCommand(bytes);
+}
+
+function decodeAnyCommand(bytes: Uint8Array): Command | string {
+  return decodeBytes(bytes, readCommand);
+}
+
+/** The value of a slot: stamps of cluster and wall time in ms, and the commands as their clients encoded them. */
+export function encodeBatch(
+  { stampMs, wallMs, stampBallot, bindings, binds }: Omit<Batch, "commands">,
+  commands: readonly Uint8Array[],
+): Uint8Array {
+  const body = { stampMs, wallMs, stampBallot, bindings: bindings ?? null, binds: binds ?? null };
+  return encodeBody(kvd.Batch, { ...body, commands: commands as Uint8Array[] });
+}
+
+/**
+ * Decodes a batch, whose arrays are views of `bytes`, or says why it is malformed. One malformed command makes the
+ * whole batch malformed.
+ */
+export function decodeBatch(bytes: Uint8Array): Batch | string {
+  return readPlainBatch(bytes, decodeAnyCommand) ?? decodeBytes(bytes, readBatch);
+}
+
+function readBatch(reader: protobuf.Reader): Batch {
+  const body = kvd.Batch.decode(reader);
+  if (body.commands.length > BATCH_COMMANDS_MAX)
+    malformed(`a batch has too many commands: ${body.commands.length}`);
+  return {
+    stampMs: countField(body.stampMs, "stamp"),
+    wallMs: amountField(body.wallMs, "wall time"),
+    stampBallot: ballotField(body.stampBallot, "ballot of the stamp"),
+    commands: body.commands.map(commandField),
+    ...(body.bindings.length > 0 && { bindings: body.bindings }),
+    ...(body.binds && { binds: true }),
+  };
+}
+
+function commandField(bytes: Uint8Array): Command {
+  const command = decodeAnyCommand(bytes);
+  return typeof command === "string" ? malformed(command) : command;
+}
+
+function readCommand(reader: protobuf.Reader): Command {
+  const body = kvd.Command.decode(reader);
+  const operation = decodeBytes(body.payload, readOperation);
+  if (typeof operation === "string") malformed(operation);
+  return { identity: identityField(body), operation, payload: body.payload };
+}
+
+function identityField(body: kvd.Command): RequestIdentity {
+  const sequence = positiveField(body.sequence, "sequence");
+  const acknowledged = countField(body.acknowledged, "acknowledged");
+  if (acknowledged >= sequence)
+    malformed(`request ${sequence} acknowledges all requests up to ${acknowledged}, which includes itself`);
+  const deadlineMs = countField(body.deadlineMs, "deadline");
+  countField(deadlineMs + RESULT_GRACE_MS, "end of the grace period");
+  return { client: sizedField(body.client, CLIENT_BYTES, "client id"), sequence, acknowledged, deadlineMs };
+}

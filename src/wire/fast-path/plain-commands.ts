@@ -1,0 +1,147 @@
+import { copyBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
+import { isBallot } from "../../base/ids.ts";
+import { BATCH_COMMANDS_MAX, MESSAGE_BYTES_MAX, RESULT_GRACE_MS } from "../../base/limits.ts";
+import {
+  type Batch,
+  CLIENT_BYTES,
+  type Command,
+  isPlainPut,
+  type Operation,
+  type PlainBatch,
+  type PlainCommand,
+  type RequestIdentity,
+} from "../../kv/command.ts";
+import { put } from "../../kv/operations/put.ts";
+import { PlainReader } from "./plain-reader.ts";
+import { fieldBytes, PLAIN_WRITER } from "./plain-writer.ts";
+
+// Batches and puts without options, each in one pass. Readers return undefined for all other bytes.
+
+/** Numbers and wire types of the fields in kvd.proto, and of those that `put` declares. */
+const BATCH = { stampMs: 9, wallMs: 17, command: 26, stampBallot: 33, bindings: 42, binds: 48 } as const;
+const COMMAND = { client: 10, sequence: 17, acknowledged: 25, deadlineMs: 33, payload: 42 } as const;
+const PUT = { key: 10, value: 18 } as const;
+
+/** Undefined for any other operation. */
+export function writePlainPut(
+  { client, sequence, acknowledged, deadlineMs }: RequestIdentity,
+  operation: Operation,
+): Uint8Array | undefined {
+  if (operation.kind !== "put" || operation.previous || !isPlainPut(operation)) return undefined;
+  const { key, value } = operation;
+  return PLAIN_WRITER.begin(client.length + key.length + value.length)
+    .bytes(COMMAND.client, client)
+    .double(COMMAND.sequence, sequence)
+    .double(COMMAND.acknowledged, acknowledged)
+    .double(COMMAND.deadlineMs, deadlineMs)
+    .enter(COMMAND.payload, 1 + fieldBytes(key) + fieldBytes(value))
+    .byte(put.type)
+    .bytes(PUT.key, key)
+    .bytes(PUT.value, value)
+    .finish();
+}
+
+/** `decodeOther` reads the commands that are no plain puts. */
+export function readPlainBatch(
+  bytes: Uint8Array,
+  decodeOther: (bytes: Uint8Array) => Command | string,
+): Batch | undefined {
+  const reader = new PlainReader(bytes);
+  const stampMs = reader.count(BATCH.stampMs);
+  const wallMs = reader.amount(BATCH.wallMs);
+  const commands: Command[] = [];
+  for (let end = reader.enter(BATCH.command); end > 0; end = reader.enter(BATCH.command)) {
+    const start = reader.at;
+    const command = readPlainPut(reader, end) ?? decodeOther(bytes.subarray(start, end));
+    if (typeof command === "string" || commands.push(command) > BATCH_COMMANDS_MAX) return undefined;
+    reader.at = end;
+  }
+  const stampBallot = reader.count(BATCH.stampBallot);
+  const bound = readBindings(reader);
+  if (!reader.isWhole || !isBallot(stampBallot)) return undefined;
+  return { stampMs, wallMs, stampBallot, commands, ...bound };
+}
+
+function readBindings(reader: PlainReader): Pick<Batch, "bindings" | "binds"> {
+  const bindings = reader.view(BATCH.bindings);
+  const bound = bindings.length > 0 ? { bindings } : {};
+  return reader.has(BATCH.binds, 1) ? { ...bound, binds: true } : bound;
+}
+
+/** A batch of plain puts as offsets, without a view or a command for each. */
+export function scanPlainPuts(bytes: Uint8Array): PlainBatch | undefined {
+  const reader = new PlainReader(bytes);
+  const stampMs = reader.count(BATCH.stampMs);
+  reader.amount(BATCH.wallMs);
+  const puts: PlainCommand[] = [];
+  for (let end = reader.enter(BATCH.command); end > 0; end = reader.enter(BATCH.command)) {
+    const scanned = scanPlainPut(reader, end);
+    if (scanned === undefined || puts.push(scanned) > BATCH_COMMANDS_MAX) return undefined;
+  }
+  const stampBallot = reader.count(BATCH.stampBallot);
+  const bound = readBindings(reader);
+  if (puts.length === 0 || !reader.isWhole || !isBallot(stampBallot)) return undefined;
+  return {
+    stampMs,
+    stampBallot,
+    bytes,
+    view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
+    puts,
+    ...bound,
+  };
+}
+
+/** The command from the reader's place to `end`. */
+export function readPlainPut(reader: PlainReader, end: number): Command | undefined {
+  const scanned = scanPlainPut(reader, end);
+  if (scanned === undefined) return undefined;
+  const { bytes } = reader;
+  const { identity, payloadStart, keyStart, keyEnd, valueStart } = scanned;
+  const key = viewOf(bytes, keyStart, keyEnd);
+  return {
+    identity,
+    operation: { kind: "put", key, value: viewOf(bytes, valueStart, end), previous: false },
+    payload: bytes.subarray(payloadStart, end),
+  };
+}
+
+function scanPlainPut(reader: PlainReader, end: number): PlainCommand | undefined {
+  const identity = readIdentity(reader);
+  if (identity === undefined || reader.enter(COMMAND.payload) !== end || end > MESSAGE_BYTES_MAX)
+    return undefined;
+  const payloadStart = reader.at;
+  if (reader.bytes[reader.at++] !== put.type) return undefined;
+  const keyStart = skipField(reader, PUT.key);
+  const keyEnd = reader.at;
+  const valueStart = skipField(reader, PUT.value);
+  return reader.at === end ? { identity, payloadStart, keyStart, keyEnd, valueStart, end } : undefined;
+}
+
+/** Moves past a field with a length, and returns where its content starts. An absent field is empty. */
+function skipField(reader: PlainReader, tag: number): number {
+  const end = reader.enter(tag);
+  const start = reader.at;
+  if (end > start) reader.at = end;
+  return start;
+}
+
+/** An empty view would keep all of the memory alive. */
+function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  return start === end ? EMPTY_BYTES : bytes.subarray(start, end);
+}
+
+/** Consecutive commands of one client share this copy. */
+let lastClient: Uint8Array = new Uint8Array(CLIENT_BYTES);
+
+function readIdentity(reader: PlainReader): RequestIdentity | undefined {
+  const end = reader.enter(COMMAND.client);
+  const { bytes, at } = reader;
+  if (end !== at + CLIENT_BYTES) return undefined;
+  if (!hasBytesAt(bytes, at, lastClient)) lastClient = copyBytes(bytes.subarray(at, end));
+  reader.at = end;
+  const sequence = reader.count(COMMAND.sequence);
+  const acknowledged = reader.count(COMMAND.acknowledged);
+  const deadlineMs = reader.count(COMMAND.deadlineMs);
+  const isValid = acknowledged < sequence && deadlineMs + RESULT_GRACE_MS <= Number.MAX_SAFE_INTEGER;
+  return isValid ? { client: lastClient, sequence, acknowledged, deadlineMs } : undefined;
+}

@@ -1,0 +1,66 @@
+import type { GroupId, NodeId } from "../../base/ids.ts";
+import type { LeaderHint } from "../status-messages.ts";
+
+/** What a member's disk holds at least of one group's log, according to its own messages. */
+export interface Witness {
+  readonly group: GroupId;
+  /** The highest ballot that it has promised, and the highest at which it has accepted a value. */
+  readonly promised: number;
+  readonly accepted: number;
+  /** One past its highest slot. */
+  readonly end: number;
+}
+
+/** The first message between two members. The responder answers with its own. */
+export interface PeerHello {
+  readonly kind: "peer";
+  readonly clusterId: Uint8Array;
+  readonly node: NodeId;
+  readonly incarnation: Uint8Array;
+  readonly startCount: number;
+  /** 8 random bytes of the process: an equal startCount with another nonce is a clone. */
+  readonly nonce: Uint8Array;
+  /** The highest promise and accepted ballot that the sender ever had from the recipient, 0 when none (witness). */
+  readonly witnessPromised: number;
+  readonly witnessAccepted: number;
+  /** One past the highest slot that the recipient ever told the sender is on its disk, 0 when none. */
+  readonly witnessEnd: number;
+  /** The same for the groups besides home in which the recipient has voted last. */
+  readonly groupWitnesses: readonly Witness[];
+  /** The sender has started from a copy of its directory, and has not met all voters since. */
+  readonly isCopy: boolean;
+  /** Absent for a node before 0.3.0, which ignores the bindings of a batch. */
+  readonly knowsBindings?: true;
+}
+
+/** A client's first message. An empty `clusterId` accepts any cluster. */
+export interface ClientHello {
+  readonly kind: "client";
+  readonly clusterId: Uint8Array;
+}
+
+export type Hello = PeerHello | ClientHello;
+
+export type HelloReply =
+  | PeerHello
+  | {
+      readonly kind: "welcome";
+      readonly clusterId: Uint8Array;
+      readonly node: string;
+      /** The current cluster time, from which the client computes deadlines. */
+      readonly timeMs: number;
+      readonly leader: LeaderHint | undefined;
+      readonly members: readonly LeaderHint[];
+    }
+  | { readonly kind: "refused"; readonly code: RefusalCode; readonly message: string };
+
+/** Why a handshake was refused. `amnesia`, `clone`, `removed` and `foreign` are final for a member: it must stop. */
+export type RefusalCode =
+  | "foreign"
+  | "unknown_node"
+  | "removed"
+  | "amnesia"
+  | "clone"
+  | "stale_start"
+  | "version"
+  | "busy";

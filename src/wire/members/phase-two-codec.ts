@@ -1,0 +1,164 @@
+import type protobuf from "protobufjs/minimal.js";
+import type { GroupId, Slot } from "../../base/ids.ts";
+import { PAGE_SLOTS_MAX } from "../../base/limits.ts";
+import type {
+  AcceptedMessage,
+  AcceptMessage,
+  HeartbeatAckMessage,
+  HeartbeatMessage,
+  Progress,
+} from "../../paxos/messages.ts";
+import { amountField, countField, malformed, positiveField, slotField, usedBallotField } from "../fields.ts";
+import { encodePayload, MESSAGE_TYPE } from "../payload.ts";
+import type { Piggyback } from "./received.ts";
+import { type Received, received, stateBody, stateField } from "./received.ts";
+import { kvd } from "../schema.generated.js";
+import { valueField, valueKindNumber } from "./value-codec.ts";
+
+export function encodeAccept(group: GroupId, { ballot, slot, chosen, value }: AcceptMessage): Uint8Array {
+  const body = { group, ballot, slot, chosen, valueKind: valueKindNumber(value), value: value.bytes };
+  return encodePayload(MESSAGE_TYPE.accept, kvd.Accept, body);
+}
+
+export function decodeAccept(reader: protobuf.Reader): Received {
+  const body = kvd.Accept.decode(reader);
+  return received(body.group, {
+    kind: "accept",
+    ballot: usedBallotField(body.ballot, "ballot"),
+    slot: slotField(body.slot, "slot"),
+    chosen: slotField(body.chosen, "chosen"),
+    value: valueField(body.valueKind, body.value),
+  });
+}
+
+export function encodeAccepted(group: GroupId, message: AcceptedMessage): Uint8Array {
+  const { ballot, progress } = message;
+  const body = { group, ballot, slots: message.slots as Slot[], ...progress };
+  return encodePayload(MESSAGE_TYPE.accepted, kvd.Accepted, body);
+}
+
+export function decodeAccepted(reader: protobuf.Reader): Received {
+  const body = kvd.Accepted.decode(reader);
+  return received(body.group, {
+    kind: "accepted",
+    ballot: usedBallotField(body.ballot, "ballot"),
+    slots: slotsField(body.slots),
+    progress: progressField(body),
+  });
+}
+
+/** `timeMs` is the leader's cluster time. `state` is a hash of the state that a majority agrees on. */
+export function encodeHeartbeat(
+  group: GroupId,
+  message: HeartbeatMessage,
+  { timeMs, state, rests, durableEnd }: Piggyback,
+): Uint8Array {
+  const { ballot, round, chosen, digest, durableEverywhere, serving, leaseMs, settled } = message;
+  const { stateAt, stateHash } = stateBody(state);
+  // Field by field, because every linearizable read pays for this.
+  const body = {
+    group,
+    ballot,
+    round,
+    chosen,
+    digest,
+    durableEverywhere,
+    serving,
+    timeMs,
+    leaseMs,
+    settled,
+    stateAt,
+    stateHash,
+    rests,
+    durableEnd,
+  };
+  return encodePayload(MESSAGE_TYPE.heartbeat, kvd.Heartbeat, body);
+}
+
+export function decodeHeartbeat(reader: protobuf.Reader): Received {
+  const body = kvd.Heartbeat.decode(reader);
+  const message: HeartbeatMessage = {
+    kind: "heartbeat",
+    ballot: usedBallotField(body.ballot, "ballot"),
+    round: countField(body.round, "round"),
+    chosen: slotField(body.chosen, "chosen"),
+    digest: body.digest,
+    durableEverywhere: slotField(body.durableEverywhere, "durable everywhere"),
+    serving: body.serving,
+    leaseMs: amountField(body.leaseMs, "lease"),
+    settled: positiveField(body.settled, "settled epoch"),
+  };
+  return received(body.group, message, {
+    timeMs: amountField(body.timeMs, "cluster time"),
+    state: stateField(body),
+    rests: body.rests,
+    durableEnd: slotField(body.durableEnd, "durable end"),
+  });
+}
+
+/** `state` is the hash of the sender's state. */
+export function encodeHeartbeatAck(
+  group: GroupId,
+  message: HeartbeatAckMessage,
+  { state, rests }: Piggyback,
+): Uint8Array {
+  const { ballot, round, digest, granted, progress } = message;
+  const { learned, stateDurable, writeAgeMs, epoch } = progress;
+  const { stateAt, stateHash } = stateBody(state);
+  const body = {
+    group,
+    ballot,
+    round,
+    digest,
+    granted,
+    learned,
+    stateDurable,
+    writeAgeMs,
+    epoch,
+    stateAt,
+    stateHash,
+    rests,
+  };
+  return encodePayload(MESSAGE_TYPE["heartbeat-ack"], kvd.HeartbeatAck, body);
+}
+
+export function decodeHeartbeatAck(reader: protobuf.Reader): Received {
+  const body = kvd.HeartbeatAck.decode(reader);
+  const message: HeartbeatAckMessage = {
+    kind: "heartbeat-ack",
+    ballot: usedBallotField(body.ballot, "ballot"),
+    round: countField(body.round, "round"),
+    digest: body.digest,
+    granted: body.granted,
+    progress: progressField(body),
+  };
+  return received(body.group, message, {
+    timeMs: 0,
+    state: stateField(body),
+    rests: body.rests,
+    durableEnd: 0,
+  });
+}
+
+/** Checks that the slots ascend and that there is at least one. Reuses the decoder's array. */
+function slotsField(slots: number[]): readonly Slot[] {
+  if (slots.length === 0 || slots.length > PAGE_SLOTS_MAX)
+    malformed(`${slots.length} slots accepted at once`);
+  let previous = -1;
+  for (const [index, value] of slots.entries()) {
+    const slot = slotField(value, "slot");
+    if (slot <= previous) malformed(`slots are out of order: slot ${slot} after slot ${previous}`);
+    slots[index] = slot;
+    previous = slot;
+  }
+  return slots as Slot[];
+}
+
+function progressField(body: Readonly<Record<keyof Progress, number>>): Progress {
+  return {
+    learned: slotField(body.learned, "learned"),
+    stateDurable: slotField(body.stateDurable, "state durable"),
+    writeAgeMs: amountField(body.writeAgeMs, "write age"),
+    epoch: positiveField(body.epoch, "epoch"),
+  };
+}

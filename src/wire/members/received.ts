@@ -1,0 +1,54 @@
+import type { GroupId, Slot } from "../../base/ids.ts";
+import type { Message } from "../../paxos/messages.ts";
+import { countField, groupField, slotField } from "../fields.ts";
+
+/** The hash of a state at a watermark. */
+export interface StatePoint {
+  readonly at: Slot;
+  readonly hash: number;
+}
+
+/** The fields of the runtime that travel with heartbeats and their acknowledgements. */
+export interface Piggyback {
+  /** The sender's cluster time, ms: with a heartbeat; otherwise 0. */
+  readonly timeMs: number;
+  /** The majority's hash in a heartbeat, the sender's in its acknowledgement, and otherwise undefined. */
+  readonly state: StatePoint | undefined;
+  /** Whether a heartbeat offers a rest, or its acknowledgement agrees to one. */
+  readonly rests: boolean;
+  /** One past the highest slot on the leader's own disk, in a heartbeat; otherwise 0. */
+  readonly durableEnd: number;
+}
+
+/** For all other messages. */
+export const NO_PIGGYBACK: Piggyback = { timeMs: 0, state: undefined, rests: false, durableEnd: 0 };
+
+/** A decoded message of a member. */
+export interface Received extends Piggyback {
+  readonly group: GroupId;
+  readonly message: Message;
+}
+
+export function received(
+  group: number,
+  message: Message,
+  { timeMs, state, rests, durableEnd } = NO_PIGGYBACK,
+): Received {
+  return { group: groupField(group), message, timeMs, state, rests, durableEnd };
+}
+
+interface StateBody {
+  readonly stateAt: number;
+  readonly stateHash: number;
+}
+
+/** Watermark 0 means that no state is reported. */
+export function stateBody(state: StatePoint | undefined): StateBody {
+  return { stateAt: state?.at ?? 0, stateHash: state?.hash ?? 0 };
+}
+
+/** The inverse of `stateBody`. */
+export function stateField({ stateAt, stateHash }: StateBody): StatePoint | undefined {
+  if (stateAt === 0) return undefined;
+  return { at: slotField(stateAt, "watermark"), hash: countField(stateHash, "state hash") };
+}

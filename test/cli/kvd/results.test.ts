@@ -1,0 +1,22 @@
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import t from "tap";
+
+const KVD = join(import.meta.dirname, "../../../../bin/kvd");
+
+t.test("kvd prints JSON for -o json, but not for the clients' KVD_OUTPUT", async (t) => {
+  const options = {
+    cwd: t.testdir(),
+    env: { PATH: process.env["PATH"], KVD_OUTPUT: "json" },
+    encoding: "utf8",
+  } as const;
+  const kvd = (line: string) => execFileSync(KVD, line.split(" "), options);
+  const json = (line: string) => JSON.parse(kvd(`${line} -o json`));
+  t.match(json("init --single --data-dir node"), { kind: "init", outcome: "created" });
+  t.match(kvd("init --single --data-dir node --if-missing"), /node: left as it is\n$/);
+  t.match(json("move n1=127.0.0.1:7500 --data-dir node"), {
+    members: [{ name: "n1", address: "127.0.0.1:7500" }],
+  });
+  t.match(json("key new private").public_key, /^[0-9a-f]{64}$/);
+  t.match(json("--print-config --data-dir node").settings, [{ key: String, origin: String }]);
+});

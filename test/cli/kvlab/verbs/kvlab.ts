@@ -1,0 +1,24 @@
+import { readFileSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
+import { KVLAB } from "../../../../src/cli/kvlab.ts";
+import { runProgram } from "../../../../src/cli/shared/program/program.ts";
+import type { Execution, Moment } from "../../../../src/view/execution.ts";
+import { placeOf } from "../../../../src/view/place.ts";
+import { Timeline } from "../../../../src/view/timeline.ts";
+import { FakeTerminal } from "../../fake-terminal.ts";
+
+/** Runs kvlab in this process. */
+export async function kvlab(...argv: string[]) {
+  const terminal = new FakeTerminal();
+  const status = await runProgram(KVLAB, argv, terminal);
+  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+}
+
+/** The moment at which the debugger in this file opens. */
+export function openingMoment(path: string): Moment {
+  const packed = /type="application\/gzip">([^<]*)/.exec(readFileSync(path, "utf8"))?.[1] ?? "";
+  const timeline = new Timeline(
+    JSON.parse(gunzipSync(Buffer.from(packed, "base64")).toString()) as Execution,
+  );
+  return timeline.moment(placeOf("", timeline).cursor);
+}

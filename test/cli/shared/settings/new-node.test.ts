@@ -1,0 +1,85 @@
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import t from "tap";
+import { NODE_OPTIONS } from "../../../../src/cli/shared/settings/new-node.ts";
+import { KVADM } from "../../../../src/cli/kvadm.ts";
+import { KVD } from "../../../../src/cli/kvd.ts";
+import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { parseNodeKeys } from "../../../../src/cli/shared/settings/node-keys-text.ts";
+import { FakeTerminal } from "../../fake-terminal.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "kvd-new-node-"));
+t.teardown(() => rmSync(dir, { recursive: true, force: true }));
+const at = (...names: string[]) => join(dir, ...names);
+
+async function run(program: Program, ...argv: string[]) {
+  const terminal = new FakeTerminal();
+  const status = await runProgram(program, argv, terminal);
+  return { status, stdout: terminal.stdout, stderr: terminal.stderr };
+}
+
+t.test("each machine's file makes its node, with keys that only the owner reads", async (t) => {
+  const made = await run(KVADM, "cluster", "new", "n1=10.0.0.1", "n2=kv.example:7500", "--out", at("prod"));
+  t.match(made, {
+    status: 0,
+    stdout: /kvd init n2\.node .*\n(.*\n)*then, here: kvcli -E 10\.0\.0\.1 --key-file/,
+  });
+  t.match(await run(KVADM, "cluster", "new", "n1=10.0.0.1", "--out", at("prod")), { status: 9 });
+  t.match(await run(KVD, "init", at("prod", "n2.node"), "--data-dir", at("n2")), {
+    status: 0,
+    stdout: /node n2 of cluster/,
+  });
+  const keys = parseNodeKeys(readFileSync(at("n2", "keys"), "utf8"));
+  t.match(keys, { pairs: [{}], clusterKeys: [{}], founder: { id: "admin" } });
+});
+
+t.test("a repeated init changes nothing, and detects the directory of another node", async (t) => {
+  const again = (file: string) => run(KVD, "init", at("prod", file), "--data-dir", at("n2"), "--if-missing");
+  t.match(await again("n2.node"), { status: 0, stdout: /left as it is/ });
+  t.match(await again("n1.node"), { status: 8, stderr: /holds a node other than n1/ });
+});
+
+t.test("a file that every user can read makes nothing", async (t) => {
+  chmodSync(at("prod", "n1.node"), 0o644);
+  const refused = await run(KVD, "init", at("prod", "n1.node"), "--data-dir", at("n1"));
+  t.match(refused, { status: 9, stderr: /chmod o= / });
+  t.notOk(existsSync(at("n1")));
+  chmodSync(at("prod", "n1.node"), 0o600);
+});
+
+t.test("a new file system counts as empty, though it has a lost+found", async (t) => {
+  mkdirSync(at("disk", "lost+found"), { recursive: true });
+  t.match(await run(KVD, "init", at("prod", "n1.node"), "--data-dir", at("disk")), { status: 0 });
+  t.match(await run(KVD, "init", at("prod", "n1.node"), "--data-dir", at("disk"), "--if-missing"), {
+    status: 0,
+    stdout: /left as it is/,
+  });
+  t.ok(existsSync(at("disk", "lost+found")));
+});
+
+t.test("a machine can keep its private key to itself", async (t) => {
+  const pair = await run(KVD, "key", "new", at("own.private"));
+  t.match(pair, { status: 0, stdout: /^[0-9a-f]{64}\n$/ });
+  t.match(await run(KVD, "key", "new", at("own.private")), { status: 9, stderr: /exists already/ });
+  const member = `n1=10.0.0.1=${pair.stdout.trim()}`;
+  t.match(await run(KVADM, "cluster", "new", member, "-f", at("c.yaml")), { status: 2, stderr: /--out DIR/ });
+  t.match(await run(KVADM, "cluster", "new", member, "--out", at("own")), { status: 0 });
+  const init = (...more: string[]) =>
+    run(KVD, "init", at("own", "n1.node"), "--data-dir", at("own-1"), ...more);
+  t.match(await init(), { status: 2, stderr: /--node-key FILE/ });
+  writeFileSync(at("other.private"), "0".repeat(64), { mode: 0o600 });
+  t.match(await init("--node-key", at("other.private")), {
+    status: 2,
+    stderr: /does not match the public key/,
+  });
+  t.match(await init("--node-key", at("own.private")), { status: 0 });
+});
+
+t.test("the file of a node says all of it: no other option that names a node goes with it", async (t) => {
+  for (const option of ["cluster", "node", "listen"]) {
+    t.ok(NODE_OPTIONS[option]);
+    const refused = await run(KVD, "init", at("prod", "n1.node"), `--${option}`, "x", "--data-dir", at("x"));
+    t.match(refused, { status: 2, stderr: /cannot be used with/ }, option);
+  }
+});

@@ -1,0 +1,82 @@
+import t from "tap";
+import { present } from "../../../src/base/assert.ts";
+import type { KvdError } from "../../../src/base/errors.ts";
+import { parseRequestId } from "../../../src/client/arguments/request-id.ts";
+import { type Intercept, refusal, threeNodes } from "../world.ts";
+
+const INCR = { op: "incr", argument: 5 } as const;
+
+function scene() {
+  const { world, nodes } = threeNodes();
+  const failed = (call: Promise<unknown>): Promise<KvdError> =>
+    world.resolve(
+      call.then(
+        () => Promise.reject(new Error("it succeeded")),
+        (error: KvdError) => error,
+      ),
+    );
+  const everywhere = (intercept: Intercept): void => {
+    for (const node of nodes) node.intercept = intercept;
+  };
+  return { world, nodes, client: world.client({ timeoutMs: 300, repeatableMs: 60_000 }), failed, everywhere };
+}
+
+t.test("a call that repeats an applied write under its id never says not applied", async (t) => {
+  const { world, nodes, client, failed, everywhere } = scene();
+  everywhere(() => "execute-and-drop");
+  const requestId = present(
+    parseRequestId((await failed(client.modify("n", INCR))).requestId ?? ""),
+    "an id",
+  );
+  t.equal(world.revision, 1);
+  const { client: id, sequence } = requestId;
+  for (const again of [{ requestId }, { identity: { client: id, sequence, repeatableMs: 60_000 } }]) {
+    const other = world.client({ timeoutMs: 300 });
+    const repeat = async (more = {}, by = other) =>
+      (await failed(by.modify("n", INCR, { ...again, ...more }))).failure;
+    for (const code of ["no_space", "forbidden", "overloaded", "no_leader", "deadline_too_far"] as const) {
+      everywhere(() => refusal(code, "not_applied", "refused"));
+      t.match(await repeat(), { code, outcome: "unknown" });
+    }
+    t.match(await repeat({ signal: AbortSignal.abort() }), { outcome: "unknown" });
+    const reader = other.limitedTo({ id: "web", role: "read-only", prefix: new Uint8Array() });
+    t.match(await repeat({}, reader), { code: "forbidden", outcome: "unknown" });
+    other.close();
+    t.match(await repeat(), { code: "unavailable", outcome: "unknown" });
+    for (const node of nodes) node.isFrozen = true;
+    t.match(await repeat({}, world.client({ timeoutMs: 300 })), { code: "unavailable", outcome: "unknown" });
+    for (const node of nodes) node.isFrozen = false;
+  }
+  everywhere(() => undefined);
+  t.match(await world.resolve(world.client().modify("n", INCR, { requestId })), { repeated: true });
+  t.equal(world.revision, 1);
+});
+
+t.test("the log's own refusal of a repeated call is certain", async (t) => {
+  const { client, failed } = scene();
+  const requestId = { client: new Uint8Array(16), sequence: 1, deadlineMs: 1_060_000 };
+  const { failure } = await failed(client.put("k", "v", { ifRevision: 7, requestId }));
+  t.match(failure, { code: "condition_failed", outcome: "not_applied" });
+});
+
+t.test("a change of members or keys that gets no answer may have been made", async (t) => {
+  const { nodes, client, failed, everywhere } = scene();
+  everywhere(() => "drop");
+  const change = { epoch: 1, step: { kind: "remove", name: "n3" } } as const;
+  t.equal((await failed(client.operator.changeMembers(change))).failure.outcome, "unknown");
+  const dry = await failed(client.operator.changeMembers({ ...change, dryRun: true }));
+  t.equal(dry.failure.outcome, "not_applied");
+  const keys = await failed(client.operator.changeKeys(nodes[0].address, { kind: "new-pair" }));
+  t.equal(keys.failure.outcome, "unknown");
+});
+
+t.test("a client whose call was refused is idle afterwards", async (t) => {
+  const { world, nodes, client, failed } = scene();
+  await failed(client.put("k", "v", { ifRevision: 7 }));
+  const before = nodes.map((node) => node.received.length);
+  await world.run(3_000);
+  t.same(
+    nodes.map((node) => node.received.length),
+    before,
+  );
+});

@@ -1,0 +1,28 @@
+import { strictEqual } from "node:assert/strict";
+import { crc32 } from "node:zlib";
+import fc from "fast-check";
+import t from "tap";
+import { crc32Within, joinedCrc32 } from "../../../src/kv/fast-path/crc-parts.ts";
+
+t.test("the checksum of a part is that of zlib", async () => {
+  fc.assert(
+    fc.property(
+      fc.uint8Array({ minLength: 8, maxLength: 200 }),
+      fc.nat(4),
+      fc.nat(4),
+      (bytes, start, rest) => {
+        const end = bytes.length - rest;
+        strictEqual(crc32Within(new DataView(bytes.buffer), start, end), crc32(bytes.subarray(start, end)));
+      },
+    ),
+  );
+});
+
+t.test("joined checksums are the checksum of the joined bytes", async () => {
+  fc.assert(
+    fc.property(fc.uint8Array(), fc.oneof(fc.nat(300), fc.nat(2 ** 21)), (first, length) => {
+      const second = new Uint8Array(length).fill(length);
+      strictEqual(joinedCrc32(crc32(first), crc32(second), length), crc32(Buffer.concat([first, second])));
+    }),
+  );
+});

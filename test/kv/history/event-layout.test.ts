@@ -1,0 +1,36 @@
+import t from "tap";
+import { LayoutError } from "../../../src/base/layout.ts";
+import { decodeEvents, encodeEvents } from "../../../src/kv/history/event-layout.ts";
+import { decodeTombstone } from "../../../src/storage/format/tombstone-rows.ts";
+
+const EVENTS = [
+  {
+    key: Uint8Array.of(1),
+    revision: 2 ** 40,
+    record: {
+      value: Uint8Array.of(7, 8),
+      createRevision: 5,
+      modRevision: 2 ** 40,
+      version: 3,
+      leaseId: 2 ** 50,
+    },
+    previousRevision: 2 ** 39,
+  },
+  { key: Uint8Array.of(0xff, 0), revision: 2 ** 40 + 1, record: undefined, previousRevision: 0 },
+];
+
+t.test("changes are read as they were written", async (t) => {
+  const row = encodeEvents(EVENTS);
+  t.same(row.subarray(0, 9), new Uint8Array(9));
+  const body = row.subarray(9);
+  t.same(decodeEvents(body), EVENTS);
+  t.same([...body.subarray(0, 8)], [0, 0, 0, EVENTS.length, 0, 0, 0, 1], "changes and deletes are counted");
+});
+
+t.test("a body that ends early, or late, is refused", async (t) => {
+  const body = encodeEvents(EVENTS).subarray(9);
+  for (let length = 0; length < body.length; length++)
+    t.throws(() => decodeEvents(body.subarray(0, length)), LayoutError);
+  t.throws(() => decodeEvents(Uint8Array.of(...body, 0)), LayoutError);
+  t.throws(() => decodeTombstone(new Uint8Array(7)), LayoutError);
+});

@@ -1,0 +1,139 @@
+import { deepStrictEqual } from "node:assert/strict";
+import fc from "fast-check";
+import t from "tap";
+import { present } from "../../../src/base/assert.ts";
+import { concatBytes } from "../../../src/base/bytes.ts";
+import {
+  decodeAnyReply,
+  decodeAnyRequest,
+  encodeAnyReply,
+  encodeReply,
+  encodeRequest,
+} from "../../../src/wire/client-codec.ts";
+import {
+  decodeBatch,
+  decodeCommand,
+  encodeAnyCommand,
+  encodeBatch,
+  encodeCommand,
+} from "../../../src/wire/commands/command-codec.ts";
+import { readPlainBatch } from "../../../src/wire/fast-path/plain-commands.ts";
+import { readPlainReply, writePlainReply } from "../../../src/wire/fast-path/plain-replies.ts";
+import { readPlainRequest, writePlainRequest } from "../../../src/wire/fast-path/plain-requests.ts";
+import type { Reply } from "../../../src/wire/reply-messages.ts";
+import type { Request } from "../../../src/wire/request-messages.ts";
+import { declarationOf } from "../../../src/wire/requests.ts";
+import { LINEARIZABLE, routedPayload, STALE } from "../../../src/wire/clients/shard-codec.ts";
+import { bal } from "../../contract/storage-fixture.ts";
+import { del, put } from "../../kv/test-state.ts";
+import { count, hint, identity, name, positive, record, reply, request, shape, slot } from "../arbitraries.ts";
+
+/** A field that no version knows. It leaves the bytes behind it to the general decoder. */
+const UNKNOWN = Uint8Array.of(15 * 8, 0);
+
+const BATCH = encodeBatch(
+  { stampMs: 5, wallMs: 1.5, stampBallot: bal(1) },
+  [put("a", "v".repeat(130)), put("b", ""), del("a"), put("c", "1", true), put("", "2")].map(
+    (operation, at) =>
+      encodeCommand(
+        { client: new Uint8Array(16).fill(at >> 1), sequence: at + 1, acknowledged: at, deadlineMs: 9 * at },
+        operation,
+      ),
+  ),
+);
+
+t.test("only commands that are no plain puts go to the general decoder", async (t) => {
+  let others = 0;
+  const batch = readPlainBatch(BATCH, (bytes) => {
+    others++;
+    return decodeCommand(bytes);
+  });
+  t.same([batch?.commands.length, others], [5, 2]);
+});
+
+function* variantsOf(bytes: Uint8Array) {
+  for (const [at, byte] of bytes.entries()) {
+    yield bytes.subarray(0, at);
+    for (const other of [byte + 1, byte - 1, byte ^ 0x80, 0, 10, 18, 26, 0x43, 0x7f, 0xff])
+      yield bytes.with(at, other);
+  }
+}
+
+/** Around the lengths at which a field's length takes another byte, and at which a message gets a block of its own. */
+const sized = fc
+  .constantFrom(0, 1, 120, 127, 128, 4000, 4097, 16_383, 16_384)
+  .map((length) => new Uint8Array(length).fill(length));
+const head = {
+  id: count,
+  applied: slot,
+  revision: count,
+  servedBy: name,
+  leader: fc.option(hint, { nil: undefined }),
+};
+const level = fc.constantFrom(LINEARIZABLE, STALE);
+const freshness = fc.oneof(level, shape({ level: fc.constant("stale" as const), ageMs: count }));
+const usualReply = fc
+  .tuple(shape(head), record, freshness, fc.boolean())
+  .map(([head, record, freshness, isPut]): Reply => {
+    const { modRevision: revision, createRevision, version } = record;
+    return isPut
+      ? {
+          ...head,
+          body: {
+            kind: "result",
+            result: { kind: "put", revision, createRevision, version, previous: undefined },
+          },
+        }
+      : { ...head, body: { kind: "record", record }, freshness };
+  });
+const usualRequest = fc
+  .tuple(count, positive, fc.uint8Array({ minLength: 1 }), level, fc.boolean())
+  .map(
+    ([id, timeoutMs, bytes, consistency, isPut]): Request =>
+      isPut
+        ? { kind: "mutate", id, timeoutMs, command: bytes, forwarded: false }
+        : { kind: "get", id, timeoutMs, key: bytes, consistency },
+  );
+
+t.test(
+  "plain messages have the bytes of the general encoders, also after later ones were written",
+  async () => {
+    const pairs = [
+      ...fc.sample(fc.tuple(identity, sized, sized), 200).map(([identity, key, value]) => {
+        const operation = { kind: "put", key, value, previous: false } as const;
+        return [encodeCommand(identity, operation), encodeAnyCommand(identity, operation)];
+      }),
+      ...fc.sample(fc.oneof(usualReply, reply), 400).map((one) => [encodeReply(one), encodeAnyReply(one)]),
+      ...fc
+        .sample(fc.oneof(usualRequest, request), 400)
+        .map((one) => [encodeRequest(one), routedPayload(declarationOf(one).encode(one), one)]),
+    ];
+    for (const [plain, general] of pairs) deepStrictEqual(plain, general);
+  },
+);
+
+t.test("whatever it reads of a changed or cut batch, the general decoder reads the same", async () => {
+  for (const bytes of variantsOf(BATCH)) {
+    const batch = readPlainBatch(bytes, decodeCommand);
+    if (batch !== undefined) deepStrictEqual(batch, decodeBatch(concatBytes([UNKNOWN, bytes])));
+  }
+});
+
+t.test(
+  "usual requests and replies are plain, and changed ones are read as the general decoder reads them",
+  async () => {
+    for (const [messages, readPlain, readAny] of [
+      [fc.sample(usualRequest, 20).map(writePlainRequest), readPlainRequest, decodeAnyRequest],
+      [fc.sample(usualReply, 20).map(writePlainReply), readPlainReply, decodeAnyReply],
+    ] as const) {
+      for (const message of messages) {
+        const whole = present(message, "it is plain");
+        deepStrictEqual(readPlain(whole), readAny(whole));
+        for (const bytes of variantsOf(whole)) {
+          const read = readPlain(bytes);
+          if (read !== undefined) deepStrictEqual(read, readAny(bytes));
+        }
+      }
+    }
+  },
+);
