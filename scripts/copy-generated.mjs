@@ -16,18 +16,8 @@ const files = (folder) =>
         .map((entry) => join(entry.parentPath, entry.name))
     : [];
 
-/**
- * In the protocol each `#name` becomes the plain property `_name`, once the compiler has checked its privacy. The
- * recorder can then copy a replica's whole state, and no class has to list its fields (recorder/checkpoint.ts).
- */
-function contentOf(path) {
-  const content = readFileSync(path);
-  const isProtocol = dirname(path) === join(FRESH, "src/paxos") && path.endsWith(".js");
-  return isProtocol ? Buffer.from(content.toString().replace(/#(?=[A-Za-z_])/g, "_")) : content;
-}
-
 function place(from, to) {
-  const content = contentOf(from);
+  const content = readFileSync(from);
   if (existsSync(to) && readFileSync(to).equals(content)) return;
   mkdirSync(dirname(to), { recursive: true });
   writeFileSync(`${to}.new`, content);

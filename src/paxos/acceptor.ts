@@ -38,69 +38,69 @@ export type AcceptVerdict = "accepted" | "postponed" | "rejected";
  * 2.5.
  */
 export class Acceptor {
-  readonly #log: Log;
-  readonly #outbox: Outbox;
-  readonly #ceiling: BallotCeiling;
-  readonly #progress: () => Progress;
-  #promised: Ballot;
-  #acceptedMax: Ballot;
+  private readonly _log: Log;
+  private readonly _outbox: Outbox;
+  private readonly _ceiling: BallotCeiling;
+  private readonly _progress: () => Progress;
+  private _promised: Ballot;
+  private _acceptedMax: Ballot;
 
   constructor(deps: AcceptorDeps, recovered: Pick<RecoveredLog, "promised" | "acceptedMax">) {
     assert(recovered.acceptedMax <= recovered.promised, "I6: nothing was accepted above the promise");
-    this.#log = deps.log;
-    this.#outbox = deps.outbox;
-    this.#ceiling = deps.ceiling;
-    this.#progress = deps.progress;
-    this.#promised = recovered.promised;
-    this.#acceptedMax = recovered.acceptedMax;
+    this._log = deps.log;
+    this._outbox = deps.outbox;
+    this._ceiling = deps.ceiling;
+    this._progress = deps.progress;
+    this._promised = recovered.promised;
+    this._acceptedMax = recovered.acceptedMax;
   }
 
   /** The promise in memory. Its write may not be on disk yet. */
   get promised(): Ballot {
-    return this.#promised;
+    return this._promised;
   }
 
   /** The highest ballot at which this node has ever accepted a value. */
   get acceptedMax(): Ballot {
-    return this.#acceptedMax;
+    return this._acceptedMax;
   }
 
   /** Promises `ballot`. The write goes into this step's batch. */
   promise(ballot: Ballot): void {
-    assert(ballot > this.#promised, "I4: promised never decreases");
-    this.#promised = ballot;
-    this.#ceiling.raise(ballot);
-    this.#outbox.writePromised(ballot);
+    assert(ballot > this._promised, "I4: promised never decreases");
+    this._promised = ballot;
+    this._ceiling.raise(ballot);
+    this._outbox.writePromised(ballot);
   }
 
   /** Answers phase 1a, or the request for a further page. Source: Lamport 2001, 2.2, phase 1(b). */
   onPrepare(from: NodeId, message: PrepareMessage): PrepareVerdict {
-    if (message.ballot < this.#promised || this.#refusesJump(message.ballot)) {
+    if (message.ballot < this._promised || this._refusesJump(message.ballot)) {
       this.reject(from, message.ballot, "prepare");
       return "rejected";
     }
-    const isNew = message.ballot > this.#promised;
+    const isNew = message.ballot > this._promised;
     if (isNew) this.promise(message.ballot);
-    this.#outbox.sendAfterWrites(from, this.#page(message.ballot, message.from));
+    this._outbox.sendAfterWrites(from, this._page(message.ballot, message.from));
     return isNew ? "promised" : "repeated";
   }
 
   /** Answers phase 2a. Source: Lamport 2001, 2.2, phase 2(b). */
   onAccept(from: NodeId, message: AcceptMessage): AcceptVerdict {
     const { ballot, slot, value } = message;
-    if (ballot < this.#promised) {
+    if (ballot < this._promised) {
       this.reject(from, ballot, "accept");
       return "rejected";
     }
-    if (this.#isTooFarAhead(slot)) return "postponed";
-    if (this.#isStale(message)) return "rejected";
-    if (ballot > this.#promised) this.promise(ballot);
-    if (slot >= this.#log.learned) this.#accept(ballot, slot, value);
-    this.#outbox.sendAfterWrites(from, {
+    if (this._isTooFarAhead(slot)) return "postponed";
+    if (this._isStale(message)) return "rejected";
+    if (ballot > this._promised) this.promise(ballot);
+    if (slot >= this._log.learned) this._accept(ballot, slot, value);
+    this._outbox.sendAfterWrites(from, {
       kind: "accepted",
       ballot,
       slots: [slot],
-      progress: this.#progress(),
+      progress: this._progress(),
     });
     return "accepted";
   }
@@ -109,26 +109,26 @@ export class Acceptor {
    * Accepts a proposal of this node's own proposer. It counts only once batch `outbox.sequence` is durable.
    */
   acceptOwn(ballot: Ballot, slot: Slot, value: Value): void {
-    assert(ballot === this.#promised, "I6: a proposer accepts only at its promised ballot");
-    this.#accept(ballot, slot, value);
+    assert(ballot === this._promised, "I6: a proposer accepts only at its promised ballot");
+    this._accept(ballot, slot, value);
   }
 
   /** Refuses at once: a promise binds even while it is still being written. */
   reject(to: NodeId, ballot: Ballot, of: RejectMessage["of"]): void {
-    this.#outbox.send(to, { kind: "reject", ballot, promised: this.#promised, of });
+    this._outbox.send(to, { kind: "reject", ballot, promised: this._promised, of });
   }
 
-  #refusesJump(ballot: Ballot): boolean {
-    if (!this.#ceiling.isJump(ballot)) return false;
-    if (this.#ceiling.shouldAlarm(ballot)) {
-      this.#outbox.notice({ kind: "alarm", text: `refused a Prepare whose round jumps too far: ${ballot}` });
+  private _refusesJump(ballot: Ballot): boolean {
+    if (!this._ceiling.isJump(ballot)) return false;
+    if (this._ceiling.shouldAlarm(ballot)) {
+      this._outbox.notice({ kind: "alarm", text: `refused a Prepare whose round jumps too far: ${ballot}` });
     }
     return true;
   }
 
-  #isTooFarAhead(slot: Slot): boolean {
-    const ahead = slot - this.#log.learned;
-    return ahead >= AHEAD_SLOTS_MAX || (ahead > 0 && this.#log.aheadBytes > AHEAD_BYTES_MAX);
+  private _isTooFarAhead(slot: Slot): boolean {
+    const ahead = slot - this._log.learned;
+    return ahead >= AHEAD_SLOTS_MAX || (ahead > 0 && this._log.aheadBytes > AHEAD_BYTES_MAX);
   }
 
   /**
@@ -139,18 +139,18 @@ export class Acceptor {
    * a yes could complete a second quorum (I7). A damaged or missing record proves nothing either. No reply is
    * needed: a quorum has promised a higher ballot, and its members will tell the stale leader.
    */
-  #isStale({ ballot, slot, value }: AcceptMessage): boolean {
-    if (slot >= this.#log.learned) return false;
-    const held = this.#log.read(slot);
+  private _isStale({ ballot, slot, value }: AcceptMessage): boolean {
+    if (slot >= this._log.learned) return false;
+    const held = this._log.read(slot);
     if (held === undefined || held === "damaged") return true;
     if (equalValues(held.value, value)) return false;
     assert(held.chosen || held.ballot !== ballot, `I5: two proposals at one ballot for slot ${slot}`);
     return true;
   }
 
-  #accept(ballot: Ballot, slot: Slot, value: Value): void {
-    assert(ballot === this.#promised, "I6: accepted only at the promised ballot");
-    const held = this.#log.entry(slot);
+  private _accept(ballot: Ballot, slot: Slot, value: Value): void {
+    assert(ballot === this._promised, "I6: accepted only at the promised ballot");
+    const held = this._log.entry(slot);
     if (held !== undefined) {
       assert(held.ballot <= ballot, "I6: no accepted ballot is above the promise");
       assert(!held.chosen || equalValues(held.value, value), `I1: two values for slot ${slot}`);
@@ -163,14 +163,14 @@ export class Acceptor {
     // when another leader proposes it again.
     const kept = held !== undefined && equalValues(held.value, value) ? held.value : value;
     const entry: LogEntry = { slot, ballot, value: kept, chosen: false };
-    this.#acceptedMax = ballot;
-    this.#log.store(entry, this.#outbox.sequence);
-    this.#outbox.writeEntry(entry);
+    this._acceptedMax = ballot;
+    this._log.store(entry, this._outbox.sequence);
+    this._outbox.writeEntry(entry);
   }
 
-  #page(ballot: Ballot, from: Slot): PromiseMessage {
-    assert(ballot === this.#promised, "a page is built only while promised is exactly its ballot");
-    const { end, learned, firstKept } = this.#log;
+  private _page(ballot: Ballot, from: Slot): PromiseMessage {
+    assert(ballot === this._promised, "a page is built only while promised is exactly its ballot");
+    const { end, learned, firstKept } = this._log;
     const reports: SlotReport[] = [];
     let next = from;
     let bytes = 0;
@@ -178,7 +178,7 @@ export class Acceptor {
     // Slots of a page that have no report count as empty. So a page that starts below the first kept slot
     // must cover no slot at all.
     while (from >= firstKept && next < limit) {
-      const report = this.#report(next);
+      const report = this._report(next);
       if (report !== undefined) {
         if (report.kind !== "damaged") bytes += report.value.bytes.length;
         if (bytes > PAGE_BYTES_MAX && reports.length > 0) break;
@@ -189,11 +189,11 @@ export class Acceptor {
     return { kind: "promise", ballot, from, next, end, learned, firstKept, reports };
   }
 
-  #report(slot: Slot): SlotReport | undefined {
-    const found = this.#log.read(slot);
+  private _report(slot: Slot): SlotReport | undefined {
+    const found = this._log.read(slot);
     if (found === undefined) return undefined;
     if (found === "damaged") return { kind: "damaged", slot };
-    if (slot < this.#log.learned || found.chosen) return { kind: "chosen", slot, value: found.value };
+    if (slot < this._log.learned || found.chosen) return { kind: "chosen", slot, value: found.value };
     return { kind: "accepted", slot, ballot: found.ballot, value: found.value };
   }
 }

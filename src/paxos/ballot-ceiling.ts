@@ -7,19 +7,19 @@ import { ROUND_JUMP_MAX } from "../base/limits.ts";
  * too far is ignored.
  */
 export class BallotCeiling {
-  #highest: Ballot;
-  #alarmed: Ballot | undefined;
+  private _highest: Ballot;
+  private _alarmed: Ballot | undefined;
 
   constructor(highest: Ballot) {
-    this.#highest = highest;
+    this._highest = highest;
   }
 
   get highest(): Ballot {
-    return this.#highest;
+    return this._highest;
   }
 
   isJump(heard: Ballot): boolean {
-    return roundOf(heard) > roundOf(this.#highest) + ROUND_JUMP_MAX;
+    return roundOf(heard) > roundOf(this._highest) + ROUND_JUMP_MAX;
   }
 
   /**
@@ -27,18 +27,18 @@ export class BallotCeiling {
    * heartbeat).
    */
   raise(heard: Ballot): void {
-    if (heard > this.#highest) this.#highest = heard;
+    if (heard > this._highest) this._highest = heard;
   }
 
   /** The smallest ballot of `self` in a round above everything heard of. */
   next(self: NodeId): Ballot {
-    return ballot(roundOf(this.#highest) + 1, self);
+    return ballot(roundOf(this._highest) + 1, self);
   }
 
   /** Whether to raise an alarm about this jump. Its sender repeats it, but each jump is reported once. */
   shouldAlarm(jump: Ballot): boolean {
-    if (this.#alarmed === jump) return false;
-    this.#alarmed = jump;
+    if (this._alarmed === jump) return false;
+    this._alarmed = jump;
     return true;
   }
 }

@@ -23,51 +23,51 @@ export const NO_EFFECTS: Effects = Object.freeze({
 
 /** Collects the effects of one step from all parts of the replica. */
 export class Outbox {
-  #lastSequence = 0;
-  #isEmpty = true;
-  #writes: Write[] = [];
-  #learned: Write | undefined;
-  #truncate: Write | undefined;
-  #isUrgent = false;
-  #messages: Broadcast[] = [];
-  #messagesAfterWrites: Envelope[] = [];
-  #chosen: ChosenEntry[] = [];
-  #reads: ReadOutcome[] = [];
-  #proposed: Slot | undefined;
-  #notices: Notice[] = [];
+  private _lastSequence = 0;
+  private _isEmpty = true;
+  private _writes: Write[] = [];
+  private _learned: Write | undefined;
+  private _truncate: Write | undefined;
+  private _isUrgent = false;
+  private _messages: Broadcast[] = [];
+  private _messagesAfterWrites: Envelope[] = [];
+  private _chosen: ChosenEntry[] = [];
+  private _reads: ReadOutcome[] = [];
+  private _proposed: Slot | undefined;
+  private _notices: Notice[] = [];
 
   /** The number that this step's batch of writes will have. */
   get sequence(): number {
-    return this.#lastSequence + 1;
+    return this._lastSequence + 1;
   }
 
   writePromised(ballot: Ballot): void {
-    this.#writes.push({ kind: "promised", ballot });
-    this.#isUrgent = true;
-    this.#isEmpty = false;
+    this._writes.push({ kind: "promised", ballot });
+    this._isUrgent = true;
+    this._isEmpty = false;
   }
 
   writeEntry(entry: LogEntry): void {
-    this.#writes.push({ kind: "entry", entry });
-    this.#isUrgent = true;
-    this.#isEmpty = false;
+    this._writes.push({ kind: "entry", entry });
+    this._isUrgent = true;
+    this._isEmpty = false;
   }
 
   /** Only the last watermark of a step is written, behind the step's entries. */
   writeLearned(watermark: Slot, digest: number): void {
-    this.#learned = { kind: "learned", watermark, digest };
-    this.#isEmpty = false;
+    this._learned = { kind: "learned", watermark, digest };
+    this._isEmpty = false;
   }
 
   writeInstall(install: Omit<Extract<Write, { kind: "install" }>, "kind">): void {
-    this.#writes.push({ kind: "install", ...install });
-    this.#isUrgent = true;
-    this.#isEmpty = false;
+    this._writes.push({ kind: "install", ...install });
+    this._isUrgent = true;
+    this._isEmpty = false;
   }
 
   writeTruncate(below: Slot): void {
-    this.#truncate = { kind: "truncate", below };
-    this.#isEmpty = false;
+    this._truncate = { kind: "truncate", below };
+    this._isEmpty = false;
   }
 
   /**
@@ -75,9 +75,9 @@ export class Outbox {
    * disk.
    */
   writeMembership({ since, membership }: GoverningMembership): void {
-    this.#writes.push({ kind: "membership", since, membership });
-    this.#isUrgent = true;
-    this.#isEmpty = false;
+    this._writes.push({ kind: "membership", since, membership });
+    this._isUrgent = true;
+    this._isEmpty = false;
   }
 
   send(to: NodeId, message: Message): void {
@@ -86,70 +86,70 @@ export class Outbox {
 
   broadcast(to: readonly NodeId[], message: Message): void {
     if (to.length === 0) return;
-    this.#messages.push({ to, message });
-    this.#isEmpty = false;
+    this._messages.push({ to, message });
+    this._isEmpty = false;
   }
 
   /** For messages that report what is in this node's log. They leave when all writes so far are on disk. */
   sendAfterWrites(to: NodeId, message: Message): void {
-    this.#messagesAfterWrites.push({ to, message });
-    this.#isUrgent = true;
-    this.#isEmpty = false;
+    this._messagesAfterWrites.push({ to, message });
+    this._isUrgent = true;
+    this._isEmpty = false;
   }
 
   choose(slot: Slot, value: Value): void {
-    this.#chosen.push({ slot, value });
-    this.#isEmpty = false;
+    this._chosen.push({ slot, value });
+    this._isEmpty = false;
   }
 
   answerRead(outcome: ReadOutcome): void {
-    this.#reads.push(outcome);
-    this.#isEmpty = false;
+    this._reads.push(outcome);
+    this._isEmpty = false;
   }
 
   reportProposed(slot: Slot): void {
-    assert(this.#proposed === undefined, "a step makes at most one proposal");
-    this.#proposed = slot;
-    this.#isEmpty = false;
+    assert(this._proposed === undefined, "a step makes at most one proposal");
+    this._proposed = slot;
+    this._isEmpty = false;
   }
 
   notice(notice: Notice): void {
-    this.#notices.push(notice);
-    this.#isEmpty = false;
+    this._notices.push(notice);
+    this._isEmpty = false;
   }
 
   /** Returns the collected effects and empties the outbox for the next step. */
   take(): Effects {
-    if (this.#isEmpty) return NO_EFFECTS;
-    if (this.#learned !== undefined) this.#writes.push(this.#learned);
-    if (this.#truncate !== undefined) this.#writes.push(this.#truncate);
+    if (this._isEmpty) return NO_EFFECTS;
+    if (this._learned !== undefined) this._writes.push(this._learned);
+    if (this._truncate !== undefined) this._writes.push(this._truncate);
     const effects: Effects = {
-      writes: this.#writes,
-      writeSequence: this.#writes.length === 0 ? 0 : ++this.#lastSequence,
-      urgent: this.#isUrgent,
-      messages: this.#messages,
-      messagesAfterWrites: this.#messagesAfterWrites,
-      chosen: this.#chosen,
-      reads: this.#reads,
-      proposed: this.#proposed,
-      notices: this.#notices,
+      writes: this._writes,
+      writeSequence: this._writes.length === 0 ? 0 : ++this._lastSequence,
+      urgent: this._isUrgent,
+      messages: this._messages,
+      messagesAfterWrites: this._messagesAfterWrites,
+      chosen: this._chosen,
+      reads: this._reads,
+      proposed: this._proposed,
+      notices: this._notices,
     };
-    this.#reset();
+    this._reset();
     return effects;
   }
 
   /** Replaces the arrays that were handed out. The others are still empty and are used again. */
-  #reset(): void {
-    this.#isEmpty = true;
-    this.#isUrgent = false;
-    this.#learned = undefined;
-    this.#truncate = undefined;
-    this.#proposed = undefined;
-    this.#writes = [];
-    this.#messages = [];
-    this.#messagesAfterWrites = [];
-    this.#chosen = [];
-    if (this.#reads.length > 0) this.#reads = [];
-    if (this.#notices.length > 0) this.#notices = [];
+  private _reset(): void {
+    this._isEmpty = true;
+    this._isUrgent = false;
+    this._learned = undefined;
+    this._truncate = undefined;
+    this._proposed = undefined;
+    this._writes = [];
+    this._messages = [];
+    this._messagesAfterWrites = [];
+    this._chosen = [];
+    if (this._reads.length > 0) this._reads = [];
+    if (this._notices.length > 0) this._notices = [];
   }
 }

@@ -12,43 +12,43 @@ interface Peer {
  * too high.
  */
 export class Peers {
-  #peers: readonly Peer[] = [];
-  #turn = 0;
+  private _peers: readonly Peer[] = [];
+  private _turn = 0;
 
   /**
    * Takes reports from any node: one that is no member here may be one by an entry that this node has not
    * learned yet.
    */
   note(id: NodeId, learned: Slot, firstKept?: Slot): void {
-    const peer = this.#peers.find((candidate) => candidate.id === id) ?? this.#add(id);
+    const peer = this._peers.find((candidate) => candidate.id === id) ?? this._add(id);
     if (learned > peer.learned) peer.learned = learned;
     if (firstKept !== undefined && firstKept > peer.firstKept) peer.firstKept = firstKept;
   }
 
   /** Forgets all nodes except these. A removed node may be gone, and a member will be heard of again. */
   retain(members: readonly NodeId[]): void {
-    this.#peers = this.#peers.filter(({ id }) => members.includes(id));
+    this._peers = this._peers.filter(({ id }) => members.includes(id));
   }
 
   learned(id: NodeId): number {
-    return this.#peers.find((peer) => peer.id === id)?.learned ?? 0;
+    return this._peers.find((peer) => peer.id === id)?.learned ?? 0;
   }
 
   /** Whether a node at `learned` lacks many of the slots that this member has, or some that it has truncated. */
   isFarAhead(id: NodeId, learned: Slot): boolean {
-    const peer = this.#peers.find((one) => one.id === id);
+    const peer = this._peers.find((one) => one.id === id);
     return (
       peer !== undefined && (peer.learned > learned + CANDIDATE_LAG_SLOTS_MAX || peer.firstKept > learned)
     );
   }
 
   isAnyAbove(slot: Slot): boolean {
-    return this.#peers.some((peer) => peer.learned > slot);
+    return this._peers.some((peer) => peer.learned > slot);
   }
 
   /** Whether some member has truncated the slot, and therefore knows that it is chosen. */
   isAnyTruncatedAbove(slot: Slot): boolean {
-    return this.#peers.some((peer) => peer.firstKept > slot);
+    return this._peers.some((peer) => peer.firstKept > slot);
   }
 
   /**
@@ -56,17 +56,17 @@ export class Peers {
    * `avoid` is asked only when there is no other.
    */
   holderOf(slot: Slot, preferred: NodeId, avoid: NodeId): NodeId | undefined {
-    const holders = this.#peers.filter((peer) => peer.learned > slot && peer.firstKept <= slot);
+    const holders = this._peers.filter((peer) => peer.learned > slot && peer.firstKept <= slot);
     const others = holders.filter((peer) => peer.id !== avoid);
     const choice = others.length > 0 ? others : holders;
     if (choice.some((peer) => peer.id === preferred)) return preferred;
-    return choice[this.#turn++ % choice.length]?.id;
+    return choice[this._turn++ % choice.length]?.id;
   }
 
-  #add(id: NodeId): Peer {
+  private _add(id: NodeId): Peer {
     const peer = { id, learned: 0, firstKept: 0 };
     // Sorted by id, so that the turn does not depend on which member was heard first.
-    this.#peers = [...this.#peers, peer].sort((left, right) => left.id - right.id);
+    this._peers = [...this._peers, peer].sort((left, right) => left.id - right.id);
     return peer;
   }
 }

@@ -76,95 +76,95 @@ export interface ReplicaDeps {
  * same inputs at the same times with the same random numbers give the same effects.
  */
 export class Replica {
-  readonly #self: NodeId;
-  readonly #outbox = new Outbox();
-  readonly #writeAge = new WriteAge();
-  readonly #slowDisk = new SlowDisk();
-  readonly #grants: LeaseGrants;
-  readonly #configuration: Configuration;
-  readonly #log: Log;
-  readonly #ceiling: BallotCeiling;
-  readonly #peers = new Peers();
-  readonly #learner: Learner;
-  readonly #acceptor: Acceptor;
-  readonly #election: Election;
-  readonly #truncation: Truncation;
-  readonly #catchUp: CatchUp;
-  readonly #remoteRead: RemoteRead;
-  readonly #takeOver = new TakeOver();
-  readonly #proposer: Proposer;
+  private readonly _self: NodeId;
+  private readonly _outbox = new Outbox();
+  private readonly _writeAge = new WriteAge();
+  private readonly _slowDisk = new SlowDisk();
+  private readonly _grants: LeaseGrants;
+  private readonly _configuration: Configuration;
+  private readonly _log: Log;
+  private readonly _ceiling: BallotCeiling;
+  private readonly _peers = new Peers();
+  private readonly _learner: Learner;
+  private readonly _acceptor: Acceptor;
+  private readonly _election: Election;
+  private readonly _truncation: Truncation;
+  private readonly _catchUp: CatchUp;
+  private readonly _remoteRead: RemoteRead;
+  private readonly _takeOver = new TakeOver();
+  private readonly _proposer: Proposer;
   /** A node without a state votes, accepts and learns, but does not lead. */
-  #hasState = true;
-  #nowMs: number;
-  #entriesLearned: number;
+  private _hasState = true;
+  private _nowMs: number;
+  private _entriesLearned: number;
 
   /** `recovered` is the content of the log at start. The caller itself applies the learned part of it. */
   constructor(options: ReplicaOptions, deps: ReplicaDeps, recovered: RecoveredLog, nowMs: number) {
     const { self } = options;
-    this.#self = self;
-    this.#nowMs = nowMs;
-    const outbox = this.#outbox;
+    this._self = self;
+    this._nowMs = nowMs;
+    const outbox = this._outbox;
     const { codec } = deps;
     const configuration = new Configuration({ self, codec, outbox }, recovered.membership, recovered.learned);
-    this.#configuration = configuration;
+    this._configuration = configuration;
     // When this node is the only member, no earlier grant matters.
-    this.#grants = new LeaseGrants(options.isRestarted === true && configuration.others.length > 0, nowMs);
-    this.#entriesLearned = configuration.entriesLearned;
+    this._grants = new LeaseGrants(options.isRestarted === true && configuration.others.length > 0, nowMs);
+    this._entriesLearned = configuration.entriesLearned;
     const log = new Log(deps.log, recovered);
-    this.#log = log;
-    this.#ceiling = new BallotCeiling(recovered.promised);
-    this.#learner = new Learner({ crypto: deps.crypto, log, outbox, configuration }, recovered.digest);
-    const progress = () => this.#progress();
-    this.#acceptor = new Acceptor({ log, outbox, ceiling: this.#ceiling, progress }, recovered);
-    this.#election = new Election(configuration, deps.random, nowMs);
-    this.#truncation = new Truncation(log, outbox, options.tail ?? WITHOUT_BOUNDS);
-    this.#catchUp = new CatchUp({ log, learner: this.#learner, peers: this.#peers, outbox });
-    this.#remoteRead = new RemoteRead(outbox, deps.random.below(2 ** 31));
-    this.#proposer = new Proposer({
+    this._log = log;
+    this._ceiling = new BallotCeiling(recovered.promised);
+    this._learner = new Learner({ crypto: deps.crypto, log, outbox, configuration }, recovered.digest);
+    const progress = () => this._progress();
+    this._acceptor = new Acceptor({ log, outbox, ceiling: this._ceiling, progress }, recovered);
+    this._election = new Election(configuration, deps.random, nowMs);
+    this._truncation = new Truncation(log, outbox, options.tail ?? WITHOUT_BOUNDS);
+    this._catchUp = new CatchUp({ log, learner: this._learner, peers: this._peers, outbox });
+    this._remoteRead = new RemoteRead(outbox, deps.random.below(2 ** 31));
+    this._proposer = new Proposer({
       self,
       log,
       outbox,
       configuration,
       codec,
-      learner: this.#learner,
-      acceptor: this.#acceptor,
-      truncation: this.#truncation,
-      writeAge: this.#writeAge,
-      slowDisk: this.#slowDisk,
-      grants: this.#grants,
-      election: this.#election,
-      ceiling: this.#ceiling,
+      learner: this._learner,
+      acceptor: this._acceptor,
+      truncation: this._truncation,
+      writeAge: this._writeAge,
+      slowDisk: this._slowDisk,
+      grants: this._grants,
+      election: this._election,
+      ceiling: this._ceiling,
     });
   }
 
   /** Takes one input at monotonic time `nowMs`. The caller must carry out the effects, in order. */
   step(input: Input, nowMs: number): Effects {
-    assert(nowMs >= this.#nowMs, "monotonic time runs backwards");
+    assert(nowMs >= this._nowMs, "monotonic time runs backwards");
     // The caller checked the change after the last step. If a member has fallen silent since, it is dropped.
     assert(
       input.kind !== "change" || this.changeRefusal(input.membership) === undefined,
       "I12: one change at a time, and only when safe",
     );
-    const sinceMs = nowMs - this.#nowMs;
-    this.#nowMs = nowMs;
-    this.#proposer.leadership?.onStep(nowMs);
-    if (sinceMs > STALL_MS) this.#writeAge.onStall(sinceMs);
-    if (sinceMs > PAUSE_MS) this.#onPause();
-    this.#route(input);
-    this.#settle();
-    const effects = this.#outbox.take();
-    if (effects.urgent && effects.writeSequence > 0) this.#writeAge.onWrites(effects.writeSequence, nowMs);
+    const sinceMs = nowMs - this._nowMs;
+    this._nowMs = nowMs;
+    this._proposer.leadership?.onStep(nowMs);
+    if (sinceMs > STALL_MS) this._writeAge.onStall(sinceMs);
+    if (sinceMs > PAUSE_MS) this._onPause();
+    this._route(input);
+    this._settle();
+    const effects = this._outbox.take();
+    if (effects.urgent && effects.writeSequence > 0) this._writeAge.onWrites(effects.writeSequence, nowMs);
     return effects;
   }
 
   /** Whether a batch of `bytes` fits the window now. If not, the caller keeps the batch and may add to it. */
   canPropose(bytes: number): boolean {
-    return this.#proposer.leadership?.canPropose(bytes) ?? false;
+    return this._proposer.leadership?.canPropose(bytes) ?? false;
   }
 
   /** The membership that governs from the learned watermark on. */
   get membership(): Membership {
-    return this.#configuration.membership;
+    return this._configuration.membership;
   }
 
   /**
@@ -172,12 +172,12 @@ export class Replica {
    * voter is needed.
    */
   get isFounded(): boolean {
-    return this.#configuration.isFounded;
+    return this._configuration.isFounded;
   }
 
   /** Why the group cannot change to `next` now; undefined when a `change` input may follow. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
-    const leadership = this.#proposer.leadership;
+    const leadership = this._proposer.leadership;
     return leadership === undefined ? "not-serving" : leadership.changeRefusal(next);
   }
 
@@ -186,375 +186,375 @@ export class Replica {
    * here on, and is fetched from other members.
    */
   read(slot: Slot): LogEntry | "damaged" | undefined {
-    return this.#log.read(slot);
+    return this._log.read(slot);
   }
 
   view(nowMs: number): ReplicaView {
-    const leadership = this.#proposer.leadership;
-    const heard = this.#election.leader(nowMs);
+    const leadership = this._proposer.leadership;
+    const heard = this._election.leader(nowMs);
     return {
       role:
-        leadership !== undefined ? "leader" : this.#proposer.kind === "preparing" ? "candidate" : "follower",
+        leadership !== undefined ? "leader" : this._proposer.kind === "preparing" ? "candidate" : "follower",
       serving: leadership?.isServingAt(nowMs) ?? false,
       ballot:
-        leadership?.ballot ?? (heard === NOBODY ? this.#acceptor.promised : this.#election.leaderBallot),
-      promised: this.#acceptor.promised,
-      acceptedMax: this.#acceptor.acceptedMax,
-      leader: leadership !== undefined ? this.#self : heard,
-      chosen: this.#log.learned,
-      firstKept: this.#log.firstKept,
-      end: this.#log.end,
-      digest: this.#learner.digest,
+        leadership?.ballot ?? (heard === NOBODY ? this._acceptor.promised : this._election.leaderBallot),
+      promised: this._acceptor.promised,
+      acceptedMax: this._acceptor.acceptedMax,
+      leader: leadership !== undefined ? this._self : heard,
+      chosen: this._log.learned,
+      firstKept: this._log.firstKept,
+      end: this._log.end,
+      digest: this._learner.digest,
       leaseUntilMs: leadership?.leaseUntilMs ?? 0,
       inFlight: leadership?.inFlight ?? 0,
-      damaged: this.#log.damagedCount,
-      needed: this.#neededSnapshot(),
-      epoch: this.#configuration.epoch,
-      settled: this.#configuration.settled,
+      damaged: this._log.damagedCount,
+      needed: this._neededSnapshot(),
+      epoch: this._configuration.epoch,
+      settled: this._configuration.settled,
     };
   }
 
-  #route(input: Input): void {
+  private _route(input: Input): void {
     switch (input.kind) {
       case "tick":
-        return this.#onTick();
+        return this._onTick();
       case "received":
         // Any node of the cluster may send: an acceptor answers every request, and only proposers count
         // votes.
-        if (input.from === this.#self) return;
-        this.#onReceived(input.from, input.message);
-        return this.#giveWayTo(input.from);
+        if (input.from === this._self) return;
+        this._onReceived(input.from, input.message);
+        return this._giveWayTo(input.from);
       case "propose":
-        return this.#onPropose(input.bytes);
+        return this._onPropose(input.bytes);
       case "durable":
-        return this.#onDurable(input.writeSequence);
+        return this._onDurable(input.writeSequence);
       case "read":
-        return this.#onRead(input.id);
+        return this._onRead(input.id);
       case "state-durable":
-        return this.#truncation.onStateDurable(input.watermark);
+        return this._truncation.onStateDurable(input.watermark);
       case "state-lost":
-        this.#hasState = false;
+        this._hasState = false;
         return;
       case "install":
-        return this.#onInstall(input);
+        return this._onInstall(input);
       case "keep-log":
-        return this.#truncation.keepFrom(input.from);
+        return this._truncation.keepFrom(input.from);
       case "shorten-log":
-        return this.#truncation.stopKeepingBelow(this.#log.learned - input.keep);
+        return this._truncation.stopKeepingBelow(this._log.learned - input.keep);
       case "hand-over":
-        return this.#proposer.leadership?.beginHandOver(input.to === NOBODY ? undefined : input.to);
+        return this._proposer.leadership?.beginHandOver(input.to === NOBODY ? undefined : input.to);
       case "lease":
-        this.#grants.settingMs = input.leaseMs;
+        this._grants.settingMs = input.leaseMs;
         return;
       case "stand":
-        if (this.#proposer.kind === "idle" && this.#mayStand()) this.#takeOver.onOperatorRequest(this.#nowMs);
+        if (this._proposer.kind === "idle" && this._mayStand()) this._takeOver.onOperatorRequest(this._nowMs);
         return;
       case "change":
-        return this.#proposer.leadership?.beginChange(input.membership);
+        return this._proposer.leadership?.beginChange(input.membership);
       default:
         return unreachable(input);
     }
   }
 
-  #onReceived(from: NodeId, message: Message): void {
+  private _onReceived(from: NodeId, message: Message): void {
     switch (message.kind) {
       case "prepare":
-        return this.#onPrepare(from, message);
+        return this._onPrepare(from, message);
       case "promise":
-        this.#ceiling.raise(message.ballot);
-        this.#peers.note(from, message.learned, message.firstKept);
-        return this.#proposer.onPromise(from, message, this.#nowMs);
+        this._ceiling.raise(message.ballot);
+        this._peers.note(from, message.learned, message.firstKept);
+        return this._proposer.onPromise(from, message, this._nowMs);
       case "reject":
-        return this.#onReject(from, message);
+        return this._onReject(from, message);
       case "accept":
-        return this.#onAccept(from, message);
+        return this._onAccept(from, message);
       case "accepted":
-        this.#peers.note(from, message.progress.learned);
-        if (message.ballot !== this.#proposer.ballot) return;
-        return this.#proposer.leadership?.onAccepted(from, message.slots, message.progress);
+        this._peers.note(from, message.progress.learned);
+        if (message.ballot !== this._proposer.ballot) return;
+        return this._proposer.leadership?.onAccepted(from, message.slots, message.progress);
       case "heartbeat":
-        return this.#onHeartbeat(from, message);
+        return this._onHeartbeat(from, message);
       case "heartbeat-ack":
-        return this.#onHeartbeatAck(from, message);
+        return this._onHeartbeatAck(from, message);
       case "pre-vote":
-        return this.#onPreVote(from, message);
+        return this._onPreVote(from, message);
       case "pre-vote-reply":
-        return this.#onPreVoteReply(from, message);
+        return this._onPreVoteReply(from, message);
       case "fetch":
-        return this.#catchUp.onFetch(from, message);
+        return this._catchUp.onFetch(from, message);
       case "chosen":
-        return this.#catchUp.onChosen(from, message, this.#election.leader(this.#nowMs), this.#nowMs);
+        return this._catchUp.onChosen(from, message, this._election.leader(this._nowMs), this._nowMs);
       case "hand-over":
-        return this.#onHandOver(from, message);
+        return this._onHandOver(from, message);
       case "read-index":
-        return this.#onReadIndex(from, message.id);
+        return this._onReadIndex(from, message.id);
       case "read-index-reply":
-        return this.#remoteRead.onReply(from, message, this.#nowMs);
+        return this._remoteRead.onReply(from, message, this._nowMs);
       default:
         return unreachable(message);
     }
   }
 
-  #onTick(): void {
-    const leader = this.#election.leader(this.#nowMs);
-    this.#proposer.onTick(this.#nowMs);
-    this.#catchUp.onTick(leader, this.#nowMs);
-    this.#dropUnrepairable();
-    this.#remoteRead.onTick(leader, this.#nowMs);
-    this.#truncation.onTick();
-    if (this.#proposer.kind !== "idle" || !this.#mayStand()) return;
-    if (this.#election.isGivingWay(this.#nowMs) && this.#peers.isAnyAbove(this.#log.learned)) return;
-    if (this.#election.isDue(this.#nowMs)) this.#startPreVote();
+  private _onTick(): void {
+    const leader = this._election.leader(this._nowMs);
+    this._proposer.onTick(this._nowMs);
+    this._catchUp.onTick(leader, this._nowMs);
+    this._dropUnrepairable();
+    this._remoteRead.onTick(leader, this._nowMs);
+    this._truncation.onTick();
+    if (this._proposer.kind !== "idle" || !this._mayStand()) return;
+    if (this._election.isGivingWay(this._nowMs) && this._peers.isAnyAbove(this._log.learned)) return;
+    if (this._election.isDue(this._nowMs)) this._startPreVote();
   }
 
   /**
    * Members that are even further behind can elect this node, but it would serve only after it has caught up. So it
    * leaves the election to a voter that is far ahead.
    */
-  #giveWayTo(member: NodeId): void {
-    const isLed = this.#election.leader(this.#nowMs) !== NOBODY;
-    if (isLed || !this.#peers.isFarAhead(member, this.#log.learned)) return;
-    if (!this.#configuration.quorum.isVoter(member) || !this.#election.giveWay(this.#nowMs)) return;
-    this.#proposer.stepDown(`n${member} is far ahead`, this.#nowMs);
+  private _giveWayTo(member: NodeId): void {
+    const isLed = this._election.leader(this._nowMs) !== NOBODY;
+    if (isLed || !this._peers.isFarAhead(member, this._log.learned)) return;
+    if (!this._configuration.quorum.isVoter(member) || !this._election.giveWay(this._nowMs)) return;
+    this._proposer.stepDown(`n${member} is far ahead`, this._nowMs);
   }
 
-  #mayStand(): boolean {
-    return this.#hasState && this.#configuration.role === "voter";
+  private _mayStand(): boolean {
+    return this._hasState && this._configuration.role === "voter";
   }
 
-  #neededSnapshot(): Slot | undefined {
-    const { firstKept } = this.#log;
-    if (!this.#hasState) return firstKept;
-    const missing = this.#log.missingFrom(this.#truncation.stateDurable);
-    return this.#catchUp.needsSnapshotFor(missing) ? offsetSlot(missing, 1) : undefined;
+  private _neededSnapshot(): Slot | undefined {
+    const { firstKept } = this._log;
+    if (!this._hasState) return firstKept;
+    const missing = this._log.missingFrom(this._truncation.stateDurable);
+    return this._catchUp.needsSnapshotFor(missing) ? offsetSlot(missing, 1) : undefined;
   }
 
   /**
    * Gives up a damaged record that no member can replace, when the state covers its slot. All slots below it
    * go as well.
    */
-  #dropUnrepairable(): void {
-    const damaged = this.#log.damagedBelowLearned();
-    if (damaged === undefined || damaged >= this.#truncation.stateDurable) return;
-    if (this.#catchUp.needsSnapshotFor(damaged)) this.#truncation.stopKeepingBelow(damaged + 1);
+  private _dropUnrepairable(): void {
+    const damaged = this._log.damagedBelowLearned();
+    if (damaged === undefined || damaged >= this._truncation.stateDurable) return;
+    if (this._catchUp.needsSnapshotFor(damaged)) this._truncation.stopKeepingBelow(damaged + 1);
   }
 
   /** A leader or candidate that lacks chosen values cannot get on, so it steps down. */
-  #onInstall({ watermark, digest, membership, state }: Extract<Input, { kind: "install" }>): void {
-    const needed = this.#neededSnapshot();
+  private _onInstall({ watermark, digest, membership, state }: Extract<Input, { kind: "install" }>): void {
+    const needed = this._neededSnapshot();
     assert(needed !== undefined && watermark >= needed, "I19: only a state that is needed is installed");
-    if (this.#proposer.kind !== "idle") this.#proposer.stepDown("installs a snapshot", this.#nowMs);
-    this.#outbox.writeInstall({ watermark, digest, state });
-    this.#configuration.install(watermark, membership);
-    this.#learner.install(watermark, digest);
-    this.#hasState = true;
+    if (this._proposer.kind !== "idle") this._proposer.stepDown("installs a snapshot", this._nowMs);
+    this._outbox.writeInstall({ watermark, digest, state });
+    this._configuration.install(watermark, membership);
+    this._learner.install(watermark, digest);
+    this._hasState = true;
   }
 
   /**
    * A paused process receives nothing. The silence must not start an election, but a leader must not keep serving
    * either.
    */
-  #onPause(): void {
-    if (this.#proposer.kind !== "leading") this.#election.restart(this.#nowMs);
-    this.#proposer.onPause();
+  private _onPause(): void {
+    if (this._proposer.kind !== "leading") this._election.restart(this._nowMs);
+    this._proposer.onPause();
   }
 
-  #onPropose(bytes: Uint8Array): void {
-    const leadership = this.#proposer.leadership;
+  private _onPropose(bytes: Uint8Array): void {
+    const leadership = this._proposer.leadership;
     // Any batch may follow canPropose(0), so the window's bytes may be exceeded by this one batch.
     assert(leadership?.isOpen(0) === true, "I40: proposed only while canPropose()");
-    this.#outbox.reportProposed(leadership.propose({ kind: "batch", bytes }));
+    this._outbox.reportProposed(leadership.propose({ kind: "batch", bytes }));
   }
 
-  #onDurable(sequence: number): void {
-    this.#log.onDurable(sequence);
-    this.#writeAge.onDurable(sequence, this.#nowMs);
-    this.#proposer.onDurable(sequence);
+  private _onDurable(sequence: number): void {
+    this._log.onDurable(sequence);
+    this._writeAge.onDurable(sequence, this._nowMs);
+    this._proposer.onDurable(sequence);
   }
 
-  #onRead(id: number): void {
-    const leadership = this.#proposer.leadership;
-    if (leadership !== undefined) leadership.read(this.#self, id);
-    else this.#remoteRead.ask(id, this.#election.leader(this.#nowMs), this.#nowMs);
+  private _onRead(id: number): void {
+    const leadership = this._proposer.leadership;
+    if (leadership !== undefined) leadership.read(this._self, id);
+    else this._remoteRead.ask(id, this._election.leader(this._nowMs), this._nowMs);
   }
 
-  #onReadIndex(from: NodeId, id: number): void {
-    const leadership = this.#proposer.leadership;
+  private _onReadIndex(from: NodeId, id: number): void {
+    const leadership = this._proposer.leadership;
     if (leadership !== undefined) leadership.read(from, id);
-    else this.#outbox.send(from, { kind: "read-index-reply", id, index: undefined });
+    else this._outbox.send(from, { kind: "read-index-reply", id, index: undefined });
   }
 
-  #onPrepare(from: NodeId, message: PrepareMessage): void {
-    if (nodeOf(message.ballot) !== from || !this.#mayAnswer(from, message)) return;
-    if (this.#acceptor.onPrepare(from, message) === "rejected") return;
-    if (message.handOver !== BALLOT_ZERO) this.#slowDisk.onHandOver(this.#nowMs);
-    this.#proposer.yieldTo(message.ballot, this.#nowMs);
+  private _onPrepare(from: NodeId, message: PrepareMessage): void {
+    if (nodeOf(message.ballot) !== from || !this._mayAnswer(from, message)) return;
+    if (this._acceptor.onPrepare(from, message) === "rejected") return;
+    if (message.handOver !== BALLOT_ZERO) this._slowDisk.onHandOver(this._nowMs);
+    this._proposer.yieldTo(message.ballot, this._nowMs);
     // Ignore a late copy of the Prepare that elected the current leader.
-    if (message.ballot > this.#election.leaderBallot) this.#election.onPromised(this.#nowMs);
+    if (message.ballot > this._election.leaderBallot) this._election.onPromised(this._nowMs);
   }
 
   /**
    * A granted lease forbids a promise to another node (I27). Refusals, and further pages for a ballot already
    * promised, are allowed.
    */
-  #mayAnswer(from: NodeId, { ballot, handOver }: PrepareMessage): boolean {
-    return ballot <= this.#acceptor.promised || this.#mayPromise(from, handOver);
+  private _mayAnswer(from: NodeId, { ballot, handOver }: PrepareMessage): boolean {
+    return ballot <= this._acceptor.promised || this._mayPromise(from, handOver);
   }
 
-  #mayPromise(candidate: NodeId, handOver: Ballot): boolean {
-    const isOurs = handOver === this.#election.leaderBallot && this.#acceptor.promised <= handOver;
-    return this.#grants.allows(candidate, isOurs ? handOver : BALLOT_ZERO, this.#nowMs);
+  private _mayPromise(candidate: NodeId, handOver: Ballot): boolean {
+    const isOurs = handOver === this._election.leaderBallot && this._acceptor.promised <= handOver;
+    return this._grants.allows(candidate, isOurs ? handOver : BALLOT_ZERO, this._nowMs);
   }
 
-  #onAccept(from: NodeId, message: AcceptMessage): void {
+  private _onAccept(from: NodeId, message: AcceptMessage): void {
     if (nodeOf(message.ballot) !== from) return;
-    if (this.#acceptor.onAccept(from, message) === "rejected") return;
-    this.#follow(from, message);
+    if (this._acceptor.onAccept(from, message) === "rejected") return;
+    this._follow(from, message);
   }
 
-  #onHeartbeat(from: NodeId, message: HeartbeatMessage): void {
+  private _onHeartbeat(from: NodeId, message: HeartbeatMessage): void {
     if (nodeOf(message.ballot) !== from) return;
-    if (message.ballot < this.#acceptor.promised) {
-      this.#acceptor.reject(from, message.ballot, "heartbeat");
+    if (message.ballot < this._acceptor.promised) {
+      this._acceptor.reject(from, message.ballot, "heartbeat");
       return;
     }
-    this.#follow(from, message);
-    if (this.#learner.contradicts(message.chosen, message.digest))
-      return this.#outbox.notice({
+    this._follow(from, message);
+    if (this._learner.contradicts(message.chosen, message.digest))
+      return this._outbox.notice({
         kind: "disagreement",
         member: from,
         below: message.chosen,
         isLeader: true,
       });
-    this.#truncation.onEverywhere(message.durableEverywhere);
-    this.#configuration.onSettled(message.settled);
-    this.#outbox.send(from, {
+    this._truncation.onEverywhere(message.durableEverywhere);
+    this._configuration.onSettled(message.settled);
+    this._outbox.send(from, {
       kind: "heartbeat-ack",
       ballot: message.ballot,
       round: message.round,
-      digest: this.#learner.digest,
-      granted: this.#grants.grant(from, message.ballot, message.leaseMs, this.#nowMs),
-      progress: this.#progress(),
+      digest: this._learner.digest,
+      granted: this._grants.grant(from, message.ballot, message.leaseMs, this._nowMs),
+      progress: this._progress(),
     });
   }
 
-  #onHeartbeatAck(from: NodeId, message: HeartbeatAckMessage): void {
-    this.#peers.note(from, message.progress.learned);
-    if (message.ballot !== this.#proposer.ballot) return;
-    this.#proposer.leadership?.onHeartbeatAck(from, message);
+  private _onHeartbeatAck(from: NodeId, message: HeartbeatAckMessage): void {
+    this._peers.note(from, message.progress.learned);
+    if (message.ballot !== this._proposer.ballot) return;
+    this._proposer.leadership?.onHeartbeatAck(from, message);
     const { learned } = message.progress;
-    const digest = this.#learner.digestAt(learned) ?? message.digest;
+    const digest = this._learner.digestAt(learned) ?? message.digest;
     if (digest === message.digest) return;
-    this.#outbox.notice({ kind: "disagreement", member: from, below: learned, isLeader: false });
+    this._outbox.notice({ kind: "disagreement", member: from, below: learned, isLeader: false });
     // The member is behind, and cannot compare. A heartbeat with its own watermark stops it before it catches up.
-    this.#outbox.send(from, {
+    this._outbox.send(from, {
       kind: "heartbeat",
       ballot: message.ballot,
-      round: this.#proposer.leadership?.round ?? message.round,
+      round: this._proposer.leadership?.round ?? message.round,
       chosen: learned,
       digest,
       durableEverywhere: slot(1),
       serving: false,
       leaseMs: 0,
-      settled: this.#configuration.settled,
+      settled: this._configuration.settled,
     });
   }
 
   /** Call for a message of a leader whose ballot is not below this node's promise. */
-  #follow(leader: NodeId, from: { readonly ballot: AcceptMessage["ballot"]; readonly chosen: Slot }): void {
-    this.#ceiling.raise(from.ballot);
-    this.#proposer.yieldTo(from.ballot, this.#nowMs);
-    if (from.ballot !== this.#election.leaderBallot) {
-      this.#outbox.notice({ kind: "following", leader, ballot: from.ballot });
+  private _follow(leader: NodeId, from: { readonly ballot: AcceptMessage["ballot"]; readonly chosen: Slot }): void {
+    this._ceiling.raise(from.ballot);
+    this._proposer.yieldTo(from.ballot, this._nowMs);
+    if (from.ballot !== this._election.leaderBallot) {
+      this._outbox.notice({ kind: "following", leader, ballot: from.ballot });
     }
-    this.#election.onLeaderHeard(from.ballot, this.#nowMs);
-    this.#peers.note(leader, from.chosen);
-    this.#learner.hearWatermark(from.ballot, from.chosen);
+    this._election.onLeaderHeard(from.ballot, this._nowMs);
+    this._peers.note(leader, from.chosen);
+    this._learner.hearWatermark(from.ballot, from.chosen);
   }
 
-  #onReject(from: NodeId, message: RejectMessage): void {
-    if (this.#ceiling.isJump(message.promised)) {
+  private _onReject(from: NodeId, message: RejectMessage): void {
+    if (this._ceiling.isJump(message.promised)) {
       const text = `n${from} has promised a round that jumps too far: ${message.promised}`;
-      if (this.#ceiling.shouldAlarm(message.promised)) this.#outbox.notice({ kind: "alarm", text });
+      if (this._ceiling.shouldAlarm(message.promised)) this._outbox.notice({ kind: "alarm", text });
       return;
     }
-    this.#ceiling.raise(message.promised);
-    this.#proposer.onReject(from, message, this.#nowMs);
+    this._ceiling.raise(message.promised);
+    this._proposer.onReject(from, message, this._nowMs);
   }
 
-  #startPreVote(): void {
-    const ballot = this.#ceiling.next(this.#self);
-    this.#election.startPreVote(ballot, this.#self, this.#nowMs);
-    const others = this.#configuration.quorum.voters.filter((voter) => voter !== this.#self);
-    this.#outbox.broadcast(others, { kind: "pre-vote", ballot, learned: this.#log.learned });
+  private _startPreVote(): void {
+    const ballot = this._ceiling.next(this._self);
+    this._election.startPreVote(ballot, this._self, this._nowMs);
+    const others = this._configuration.quorum.voters.filter((voter) => voter !== this._self);
+    this._outbox.broadcast(others, { kind: "pre-vote", ballot, learned: this._log.learned });
   }
 
-  #onPreVote(from: NodeId, message: PreVoteMessage): void {
+  private _onPreVote(from: NodeId, message: PreVoteMessage): void {
     if (nodeOf(message.ballot) !== from) return;
-    this.#peers.note(from, message.learned);
-    const granted = this.#isWelcome(from, message);
-    const { promised } = this.#acceptor;
-    const learned = this.#log.learned;
-    this.#outbox.send(from, { kind: "pre-vote-reply", ballot: message.ballot, granted, promised, learned });
+    this._peers.note(from, message.learned);
+    const granted = this._isWelcome(from, message);
+    const { promised } = this._acceptor;
+    const learned = this._log.learned;
+    this._outbox.send(from, { kind: "pre-vote-reply", ballot: message.ballot, granted, promised, learned });
   }
 
   /** Decides about a pre-vote, and leaves no trace (I36). */
-  #isWelcome(from: NodeId, message: PreVoteMessage): boolean {
+  private _isWelcome(from: NodeId, message: PreVoteMessage): boolean {
     // A node without a vote could not lead, unless it knows a newer membership than this node does.
-    if (!this.#configuration.quorum.isVoter(from) && message.learned <= this.#log.learned) return false;
-    if (message.ballot <= this.#acceptor.promised || this.#ceiling.isJump(message.ballot)) return false;
-    if (this.#proposer.leadership !== undefined || this.#election.hasRecentLeader(this.#nowMs)) return false;
-    const isRecoverable = message.learned >= this.#log.firstKept;
-    return isRecoverable && message.learned + CANDIDATE_LAG_SLOTS_MAX >= this.#log.learned;
+    if (!this._configuration.quorum.isVoter(from) && message.learned <= this._log.learned) return false;
+    if (message.ballot <= this._acceptor.promised || this._ceiling.isJump(message.ballot)) return false;
+    if (this._proposer.leadership !== undefined || this._election.hasRecentLeader(this._nowMs)) return false;
+    const isRecoverable = message.learned >= this._log.firstKept;
+    return isRecoverable && message.learned + CANDIDATE_LAG_SLOTS_MAX >= this._log.learned;
   }
 
-  #onPreVoteReply(from: NodeId, message: PreVoteReplyMessage): void {
-    this.#peers.note(from, message.learned);
-    if (!this.#ceiling.isJump(message.promised)) this.#ceiling.raise(message.promised);
-    if (message.granted) this.#election.onPreVoteGranted(from, message.ballot);
+  private _onPreVoteReply(from: NodeId, message: PreVoteReplyMessage): void {
+    this._peers.note(from, message.learned);
+    if (!this._ceiling.isJump(message.promised)) this._ceiling.raise(message.promised);
+    if (message.granted) this._election.onPreVoteGranted(from, message.ballot);
   }
 
-  #onHandOver(from: NodeId, message: HandOverMessage): void {
-    const isOurLeader = nodeOf(message.ballot) === from && message.ballot === this.#election.leaderBallot;
-    if (!isOurLeader || message.ballot < this.#acceptor.promised) return;
-    if (this.#proposer.kind !== "idle" || !this.#mayStand()) return;
-    this.#learner.hearWatermark(message.ballot, message.chosen);
-    this.#takeOver.onHandOver(message.ballot, message.chosen, this.#nowMs);
+  private _onHandOver(from: NodeId, message: HandOverMessage): void {
+    const isOurLeader = nodeOf(message.ballot) === from && message.ballot === this._election.leaderBallot;
+    if (!isOurLeader || message.ballot < this._acceptor.promised) return;
+    if (this._proposer.kind !== "idle" || !this._mayStand()) return;
+    this._learner.hearWatermark(message.ballot, message.chosen);
+    this._takeOver.onHandOver(message.ballot, message.chosen, this._nowMs);
   }
 
-  #settle(): void {
-    this.#learner.concludeFounding();
-    this.#followMembership();
-    if (this.#proposer.kind === "idle") this.#stand();
-    this.#proposer.settle(this.#nowMs);
-    this.#followMembership();
+  private _settle(): void {
+    this._learner.concludeFounding();
+    this._followMembership();
+    if (this._proposer.kind === "idle") this._stand();
+    this._proposer.settle(this._nowMs);
+    this._followMembership();
   }
 
-  #followMembership(): void {
-    if (this.#entriesLearned === this.#configuration.entriesLearned) return;
-    this.#entriesLearned = this.#configuration.entriesLearned;
-    this.#election.onMembership(this.#nowMs);
-    this.#peers.retain(this.#configuration.recipients);
+  private _followMembership(): void {
+    if (this._entriesLearned === this._configuration.entriesLearned) return;
+    this._entriesLearned = this._configuration.entriesLearned;
+    this._election.onMembership(this._nowMs);
+    this._peers.retain(this._configuration.recipients);
   }
 
-  #stand(): void {
-    if (this.#configuration.role !== "voter") return;
-    const mayStand = (handedOver: Ballot): boolean => this.#mayPromise(this.#self, handedOver);
-    const marks = { learned: this.#log.learned, promised: this.#acceptor.promised };
-    const handOver = this.#takeOver.take(marks, this.#nowMs, mayStand);
+  private _stand(): void {
+    if (this._configuration.role !== "voter") return;
+    const mayStand = (handedOver: Ballot): boolean => this._mayPromise(this._self, handedOver);
+    const marks = { learned: this._log.learned, promised: this._acceptor.promised };
+    const handOver = this._takeOver.take(marks, this._nowMs, mayStand);
     if (handOver !== undefined) {
-      this.#slowDisk.onHandOver(this.#nowMs);
-      this.#proposer.prepare(handOver, this.#nowMs);
-    } else if (this.#election.granted !== undefined && mayStand(BALLOT_ZERO))
-      this.#proposer.prepare(BALLOT_ZERO, this.#nowMs);
+      this._slowDisk.onHandOver(this._nowMs);
+      this._proposer.prepare(handOver, this._nowMs);
+    } else if (this._election.granted !== undefined && mayStand(BALLOT_ZERO))
+      this._proposer.prepare(BALLOT_ZERO, this._nowMs);
   }
 
-  #progress(): Progress {
+  private _progress(): Progress {
     return {
-      learned: this.#log.learned,
-      stateDurable: this.#truncation.stateDurable,
-      writeAgeMs: this.#writeAge.latelyMs(this.#nowMs),
-      epoch: this.#configuration.durableEpoch(this.#log.durableSequence),
+      learned: this._log.learned,
+      stateDurable: this._truncation.stateDurable,
+      writeAgeMs: this._writeAge.latelyMs(this._nowMs),
+      epoch: this._configuration.durableEpoch(this._log.durableSequence),
     };
   }
 }

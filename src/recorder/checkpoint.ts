@@ -28,7 +28,7 @@ import { SlowDisk } from "../paxos/leader/slow-disk.ts";
 import { Truncation } from "../paxos/log/truncation.ts";
 import { WriteAge } from "../paxos/leader/write-age.ts";
 
-/** The classes that a replica consists of. The build turns their private fields into plain properties. */
+/** The classes that a replica consists of. Their private fields are written `private _name`, because `#name` could not be copied. */
 const CLASSES = new Map<string, { readonly prototype: object }>(
   Object.entries({
     Object,

@@ -56,6 +56,12 @@ export const BANS: readonly Ban[] = [
     bannedIn: [...PURE, "wire", "storage", "node", "recorder", "client"],
   },
   {
+    name: "a #private member",
+    pattern: /#[a-z]/g,
+    instead: "write `private _name`: the recorder has to copy every field of a replica",
+    bannedIn: ["paxos"],
+  },
+  {
     name: "any",
     pattern: /[\w)\]]\??:\s*any\b|\bas\s+any\b|<any\b|\bany\[/g,
     instead: "use unknown and narrow it",

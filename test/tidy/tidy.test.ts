@@ -35,6 +35,7 @@ t.test("each ban catches its planted fault", async (t) => {
   const faults: Readonly<Record<string, string>> = {
     Date: "const now = Date.now();",
     "a private getter": "class Node { get #isIdle() {} }",
+    "a #private member": "class Log { #end = 0; }",
     performance: "const now = performance.now();",
     "a timer of Node's own": "setTimeout(() => undefined, 5);",
     "a global timer": "setTimeout(() => undefined, 5);",

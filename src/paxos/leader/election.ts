@@ -23,74 +23,74 @@ interface PreVote {
  * Ongaro 2014, 3.4 (random time-outs), 9.6 (pre-vote).
  */
 export class Election {
-  readonly #configuration: Pick<Configuration, "quorum">;
-  readonly #random: Random;
-  #timeoutMs = ELECTION_TIMEOUT_MS_MAX;
-  #deadlineMs = 0;
-  #backOffs = 0;
+  private readonly _configuration: Pick<Configuration, "quorum">;
+  private readonly _random: Random;
+  private _timeoutMs = ELECTION_TIMEOUT_MS_MAX;
+  private _deadlineMs = 0;
+  private _backOffs = 0;
   /**
    * When this node last heard a leader or promised a candidate. Its start counts as well, because the process
    * before it may have heard a leader.
    */
-  #heardMs: number;
-  #leaderBallot: Ballot = BALLOT_ZERO;
-  #leaderHeardMs = Number.NEGATIVE_INFINITY;
-  #preVote: PreVote | undefined;
-  #gaveWayMs: number | undefined;
+  private _heardMs: number;
+  private _leaderBallot: Ballot = BALLOT_ZERO;
+  private _leaderHeardMs = Number.NEGATIVE_INFINITY;
+  private _preVote: PreVote | undefined;
+  private _gaveWayMs: number | undefined;
 
   constructor(configuration: Pick<Configuration, "quorum">, random: Random, nowMs: number) {
-    this.#configuration = configuration;
-    this.#random = random;
-    this.#heardMs = nowMs;
+    this._configuration = configuration;
+    this._random = random;
+    this._heardMs = nowMs;
     this.restart(nowMs);
     // The only voter has no leader to wait for.
-    if (configuration.quorum.voters.length === 1) this.#deadlineMs = nowMs;
+    if (configuration.quorum.voters.length === 1) this._deadlineMs = nowMs;
   }
 
   /** The ballot of the last leader heard; BALLOT_ZERO before the first. */
   get leaderBallot(): Ballot {
-    return this.#leaderBallot;
+    return this._leaderBallot;
   }
 
   /** The leader heard within the shortest time-out, or NOBODY. */
   leader(nowMs: number): NodeId {
-    return nowMs - this.#leaderHeardMs < ELECTION_TIMEOUT_MS_MIN ? nodeOf(this.#leaderBallot) : NOBODY;
+    return nowMs - this._leaderHeardMs < ELECTION_TIMEOUT_MS_MIN ? nodeOf(this._leaderBallot) : NOBODY;
   }
 
   isDue(nowMs: number): boolean {
-    return nowMs >= this.#deadlineMs;
+    return nowMs >= this._deadlineMs;
   }
 
   /** Call when a voter that is far ahead has been heard. True: this node must give up its ballot, if it has one. */
   giveWay(nowMs: number): boolean {
-    if (this.#sinceGivingWayMs(nowMs) < GIVE_WAY_EVERY_MS) return false;
-    this.#gaveWayMs = nowMs;
-    this.#preVote = undefined;
+    if (this._sinceGivingWayMs(nowMs) < GIVE_WAY_EVERY_MS) return false;
+    this._gaveWayMs = nowMs;
+    this._preVote = undefined;
     return true;
   }
 
   isGivingWay(nowMs: number): boolean {
-    return this.#sinceGivingWayMs(nowMs) < GIVE_WAY_MS;
+    return this._sinceGivingWayMs(nowMs) < GIVE_WAY_MS;
   }
 
   /** Waits for a whole new time-out from now on, and gives up a pre-vote under way. */
   restart(nowMs: number): void {
     const spread = ELECTION_TIMEOUT_MS_MAX - ELECTION_TIMEOUT_MS_MIN + 1;
-    this.#timeoutMs = (ELECTION_TIMEOUT_MS_MIN + this.#random.below(spread)) * 2 ** this.#backOffs;
-    this.#deadlineMs = nowMs + this.#timeoutMs;
-    this.#preVote = undefined;
+    this._timeoutMs = (ELECTION_TIMEOUT_MS_MIN + this._random.below(spread)) * 2 ** this._backOffs;
+    this._deadlineMs = nowMs + this._timeoutMs;
+    this._preVote = undefined;
   }
 
   onLeaderHeard(ballot: Ballot, nowMs: number): void {
-    this.#leaderBallot = ballot;
-    this.#leaderHeardMs = nowMs;
-    this.#heardMs = nowMs;
-    if (this.#backOffs > 0 || this.#preVote !== undefined) {
-      this.#backOffs = 0;
+    this._leaderBallot = ballot;
+    this._leaderHeardMs = nowMs;
+    this._heardMs = nowMs;
+    if (this._backOffs > 0 || this._preVote !== undefined) {
+      this._backOffs = 0;
       this.restart(nowMs);
     } else {
       // This runs for every Accept, so it uses the last random time-out again.
-      this.#deadlineMs = nowMs + this.#timeoutMs;
+      this._deadlineMs = nowMs + this._timeoutMs;
     }
   }
 
@@ -99,49 +99,49 @@ export class Election {
    * old leader no longer counts.
    */
   onPromised(nowMs: number): void {
-    this.#leaderHeardMs = Number.NEGATIVE_INFINITY;
-    this.#heardMs = nowMs;
+    this._leaderHeardMs = Number.NEGATIVE_INFINITY;
+    this._heardMs = nowMs;
     this.restart(nowMs);
   }
 
   /** Gives up a pre-vote under way, because the old voters have granted it. */
   onMembership(nowMs: number): void {
-    if (this.#preVote !== undefined) this.restart(nowMs);
+    if (this._preVote !== undefined) this.restart(nowMs);
   }
 
   onBallotFailed(nowMs: number): void {
-    if (this.#backOffs < BACK_OFFS_MAX) this.#backOffs++;
+    if (this._backOffs < BACK_OFFS_MAX) this._backOffs++;
     this.restart(nowMs);
   }
 
   onBallotWon(): void {
-    this.#backOffs = 0;
-    this.#preVote = undefined;
+    this._backOffs = 0;
+    this._preVote = undefined;
   }
 
   /** Whether a leader or a new candidate was heard so lately that no other node should stand. */
   hasRecentLeader(nowMs: number): boolean {
-    return nowMs - this.#heardMs < ELECTION_TIMEOUT_MS_MIN;
+    return nowMs - this._heardMs < ELECTION_TIMEOUT_MS_MIN;
   }
 
   startPreVote(ballot: Ballot, self: NodeId, nowMs: number): void {
     this.restart(nowMs);
-    this.#preVote = { ballot, grantedBy: this.#configuration.quorum.bitOf(self) };
+    this._preVote = { ballot, grantedBy: this._configuration.quorum.bitOf(self) };
   }
 
   /** The ballot to prepare, once a quorum has granted the pre-vote for it. */
   get granted(): Ballot | undefined {
-    const preVote = this.#preVote;
-    if (preVote === undefined || !this.#configuration.quorum.isQuorum(preVote.grantedBy)) return undefined;
+    const preVote = this._preVote;
+    if (preVote === undefined || !this._configuration.quorum.isQuorum(preVote.grantedBy)) return undefined;
     return preVote.ballot;
   }
 
   onPreVoteGranted(voter: NodeId, ballot: Ballot): void {
-    if (this.#preVote?.ballot !== ballot) return;
-    this.#preVote.grantedBy |= this.#configuration.quorum.bitOf(voter);
+    if (this._preVote?.ballot !== ballot) return;
+    this._preVote.grantedBy |= this._configuration.quorum.bitOf(voter);
   }
 
-  #sinceGivingWayMs(nowMs: number): number {
-    return nowMs - (this.#gaveWayMs ?? Number.NEGATIVE_INFINITY);
+  private _sinceGivingWayMs(nowMs: number): number {
+    return nowMs - (this._gaveWayMs ?? Number.NEGATIVE_INFINITY);
   }
 }

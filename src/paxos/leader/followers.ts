@@ -8,31 +8,31 @@ const LATELY_MS = 4 * HEARTBEAT_MS;
 
 /** The progress that the other members, voters or not, have reported to the leader during its ballot. */
 export class Followers {
-  readonly #self: NodeId;
-  readonly #progress = new Map<NodeId, Progress>();
-  readonly #heardMs = new Map<NodeId, number>();
+  private readonly _self: NodeId;
+  private readonly _progress = new Map<NodeId, Progress>();
+  private readonly _heardMs = new Map<NodeId, number>();
 
   constructor(self: NodeId) {
-    this.#self = self;
+    this._self = self;
   }
 
   note(from: NodeId, progress: Progress, nowMs: number): void {
-    this.#heardMs.set(from, nowMs);
-    const known = this.#progress.get(from);
+    this._heardMs.set(from, nowMs);
+    const known = this._progress.get(from);
     // Acknowledgements may overtake each other, but a member's watermarks only rise.
     if (known !== undefined && known.learned > progress.learned) return;
     const isOlder = known !== undefined && known.epoch > progress.epoch;
-    this.#progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
+    this._progress.set(from, isOlder ? { ...progress, epoch: known.epoch } : progress);
   }
 
   /** Call after a pause of this process, so that earlier messages no longer count. */
   forgetHeard(): void {
-    this.#heardMs.clear();
+    this._heardMs.clear();
   }
 
   /** 0 until the node was heard of. */
   learned(node: NodeId): number {
-    return this.#progress.get(node)?.learned ?? 0;
+    return this._progress.get(node)?.learned ?? 0;
   }
 
   /**
@@ -42,7 +42,7 @@ export class Followers {
   stateDurableEverywhere(others: readonly NodeId[], own: Slot): Slot {
     let lowest = own;
     for (const node of others) {
-      const stateDurable = this.#progress.get(node)?.stateDurable ?? (1 as Slot);
+      const stateDurable = this._progress.get(node)?.stateDurable ?? (1 as Slot);
       if (stateDurable < lowest) lowest = stateDurable;
     }
     return lowest;
@@ -50,7 +50,7 @@ export class Followers {
 
   /** The voters that have answered within one time-out, and this leader. */
   answered(quorum: QuorumSystem, nowMs: number): VoterSet {
-    return this.#votersWhere(quorum, (voter) => this.#agoMs(voter, nowMs) < ELECTION_TIMEOUT_MS_MIN);
+    return this._votersWhere(quorum, (voter) => this._agoMs(voter, nowMs) < ELECTION_TIMEOUT_MS_MIN);
   }
 
   /**
@@ -58,9 +58,9 @@ export class Followers {
    * disk.
    */
   reported(quorum: QuorumSystem, epoch: number, ownEpoch: number): VoterSet {
-    return this.#votersWhere(
+    return this._votersWhere(
       quorum,
-      (voter) => (this.#progress.get(voter)?.epoch ?? 0) >= epoch,
+      (voter) => (this._progress.get(voter)?.epoch ?? 0) >= epoch,
       ownEpoch >= epoch,
     );
   }
@@ -70,23 +70,23 @@ export class Followers {
     let best: NodeId | undefined;
     let bestLearned = -1;
     for (const voter of voters) {
-      const learned = this.#progress.get(voter)?.learned ?? -1;
-      const isHeard = this.#agoMs(voter, nowMs) < LATELY_MS;
-      if (voter === this.#self || !isHeard || learned <= bestLearned) continue;
+      const learned = this._progress.get(voter)?.learned ?? -1;
+      const isHeard = this._agoMs(voter, nowMs) < LATELY_MS;
+      if (voter === this._self || !isHeard || learned <= bestLearned) continue;
       best = voter;
       bestLearned = learned;
     }
     return best;
   }
 
-  #agoMs(node: NodeId, nowMs: number): number {
-    return nowMs - (this.#heardMs.get(node) ?? Number.NEGATIVE_INFINITY);
+  private _agoMs(node: NodeId, nowMs: number): number {
+    return nowMs - (this._heardMs.get(node) ?? Number.NEGATIVE_INFINITY);
   }
 
-  #votersWhere(quorum: QuorumSystem, holds: (voter: NodeId) => boolean, own = true): VoterSet {
+  private _votersWhere(quorum: QuorumSystem, holds: (voter: NodeId) => boolean, own = true): VoterSet {
     let set: VoterSet = 0;
     for (const voter of quorum.voters) {
-      if (voter === this.#self ? own : holds(voter)) set |= quorum.bitOf(voter);
+      if (voter === this._self ? own : holds(voter)) set |= quorum.bitOf(voter);
     }
     return set;
   }

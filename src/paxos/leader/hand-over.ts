@@ -23,43 +23,43 @@ export type HandOverStep = "nothing" | "send" | "prepare-again";
  * Source: Ongaro 2014, 3.10.
  */
 export class HandOver {
-  #state: HandOverState = NONE;
+  private _state: HandOverState = NONE;
 
   get isUnderWay(): boolean {
-    return this.#state.kind !== "none";
+    return this._state.kind !== "none";
   }
 
   /** Once the request is sent, the ballot proposes nothing more and has no lease. */
   get isSent(): boolean {
-    return this.#state.kind === "sent";
+    return this._state.kind === "sent";
   }
 
   get target(): NodeId {
-    return this.#state.kind === "none" ? NOBODY : this.#state.target;
+    return this._state.kind === "none" ? NOBODY : this._state.target;
   }
 
   begin(target: NodeId, nowMs: number): void {
-    if (this.#state.kind === "none") {
-      this.#state = { kind: "draining", target, untilMs: nowMs + DRAIN_MS };
+    if (this._state.kind === "none") {
+      this._state = { kind: "draining", target, untilMs: nowMs + DRAIN_MS };
     }
   }
 
   /** `isTargetReady`: nothing is in flight and the target has learned everything. */
   advance(isTargetReady: boolean, nowMs: number): HandOverStep {
-    const state = this.#state;
+    const state = this._state;
     if (state.kind === "none") return "nothing";
     if (state.kind === "draining") {
-      if (isTargetReady) return this.#send(state.target, nowMs + TAKE_OVER_MS, nowMs);
+      if (isTargetReady) return this._send(state.target, nowMs + TAKE_OVER_MS, nowMs);
       // The target was not asked yet, so this leader may simply go on.
-      if (nowMs >= state.untilMs) this.#state = NONE;
+      if (nowMs >= state.untilMs) this._state = NONE;
       return "nothing";
     }
     if (nowMs >= state.untilMs) return "prepare-again";
-    return nowMs >= state.resendMs ? this.#send(state.target, state.untilMs, nowMs) : "nothing";
+    return nowMs >= state.resendMs ? this._send(state.target, state.untilMs, nowMs) : "nothing";
   }
 
-  #send(target: NodeId, untilMs: number, nowMs: number): HandOverStep {
-    this.#state = { kind: "sent", target, untilMs, resendMs: nowMs + RESEND_MS };
+  private _send(target: NodeId, untilMs: number, nowMs: number): HandOverStep {
+    this._state = { kind: "sent", target, untilMs, resendMs: nowMs + RESEND_MS };
     return "send";
   }
 }
@@ -76,16 +76,16 @@ interface Call {
  * its predecessor had chosen.
  */
 export class TakeOver {
-  #call: Call | undefined;
+  private _call: Call | undefined;
 
   onHandOver(ballot: Ballot, chosen: Slot, nowMs: number): void {
-    if (this.#call?.ballot === ballot) return;
-    this.#call = { ballot, chosen, untilMs: nowMs + TAKE_OVER_MS };
+    if (this._call?.ballot === ballot) return;
+    this._call = { ballot, chosen, untilMs: nowMs + TAKE_OVER_MS };
   }
 
   /** Call when an operator asks this node to stand because no leader answers. */
   onOperatorRequest(nowMs: number): void {
-    this.#call = { ballot: BALLOT_ZERO, chosen: slot(0), untilMs: nowMs + TAKE_OVER_MS };
+    this._call = { ballot: BALLOT_ZERO, chosen: slot(0), untilMs: nowMs + TAKE_OVER_MS };
   }
 
   /**
@@ -98,14 +98,14 @@ export class TakeOver {
     nowMs: number,
     mayStand: (handedOver: Ballot) => boolean,
   ): Ballot | undefined {
-    const call = this.#call;
+    const call = this._call;
     if (call === undefined) return undefined;
     if (nowMs >= call.untilMs || (call.ballot !== BALLOT_ZERO && promised > call.ballot)) {
-      this.#call = undefined;
+      this._call = undefined;
       return undefined;
     }
     if (learned < call.chosen || !mayStand(call.ballot)) return undefined;
-    this.#call = undefined;
+    this._call = undefined;
     return call.ballot;
   }
 }

@@ -16,45 +16,45 @@ interface Challenge {
  * Ongaro 2014, "Consensus: bridging theory and practice", 6.2 and 6.4.
  */
 export class Heartbeats {
-  readonly #self: NodeId;
-  readonly #quorum: QuorumSystem;
-  readonly #ackedRounds: number[];
-  readonly #heardMs: number[];
-  #graceMs: number;
-  #round: number;
-  #challenge: Challenge | undefined;
+  private readonly _self: NodeId;
+  private readonly _quorum: QuorumSystem;
+  private readonly _ackedRounds: number[];
+  private readonly _heardMs: number[];
+  private _graceMs: number;
+  private _round: number;
+  private _challenge: Challenge | undefined;
 
   /**
    * `lastRound` is the last round that was sent at this ballot earlier. A late answer to it confirms no new
    * round.
    */
   constructor(self: NodeId, quorum: QuorumSystem, start: { nowMs: number; lastRound: number }) {
-    this.#self = self;
-    this.#quorum = quorum;
-    this.#graceMs = start.nowMs;
-    this.#round = start.lastRound;
-    this.#ackedRounds = quorum.voters.map(() => 0);
-    this.#heardMs = quorum.voters.map(() => Number.NEGATIVE_INFINITY);
+    this._self = self;
+    this._quorum = quorum;
+    this._graceMs = start.nowMs;
+    this._round = start.lastRound;
+    this._ackedRounds = quorum.voters.map(() => 0);
+    this._heardMs = quorum.voters.map(() => Number.NEGATIVE_INFINITY);
   }
 
   /** The last round sent; 0 before the first. */
   get round(): number {
-    return this.#round;
+    return this._round;
   }
 
   nextRound(): number {
-    this.#round++;
-    return this.#round;
+    this._round++;
+    return this._round;
   }
 
   onAck(voter: NodeId, round: number, nowMs: number): void {
     this.onHeard(voter, nowMs);
-    const index = this.#quorum.indexOf(voter);
-    if (round <= this.#round && round > (this.#ackedRounds[index] ?? 0)) this.#ackedRounds[index] = round;
+    const index = this._quorum.indexOf(voter);
+    if (round <= this._round && round > (this._ackedRounds[index] ?? 0)) this._ackedRounds[index] = round;
   }
 
   onHeard(voter: NodeId, nowMs: number): void {
-    this.#heardMs[this.#quorum.indexOf(voter)] = nowMs;
+    this._heardMs[this._quorum.indexOf(voter)] = nowMs;
   }
 
   /**
@@ -62,21 +62,21 @@ export class Heartbeats {
    * never count (I29).
    */
   isConfirmed(round: number): boolean {
-    return this.#isQuorumAbove(this.#ackedRounds, round - 1);
+    return this._isQuorumAbove(this._ackedRounds, round - 1);
   }
 
   heardMs(voter: NodeId): number {
-    return this.#heardMs[this.#quorum.indexOf(voter)] ?? Number.NEGATIVE_INFINITY;
+    return this._heardMs[this._quorum.indexOf(voter)] ?? Number.NEGATIVE_INFINITY;
   }
 
   /** Whether a quorum was heard of within one time-out. Only then may this leader serve. */
   isFresh(nowMs: number): boolean {
-    return this.#isQuorumAbove(this.#heardMs, nowMs - ELECTION_TIMEOUT_MS_MIN);
+    return this._isQuorumAbove(this._heardMs, nowMs - ELECTION_TIMEOUT_MS_MIN);
   }
 
   /** Whether this leader has heard of no quorum for a whole time-out since it started or last resumed. */
   isAbandoned(nowMs: number): boolean {
-    return nowMs - this.#graceMs > ELECTION_TIMEOUT_MS_MIN && !this.isFresh(nowMs);
+    return nowMs - this._graceMs > ELECTION_TIMEOUT_MS_MIN && !this.isFresh(nowMs);
   }
 
   /**
@@ -84,8 +84,8 @@ export class Heartbeats {
    * again.
    */
   forgetHeard(nowMs: number): void {
-    this.#heardMs.fill(Number.NEGATIVE_INFINITY);
-    this.#graceMs = nowMs;
+    this._heardMs.fill(Number.NEGATIVE_INFINITY);
+    this._graceMs = nowMs;
   }
 
   /**
@@ -93,10 +93,10 @@ export class Heartbeats {
    * more.
    */
   onReject(voter: NodeId, promised: Ballot): boolean {
-    this.#challenge ??= { promised, sinceRound: this.#round + 1, rejectedBy: 0 };
-    if (promised > this.#challenge.promised) this.#challenge.promised = promised;
-    this.#challenge.rejectedBy |= this.#quorum.bitOf(voter);
-    return this.#quorum.isBlocking(this.#challenge.rejectedBy);
+    this._challenge ??= { promised, sinceRound: this._round + 1, rejectedBy: 0 };
+    if (promised > this._challenge.promised) this._challenge.promised = promised;
+    this._challenge.rejectedBy |= this._quorum.bitOf(voter);
+    return this._quorum.isBlocking(this._challenge.rejectedBy);
   }
 
   /**
@@ -104,14 +104,14 @@ export class Heartbeats {
    * voter cannot follow this leader until it prepares a higher ballot.
    */
   get isOvertakenByMinority(): boolean {
-    return this.#challenge !== undefined && this.isConfirmed(this.#challenge.sinceRound);
+    return this._challenge !== undefined && this.isConfirmed(this._challenge.sinceRound);
   }
 
   /** Whether this leader, and the voters whose mark is above `floor`, are a quorum. */
-  #isQuorumAbove(marks: readonly number[], floor: number): boolean {
-    let set: VoterSet = this.#quorum.bitOf(this.#self);
+  private _isQuorumAbove(marks: readonly number[], floor: number): boolean {
+    let set: VoterSet = this._quorum.bitOf(this._self);
     for (let index = 0; index < marks.length; index++)
       if ((marks[index] as number) > floor) set |= 1 << index;
-    return this.#quorum.isQuorum(set);
+    return this._quorum.isQuorum(set);
   }
 }

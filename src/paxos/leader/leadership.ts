@@ -42,49 +42,49 @@ export type LeadershipStep = "continue" | "prepare-again";
 /** One node's leadership at one ballot: phase 2, heartbeats, reads, hand-over and membership changes. */
 export class Leadership implements LeaderPosition, MembershipChangeLeader {
   readonly ballot: Ballot;
-  readonly #deps: LeadershipDeps;
-  readonly #phaseTwo: PhaseTwo;
-  readonly #heartbeats: Heartbeats;
-  readonly #reads: ReadIndex;
-  readonly #repair: Repair;
-  readonly #handOver = new HandOver();
+  private readonly _deps: LeadershipDeps;
+  private readonly _phaseTwo: PhaseTwo;
+  private readonly _heartbeats: Heartbeats;
+  private readonly _reads: ReadIndex;
+  private readonly _repair: Repair;
+  private readonly _handOver = new HandOver();
   /**
    * Ends with this object: a lease granted by other voters, or under another membership, does not count here.
    */
-  readonly #lease: LeaderLease;
-  readonly #followers: Followers;
-  readonly #change: MembershipChange;
-  readonly #entriesLearned: number;
-  #nowMs: number;
-  #beatMs = Number.NEGATIVE_INFINITY;
+  private readonly _lease: LeaderLease;
+  private readonly _followers: Followers;
+  private readonly _change: MembershipChange;
+  private readonly _entriesLearned: number;
+  private _nowMs: number;
+  private _beatMs = Number.NEGATIVE_INFINITY;
   /** When a heartbeat or an Accept last told the others what is chosen. */
-  #announcedMs = Number.NEGATIVE_INFINITY;
-  #isServingNoticed = false;
+  private _announcedMs = Number.NEGATIVE_INFINITY;
+  private _isServingNoticed = false;
 
   constructor(ballot: Ballot, deps: LeadershipDeps, start: LeadershipStart) {
     const { recovered, nowMs, lastRound } = start;
     this.ballot = ballot;
-    this.#deps = deps;
-    this.#nowMs = nowMs;
-    this.#phaseTwo = new PhaseTwo(ballot, deps, recovered, nowMs);
-    this.#heartbeats = new Heartbeats(deps.self, deps.quorum, { nowMs, lastRound });
-    this.#entriesLearned = deps.configuration.entriesLearned;
-    this.#followers = new Followers(deps.self);
-    this.#change = new MembershipChange({ ...deps, followers: this.#followers });
-    this.#reads = new ReadIndex(deps.self, deps.outbox);
-    this.#lease = new LeaderLease(deps.self, deps.quorum);
-    this.#repair = new Repair(ballot, deps, nowMs);
+    this._deps = deps;
+    this._nowMs = nowMs;
+    this._phaseTwo = new PhaseTwo(ballot, deps, recovered, nowMs);
+    this._heartbeats = new Heartbeats(deps.self, deps.quorum, { nowMs, lastRound });
+    this._entriesLearned = deps.configuration.entriesLearned;
+    this._followers = new Followers(deps.self);
+    this._change = new MembershipChange({ ...deps, followers: this._followers });
+    this._reads = new ReadIndex(deps.self, deps.outbox);
+    this._lease = new LeaderLease(deps.self, deps.quorum);
+    this._repair = new Repair(ballot, deps, nowMs);
   }
 
   get isServing(): boolean {
-    return this.isServingAt(this.#nowMs);
+    return this.isServingAt(this._nowMs);
   }
 
   /**
    * Whether an entry of this ballot is chosen, and a quorum was heard of within one time-out before `nowMs`.
    */
   isServingAt(nowMs: number): boolean {
-    return this.#phaseTwo.isSettled && this.#heartbeats.isFresh(nowMs);
+    return this._phaseTwo.isSettled && this._heartbeats.isFresh(nowMs);
   }
 
   /**
@@ -92,26 +92,26 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    * over or another ballot is promised (I26).
    */
   get leaseUntilMs(): number {
-    const { acceptor } = this.#deps;
-    if (!this.#phaseTwo.isSettled || this.#handOver.isSent || acceptor.promised !== this.ballot) return 0;
-    return Math.max(0, this.#lease.untilMs);
+    const { acceptor } = this._deps;
+    if (!this._phaseTwo.isSettled || this._handOver.isSent || acceptor.promised !== this.ballot) return 0;
+    return Math.max(0, this._lease.untilMs);
   }
 
   get isLeased(): boolean {
-    return this.#nowMs < this.leaseUntilMs;
+    return this._nowMs < this.leaseUntilMs;
   }
 
   get chosen(): Slot {
-    return this.#deps.log.learned;
+    return this._deps.log.learned;
   }
 
   get inFlight(): number {
-    return this.#phaseTwo.inFlight;
+    return this._phaseTwo.inFlight;
   }
 
   /** The last heartbeat round sent. */
   get round(): number {
-    return this.#heartbeats.round;
+    return this._heartbeats.round;
   }
 
   /**
@@ -120,23 +120,23 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    * must not have been handed over.
    */
   get canGoOn(): boolean {
-    return this.#phaseTwo.next <= this.#deps.log.learned && !this.#handOver.isUnderWay;
+    return this._phaseTwo.next <= this._deps.log.learned && !this._handOver.isUnderWay;
   }
 
   get isHandingOver(): boolean {
-    return this.#handOver.isUnderWay;
+    return this._handOver.isUnderWay;
   }
 
   get isDrained(): boolean {
-    return this.#phaseTwo.inFlight === 0 && this.#phaseTwo.next === this.chosen;
+    return this._phaseTwo.inFlight === 0 && this._phaseTwo.next === this.chosen;
   }
 
   proposeMembership(entry: MembershipEntry): void {
-    this.#phaseTwo.propose({ kind: "membership", bytes: this.#deps.codec.encode(entry) }, this.#nowMs);
+    this._phaseTwo.propose({ kind: "membership", bytes: this._deps.codec.encode(entry) }, this._nowMs);
   }
 
   canPropose(bytes: number): boolean {
-    return this.#heartbeats.isFresh(this.#nowMs) && this.isOpen(bytes);
+    return this._heartbeats.isFresh(this._nowMs) && this.isOpen(bytes);
   }
 
   /**
@@ -144,42 +144,42 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    * `propose`.
    */
   isOpen(bytes: number): boolean {
-    if (!this.#phaseTwo.isSettled || this.#handOver.isUnderWay || this.#change.isUnderWay) return false;
-    return this.#phaseTwo.hasRoom(bytes);
+    if (!this._phaseTwo.isSettled || this._handOver.isUnderWay || this._change.isUnderWay) return false;
+    return this._phaseTwo.hasRoom(bytes);
   }
 
   propose(value: Value): Slot {
-    if (this.#phaseTwo.isUnannounced) this.#announcedMs = this.#nowMs;
-    return this.#phaseTwo.propose(value, this.#nowMs);
+    if (this._phaseTwo.isUnannounced) this._announcedMs = this._nowMs;
+    return this._phaseTwo.propose(value, this._nowMs);
   }
 
   /** Why the group cannot change to `next` now; undefined when it can. */
   changeRefusal(next: Membership): ChangeRefusal | undefined {
-    return this.#change.isUnderWay ? "busy" : this.#change.refusal(next, this, this.#nowMs);
+    return this._change.isUnderWay ? "busy" : this._change.refusal(next, this, this._nowMs);
   }
 
   beginChange(next: Membership): void {
-    this.#change.begin(next, this.#nowMs);
+    this._change.begin(next, this._nowMs);
   }
 
   read(from: NodeId, id: number): void {
-    this.#reads.ask(from, id, this.#nowMs);
+    this._reads.ask(from, id, this._nowMs);
   }
 
   onAccepted(from: NodeId, slots: readonly Slot[], progress: Progress): void {
-    this.#followers.note(from, progress, this.#nowMs);
-    if (!this.#deps.quorum.isVoter(from)) return;
-    this.#heartbeats.onHeard(from, this.#nowMs);
-    this.#phaseTwo.onAccepted(from, slots);
-    this.#compareDisks(from, progress);
+    this._followers.note(from, progress, this._nowMs);
+    if (!this._deps.quorum.isVoter(from)) return;
+    this._heartbeats.onHeard(from, this._nowMs);
+    this._phaseTwo.onAccepted(from, slots);
+    this._compareDisks(from, progress);
   }
 
   onHeartbeatAck(from: NodeId, { round, granted, progress }: HeartbeatAckMessage): void {
-    this.#followers.note(from, progress, this.#nowMs);
-    if (!this.#deps.quorum.isVoter(from)) return;
-    this.#heartbeats.onAck(from, round, this.#nowMs);
-    if (granted) this.#lease.onGranted(from, round);
-    this.#compareDisks(from, progress);
+    this._followers.note(from, progress, this._nowMs);
+    if (!this._deps.quorum.isVoter(from)) return;
+    this._heartbeats.onAck(from, round, this._nowMs);
+    if (granted) this._lease.onGranted(from, round);
+    this._compareDisks(from, progress);
   }
 
   /**
@@ -187,36 +187,36 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    * a quorum still follows.
    */
   onReject(from: NodeId, promised: Ballot): boolean {
-    if (!this.#deps.quorum.isVoter(from) || promised <= this.ballot) return false;
-    return this.#heartbeats.onReject(from, promised);
+    if (!this._deps.quorum.isVoter(from) || promised <= this.ballot) return false;
+    return this._heartbeats.onReject(from, promised);
   }
 
   /** Takes a page that was requested to repair this node's log. Any other promise at this ballot is late. */
   onPromise(from: NodeId, page: PromiseMessage): void {
-    this.#repair.onPromise(from, page);
+    this._repair.onPromise(from, page);
   }
 
   onDurable(sequence: number): void {
-    this.#phaseTwo.onDurable(sequence);
+    this._phaseTwo.onDurable(sequence);
   }
 
   onPause(): void {
-    this.#followers.forgetHeard();
-    this.#heartbeats.forgetHeard(this.#nowMs);
+    this._followers.forgetHeard();
+    this._heartbeats.forgetHeard(this._nowMs);
   }
 
   /** True when this leader has to step down, because it has heard of no quorum for too long. */
   onTick(): boolean {
-    if (this.#heartbeats.isAbandoned(this.#nowMs)) return true;
-    this.#phaseTwo.resend(this.#nowMs);
-    this.#reads.expire(this.#nowMs);
-    this.#repair.onTick(this.#nowMs);
-    if (this.#nowMs - this.#beatMs >= HEARTBEAT_MS) this.startRound();
+    if (this._heartbeats.isAbandoned(this._nowMs)) return true;
+    this._phaseTwo.resend(this._nowMs);
+    this._reads.expire(this._nowMs);
+    this._repair.onTick(this._nowMs);
+    if (this._nowMs - this._beatMs >= HEARTBEAT_MS) this.startRound();
     return false;
   }
 
   onStep(nowMs: number): void {
-    this.#nowMs = nowMs;
+    this._nowMs = nowMs;
   }
 
   /**
@@ -224,44 +224,44 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
    * when that is not possible.
    */
   beginHandOver(target: NodeId | undefined): void {
-    const chosen = target ?? this.#followers.best(this.#deps.configuration.quorum.voters, this.#nowMs);
-    if (!this.isServing || chosen === undefined || chosen === this.#deps.self) return;
-    if (!this.#deps.quorum.isVoter(chosen) || this.#change.isUnderWay) return;
-    this.#handOver.begin(chosen, this.#nowMs);
-    this.#deps.slowDisk.onHandOver(this.#nowMs);
+    const chosen = target ?? this._followers.best(this._deps.configuration.quorum.voters, this._nowMs);
+    if (!this.isServing || chosen === undefined || chosen === this._deps.self) return;
+    if (!this._deps.quorum.isVoter(chosen) || this._change.isUnderWay) return;
+    this._handOver.begin(chosen, this._nowMs);
+    this._deps.slowDisk.onHandOver(this._nowMs);
     this.startRound();
   }
 
   settle(): LeadershipStep {
-    this.#phaseTwo.settle(this.#nowMs);
+    this._phaseTwo.settle(this._nowMs);
     // A membership entry was learned just now. Other nodes vote from here on, and the answers counted so far
     // are not theirs.
-    if (this.#deps.configuration.entriesLearned !== this.#entriesLearned) return "continue";
-    if (!this.#isServingNoticed && this.#phaseTwo.isSettled) {
-      this.#isServingNoticed = true;
-      this.#deps.outbox.notice({ kind: "serving", ballot: this.ballot });
+    if (this._deps.configuration.entriesLearned !== this._entriesLearned) return "continue";
+    if (!this._isServingNoticed && this._phaseTwo.isSettled) {
+      this._isServingNoticed = true;
+      this._deps.outbox.notice({ kind: "serving", ballot: this.ballot });
     }
-    if (this.#heartbeats.isOvertakenByMinority) return "prepare-again";
-    if (this.#settleHandOver() === "prepare-again") return "prepare-again";
-    this.#reads.settle(this);
-    this.#change.settle(this, this.#nowMs);
+    if (this._heartbeats.isOvertakenByMinority) return "prepare-again";
+    if (this._settleHandOver() === "prepare-again") return "prepare-again";
+    this._reads.settle(this);
+    this._change.settle(this, this._nowMs);
     // An idle leader tells the others by a heartbeat what is chosen. A busy one does so with its next Accept.
-    const isQuiet = this.#phaseTwo.inFlight === 0 && this.#nowMs - this.#announcedMs >= TICK_MS;
-    if (isQuiet && this.#phaseTwo.isUnannounced) this.startRound();
+    const isQuiet = this._phaseTwo.inFlight === 0 && this._nowMs - this._announcedMs >= TICK_MS;
+    if (isQuiet && this._phaseTwo.isUnannounced) this.startRound();
     return "continue";
   }
 
   /** Sends one heartbeat round to all members and returns its number. */
   startRound(): number {
-    const { truncation, log, learner, others, outbox, configuration, grants } = this.#deps;
-    const round = this.#heartbeats.nextRound();
+    const { truncation, log, learner, others, outbox, configuration, grants } = this._deps;
+    const round = this._heartbeats.nextRound();
     const leaseMs = grants.settingMs;
-    this.#lease.onRound(round, leaseMs, this.#nowMs);
+    this._lease.onRound(round, leaseMs, this._nowMs);
     const { others: members } = configuration;
-    truncation.onEverywhere(this.#followers.stateDurableEverywhere(members, truncation.stateDurable));
-    this.#beatMs = this.#nowMs;
-    this.#announcedMs = this.#nowMs;
-    this.#phaseTwo.onAnnounced();
+    truncation.onEverywhere(this._followers.stateDurableEverywhere(members, truncation.stateDurable));
+    this._beatMs = this._nowMs;
+    this._announcedMs = this._nowMs;
+    this._phaseTwo.onAnnounced();
     outbox.broadcast(others, {
       kind: "heartbeat",
       ballot: this.ballot,
@@ -277,30 +277,30 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   isConfirmed(round: number): boolean {
-    return this.#heartbeats.isConfirmed(round);
+    return this._heartbeats.isConfirmed(round);
   }
 
   /** Asks the best follower to stand at once, because a chosen entry has taken this node's vote away. */
   resign(): void {
-    const target = this.#followers.best(this.#deps.configuration.quorum.voters, this.#nowMs);
-    if (target === undefined || this.#handOver.isUnderWay) return;
-    this.#deps.outbox.send(target, { kind: "hand-over", ballot: this.ballot, chosen: this.chosen });
+    const target = this._followers.best(this._deps.configuration.quorum.voters, this._nowMs);
+    if (target === undefined || this._handOver.isUnderWay) return;
+    this._deps.outbox.send(target, { kind: "hand-over", ballot: this.ballot, chosen: this.chosen });
   }
 
   /** Call when this leadership is over. Refuses the reads that still wait for an index. */
   end(): void {
-    this.#reads.refuseAll();
+    this._reads.refuseAll();
   }
 
-  #settleHandOver(): LeadershipStep {
-    if (!this.#handOver.isUnderWay) return "continue";
-    const { target } = this.#handOver;
-    const isReady = this.#phaseTwo.inFlight === 0 && this.#followers.learned(target) >= this.chosen;
-    switch (this.#handOver.advance(isReady, this.#nowMs)) {
+  private _settleHandOver(): LeadershipStep {
+    if (!this._handOver.isUnderWay) return "continue";
+    const { target } = this._handOver;
+    const isReady = this._phaseTwo.inFlight === 0 && this._followers.learned(target) >= this.chosen;
+    switch (this._handOver.advance(isReady, this._nowMs)) {
       case "prepare-again":
         return "prepare-again";
       case "send":
-        this.#deps.outbox.send(target, { kind: "hand-over", ballot: this.ballot, chosen: this.chosen });
+        this._deps.outbox.send(target, { kind: "hand-over", ballot: this.ballot, chosen: this.chosen });
         return "continue";
       case "nothing":
         return "continue";
@@ -308,12 +308,12 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
   }
 
   /** Hands over to a voter whose disk keeps up when this node's does not. */
-  #compareDisks(voter: NodeId, { learned, writeAgeMs }: Progress): void {
-    const { writeAge, slowDisk, outbox } = this.#deps;
-    const ownMs = writeAge.ageMs(this.#nowMs);
-    if (!slowDisk.isWorse(ownMs, writeAgeMs, this.#nowMs)) return;
+  private _compareDisks(voter: NodeId, { learned, writeAgeMs }: Progress): void {
+    const { writeAge, slowDisk, outbox } = this._deps;
+    const ownMs = writeAge.ageMs(this._nowMs);
+    if (!slowDisk.isWorse(ownMs, writeAgeMs, this._nowMs)) return;
     const isCaughtUp = learned + IN_FLIGHT_SLOTS_MAX >= this.chosen;
-    if (!isCaughtUp || !this.isServing || this.#handOver.isUnderWay || this.#change.isUnderWay) return;
+    if (!isCaughtUp || !this.isServing || this._handOver.isUnderWay || this._change.isUnderWay) return;
     outbox.notice({ kind: "slow-disk", ballot: this.ballot, target: voter, writeAgeMs: ownMs });
     this.beginHandOver(voter);
   }

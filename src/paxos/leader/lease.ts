@@ -29,14 +29,14 @@ interface Grant {
  * Live", 5.2.
  */
 export class LeaseGrants {
-  readonly #startedUntilMs: number;
-  readonly #grants = new Map<NodeId, Grant>();
+  private readonly _startedUntilMs: number;
+  private readonly _grants = new Map<NodeId, Grant>();
   /** The length of leases in this cluster, as far as this node has applied the log; 0 when leases are off. */
   settingMs = 0;
 
   /** `isRestarted`: an earlier process on this disk may have granted a lease. */
   constructor(isRestarted: boolean, nowMs: number) {
-    this.#startedUntilMs = isRestarted ? nowMs + LEASE_MS_MAX : nowMs;
+    this._startedUntilMs = isRestarted ? nowMs + LEASE_MS_MAX : nowMs;
   }
 
   /**
@@ -45,7 +45,7 @@ export class LeaseGrants {
    */
   grant(leader: NodeId, ballot: Ballot, leaseMs: number, nowMs: number): boolean {
     if (leaseMs === 0 || leaseMs !== this.settingMs) return false;
-    this.#grants.set(leader, { ballot, untilMs: nowMs + leaseMs });
+    this._grants.set(leader, { ballot, untilMs: nowMs + leaseMs });
     return true;
   }
 
@@ -54,8 +54,8 @@ export class LeaseGrants {
    * because that leader gave up its lease before it handed over.
    */
   allows(candidate: NodeId, handedOver: Ballot, nowMs: number): boolean {
-    if (nowMs < this.#startedUntilMs) return false;
-    for (const [leader, { ballot, untilMs }] of this.#grants) {
+    if (nowMs < this._startedUntilMs) return false;
+    for (const [leader, { ballot, untilMs }] of this._grants) {
       const isBinding = leader !== candidate && nowMs < untilMs;
       if (isBinding && (handedOver === BALLOT_ZERO || ballot !== handedOver)) return false;
     }
@@ -74,57 +74,57 @@ interface Round {
  * is the group's.
  */
 export class LeaderLease {
-  readonly #self: NodeId;
-  readonly #quorum: QuorumSystem;
-  /** Ascending. All of them asked for a lease of `#leaseMs`. */
-  #rounds: Round[] = [];
-  #leaseMs = 0;
-  readonly #granted = new Map<NodeId, number>();
-  #untilMs = Number.NEGATIVE_INFINITY;
+  private readonly _self: NodeId;
+  private readonly _quorum: QuorumSystem;
+  /** Ascending. All of them asked for a lease of `_leaseMs`. */
+  private _rounds: Round[] = [];
+  private _leaseMs = 0;
+  private readonly _granted = new Map<NodeId, number>();
+  private _untilMs = Number.NEGATIVE_INFINITY;
 
   constructor(self: NodeId, quorum: QuorumSystem) {
-    this.#self = self;
-    this.#quorum = quorum;
+    this._self = self;
+    this._quorum = quorum;
   }
 
   /** The end of the lease on the leader's own clock. */
   get untilMs(): number {
-    return this.#untilMs;
+    return this._untilMs;
   }
 
   onRound(round: number, leaseMs: number, nowMs: number): void {
-    if (leaseMs !== this.#leaseMs) {
-      this.#rounds = [];
-      this.#leaseMs = leaseMs;
-      this.#untilMs = Number.NEGATIVE_INFINITY;
+    if (leaseMs !== this._leaseMs) {
+      this._rounds = [];
+      this._leaseMs = leaseMs;
+      this._untilMs = Number.NEGATIVE_INFINITY;
     }
     if (leaseMs === 0) return;
-    this.#rounds.push({ round, sentMs: nowMs });
-    if (this.#rounds.length > ROUNDS_MAX) this.#rounds.shift();
-    this.#settle();
+    this._rounds.push({ round, sentMs: nowMs });
+    if (this._rounds.length > ROUNDS_MAX) this._rounds.shift();
+    this._settle();
   }
 
   /** Call when a voter has granted the lease that the heartbeat of `round` asked for. */
   onGranted(voter: NodeId, round: number): void {
-    if (round <= (this.#granted.get(voter) ?? 0)) return;
-    this.#granted.set(voter, round);
-    this.#settle();
+    if (round <= (this._granted.get(voter) ?? 0)) return;
+    this._granted.set(voter, round);
+    this._settle();
   }
 
-  #settle(): void {
-    while (this.#rounds.length > 0) {
-      const last = this.#rounds.findLast(({ round }) => this.#isGranted(round));
+  private _settle(): void {
+    while (this._rounds.length > 0) {
+      const last = this._rounds.findLast(({ round }) => this._isGranted(round));
       if (last === undefined) return;
-      this.#untilMs = Math.max(this.#untilMs, last.sentMs + reliedOnMs(this.#leaseMs));
-      this.#rounds = this.#rounds.filter(({ round }) => round > last.round);
+      this._untilMs = Math.max(this._untilMs, last.sentMs + reliedOnMs(this._leaseMs));
+      this._rounds = this._rounds.filter(({ round }) => round > last.round);
     }
   }
 
-  #isGranted(round: number): boolean {
-    let set = this.#quorum.bitOf(this.#self);
-    for (const [voter, granted] of this.#granted) {
-      if (granted >= round) set |= this.#quorum.bitOf(voter);
+  private _isGranted(round: number): boolean {
+    let set = this._quorum.bitOf(this._self);
+    for (const [voter, granted] of this._granted) {
+      if (granted >= round) set |= this._quorum.bitOf(voter);
     }
-    return this.#quorum.isQuorum(set);
+    return this._quorum.isQuorum(set);
   }
 }

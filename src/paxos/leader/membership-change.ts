@@ -47,24 +47,24 @@ export interface MembershipChangeLeader {
  * everything else, and the next change waits until this one is settled.
  */
 export class MembershipChange {
-  readonly #deps: ChangeOverDeps;
-  #state: ChangeState = NONE;
+  private readonly _deps: ChangeOverDeps;
+  private _state: ChangeState = NONE;
 
   constructor(deps: ChangeOverDeps) {
-    this.#deps = deps;
+    this._deps = deps;
   }
 
   get isUnderWay(): boolean {
-    return this.#state.kind !== "none";
+    return this._state.kind !== "none";
   }
 
   begin(next: Membership, nowMs: number): void {
-    this.#state = { kind: "draining", next, untilMs: nowMs + DRAIN_MS };
+    this._state = { kind: "draining", next, untilMs: nowMs + DRAIN_MS };
   }
 
   /** Why the group cannot change to `next` now; undefined when it can. */
   refusal(next: Membership, leader: MembershipChangeLeader, nowMs: number): ChangeRefusal | undefined {
-    const { configuration, followers, log, quorum, self } = this.#deps;
+    const { configuration, followers, log, quorum, self } = this._deps;
     // A new cluster serves nothing until its log names its disks, and no other change is possible before
     // that.
     const isReady = configuration.isFounded
@@ -89,24 +89,24 @@ export class MembershipChange {
   }
 
   settle(leader: MembershipChangeLeader, nowMs: number): void {
-    this.#settleLast(leader);
-    if (this.#state.kind !== "draining") return;
-    const { configuration, outbox } = this.#deps;
-    const { next, untilMs } = this.#state;
+    this._settleLast(leader);
+    if (this._state.kind !== "draining") return;
+    const { configuration, outbox } = this._deps;
+    const { next, untilMs } = this._state;
     const reason = this.refusal(next, leader, nowMs);
     if (reason === undefined && !leader.isDrained && nowMs < untilMs) return;
     if (reason === undefined && leader.isDrained) {
-      this.#state = { kind: "proposed" };
+      this._state = { kind: "proposed" };
       leader.proposeMembership({ replaces: configuration.epoch, membership: next });
     } else {
-      this.#state = NONE;
+      this._state = NONE;
       outbox.notice({ kind: "change-dropped", epoch: next.epoch, reason: reason ?? "busy" });
     }
   }
 
   /** Once a majority has the last change on disk, the members that it removed are no longer needed. */
-  #settleLast(leader: MembershipChangeLeader): void {
-    const { configuration, followers, log, outbox, quorum } = this.#deps;
+  private _settleLast(leader: MembershipChangeLeader): void {
+    const { configuration, followers, log, outbox, quorum } = this._deps;
     if (configuration.isSettled) return;
     const { epoch } = configuration;
     const ownEpoch = configuration.durableEpoch(log.durableSequence);

@@ -41,24 +41,24 @@ export interface PhaseOneOptions {
  */
 export class PhaseOne {
   readonly ballot: Ballot;
-  readonly #self: NodeId;
-  readonly #quorum: QuorumSystem;
-  readonly #ownSequence: number;
-  readonly #collected = new Map<NodeId, Collected>();
-  readonly #best = new Map<Slot, BestReport>();
-  #complete: VoterSet = 0;
-  #rejectedBy: VoterSet = 0;
-  #end: Slot;
+  private readonly _self: NodeId;
+  private readonly _quorum: QuorumSystem;
+  private readonly _ownSequence: number;
+  private readonly _collected = new Map<NodeId, Collected>();
+  private readonly _best = new Map<Slot, BestReport>();
+  private _complete: VoterSet = 0;
+  private _rejectedBy: VoterSet = 0;
+  private _end: Slot;
 
   constructor(options: PhaseOneOptions) {
     this.ballot = options.ballot;
-    this.#self = options.self;
-    this.#quorum = options.quorum;
-    this.#ownSequence = options.ownSequence;
-    this.#end = options.from;
+    this._self = options.self;
+    this._quorum = options.quorum;
+    this._ownSequence = options.ownSequence;
+    this._end = options.from;
     for (const voter of options.quorum.voters) {
       if (voter === options.self) continue;
-      this.#collected.set(voter, {
+      this._collected.set(voter, {
         from: options.from,
         next: options.from,
         isComplete: false,
@@ -69,23 +69,23 @@ export class PhaseOne {
 
   /** Whether this node's own promise is on disk. Before that no acceptor may be asked. */
   get isOwnPromiseDurable(): boolean {
-    return (this.#complete & this.#quorum.bitOf(this.#self)) !== 0;
+    return (this._complete & this._quorum.bitOf(this._self)) !== 0;
   }
 
   onDurable(sequence: number): void {
-    if (sequence >= this.#ownSequence) this.#complete |= this.#quorum.bitOf(this.#self);
+    if (sequence >= this._ownSequence) this._complete |= this._quorum.bitOf(this._self);
   }
 
   /** Notes a refusal. True when so many voters have refused that this ballot cannot succeed. */
   onReject(voter: NodeId): boolean {
-    this.#rejectedBy |= this.#quorum.bitOf(voter);
-    return this.#quorum.isBlocking(this.#rejectedBy);
+    this._rejectedBy |= this._quorum.bitOf(voter);
+    return this._quorum.isBlocking(this._rejectedBy);
   }
 
   /** Takes one page. True when it was the next one expected from this voter. */
   onPromise(voter: NodeId, page: PromiseMessage): boolean {
     assert(page.ballot === this.ballot, "I9: a promise counts for its own ballot only");
-    const collected = this.#collected.get(voter);
+    const collected = this._collected.get(voter);
     if (collected === undefined || collected.isComplete) return false;
     // A page that starts above the last reported slot would leave a hole. One that starts below its sender's
     // first kept slot says nothing.
@@ -93,20 +93,20 @@ export class PhaseOne {
     if (page.next < collected.next) return false;
     for (const report of page.reports) {
       if (report.kind === "damaged") collected.damaged.add(report.slot);
-      else if (report.kind === "chosen") this.#keep(report.slot, BALLOT_ZERO, report.value, true);
-      else this.#keep(report.slot, report.ballot, report.value, false);
+      else if (report.kind === "chosen") this._keep(report.slot, BALLOT_ZERO, report.value, true);
+      else this._keep(report.slot, report.ballot, report.value, false);
     }
     collected.next = page.next;
     if (page.next < page.end) return true;
     collected.isComplete = true;
-    this.#complete |= this.#quorum.bitOf(voter);
-    if (page.end > this.#end) this.#end = page.end;
+    this._complete |= this._quorum.bitOf(voter);
+    if (page.end > this._end) this._end = page.end;
     return true;
   }
 
   /** The first slot that this voter still has to report. Undefined when its answer is complete. */
   wantedFrom(voter: NodeId, learned: Slot): Slot | undefined {
-    const collected = this.#collected.get(voter);
+    const collected = this._collected.get(voter);
     if (collected === undefined || collected.isComplete) return undefined;
     if (collected.next < learned) {
       // Slots that were learned meanwhile need no report. They were not reported as empty either, so the
@@ -124,11 +124,11 @@ export class PhaseOne {
    * the first membership entry, because another quorum decides about the slots above it (I10).
    */
   select(log: Log): readonly RecoveredSlot[] | undefined {
-    if (!this.#quorum.isQuorum(this.#complete) || !this.isOwnPromiseDurable) return undefined;
-    const end = Math.max(this.#end, log.end);
+    if (!this._quorum.isQuorum(this._complete) || !this.isOwnPromiseDurable) return undefined;
+    const end = Math.max(this._end, log.end);
     const selected: RecoveredSlot[] = [];
     for (let slot = log.learned; slot < end; slot = offsetSlot(slot, 1)) {
-      const value = this.#selectAt(slot, log);
+      const value = this._selectAt(slot, log);
       if (value === undefined) return undefined;
       selected.push({ slot, value });
       if (value.kind === "membership") break;
@@ -138,7 +138,7 @@ export class PhaseOne {
 
   /** The value that some acceptor reports as chosen at `slot`. */
   chosenAt(slot: Slot): Value | undefined {
-    const best = this.#best.get(slot);
+    const best = this._best.get(slot);
     return best?.isChosen === true ? best.value : undefined;
   }
 
@@ -147,34 +147,34 @@ export class PhaseOne {
    * reports. Undefined while there is no such quorum.
    */
   chosenValueAt(slot: Slot, log: Log): Value | undefined {
-    const isKnown = this.chosenAt(slot) !== undefined || this.#quorum.isQuorum(this.#definiteAt(slot, log));
-    return isKnown ? this.#best.get(slot)?.value : undefined;
+    const isKnown = this.chosenAt(slot) !== undefined || this._quorum.isQuorum(this._definiteAt(slot, log));
+    return isKnown ? this._best.get(slot)?.value : undefined;
   }
 
   forgetBelow(learned: Slot): void {
-    for (const slot of this.#best.keys()) if (slot < learned) this.#best.delete(slot);
+    for (const slot of this._best.keys()) if (slot < learned) this._best.delete(slot);
   }
 
-  #keep(slot: Slot, ballot: Ballot, value: Value, isChosen: boolean): void {
-    const known = this.#best.get(slot);
+  private _keep(slot: Slot, ballot: Ballot, value: Value, isChosen: boolean): void {
+    const known = this._best.get(slot);
     if (known?.isChosen === true) {
       assert(!isChosen || equalValues(known.value, value), `I1: two values for slot ${slot}`);
       return;
     }
     if (known === undefined || isChosen || ballot > known.ballot) {
-      this.#best.set(slot, { ballot, isChosen, value });
+      this._best.set(slot, { ballot, isChosen, value });
     } else if (ballot === known.ballot) {
       assert(equalValues(known.value, value), `I5: two proposals at one ballot for slot ${slot}`);
     }
   }
 
-  #selectAt(slot: Slot, log: Log): Value | undefined {
-    const best = this.#best.get(slot);
+  private _selectAt(slot: Slot, log: Log): Value | undefined {
+    const best = this._best.get(slot);
     const own = log.entry(slot);
     if (best?.isChosen === true) {
       return own !== undefined && equalValues(own.value, best.value) ? own.value : best.value;
     }
-    if (!this.#quorum.isConclusive(this.#definiteAt(slot, log))) return undefined;
+    if (!this._quorum.isConclusive(this._definiteAt(slot, log))) return undefined;
     if (own === undefined) return best === undefined ? NOOP : best.value;
     if (best === undefined || own.ballot > best.ballot) return own.value;
     // When both values are equal, use this node's own object, so that its proposer recognises it.
@@ -183,12 +183,12 @@ export class PhaseOne {
     return best.value;
   }
 
-  #definiteAt(slot: Slot, log: Log): VoterSet {
+  private _definiteAt(slot: Slot, log: Log): VoterSet {
     const isOwnDefinite = this.isOwnPromiseDurable && !log.isDamaged(slot);
-    let definite = isOwnDefinite ? this.#quorum.bitOf(this.#self) : 0;
-    for (const [voter, collected] of this.#collected) {
+    let definite = isOwnDefinite ? this._quorum.bitOf(this._self) : 0;
+    for (const [voter, collected] of this._collected) {
       const isReported = slot >= collected.from && (slot < collected.next || collected.isComplete);
-      if (isReported && !collected.damaged.has(slot)) definite |= this.#quorum.bitOf(voter);
+      if (isReported && !collected.damaged.has(slot)) definite |= this._quorum.bitOf(voter);
     }
     return definite;
   }

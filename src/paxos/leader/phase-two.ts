@@ -45,94 +45,94 @@ export interface PhaseTwoDeps {
  */
 export class PhaseTwo {
   readonly ballot: Ballot;
-  readonly #deps: PhaseTwoDeps;
-  readonly #open = new Map<Slot, Proposal>();
-  #recovered: readonly RecoveredSlot[];
-  #recoveredIndex = 0;
-  #openBytes = 0;
-  #next: Slot;
-  #lastSequence = 0;
-  #ownEntry: OwnEntry = { kind: "unproposed" };
+  private readonly _deps: PhaseTwoDeps;
+  private readonly _open = new Map<Slot, Proposal>();
+  private _recovered: readonly RecoveredSlot[];
+  private _recoveredIndex = 0;
+  private _openBytes = 0;
+  private _next: Slot;
+  private _lastSequence = 0;
+  private _ownEntry: OwnEntry = { kind: "unproposed" };
   /** A membership entry was proposed. Nothing may follow it at this ballot without another phase 1 (I10). */
-  #isBarred = false;
+  private _isBarred = false;
   /**
    * The cluster is new. Nothing may follow its first slot either, and the entry for that slot is a membership
    * change, not a no-op.
    */
-  readonly #isFounding: boolean;
+  private readonly _isFounding: boolean;
   /** The highest watermark that the others were told at this ballot. */
-  #announced: Slot;
-  #resendMs: number;
+  private _announced: Slot;
+  private _resendMs: number;
 
   constructor(ballot: Ballot, deps: PhaseTwoDeps, recovered: readonly RecoveredSlot[], nowMs: number) {
     this.ballot = ballot;
-    this.#deps = deps;
-    this.#recovered = recovered;
-    this.#isFounding = !deps.configuration.isFounded;
-    this.#next = deps.log.learned;
-    this.#announced = deps.log.learned;
-    this.#resendMs = nowMs + RESEND_MS;
+    this._deps = deps;
+    this._recovered = recovered;
+    this._isFounding = !deps.configuration.isFounded;
+    this._next = deps.log.learned;
+    this._announced = deps.log.learned;
+    this._resendMs = nowMs + RESEND_MS;
   }
 
   /** One past the highest slot proposed or learned. Nothing at or above it was proposed at this ballot. */
   get next(): Slot {
-    return this.#next;
+    return this._next;
   }
 
   get inFlight(): number {
-    return this.#open.size;
+    return this._open.size;
   }
 
   /** Whether all recovered values and the first entry of this ballot are chosen (I30). */
   get isSettled(): boolean {
-    return this.#ownEntry.kind === "chosen";
+    return this._ownEntry.kind === "chosen";
   }
 
   /** Whether the others have not been told yet how far this leader has chosen. */
   get isUnannounced(): boolean {
-    return this.#announced < this.#deps.log.learned;
+    return this._announced < this._deps.log.learned;
   }
 
   onAnnounced(): void {
-    this.#announced = this.#deps.log.learned;
+    this._announced = this._deps.log.learned;
   }
 
   /** Whether `bytes` more fit the window, and the previous value is chosen or on this node's disk. */
   hasRoom(bytes: number): boolean {
     return (
-      this.#fits(bytes) && (this.#open.size === 0 || this.#lastSequence <= this.#deps.log.durableSequence)
+      this._fits(bytes) && (this._open.size === 0 || this._lastSequence <= this._deps.log.durableSequence)
     );
   }
 
   propose(value: Value, nowMs: number): Slot {
-    const { log, acceptor, outbox, others } = this.#deps;
-    const slot = this.#next;
+    const { log, acceptor, outbox, others } = this._deps;
+    const slot = this._next;
     assert(slot < log.learned + IN_FLIGHT_SLOTS_MAX, "I40: the slots in flight are bounded");
     assert(slot >= log.learned, "I5: nothing is proposed in a slot known to be chosen");
-    assert(!this.#isBarred, "I10: nothing is proposed above an unapplied membership entry");
-    this.#isBarred = value.kind === "membership";
-    if (this.#isFounding) this.#isBarred = true;
-    this.#next = offsetSlot(slot, 1);
-    this.#lastSequence = outbox.sequence;
-    this.#open.set(slot, { value, ownSequence: outbox.sequence, acceptedBy: 0, sentMs: nowMs });
-    this.#openBytes += value.bytes.length;
+    assert(!this._isBarred, "I10: nothing is proposed above an unapplied membership entry");
+    this._isBarred = value.kind === "membership";
+    if (this._isFounding) this._isBarred = true;
+    this._next = offsetSlot(slot, 1);
+    this._lastSequence = outbox.sequence;
+    this._open.set(slot, { value, ownSequence: outbox.sequence, acceptedBy: 0, sentMs: nowMs });
+    this._openBytes += value.bytes.length;
     acceptor.acceptOwn(this.ballot, slot, value);
     outbox.broadcast(others, { kind: "accept", ballot: this.ballot, slot, chosen: log.learned, value });
-    this.#announced = log.learned;
+    this._announced = log.learned;
     return slot;
   }
 
   onAccepted(from: NodeId, slots: readonly Slot[]): void {
-    const bit = this.#deps.quorum.bitOf(from);
+    const bit = this._deps.quorum.bitOf(from);
     for (const slot of slots) {
-      const proposal = this.#open.get(slot);
+      const proposal = this._open.get(slot);
       if (proposal !== undefined) proposal.acceptedBy |= bit;
     }
   }
 
   onDurable(sequence: number): void {
-    const bit = this.#deps.quorum.bitOf(this.#deps.self);
-    for (const proposal of this.#open.values()) {
+    const bit = this._deps.quorum.bitOf(this._deps.self);
+    for (const proposal of this._open.values()) {
       if (proposal.ownSequence > sequence) return;
       proposal.acceptedBy |= bit;
     }
@@ -140,16 +140,16 @@ export class PhaseTwo {
 
   /** Learns in order what a quorum has accepted, and proposes the recovered values. */
   settle(nowMs: number): void {
-    this.#dropLearned();
-    this.#learnChosen();
-    if (this.#ownEntry.kind === "unproposed") this.#proposeRecovered(nowMs);
+    this._dropLearned();
+    this._learnChosen();
+    if (this._ownEntry.kind === "unproposed") this._proposeRecovered(nowMs);
   }
 
   resend(nowMs: number): void {
-    if (nowMs < this.#resendMs) return;
-    this.#resendMs = nowMs + RESEND_MS / 5;
-    const { quorum, others, outbox, log } = this.#deps;
-    for (const [slot, proposal] of this.#open) {
+    if (nowMs < this._resendMs) return;
+    this._resendMs = nowMs + RESEND_MS / 5;
+    const { quorum, others, outbox, log } = this._deps;
+    for (const [slot, proposal] of this._open) {
       if (nowMs - proposal.sentMs < RESEND_MS) continue;
       proposal.sentMs = nowMs;
       const silent = others.filter((node) => (quorum.bitOf(node) & ~proposal.acceptedBy) !== 0);
@@ -158,57 +158,57 @@ export class PhaseTwo {
     }
   }
 
-  #fits(bytes: number): boolean {
-    if (this.#isBarred) return false;
-    if (this.#open.size === 0) return true;
-    const isSlotFree = this.#next < this.#deps.log.learned + IN_FLIGHT_SLOTS_MAX;
-    return isSlotFree && this.#openBytes + bytes <= IN_FLIGHT_BYTES_MAX;
+  private _fits(bytes: number): boolean {
+    if (this._isBarred) return false;
+    if (this._open.size === 0) return true;
+    const isSlotFree = this._next < this._deps.log.learned + IN_FLIGHT_SLOTS_MAX;
+    return isSlotFree && this._openBytes + bytes <= IN_FLIGHT_BYTES_MAX;
   }
 
-  #learnChosen(): void {
-    const { log, quorum, learner } = this.#deps;
+  private _learnChosen(): void {
+    const { log, quorum, learner } = this._deps;
     for (;;) {
       const slot = log.learned;
-      const proposal = this.#open.get(slot);
+      const proposal = this._open.get(slot);
       if (proposal === undefined || !quorum.isQuorum(proposal.acceptedBy)) return;
-      this.#close(slot, proposal);
+      this._close(slot, proposal);
       learner.learn(slot, proposal.value);
       if (proposal.value.kind === "membership") return;
       // Only votes for this proposal count. If the slot was learned in another way, it may hold an entry of a
       // later leader.
-      if (this.#ownEntry.kind === "proposed" && this.#ownEntry.slot === slot)
-        this.#ownEntry = { kind: "chosen" };
+      if (this._ownEntry.kind === "proposed" && this._ownEntry.slot === slot)
+        this._ownEntry = { kind: "chosen" };
     }
   }
 
   /** Closes the proposals for slots that were learned in another way, such as a fetch. */
-  #dropLearned(): void {
-    const { log } = this.#deps;
-    for (const [slot, proposal] of this.#open) {
+  private _dropLearned(): void {
+    const { log } = this._deps;
+    for (const [slot, proposal] of this._open) {
       if (slot >= log.learned) break;
-      this.#close(slot, proposal);
+      this._close(slot, proposal);
     }
-    if (this.#next < log.learned) this.#next = log.learned;
+    if (this._next < log.learned) this._next = log.learned;
   }
 
-  #close(slot: Slot, proposal: Proposal): void {
-    this.#open.delete(slot);
-    this.#openBytes -= proposal.value.bytes.length;
+  private _close(slot: Slot, proposal: Proposal): void {
+    this._open.delete(slot);
+    this._openBytes -= proposal.value.bytes.length;
   }
 
-  #proposeRecovered(nowMs: number): void {
+  private _proposeRecovered(nowMs: number): void {
     for (;;) {
-      const recovered = this.#recovered[this.#recoveredIndex];
-      if (!this.#fits(recovered?.value.bytes.length ?? 0)) return;
+      const recovered = this._recovered[this._recoveredIndex];
+      if (!this._fits(recovered?.value.bytes.length ?? 0)) return;
       if (recovered === undefined) break;
-      this.#recoveredIndex++;
-      if (recovered.slot < this.#deps.log.learned) continue;
-      assert(recovered.slot === this.#next, "I9: recovered slots leave no gap");
+      this._recoveredIndex++;
+      if (recovered.slot < this._deps.log.learned) continue;
+      assert(recovered.slot === this._next, "I9: recovered slots leave no gap");
       this.propose(recovered.value, nowMs);
     }
-    if (this.#isFounding) return;
-    this.#recovered = [];
-    this.#recoveredIndex = 0;
-    this.#ownEntry = { kind: "proposed", slot: this.propose(NOOP, nowMs) };
+    if (this._isFounding) return;
+    this._recovered = [];
+    this._recoveredIndex = 0;
+    this._ownEntry = { kind: "proposed", slot: this.propose(NOOP, nowMs) };
   }
 }

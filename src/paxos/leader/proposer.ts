@@ -38,35 +38,35 @@ export interface ProposerDeps extends Omit<LeadershipDeps, "others" | "quorum"> 
  * Altinbuken 2015, "Paxos Made Moderately Complex", 2.4 (scouts and commanders in one).
  */
 export class Proposer {
-  readonly #deps: ProposerDeps;
-  #state: ProposerState = IDLE;
+  private readonly _deps: ProposerDeps;
+  private _state: ProposerState = IDLE;
   /** The `entriesLearned` of the configuration that the state above is based on. */
-  #entriesLearned: number;
+  private _entriesLearned: number;
 
   constructor(deps: ProposerDeps) {
-    this.#deps = deps;
-    this.#entriesLearned = deps.configuration.entriesLearned;
+    this._deps = deps;
+    this._entriesLearned = deps.configuration.entriesLearned;
   }
 
   get kind(): ProposerState["kind"] {
-    return this.#state.kind;
+    return this._state.kind;
   }
 
   get leadership(): Leadership | undefined {
-    return this.#state.kind === "leading" ? this.#state.leadership : undefined;
+    return this._state.kind === "leading" ? this._state.leadership : undefined;
   }
 
   /** The ballot it prepares or leads with; BALLOT_ZERO when idle. */
   get ballot(): Ballot {
-    switch (this.#state.kind) {
+    switch (this._state.kind) {
       case "idle":
         return BALLOT_ZERO;
       case "preparing":
-        return this.#state.phaseOne.ballot;
+        return this._state.phaseOne.ballot;
       case "leading":
-        return this.#state.leadership.ballot;
+        return this._state.leadership.ballot;
       default:
-        return unreachable(this.#state);
+        return unreachable(this._state);
     }
   }
 
@@ -75,10 +75,10 @@ export class Proposer {
    * round is used twice.
    */
   prepare(handOver: Ballot, nowMs: number): void {
-    const { acceptor, ceiling, configuration, election, log, outbox, self } = this.#deps;
+    const { acceptor, ceiling, configuration, election, log, outbox, self } = this._deps;
     const { quorum } = configuration;
     assert(quorum.isVoter(self), "I13: only a voter becomes a candidate");
-    this.#leave("took a higher ballot");
+    this._leave("took a higher ballot");
     const ballot = ceiling.next(self);
     acceptor.promise(ballot);
     election.onPromised(nowMs);
@@ -86,8 +86,8 @@ export class Proposer {
     const ownSequence = outbox.sequence;
     const phaseOne = new PhaseOne({ ballot, self, quorum, from, ownSequence });
     const resendMs = nowMs + RESEND_MS;
-    this.#state = { kind: "preparing", phaseOne, handOver, ownSequence, lastRound: 0, resendMs };
-    this.#entriesLearned = configuration.entriesLearned;
+    this._state = { kind: "preparing", phaseOne, handOver, ownSequence, lastRound: 0, resendMs };
+    this._entriesLearned = configuration.entriesLearned;
     outbox.notice({ kind: "became-candidate", ballot });
     for (const voter of quorum.voters) {
       if (voter !== self) outbox.sendAfterWrites(voter, { kind: "prepare", ballot, from, handOver });
@@ -95,46 +95,46 @@ export class Proposer {
   }
 
   onPromise(from: NodeId, page: PromiseMessage, nowMs: number): void {
-    const state = this.#state;
+    const state = this._state;
     if (page.ballot !== this.ballot) return;
     if (state.kind === "leading") state.leadership.onPromise(from, page);
     if (state.kind !== "preparing") return;
     if (!state.phaseOne.onPromise(from, page)) return;
-    this.#deps.election.restart(nowMs);
-    this.#learnReported(state.phaseOne);
-    this.#pull(state, from);
+    this._deps.election.restart(nowMs);
+    this._learnReported(state.phaseOne);
+    this._pull(state, from);
   }
 
   onReject(from: NodeId, reject: RejectMessage, nowMs: number): void {
-    const state = this.#state;
+    const state = this._state;
     if (reject.ballot !== this.ballot) return;
     if (state.kind === "preparing" && state.phaseOne.onReject(from)) {
-      this.#state = IDLE;
-      this.#deps.election.onBallotFailed(nowMs);
+      this._state = IDLE;
+      this._deps.election.onBallotFailed(nowMs);
     } else if (state.kind === "leading" && state.leadership.onReject(from, reject.promised)) {
       this.stepDown("a quorum promised a higher ballot", nowMs);
     }
   }
 
   onDurable(sequence: number): void {
-    if (this.#state.kind === "preparing") this.#state.phaseOne.onDurable(sequence);
-    else if (this.#state.kind === "leading") this.#state.leadership.onDurable(sequence);
+    if (this._state.kind === "preparing") this._state.phaseOne.onDurable(sequence);
+    else if (this._state.kind === "leading") this._state.leadership.onDurable(sequence);
   }
 
   /** Call after a pause of this process. A leader serves again once a quorum has answered it since. */
   onPause(): void {
-    if (this.#state.kind === "leading") this.#state.leadership.onPause();
+    if (this._state.kind === "leading") this._state.leadership.onPause();
   }
 
   onTick(nowMs: number): void {
-    const state = this.#state;
+    const state = this._state;
     if (state.kind === "preparing") {
-      if (this.#deps.election.isDue(nowMs)) {
-        this.#state = IDLE;
-        this.#deps.election.onBallotFailed(nowMs);
+      if (this._deps.election.isDue(nowMs)) {
+        this._state = IDLE;
+        this._deps.election.onBallotFailed(nowMs);
       } else if (nowMs >= state.resendMs) {
         state.resendMs = nowMs + RESEND_MS;
-        for (const voter of this.#deps.configuration.quorum.voters) this.#pull(state, voter);
+        for (const voter of this._deps.configuration.quorum.voters) this._pull(state, voter);
       }
     } else if (state.kind === "leading" && state.leadership.onTick()) {
       this.stepDown("no quorum answered within the time-out", nowMs);
@@ -143,45 +143,45 @@ export class Proposer {
 
   /** Ends every attempt below `ballot`, which another node has prepared or leads with. */
   yieldTo(ballot: Ballot, nowMs: number): void {
-    if (this.#state.kind === "idle" || this.ballot >= ballot) return;
+    if (this._state.kind === "idle" || this.ballot >= ballot) return;
     this.stepDown(`n${nodeOf(ballot)} has a higher ballot`, nowMs);
   }
 
   stepDown(reason: string, nowMs: number): void {
-    this.#leave(reason);
-    this.#deps.election.restart(nowMs);
+    this._leave(reason);
+    this._deps.election.restart(nowMs);
   }
 
   /** Goes on as far as the known facts allow. Called at the end of each step. */
   settle(nowMs: number): void {
-    this.#followMembership(nowMs);
-    if (this.#state.kind === "preparing") this.#tryToLead(this.#state, nowMs);
-    if (this.#state.kind === "leading" && this.#state.leadership.settle() === "prepare-again") {
+    this._followMembership(nowMs);
+    if (this._state.kind === "preparing") this._tryToLead(this._state, nowMs);
+    if (this._state.kind === "leading" && this._state.leadership.settle() === "prepare-again") {
       this.prepare(BALLOT_ZERO, nowMs);
     }
     // The lines above may have learned a membership entry. The new voters may have given a quorum already.
-    if (this.#followMembership(nowMs)) this.settle(nowMs);
+    if (this._followMembership(nowMs)) this.settle(nowMs);
   }
 
   /**
    * True when membership entries were learned since the last call. The votes counted before are then void.
    */
-  #followMembership(nowMs: number): boolean {
-    const { configuration, self } = this.#deps;
-    if (this.#entriesLearned === configuration.entriesLearned) return false;
-    this.#entriesLearned = configuration.entriesLearned;
-    const state = this.#state;
+  private _followMembership(nowMs: number): boolean {
+    const { configuration, self } = this._deps;
+    if (this._entriesLearned === configuration.entriesLearned) return false;
+    this._entriesLearned = configuration.entriesLearned;
+    const state = this._state;
     if (state.kind === "idle") return true;
     const isVoter = configuration.quorum.isVoter(self);
     if (!isVoter && state.kind === "leading") state.leadership.resign();
     if (!isVoter) this.stepDown("a chosen entry removed this node's vote", nowMs);
-    else if (state.kind === "preparing") this.#startOver(state, nowMs);
+    else if (state.kind === "preparing") this._startOver(state, nowMs);
     else if (!state.leadership.canGoOn) this.stepDown("a later leader has changed the membership", nowMs);
-    else this.#startOver(this.#asPreparing(state.leadership), nowMs);
+    else this._startOver(this._asPreparing(state.leadership), nowMs);
     return true;
   }
 
-  #asPreparing(leadership: Leadership): Omit<Preparing, "phaseOne" | "resendMs"> {
+  private _asPreparing(leadership: Leadership): Omit<Preparing, "phaseOne" | "resendMs"> {
     leadership.end();
     // A leader's own promise is on disk.
     return { kind: "preparing", handOver: BALLOT_ZERO, ownSequence: 0, lastRound: leadership.round };
@@ -191,8 +191,8 @@ export class Proposer {
    * Repeats phase 1 at the unchanged ballot, from the learned watermark on and with the present voters.
    * Acceptors that have promised this ballot already answer again without a write.
    */
-  #startOver(before: Omit<Preparing, "phaseOne" | "resendMs">, nowMs: number): void {
-    const { acceptor, configuration, election, log, self } = this.#deps;
+  private _startOver(before: Omit<Preparing, "phaseOne" | "resendMs">, nowMs: number): void {
+    const { acceptor, configuration, election, log, self } = this._deps;
     const { quorum } = configuration;
     const { ownSequence } = before;
     const phaseOne = new PhaseOne({
@@ -204,15 +204,15 @@ export class Proposer {
     });
     phaseOne.onDurable(log.durableSequence);
     const state: Preparing = { ...before, phaseOne, resendMs: nowMs + RESEND_MS };
-    this.#state = state;
+    this._state = state;
     election.restart(nowMs);
-    for (const voter of quorum.voters) this.#pull(state, voter);
+    for (const voter of quorum.voters) this._pull(state, voter);
   }
 
-  #leadershipDeps(): LeadershipDeps {
-    const { configuration } = this.#deps;
+  private _leadershipDeps(): LeadershipDeps {
+    const { configuration } = this._deps;
     return {
-      ...this.#deps,
+      ...this._deps,
       quorum: configuration.quorum,
       get others() {
         return configuration.recipients;
@@ -220,24 +220,24 @@ export class Proposer {
     };
   }
 
-  #leave(reason: string): void {
-    if (this.#state.kind === "leading") {
-      this.#state.leadership.end();
-      this.#deps.outbox.notice({ kind: "stepped-down", ballot: this.ballot, reason });
+  private _leave(reason: string): void {
+    if (this._state.kind === "leading") {
+      this._state.leadership.end();
+      this._deps.outbox.notice({ kind: "stepped-down", ballot: this.ballot, reason });
     }
-    this.#state = IDLE;
+    this._state = IDLE;
   }
 
-  #pull(state: Preparing, voter: NodeId): void {
-    const from = state.phaseOne.wantedFrom(voter, this.#deps.log.learned);
+  private _pull(state: Preparing, voter: NodeId): void {
+    const from = state.phaseOne.wantedFrom(voter, this._deps.log.learned);
     if (from === undefined || !state.phaseOne.isOwnPromiseDurable) return;
     const { ballot } = state.phaseOne;
-    this.#deps.outbox.send(voter, { kind: "prepare", ballot, from, handOver: state.handOver });
+    this._deps.outbox.send(voter, { kind: "prepare", ballot, from, handOver: state.handOver });
   }
 
   /** Learns the values that a report calls chosen. They are facts, even if this ballot fails. */
-  #learnReported(phaseOne: PhaseOne): void {
-    const { log, learner } = this.#deps;
+  private _learnReported(phaseOne: PhaseOne): void {
+    const { log, learner } = this._deps;
     for (;;) {
       const value = phaseOne.chosenAt(log.learned);
       if (value === undefined) break;
@@ -246,19 +246,19 @@ export class Proposer {
     phaseOne.forgetBelow(log.learned);
   }
 
-  #tryToLead({ phaseOne, lastRound }: Preparing, nowMs: number): void {
-    this.#learnReported(phaseOne);
-    const { acceptor, configuration, log, election, outbox } = this.#deps;
-    if (configuration.entriesLearned !== this.#entriesLearned) return;
+  private _tryToLead({ phaseOne, lastRound }: Preparing, nowMs: number): void {
+    this._learnReported(phaseOne);
+    const { acceptor, configuration, log, election, outbox } = this._deps;
+    if (configuration.entriesLearned !== this._entriesLearned) return;
     const recovered = phaseOne.select(log);
     if (recovered === undefined) return;
     assert(acceptor.promised === phaseOne.ballot, "I9: a leader's own promise is its ballot");
-    const leadership = new Leadership(phaseOne.ballot, this.#leadershipDeps(), {
+    const leadership = new Leadership(phaseOne.ballot, this._leadershipDeps(), {
       recovered,
       nowMs,
       lastRound,
     });
-    this.#state = { kind: "leading", leadership };
+    this._state = { kind: "leading", leadership };
     election.onBallotWon();
     outbox.notice({ kind: "became-leader", ballot: phaseOne.ballot });
     leadership.startRound();

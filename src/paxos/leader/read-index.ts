@@ -36,64 +36,64 @@ export interface LeaderPosition {
  * time, and all reads that waited for it share it. Source: Ongaro 2014, 6.4.
  */
 export class ReadIndex {
-  readonly #self: NodeId;
-  readonly #outbox: Outbox;
-  #waiting: Reader[] = [];
-  #current: ReadRound | undefined;
+  private readonly _self: NodeId;
+  private readonly _outbox: Outbox;
+  private _waiting: Reader[] = [];
+  private _current: ReadRound | undefined;
 
   constructor(self: NodeId, outbox: Outbox) {
-    this.#self = self;
-    this.#outbox = outbox;
+    this._self = self;
+    this._outbox = outbox;
   }
 
   /** Asks for an index on behalf of `from`. A later call of `settle` answers, possibly in this same step. */
   ask(from: NodeId, id: number, nowMs: number): void {
-    this.#waiting.push({ from, id, arrivedMs: nowMs });
+    this._waiting.push({ from, id, arrivedMs: nowMs });
   }
 
   settle(position: LeaderPosition): void {
     for (;;) {
-      if (this.#current !== undefined) {
-        if (!position.isConfirmed(this.#current.round)) return;
-        const { readers, index } = this.#current;
-        this.#current = undefined;
-        for (const reader of readers) this.#answer(reader, index);
+      if (this._current !== undefined) {
+        if (!position.isConfirmed(this._current.round)) return;
+        const { readers, index } = this._current;
+        this._current = undefined;
+        for (const reader of readers) this._answer(reader, index);
       }
-      if (this.#waiting.length === 0 || !position.isServing) return;
-      const readers = this.#waiting;
-      this.#waiting = [];
+      if (this._waiting.length === 0 || !position.isServing) return;
+      const readers = this._waiting;
+      this._waiting = [];
       if (position.isLeased) {
-        for (const reader of readers) this.#answer(reader, position.chosen);
+        for (const reader of readers) this._answer(reader, position.chosen);
         return;
       }
-      this.#current = { round: position.startRound(), index: position.chosen, readers };
-      assert(this.#current.round > 0, "I29: a read waits for a round sent after it arrived");
+      this._current = { round: position.startRound(), index: position.chosen, readers };
+      assert(this._current.round > 0, "I29: a read waits for a round sent after it arrived");
     }
   }
 
   /** Refuses reads that have waited for longer than an election takes. */
   expire(nowMs: number): void {
     const isLate = (reader: Reader) => nowMs - reader.arrivedMs > ELECTION_TIMEOUT_MS_MAX;
-    if (this.#current?.readers.some(isLate)) {
-      const { round, index, readers } = this.#current;
-      for (const reader of readers.filter(isLate)) this.#answer(reader, undefined);
-      this.#current = { round, index, readers: readers.filter((reader) => !isLate(reader)) };
+    if (this._current?.readers.some(isLate)) {
+      const { round, index, readers } = this._current;
+      for (const reader of readers.filter(isLate)) this._answer(reader, undefined);
+      this._current = { round, index, readers: readers.filter((reader) => !isLate(reader)) };
     }
-    if (this.#waiting[0] === undefined || !isLate(this.#waiting[0])) return;
-    for (const reader of this.#waiting.filter(isLate)) this.#answer(reader, undefined);
-    this.#waiting = this.#waiting.filter((reader) => !isLate(reader));
+    if (this._waiting[0] === undefined || !isLate(this._waiting[0])) return;
+    for (const reader of this._waiting.filter(isLate)) this._answer(reader, undefined);
+    this._waiting = this._waiting.filter((reader) => !isLate(reader));
   }
 
   /** Call when this node no longer leads. Reads that were asked under its ballot get no index. */
   refuseAll(): void {
-    for (const reader of this.#current?.readers ?? []) this.#answer(reader, undefined);
-    for (const reader of this.#waiting) this.#answer(reader, undefined);
-    this.#current = undefined;
-    this.#waiting = [];
+    for (const reader of this._current?.readers ?? []) this._answer(reader, undefined);
+    for (const reader of this._waiting) this._answer(reader, undefined);
+    this._current = undefined;
+    this._waiting = [];
   }
 
-  #answer(reader: Reader, index: Slot | undefined): void {
-    if (reader.from === this.#self) this.#outbox.answerRead({ id: reader.id, index });
-    else this.#outbox.send(reader.from, { kind: "read-index-reply", id: reader.id, index });
+  private _answer(reader: Reader, index: Slot | undefined): void {
+    if (reader.from === this._self) this._outbox.answerRead({ id: reader.id, index });
+    else this._outbox.send(reader.from, { kind: "read-index-reply", id: reader.id, index });
   }
 }

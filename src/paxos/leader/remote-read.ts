@@ -17,20 +17,20 @@ interface Question {
  * sent. A retry is a new question with a new id, so that an old answer is never used (I29).
  */
 export class RemoteRead {
-  readonly #outbox: Outbox;
-  #nextId: number;
-  #waiting: number[] = [];
-  #question: Question | undefined;
+  private readonly _outbox: Outbox;
+  private _nextId: number;
+  private _waiting: number[] = [];
+  private _question: Question | undefined;
 
   /** `firstId` is random, so that a late answer to an earlier process of this node matches no question. */
   constructor(outbox: Outbox, firstId: number) {
-    this.#outbox = outbox;
-    this.#nextId = firstId;
+    this._outbox = outbox;
+    this._nextId = firstId;
   }
 
   ask(id: number, leader: NodeId, nowMs: number): void {
-    this.#waiting.push(id);
-    this.#sendNext(leader, nowMs);
+    this._waiting.push(id);
+    this._sendNext(leader, nowMs);
   }
 
   onReply(
@@ -38,39 +38,39 @@ export class RemoteRead {
     reply: { readonly id: number; readonly index: Slot | undefined },
     nowMs: number,
   ): void {
-    const question = this.#question;
+    const question = this._question;
     if (question === undefined || question.id !== reply.id || question.leader !== from) return;
-    this.#question = undefined;
-    for (const id of question.readers) this.#outbox.answerRead({ id, index: reply.index });
-    this.#sendNext(from, nowMs);
+    this._question = undefined;
+    for (const id of question.readers) this._outbox.answerRead({ id, index: reply.index });
+    this._sendNext(from, nowMs);
   }
 
   onTick(leader: NodeId, nowMs: number): void {
-    const question = this.#question;
+    const question = this._question;
     if (question === undefined || nowMs - question.sentMs < ELECTION_TIMEOUT_MS_MIN) return;
-    this.#question = undefined;
+    this._question = undefined;
     if (question.attempt >= ATTEMPTS_MAX || leader === NOBODY) {
-      for (const id of question.readers) this.#outbox.answerRead({ id, index: undefined });
-      this.#sendNext(leader, nowMs);
+      for (const id of question.readers) this._outbox.answerRead({ id, index: undefined });
+      this._sendNext(leader, nowMs);
     } else {
-      this.#send(question.readers, { leader, nowMs, attempt: question.attempt + 1 });
+      this._send(question.readers, { leader, nowMs, attempt: question.attempt + 1 });
     }
   }
 
-  #sendNext(leader: NodeId, nowMs: number): void {
-    if (this.#question !== undefined || this.#waiting.length === 0) return;
-    const readers = this.#waiting;
-    this.#waiting = [];
+  private _sendNext(leader: NodeId, nowMs: number): void {
+    if (this._question !== undefined || this._waiting.length === 0) return;
+    const readers = this._waiting;
+    this._waiting = [];
     if (leader === NOBODY) {
-      for (const id of readers) this.#outbox.answerRead({ id, index: undefined });
+      for (const id of readers) this._outbox.answerRead({ id, index: undefined });
     } else {
-      this.#send(readers, { leader, nowMs, attempt: 1 });
+      this._send(readers, { leader, nowMs, attempt: 1 });
     }
   }
 
-  #send(readers: readonly number[], to: { leader: NodeId; nowMs: number; attempt: number }): void {
-    const id = this.#nextId++;
-    this.#question = { id, leader: to.leader, sentMs: to.nowMs, attempt: to.attempt, readers };
-    this.#outbox.send(to.leader, { kind: "read-index", id });
+  private _send(readers: readonly number[], to: { leader: NodeId; nowMs: number; attempt: number }): void {
+    const id = this._nextId++;
+    this._question = { id, leader: to.leader, sentMs: to.nowMs, attempt: to.attempt, readers };
+    this._outbox.send(to.leader, { kind: "read-index", id });
   }
 }

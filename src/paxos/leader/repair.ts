@@ -26,40 +26,40 @@ export interface RepairDeps {
  * "Protocol-aware recovery for consensus-based storage", 3.
  */
 export class Repair {
-  readonly #ballot: Ballot;
-  readonly #deps: RepairDeps;
-  #reports: PhaseOne | undefined;
-  #retryMs: number;
+  private readonly _ballot: Ballot;
+  private readonly _deps: RepairDeps;
+  private _reports: PhaseOne | undefined;
+  private _retryMs: number;
 
   constructor(ballot: Ballot, deps: RepairDeps, nowMs: number) {
-    this.#ballot = ballot;
-    this.#deps = deps;
-    this.#retryMs = nowMs;
+    this._ballot = ballot;
+    this._deps = deps;
+    this._retryMs = nowMs;
   }
 
   onTick(nowMs: number): void {
-    const { log, quorum, outbox, self } = this.#deps;
-    if (log.damagedCount === 0 || nowMs < this.#retryMs) return;
+    const { log, quorum, outbox, self } = this._deps;
+    if (log.damagedCount === 0 || nowMs < this._retryMs) return;
     const from = log.damagedBelowLearned();
     if (from === undefined) return;
-    this.#retryMs = nowMs + RETRY_MS;
-    const ballot = this.#ballot;
-    this.#reports = new PhaseOne({ ballot, self, quorum, from, ownSequence: Number.POSITIVE_INFINITY });
+    this._retryMs = nowMs + RETRY_MS;
+    const ballot = this._ballot;
+    this._reports = new PhaseOne({ ballot, self, quorum, from, ownSequence: Number.POSITIVE_INFINITY });
     const others = quorum.voters.filter((voter) => voter !== self);
     outbox.broadcast(others, { kind: "prepare", ballot, from, handOver: BALLOT_ZERO });
   }
 
   onPromise(from: NodeId, page: PromiseMessage): void {
-    if (this.#reports?.onPromise(from, page) !== true) return;
-    const { log, learner, configuration } = this.#deps;
+    if (this._reports?.onPromise(from, page) !== true) return;
+    const { log, learner, configuration } = this._deps;
     for (const slot of log.damagedSlots()) {
       if (slot >= log.learned) continue;
       // Today's voters are no quorum of an older membership. For its slots only a value that is reported as
       // chosen counts.
       const isGoverned = slot >= configuration.since;
-      const value = isGoverned ? this.#reports.chosenValueAt(slot, log) : this.#reports.chosenAt(slot);
+      const value = isGoverned ? this._reports.chosenValueAt(slot, log) : this._reports.chosenAt(slot);
       if (value !== undefined) learner.heal(slot, value);
     }
-    if (log.damagedBelowLearned() === undefined) this.#reports = undefined;
+    if (log.damagedBelowLearned() === undefined) this._reports = undefined;
   }
 }

@@ -10,11 +10,11 @@ const AGAIN_MS = 60_000;
 
 /** Decides whether a leader should hand over because its disk is slower than another member's. */
 export class SlowDisk {
-  #handedOverMs = Number.NEGATIVE_INFINITY;
+  private _handedOverMs = Number.NEGATIVE_INFINITY;
 
   /** Call after every hand-over, whatever its reason. */
   onHandOver(nowMs: number): void {
-    this.#handedOverMs = nowMs;
+    this._handedOverMs = nowMs;
   }
 
   /**
@@ -23,6 +23,6 @@ export class SlowDisk {
    */
   isWorse(writeAgeMs: number, theirsMs: number, nowMs: number): boolean {
     if (writeAgeMs <= SLOW_WRITE_MS || theirsMs >= writeAgeMs / 2) return false;
-    return nowMs - this.#handedOverMs >= AGAIN_MS;
+    return nowMs - this._handedOverMs >= AGAIN_MS;
   }
 }

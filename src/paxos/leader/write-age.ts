@@ -11,19 +11,19 @@ const REMEMBERED_MS = 2000;
  * hanging disk shows before the write ends.
  */
 export class WriteAge {
-  readonly #outstanding: Outstanding[] = [];
+  private readonly _outstanding: Outstanding[] = [];
   /** The longest write that ended lately; 0 before the first that took any time. */
-  #longestMs = 0;
-  #longestEndedMs = 0;
+  private _longestMs = 0;
+  private _longestEndedMs = 0;
 
   onWrites(sequence: number, nowMs: number): void {
-    this.#outstanding.push({ sequence, startedMs: nowMs });
+    this._outstanding.push({ sequence, startedMs: nowMs });
   }
 
   onDurable(sequence: number, nowMs: number): void {
-    this.#remember(this.ageMs(nowMs), nowMs);
-    while ((this.#outstanding[0]?.sequence ?? Number.POSITIVE_INFINITY) <= sequence)
-      this.#outstanding.shift();
+    this._remember(this.ageMs(nowMs), nowMs);
+    while ((this._outstanding[0]?.sequence ?? Number.POSITIVE_INFINITY) <= sequence)
+      this._outstanding.shift();
   }
 
   /**
@@ -31,25 +31,25 @@ export class WriteAge {
    * count.
    */
   onStall(stalledMs: number): void {
-    for (const write of this.#outstanding) write.startedMs += stalledMs;
+    for (const write of this._outstanding) write.startedMs += stalledMs;
   }
 
   /** Age of the oldest write that is not on disk yet; 0 without one. */
   ageMs(nowMs: number): number {
-    const oldest = this.#outstanding[0];
+    const oldest = this._outstanding[0];
     return oldest === undefined ? 0 : nowMs - oldest.startedMs;
   }
 
   /** The same age, or the duration of the longest write that ended lately, whichever is more. */
   latelyMs(nowMs: number): number {
-    const isRemembered = nowMs - this.#longestEndedMs < REMEMBERED_MS;
-    return Math.max(this.ageMs(nowMs), isRemembered ? this.#longestMs : 0);
+    const isRemembered = nowMs - this._longestEndedMs < REMEMBERED_MS;
+    return Math.max(this.ageMs(nowMs), isRemembered ? this._longestMs : 0);
   }
 
-  #remember(tookMs: number, nowMs: number): void {
+  private _remember(tookMs: number, nowMs: number): void {
     if (tookMs <= 0) return;
-    if (tookMs < this.#longestMs && nowMs - this.#longestEndedMs < REMEMBERED_MS) return;
-    this.#longestMs = tookMs;
-    this.#longestEndedMs = nowMs;
+    if (tookMs < this._longestMs && nowMs - this._longestEndedMs < REMEMBERED_MS) return;
+    this._longestMs = tookMs;
+    this._longestEndedMs = nowMs;
   }
 }

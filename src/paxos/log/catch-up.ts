@@ -30,82 +30,82 @@ export interface CatchUpDeps {
  * value never changes, so any member may serve it, and a late or repeated page does no harm.
  */
 export class CatchUp {
-  readonly #deps: CatchUpDeps;
-  #state: CatchUpState = IDLE;
+  private readonly _deps: CatchUpDeps;
+  private _state: CatchUpState = IDLE;
   /**
    * The learned watermark at the last tick, while values are missing. As long as it moves, no fetch is
    * needed.
    */
-  #stalledAt: Slot | undefined;
-  /** The member that could not help last time, and (`#unserved`) the slot that it was asked for. */
-  #avoid: NodeId = NOBODY;
-  #unserved: Slot | undefined;
+  private _stalledAt: Slot | undefined;
+  /** The member that could not help last time, and (`_unserved`) the slot that it was asked for. */
+  private _avoid: NodeId = NOBODY;
+  private _unserved: Slot | undefined;
   /** Requests in a row that got no answer. */
-  #unanswered = 0;
+  private _unanswered = 0;
   /** Missing slots that, as far as this node can tell, no member's log holds any more. */
-  #unavailable: readonly Slot[] = [];
+  private _unavailable: readonly Slot[] = [];
 
   constructor(deps: CatchUpDeps) {
-    this.#deps = deps;
+    this._deps = deps;
   }
 
   /** Whether only a snapshot can supply `slot`: a fetch has failed, and a member reports it as truncated. */
   needsSnapshotFor(slot: Slot): boolean {
-    return this.#unavailable.includes(slot);
+    return this._unavailable.includes(slot);
   }
 
   onTick(leader: NodeId, nowMs: number): void {
-    const { log, peers } = this.#deps;
+    const { log, peers } = this._deps;
     if (log.damagedCount === 0 && !peers.isAnyAbove(log.learned)) {
-      this.#state = IDLE;
-      this.#stalledAt = undefined;
+      this._state = IDLE;
+      this._stalledAt = undefined;
       return;
     }
-    const isStalled = this.#stalledAt === log.learned;
-    this.#stalledAt = log.learned;
-    if (this.#state.kind === "asking") {
-      if (nowMs - this.#state.sentMs < ANSWER_MS) return;
-      this.#avoid = this.#state.peer;
-      this.#unserved = this.#state.wanted;
-      this.#unanswered++;
-      if (this.#unanswered >= UNANSWERED_MAX) this.#noteUnavailable(this.#state.wanted);
-      this.#state = IDLE;
+    const isStalled = this._stalledAt === log.learned;
+    this._stalledAt = log.learned;
+    if (this._state.kind === "asking") {
+      if (nowMs - this._state.sentMs < ANSWER_MS) return;
+      this._avoid = this._state.peer;
+      this._unserved = this._state.wanted;
+      this._unanswered++;
+      if (this._unanswered >= UNANSWERED_MAX) this._noteUnavailable(this._state.wanted);
+      this._state = IDLE;
     }
     // The missing values are probably on their way, so wait for one more tick first.
-    if (isStalled || log.damagedBelowLearned() !== undefined) this.#ask(leader, nowMs);
+    if (isStalled || log.damagedBelowLearned() !== undefined) this._ask(leader, nowMs);
   }
 
   onFetch(from: NodeId, message: FetchMessage): void {
-    const { log, outbox } = this.#deps;
-    const values = this.#page(message.from);
+    const { log, outbox } = this._deps;
+    const values = this._page(message.from);
     const { learned, firstKept } = log;
     outbox.send(from, { kind: "chosen", from: message.from, values, learned, firstKept });
   }
 
   onChosen(from: NodeId, message: ChosenMessage, leader: NodeId, nowMs: number): void {
-    this.#deps.peers.note(from, message.learned, message.firstKept);
-    const isHelpful = this.#take(message);
-    if (this.#state.kind !== "asking" || this.#state.peer !== from) return;
-    this.#avoid = isHelpful ? NOBODY : from;
-    this.#unserved = isHelpful ? undefined : this.#state.wanted;
-    if (isHelpful) this.#unanswered = 0;
-    this.#state = IDLE;
-    if (isHelpful && !this.#deps.log.isCrowded) this.#ask(leader, nowMs);
+    this._deps.peers.note(from, message.learned, message.firstKept);
+    const isHelpful = this._take(message);
+    if (this._state.kind !== "asking" || this._state.peer !== from) return;
+    this._avoid = isHelpful ? NOBODY : from;
+    this._unserved = isHelpful ? undefined : this._state.wanted;
+    if (isHelpful) this._unanswered = 0;
+    this._state = IDLE;
+    if (isHelpful && !this._deps.log.isCrowded) this._ask(leader, nowMs);
   }
 
-  #ask(leader: NodeId, nowMs: number): void {
-    const { log, peers, outbox } = this.#deps;
+  private _ask(leader: NodeId, nowMs: number): void {
+    const { log, peers, outbox } = this._deps;
     const damaged = log.damagedBelowLearned();
     // Damaged slots come first, but one that no member can serve must not hold up the rest.
-    const isFutile = damaged === undefined || damaged === this.#unserved;
+    const isFutile = damaged === undefined || damaged === this._unserved;
     for (const wanted of isFutile ? [log.learned, damaged] : [damaged, log.learned]) {
       if (wanted === undefined) continue;
-      const peer = peers.holderOf(wanted, leader === this.#avoid ? NOBODY : leader, this.#avoid);
+      const peer = peers.holderOf(wanted, leader === this._avoid ? NOBODY : leader, this._avoid);
       if (peer === undefined) {
-        this.#noteUnavailable(wanted);
+        this._noteUnavailable(wanted);
         continue;
       }
-      this.#state = { kind: "asking", peer, wanted, sentMs: nowMs };
+      this._state = { kind: "asking", peer, wanted, sentMs: nowMs };
       outbox.send(peer, { kind: "fetch", from: wanted });
       return;
     }
@@ -115,16 +115,16 @@ export class CatchUp {
    * Notes a slot that no member can serve, or whose holders do not answer. Does nothing while no member has
    * truncated it, because then it will become available again.
    */
-  #noteUnavailable(wanted: Slot): void {
-    const { log, peers } = this.#deps;
+  private _noteUnavailable(wanted: Slot): void {
+    const { log, peers } = this._deps;
     if (!peers.isAnyTruncatedAbove(wanted)) return;
     const isMissing = (slot: Slot): boolean => slot === log.learned || log.isDamaged(slot);
-    this.#unavailable = [...this.#unavailable.filter((slot) => slot !== wanted && isMissing(slot)), wanted];
+    this._unavailable = [...this._unavailable.filter((slot) => slot !== wanted && isMissing(slot)), wanted];
   }
 
   /** True when the page brought anything new. */
-  #take(message: ChosenMessage): boolean {
-    const { log, learner } = this.#deps;
+  private _take(message: ChosenMessage): boolean {
+    const { log, learner } = this._deps;
     let slot = message.from;
     let isHelpful = false;
     for (const value of message.values) {
@@ -142,8 +142,8 @@ export class CatchUp {
     return isHelpful;
   }
 
-  #page(from: Slot): readonly Value[] {
-    const { log } = this.#deps;
+  private _page(from: Slot): readonly Value[] {
+    const { log } = this._deps;
     const values: Value[] = [];
     let bytes = 0;
     for (let slot = from; slot < log.learned && values.length < PAGE_SLOTS_MAX; slot = offsetSlot(slot, 1)) {

@@ -20,38 +20,38 @@ export interface LearnerDeps {
  * watermark, or by fetching. Only the Learner moves the learned watermark and the chain digest.
  */
 export class Learner {
-  readonly #log: Log;
-  readonly #outbox: Outbox;
-  readonly #configuration: Configuration;
-  readonly #chain: ChainDigest;
-  readonly #ring = new DigestRing();
-  #digest: number;
-  #leaderBallot: Ballot = BALLOT_ZERO;
-  #leaderChosen: Slot;
+  private readonly _log: Log;
+  private readonly _outbox: Outbox;
+  private readonly _configuration: Configuration;
+  private readonly _chain: ChainDigest;
+  private readonly _ring = new DigestRing();
+  private _digest: number;
+  private _leaderBallot: Ballot = BALLOT_ZERO;
+  private _leaderChosen: Slot;
 
   constructor(deps: LearnerDeps, digest: number) {
-    this.#log = deps.log;
-    this.#outbox = deps.outbox;
-    this.#configuration = deps.configuration;
-    this.#chain = new ChainDigest(deps.crypto);
-    this.#digest = digest;
-    this.#leaderChosen = deps.log.learned;
-    this.#ring.set(deps.log.learned, digest);
+    this._log = deps.log;
+    this._outbox = deps.outbox;
+    this._configuration = deps.configuration;
+    this._chain = new ChainDigest(deps.crypto);
+    this._digest = digest;
+    this._leaderChosen = deps.log.learned;
+    this._ring.set(deps.log.learned, digest);
   }
 
   /** The chain digest at the learned watermark. */
   get digest(): number {
-    return this.#digest;
+    return this._digest;
   }
 
   /** Call when the leader of `ballot` says that every slot below `watermark` is chosen. */
   hearWatermark(ballot: Ballot, watermark: Slot): void {
-    if (ballot < this.#leaderBallot) return;
-    if (ballot > this.#leaderBallot) {
-      this.#leaderBallot = ballot;
-      this.#leaderChosen = watermark;
-    } else if (watermark > this.#leaderChosen) {
-      this.#leaderChosen = watermark;
+    if (ballot < this._leaderBallot) return;
+    if (ballot > this._leaderBallot) {
+      this._leaderBallot = ballot;
+      this._leaderChosen = watermark;
+    } else if (watermark > this._leaderChosen) {
+      this._leaderChosen = watermark;
     }
     this.advance();
   }
@@ -61,10 +61,10 @@ export class Learner {
    * accepted at another ballot may hold a value that lost, so its slot has to be fetched (I31).
    */
   advance(): void {
-    while (this.#log.learned < this.#leaderChosen) {
-      const entry = this.#log.entry(this.#log.learned);
-      if (entry === undefined || (entry.ballot !== this.#leaderBallot && !entry.chosen)) return;
-      this.#conclude(entry.value);
+    while (this._log.learned < this._leaderChosen) {
+      const entry = this._log.entry(this._log.learned);
+      if (entry === undefined || (entry.ballot !== this._leaderBallot && !entry.chosen)) return;
+      this._conclude(entry.value);
     }
   }
 
@@ -74,10 +74,10 @@ export class Learner {
    * founders once more.
    */
   concludeFounding(): void {
-    const { learned, end } = this.#log;
-    if (this.#configuration.isFounded || end <= learned + 1) return;
-    const held = this.#log.entry(learned);
-    if (held?.value.kind === "membership") this.#conclude(held.value);
+    const { learned, end } = this._log;
+    if (this._configuration.isFounded || end <= learned + 1) return;
+    const held = this._log.entry(learned);
+    if (held?.value.kind === "membership") this._conclude(held.value);
   }
 
   /**
@@ -85,14 +85,14 @@ export class Learner {
    * that object, so that its proposer recognises it. Otherwise it stores the entry, marked as chosen.
    */
   learn(slot: Slot, value: Value): void {
-    assert(slot === this.#log.learned, "I14: slots are learned one by one");
-    const held = this.#log.entry(slot);
+    assert(slot === this._log.learned, "I14: slots are learned one by one");
+    const held = this._log.entry(slot);
     if (held !== undefined && equalValues(held.value, value)) {
-      this.#conclude(held.value);
+      this._conclude(held.value);
       return;
     }
-    this.#store({ slot, ballot: held?.ballot ?? BALLOT_ZERO, value, chosen: true });
-    this.#conclude(value);
+    this._store({ slot, ballot: held?.ballot ?? BALLOT_ZERO, value, chosen: true });
+    this._conclude(value);
   }
 
   /**
@@ -101,18 +101,18 @@ export class Learner {
    */
   install(watermark: Slot, digest: number): void {
     assert(!this.contradicts(watermark, digest), "I2: the installed state's digest differs from ours");
-    const isAhead = watermark > this.#log.learned;
-    this.#log.install(watermark);
+    const isAhead = watermark > this._log.learned;
+    this._log.install(watermark);
     if (!isAhead) return;
-    this.#digest = digest;
-    this.#ring.set(watermark, digest);
+    this._digest = digest;
+    this._ring.set(watermark, digest);
     this.advance();
   }
 
   /** Puts a fetched value back into a damaged slot below the watermark. */
   heal(slot: Slot, value: Value): void {
-    assert(slot < this.#log.learned && this.#log.isDamaged(slot), "I32: only a damaged slot is healed");
-    this.#store({ slot, ballot: BALLOT_ZERO, value, chosen: true });
+    assert(slot < this._log.learned && this._log.isDamaged(slot), "I32: only a damaged slot is healed");
+    this._store({ slot, ballot: BALLOT_ZERO, value, chosen: true });
   }
 
   /**
@@ -125,23 +125,23 @@ export class Learner {
 
   /** Undefined unless this process has lately passed the watermark. */
   digestAt(watermark: Slot): number | undefined {
-    return this.#ring.get(watermark);
+    return this._ring.get(watermark);
   }
 
-  #store(entry: LogEntry): void {
-    this.#log.store(entry, this.#outbox.sequence);
-    this.#outbox.writeEntry(entry);
+  private _store(entry: LogEntry): void {
+    this._log.store(entry, this._outbox.sequence);
+    this._outbox.writeEntry(entry);
   }
 
-  #conclude(value: Value): void {
-    const slot = this.#log.learned;
-    this.#digest = this.#chain.extend(this.#digest, slot, value);
-    this.#log.advance();
-    this.#ring.set(this.#log.learned, this.#digest);
-    this.#outbox.choose(slot, value);
-    this.#outbox.writeLearned(this.#log.learned, this.#digest);
-    if (value.kind === "membership" || !this.#configuration.isFounded)
-      this.#configuration.onLearned(slot, value);
-    assert(this.#log.learned === slot + 1, "I15: the watermark rises by one");
+  private _conclude(value: Value): void {
+    const slot = this._log.learned;
+    this._digest = this._chain.extend(this._digest, slot, value);
+    this._log.advance();
+    this._ring.set(this._log.learned, this._digest);
+    this._outbox.choose(slot, value);
+    this._outbox.writeLearned(this._log.learned, this._digest);
+    if (value.kind === "membership" || !this._configuration.isFounded)
+      this._configuration.onLearned(slot, value);
+    assert(this._log.learned === slot + 1, "I15: the watermark rises by one");
   }
 }

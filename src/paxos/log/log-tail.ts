@@ -26,14 +26,14 @@ interface Mark {
  * bytes.
  */
 export class LogTail {
-  readonly #bounds: LogTailBounds;
+  private readonly _bounds: LogTailBounds;
   /** Ascending. Once an earlier mark was dropped, the first mark is where the tail begins by its bytes. */
-  #marks: Mark[];
-  #isFull = false;
+  private _marks: Mark[];
+  private _isFull = false;
 
   constructor(bounds: LogTailBounds, learned: Slot) {
-    this.#bounds = bounds;
-    this.#marks = [{ slot: learned, bytes: 0 }];
+    this._bounds = bounds;
+    this._marks = [{ slot: learned, bytes: 0 }];
   }
 
   /**
@@ -41,26 +41,26 @@ export class LogTail {
    * process started.
    */
   from(learned: Slot, learnedBytes: number): number {
-    this.#mark(learned, learnedBytes);
-    const bySlots = Math.max(0, learned - this.#bounds.slots);
-    const [first] = this.#marks;
-    return this.#isFull && first !== undefined && first.slot > bySlots ? first.slot : bySlots;
+    this._mark(learned, learnedBytes);
+    const bySlots = Math.max(0, learned - this._bounds.slots);
+    const [first] = this._marks;
+    return this._isFull && first !== undefined && first.slot > bySlots ? first.slot : bySlots;
   }
 
-  #mark(learned: Slot, learnedBytes: number): void {
-    const { slots, bytes } = this.#bounds;
-    const last = this.#marks.at(-1);
+  private _mark(learned: Slot, learnedBytes: number): void {
+    const { slots, bytes } = this._bounds;
+    const last = this._marks.at(-1);
     const isApart =
       last === undefined ||
       learned - last.slot >= slots / MARKS_PER_TAIL ||
       learnedBytes - last.bytes >= bytes / MARKS_PER_TAIL;
     if (last === undefined || (isApart && learned > last.slot)) {
-      this.#marks.push({ slot: learned, bytes: learnedBytes });
+      this._marks.push({ slot: learned, bytes: learnedBytes });
     }
     let past = 0;
-    while (past < this.#marks.length - 1 && learnedBytes - (this.#marks[past]?.bytes ?? 0) > bytes) past++;
+    while (past < this._marks.length - 1 && learnedBytes - (this._marks[past]?.bytes ?? 0) > bytes) past++;
     if (past === 0) return;
-    this.#isFull = true;
-    this.#marks = this.#marks.slice(past);
+    this._isFull = true;
+    this._marks = this._marks.slice(past);
   }
 }

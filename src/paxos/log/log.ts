@@ -25,84 +25,84 @@ interface Held {
  * node accepted a value there and its record is lost. It is never taken for an empty slot (I32).
  */
 export class Log {
-  readonly #reader: LogReader;
-  readonly #held = new Map<Slot, Held>();
+  private readonly _reader: LogReader;
+  private readonly _held = new Map<Slot, Held>();
   /** In the order of discovery, which is ascending after a start. */
-  readonly #damaged: Set<Slot>;
+  private readonly _damaged: Set<Slot>;
   /** Repaired slots below the learned watermark. Memory holds them until they are on disk. */
-  #healing: Slot[] = [];
-  #firstKept: Slot;
-  #learned: Slot;
-  #end: Slot;
-  #durableSequence = 0;
+  private _healing: Slot[] = [];
+  private _firstKept: Slot;
+  private _learned: Slot;
+  private _end: Slot;
+  private _durableSequence = 0;
   /** Memory holds no entry below this slot, except repaired ones. */
-  #heldFrom: Slot;
-  #heldBytes = 0;
-  #aheadBytes = 0;
-  #learnedBytes = 0;
+  private _heldFrom: Slot;
+  private _heldBytes = 0;
+  private _aheadBytes = 0;
+  private _learnedBytes = 0;
 
   constructor(reader: LogReader, recovered: RecoveredLog) {
     assert(recovered.firstKept <= recovered.learned, "I16: first kept <= learned");
-    this.#reader = reader;
-    this.#firstKept = recovered.firstKept;
-    this.#learned = recovered.learned;
-    this.#heldFrom = recovered.learned;
-    this.#end = recovered.end > recovered.learned ? recovered.end : recovered.learned;
-    this.#damaged = new Set(recovered.damaged);
+    this._reader = reader;
+    this._firstKept = recovered.firstKept;
+    this._learned = recovered.learned;
+    this._heldFrom = recovered.learned;
+    this._end = recovered.end > recovered.learned ? recovered.end : recovered.learned;
+    this._damaged = new Set(recovered.damaged);
     for (const entry of recovered.accepted) {
       assert(
-        entry.slot >= recovered.learned && entry.slot < this.#end,
+        entry.slot >= recovered.learned && entry.slot < this._end,
         "I16: an accepted entry lies above learned",
       );
-      this.#hold(entry, 0);
+      this._hold(entry, 0);
     }
   }
 
   get firstKept(): Slot {
-    return this.#firstKept;
+    return this._firstKept;
   }
 
   /** Every slot below is chosen, and its value is here unless the slot is damaged. */
   get learned(): Slot {
-    return this.#learned;
+    return this._learned;
   }
 
   /** One past the highest slot ever accepted, learned or lost here. */
   get end(): Slot {
-    return this.#end;
+    return this._end;
   }
 
   get damagedCount(): number {
-    return this.#damaged.size;
+    return this._damaged.size;
   }
 
   /** All writes with a sequence up to this one are on disk. */
   get durableSequence(): number {
-    return this.#durableSequence;
+    return this._durableSequence;
   }
 
   /** Bytes of the entries accepted at or above the learned watermark. */
   get aheadBytes(): number {
-    return this.#aheadBytes;
+    return this._aheadBytes;
   }
 
   /** Bytes of the values learned since the start. */
   get learnedBytes(): number {
-    return this.#learnedBytes;
+    return this._learnedBytes;
   }
 
   /** Whether memory holds far more than the tail, because the disk is slower than the network. */
   get isCrowded(): boolean {
-    return this.#heldBytes - this.#aheadBytes > UNWRITTEN_BYTES_MAX + PAGE_BYTES_MAX;
+    return this._heldBytes - this._aheadBytes > UNWRITTEN_BYTES_MAX + PAGE_BYTES_MAX;
   }
 
   isDamaged(slot: Slot): boolean {
-    return this.#damaged.has(slot);
+    return this._damaged.has(slot);
   }
 
   /** A damaged slot that is known to be chosen. Any member may have its value. */
   damagedBelowLearned(): Slot | undefined {
-    for (const slot of this.#damaged) if (slot < this.#learned) return slot;
+    for (const slot of this._damaged) if (slot < this._learned) return slot;
     return undefined;
   }
 
@@ -111,31 +111,31 @@ export class Log {
    * watermark.
    */
   missingFrom(from: Slot): Slot {
-    let missing = this.#learned;
-    for (const slot of this.#damaged) if (slot >= from && slot < missing) missing = slot;
+    let missing = this._learned;
+    for (const slot of this._damaged) if (slot >= from && slot < missing) missing = slot;
     return missing;
   }
 
   /** A copy, because healing changes the set. */
   damagedSlots(): readonly Slot[] {
-    return [...this.#damaged];
+    return [...this._damaged];
   }
 
   /** The entry if it is in memory, as every undamaged one at or above the learned watermark is. */
   entry(slot: Slot): LogEntry | undefined {
-    return this.#held.get(slot)?.entry;
+    return this._held.get(slot)?.entry;
   }
 
   /** The entry from memory or disk. Undefined when the slot is empty or truncated. */
   read(slot: Slot): LogEntry | "damaged" | undefined {
-    const held = this.#held.get(slot);
+    const held = this._held.get(slot);
     if (held !== undefined) return held.entry;
-    if (this.#damaged.has(slot)) return "damaged";
-    if (slot < this.#firstKept || slot >= this.#learned) return undefined;
-    const found = this.#reader.read(slot);
+    if (this._damaged.has(slot)) return "damaged";
+    if (slot < this._firstKept || slot >= this._learned) return undefined;
+    const found = this._reader.read(slot);
     if (found !== undefined && found !== "damaged") return found;
     // A missing record below the learned watermark is a lost one, even if the reader finds nothing wrong.
-    this.#damaged.add(slot);
+    this._damaged.add(slot);
     return "damaged";
   }
 
@@ -144,48 +144,48 @@ export class Log {
    * slot.
    */
   store(entry: LogEntry, sequence: number): void {
-    assert(entry.slot >= this.#firstKept, "I16: nothing is stored below the first kept slot");
-    if (entry.slot < this.#learned) {
+    assert(entry.slot >= this._firstKept, "I16: nothing is stored below the first kept slot");
+    if (entry.slot < this._learned) {
       assert(
-        this.#damaged.has(entry.slot) && entry.chosen,
+        this._damaged.has(entry.slot) && entry.chosen,
         "I1: a learned slot is written again only to heal it",
       );
-      this.#healing.push(entry.slot);
+      this._healing.push(entry.slot);
     }
-    this.#damaged.delete(entry.slot);
-    this.#hold(entry, sequence);
-    if (entry.slot >= this.#end) this.#end = (entry.slot + 1) as Slot;
+    this._damaged.delete(entry.slot);
+    this._hold(entry, sequence);
+    if (entry.slot >= this._end) this._end = (entry.slot + 1) as Slot;
   }
 
   /** Moves the watermark past its slot, which is chosen and whose value is here. */
   advance(): void {
-    const { entry } = present(this.#held.get(this.#learned), "I14: a learned slot holds its value");
-    this.#aheadBytes -= sizeOf(entry);
-    this.#learnedBytes += entry.value.bytes.length;
-    this.#learned = (this.#learned + 1) as Slot;
-    if (this.#learned > this.#end) this.#end = this.#learned;
-    this.#evict();
+    const { entry } = present(this._held.get(this._learned), "I14: a learned slot holds its value");
+    this._aheadBytes -= sizeOf(entry);
+    this._learnedBytes += entry.value.bytes.length;
+    this._learned = (this._learned + 1) as Slot;
+    if (this._learned > this._end) this._end = this._learned;
+    this._evict();
   }
 
   onDurable(sequence: number): void {
-    assert(sequence >= this.#durableSequence, "writes become durable in order");
-    this.#durableSequence = sequence;
-    if (this.#healing.length > 0) {
-      this.#healing = this.#healing.filter((slot) => !this.#dropHealed(slot));
+    assert(sequence >= this._durableSequence, "writes become durable in order");
+    this._durableSequence = sequence;
+    if (this._healing.length > 0) {
+      this._healing = this._healing.filter((slot) => !this._dropHealed(slot));
     }
-    this.#evict();
+    this._evict();
   }
 
   truncate(below: Slot): void {
-    assert(below <= this.#learned, "I17: only learned slots are truncated");
-    assert(below >= this.#firstKept, "I16: the first kept slot never decreases");
-    for (let slot = this.#firstKept; slot < below; slot = (slot + 1) as Slot) {
-      this.#drop(slot);
-      this.#damaged.delete(slot);
+    assert(below <= this._learned, "I17: only learned slots are truncated");
+    assert(below >= this._firstKept, "I16: the first kept slot never decreases");
+    for (let slot = this._firstKept; slot < below; slot = (slot + 1) as Slot) {
+      this._drop(slot);
+      this._damaged.delete(slot);
     }
-    this.#healing = this.#healing.filter((slot) => slot >= below);
-    this.#firstKept = below;
-    if (this.#heldFrom < below) this.#heldFrom = below;
+    this._healing = this._healing.filter((slot) => slot >= below);
+    this._firstKept = below;
+    if (this._heldFrom < below) this._heldFrom = below;
   }
 
   /**
@@ -193,44 +193,44 @@ export class Log {
    * are.
    */
   install(watermark: Slot): void {
-    assert(watermark >= this.#firstKept, "I16: no gap between an installed state and the log");
-    for (const slot of this.#held.keys()) if (slot < watermark) this.#drop(slot);
-    for (const slot of this.#damaged) if (slot < watermark) this.#damaged.delete(slot);
-    this.#healing = this.#healing.filter((slot) => slot >= watermark);
-    this.#firstKept = watermark;
-    if (this.#learned < watermark) this.#learned = watermark;
-    if (this.#end < watermark) this.#end = watermark;
-    if (this.#heldFrom < watermark) this.#heldFrom = watermark;
+    assert(watermark >= this._firstKept, "I16: no gap between an installed state and the log");
+    for (const slot of this._held.keys()) if (slot < watermark) this._drop(slot);
+    for (const slot of this._damaged) if (slot < watermark) this._damaged.delete(slot);
+    this._healing = this._healing.filter((slot) => slot >= watermark);
+    this._firstKept = watermark;
+    if (this._learned < watermark) this._learned = watermark;
+    if (this._end < watermark) this._end = watermark;
+    if (this._heldFrom < watermark) this._heldFrom = watermark;
   }
 
-  #hold(entry: LogEntry, sequence: number): void {
-    this.#drop(entry.slot);
-    this.#held.set(entry.slot, { entry, sequence });
-    this.#heldBytes += sizeOf(entry);
-    if (entry.slot >= this.#learned) this.#aheadBytes += sizeOf(entry);
+  private _hold(entry: LogEntry, sequence: number): void {
+    this._drop(entry.slot);
+    this._held.set(entry.slot, { entry, sequence });
+    this._heldBytes += sizeOf(entry);
+    if (entry.slot >= this._learned) this._aheadBytes += sizeOf(entry);
   }
 
-  #drop(slot: Slot): void {
-    const held = this.#held.get(slot);
+  private _drop(slot: Slot): void {
+    const held = this._held.get(slot);
     if (held === undefined) return;
-    this.#held.delete(slot);
-    this.#heldBytes -= sizeOf(held.entry);
-    if (slot >= this.#learned) this.#aheadBytes -= sizeOf(held.entry);
+    this._held.delete(slot);
+    this._heldBytes -= sizeOf(held.entry);
+    if (slot >= this._learned) this._aheadBytes -= sizeOf(held.entry);
   }
 
-  #dropHealed(slot: Slot): boolean {
-    const held = this.#held.get(slot);
-    if (held !== undefined && held.sequence > this.#durableSequence) return false;
-    this.#drop(slot);
+  private _dropHealed(slot: Slot): boolean {
+    const held = this._held.get(slot);
+    if (held !== undefined && held.sequence > this._durableSequence) return false;
+    this._drop(slot);
     return true;
   }
 
-  #evict(): void {
-    while (this.#heldBytes - this.#aheadBytes > TAIL_BYTES_MAX && this.#heldFrom < this.#learned) {
-      const held = this.#held.get(this.#heldFrom);
-      if (held !== undefined && held.sequence > this.#durableSequence) return;
-      this.#drop(this.#heldFrom);
-      this.#heldFrom = (this.#heldFrom + 1) as Slot;
+  private _evict(): void {
+    while (this._heldBytes - this._aheadBytes > TAIL_BYTES_MAX && this._heldFrom < this._learned) {
+      const held = this._held.get(this._heldFrom);
+      if (held !== undefined && held.sequence > this._durableSequence) return;
+      this._drop(this._heldFrom);
+      this._heldFrom = (this._heldFrom + 1) as Slot;
     }
   }
 }

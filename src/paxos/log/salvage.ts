@@ -67,24 +67,24 @@ export class UnequalValuesError extends Error {
  * Lamport 2001, "Paxos Made Simple", 2.2 (P2c).
  */
 export class Salvage {
-  readonly #logs: readonly SurvivingLog[];
-  readonly #accepted: readonly ReadonlyMap<Slot, LogEntry>[];
-  readonly #damaged: readonly ReadonlySet<Slot>[];
+  private readonly _logs: readonly SurvivingLog[];
+  private readonly _accepted: readonly ReadonlyMap<Slot, LogEntry>[];
+  private readonly _damaged: readonly ReadonlySet<Slot>[];
 
   constructor(logs: readonly SurvivingLog[]) {
-    this.#logs = logs;
-    this.#accepted = logs.map(({ recovered }) => new Map(recovered.accepted.map((one) => [one.slot, one])));
-    this.#damaged = logs.map(({ recovered }) => new Set(recovered.damaged));
+    this._logs = logs;
+    this._accepted = logs.map(({ recovered }) => new Map(recovered.accepted.map((one) => [one.slot, one])));
+    this._damaged = logs.map(({ recovered }) => new Set(recovered.damaged));
   }
 
   at(at: Slot): SalvagedSlot {
     let isDamaged = false;
     const choosers: number[] = [];
     let best: { readonly ballot: Ballot; readonly holders: number[] } | undefined;
-    for (const [index, { recovered }] of this.#logs.entries()) {
+    for (const [index, { recovered }] of this._logs.entries()) {
       if (at < recovered.firstKept) continue;
-      const entry = this.#accepted[index]?.get(at);
-      if (this.#damaged[index]?.has(at) === true) isDamaged = true;
+      const entry = this._accepted[index]?.get(at);
+      if (this._damaged[index]?.has(at) === true) isDamaged = true;
       else if (at < recovered.learned || entry?.chosen === true) choosers.push(index);
       else if (entry === undefined) continue;
       else if (best === undefined || entry.ballot > best.ballot)
@@ -98,8 +98,8 @@ export class Salvage {
 
   /** `from` is the watermark of a state, which covers all slots below it. */
   reach(from: Slot): Reach {
-    const last = Math.max(from, ...this.#logs.map(({ recovered }) => recovered.end));
-    const learned = Math.max(from, ...this.#logs.map(({ recovered }) => recovered.learned));
+    const last = Math.max(from, ...this._logs.map(({ recovered }) => recovered.end));
+    const learned = Math.max(from, ...this._logs.map(({ recovered }) => recovered.learned));
     const doubtful: Slot[] = [];
     let end = from;
     let chosen = Math.min(learned, last);
@@ -109,11 +109,11 @@ export class Salvage {
       if (held.kind === "chosen") chosen = Math.max(chosen, end + 1);
       else if (held.isDoubtful) doubtful.push(end);
     }
-    const beyond = this.#heldFrom(end, last);
+    const beyond = this._heldFrom(end, last);
     return {
       end,
       chosen: slot(Math.min(chosen, end)),
-      stop: this.#stopAt(end, last, beyond),
+      stop: this._stopAt(end, last, beyond),
       beyond,
       chosenBeyond: Math.max(0, learned - end),
       doubtful,
@@ -128,7 +128,7 @@ export class Salvage {
     const held = this.at(at);
     let found: { readonly value: Value; readonly holder: number } | undefined;
     for (const holder of held.kind === "chosen" || held.kind === "accepted" ? held.holders : []) {
-      const entry = this.#logs[holder]?.reader.read(at);
+      const entry = this._logs[holder]?.reader.read(at);
       if (entry === undefined || entry === "damaged") throw new Error(`slot ${at} can no longer be read`);
       if (found === undefined) found = { value: entry.value, holder };
       else if (!equalValues(found.value, entry.value)) {
@@ -139,7 +139,7 @@ export class Salvage {
     return found.value;
   }
 
-  #stopAt(end: Slot, last: number, beyond: number): Reach["stop"] {
+  private _stopAt(end: Slot, last: number, beyond: number): Reach["stop"] {
     if (end < last && this.at(end).kind === "damaged") return "damaged";
     return beyond > 0 ? "gap" : "end";
   }
@@ -147,8 +147,8 @@ export class Salvage {
   /**
    * Counts the slots in [from, last) that some log holds. Below the lowest first kept slot there are none.
    */
-  #heldFrom(from: Slot, last: number): number {
-    const firstKept = Math.min(...this.#logs.map(({ recovered }) => recovered.firstKept));
+  private _heldFrom(from: Slot, last: number): number {
+    const firstKept = Math.min(...this._logs.map(({ recovered }) => recovered.firstKept));
     let count = 0;
     for (let at = slot(Math.max(from, firstKept)); at < last; at = offsetSlot(at, 1)) {
       const { kind } = this.at(at);

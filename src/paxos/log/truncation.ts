@@ -14,29 +14,29 @@ const STEPS_PER_TAIL = 20;
  * slot needs a snapshot.
  */
 export class Truncation {
-  readonly #log: Log;
-  readonly #outbox: Outbox;
-  readonly #bounds: LogTailBounds;
-  readonly #tail: LogTail;
-  #stateDurable: Slot = slot(1);
-  #everywhere: Slot = slot(1);
+  private readonly _log: Log;
+  private readonly _outbox: Outbox;
+  private readonly _bounds: LogTailBounds;
+  private readonly _tail: LogTail;
+  private _stateDurable: Slot = slot(1);
+  private _everywhere: Slot = slot(1);
   /** The log from this slot on follows a snapshot that is still relied on; infinity without one. */
-  #keptFrom = Number.POSITIVE_INFINITY;
+  private _keptFrom = Number.POSITIVE_INFINITY;
   /** Slots below this one need not be kept for other members. */
-  #unwanted = 0;
+  private _unwanted = 0;
   /** The log's `learnedBytes` at the last truncation. */
-  #truncatedAtBytes = 0;
+  private _truncatedAtBytes = 0;
 
   constructor(log: Log, outbox: Outbox, bounds: LogTailBounds) {
-    this.#log = log;
-    this.#outbox = outbox;
-    this.#bounds = bounds;
-    this.#tail = new LogTail(bounds, log.learned);
+    this._log = log;
+    this._outbox = outbox;
+    this._bounds = bounds;
+    this._tail = new LogTail(bounds, log.learned);
   }
 
   /** This node's durable state covers every slot below. */
   get stateDurable(): Slot {
-    return this.#stateDurable;
+    return this._stateDurable;
   }
 
   /**
@@ -44,41 +44,41 @@ export class Truncation {
    * leader.
    */
   get everywhere(): Slot {
-    return this.#everywhere;
+    return this._everywhere;
   }
 
   onStateDurable(watermark: Slot): void {
-    if (watermark > this.#stateDurable) this.#stateDurable = watermark;
+    if (watermark > this._stateDurable) this._stateDurable = watermark;
   }
 
   onEverywhere(watermark: Slot): void {
-    if (watermark > this.#everywhere) this.#everywhere = watermark;
+    if (watermark > this._everywhere) this._everywhere = watermark;
   }
 
   /** Keeps everything from `from` on, even if every member has it. Undefined ends this. */
   keepFrom(from: Slot | undefined): void {
-    this.#keptFrom = from ?? Number.POSITIVE_INFINITY;
+    this._keptFrom = from ?? Number.POSITIVE_INFINITY;
   }
 
   /** Call when slots below `below` need not be kept for other members any more. */
   stopKeepingBelow(below: number): void {
-    this.#unwanted = Math.max(this.#unwanted, below);
+    this._unwanted = Math.max(this._unwanted, below);
   }
 
   onTick(): void {
-    const { learned, firstKept, learnedBytes } = this.#log;
-    const tailFrom = this.#tail.from(learned, learnedBytes);
-    const allowed = Math.min(this.#stateDurable, learned, this.#keptFrom);
-    const unwanted = Math.min(this.#unwanted, allowed);
-    const limit = Math.min(Math.max(this.#everywhere, tailFrom, unwanted), allowed);
-    const step = Math.min(STEP_SLOTS_MAX, Math.max(1, Math.floor(this.#bounds.slots / STEPS_PER_TAIL)));
+    const { learned, firstKept, learnedBytes } = this._log;
+    const tailFrom = this._tail.from(learned, learnedBytes);
+    const allowed = Math.min(this._stateDurable, learned, this._keptFrom);
+    const unwanted = Math.min(this._unwanted, allowed);
+    const limit = Math.min(Math.max(this._everywhere, tailFrom, unwanted), allowed);
+    const step = Math.min(STEP_SLOTS_MAX, Math.max(1, Math.floor(this._bounds.slots / STEPS_PER_TAIL)));
     // Less than a step, in slots and in bytes, is dropped only on request, and then no more than was requested.
-    const isLarge = learnedBytes - this.#truncatedAtBytes >= this.#bounds.bytes / STEPS_PER_TAIL;
+    const isLarge = learnedBytes - this._truncatedAtBytes >= this._bounds.bytes / STEPS_PER_TAIL;
     const worthIt = isLarge || limit >= firstKept + step ? limit : unwanted;
     const below = Math.min(worthIt, firstKept + STEP_SLOTS_MAX);
     if (below <= firstKept) return;
-    this.#truncatedAtBytes = learnedBytes;
-    this.#log.truncate(slot(below));
-    this.#outbox.writeTruncate(slot(below));
+    this._truncatedAtBytes = learnedBytes;
+    this._log.truncate(slot(below));
+    this._outbox.writeTruncate(slot(below));
   }
 }

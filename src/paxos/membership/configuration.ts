@@ -20,30 +20,30 @@ export interface ConfigurationDeps {
  * and installed snapshots change it.
  */
 export class Configuration {
-  readonly #deps: ConfigurationDeps;
-  #governing: GoverningMembership;
-  #quorum: QuorumSystem;
-  #others: readonly NodeId[];
+  private readonly _deps: ConfigurationDeps;
+  private _governing: GoverningMembership;
+  private _quorum: QuorumSystem;
+  private _others: readonly NodeId[];
   /** Members that the last change removed. The leader still sends to them until that change is settled. */
-  #departing: readonly NodeId[] = [];
-  #settled: number;
-  #entriesLearned = 0;
-  #isFounded: boolean;
+  private _departing: readonly NodeId[] = [];
+  private _settled: number;
+  private _entriesLearned = 0;
+  private _isFounded: boolean;
   /** The batch of writes that brings the membership to disk; 0 when it was there at start. */
-  #sequence = 0;
+  private _sequence = 0;
 
   /** `recovered` is the membership as of the learned watermark `learned`. The genesis has `since` 1. */
   constructor(deps: ConfigurationDeps, recovered: GoverningMembership, learned: Slot) {
-    this.#deps = deps;
-    this.#governing = recovered;
+    this._deps = deps;
+    this._governing = recovered;
     const { membership, since } = recovered;
-    this.#isFounded = learned > since || !namesNoDisks(membership);
-    this.#quorum = new QuorumSystem(membership, this.#isFounded ? "majority" : "everyone");
-    this.#others = othersIn(membership, deps.self);
+    this._isFounded = learned > since || !namesNoDisks(membership);
+    this._quorum = new QuorumSystem(membership, this._isFounded ? "majority" : "everyone");
+    this._others = othersIn(membership, deps.self);
     // An entry is proposed only once the one before it is settled, so only the newest can be open. A genesis
     // is always settled; that of a restored cluster governs from slot 2 on.
     const isGenesis = since === 1 || membership.epoch === 1;
-    this.#settled = isGenesis ? membership.epoch : membership.epoch - 1;
+    this._settled = isGenesis ? membership.epoch : membership.epoch - 1;
   }
 
   /**
@@ -51,16 +51,16 @@ export class Configuration {
    * to take part in everything, and nothing is proposed above that slot.
    */
   get isFounded(): boolean {
-    return this.#isFounded;
+    return this._isFounded;
   }
 
   get membership(): Membership {
-    return this.#governing.membership;
+    return this._governing.membership;
   }
 
   /** The first slot that the membership governs. Today's quorums say nothing about the slots below it. */
   get since(): Slot {
-    return this.#governing.since;
+    return this._governing.since;
   }
 
   get epoch(): number {
@@ -68,17 +68,17 @@ export class Configuration {
   }
 
   get quorum(): QuorumSystem {
-    return this.#quorum;
+    return this._quorum;
   }
 
   /** All members except this node. */
   get others(): readonly NodeId[] {
-    return this.#others;
+    return this._others;
   }
 
   /** The nodes that a leader sends to: the other members, and removed ones that may not know it yet. */
   get recipients(): readonly NodeId[] {
-    return this.#departing.length === 0 ? this.#others : [...this.#others, ...this.#departing];
+    return this._departing.length === 0 ? this._others : [...this._others, ...this._departing];
   }
 
   /**
@@ -86,16 +86,16 @@ export class Configuration {
    * nothing, with the founding of the cluster, and with a newer membership from a snapshot.
    */
   get entriesLearned(): number {
-    return this.#entriesLearned;
+    return this._entriesLearned;
   }
 
   /** The epoch of the newest membership known to be settled. Members that it removed are no longer needed. */
   get settled(): number {
-    return this.#settled;
+    return this._settled;
   }
 
   get isSettled(): boolean {
-    return this.#settled >= this.epoch;
+    return this._settled >= this.epoch;
   }
 
   /**
@@ -103,21 +103,21 @@ export class Configuration {
    * there.
    */
   durableEpoch(durableSequence: number): number {
-    return durableSequence >= this.#sequence ? this.epoch : this.epoch - 1;
+    return durableSequence >= this._sequence ? this.epoch : this.epoch - 1;
   }
 
   /** Takes over the membership of an installed snapshot, unless this node knows a newer one. */
   install(watermark: Slot, membership: Membership): void {
     if (membership.epoch <= this.epoch) {
-      if (watermark > this.since) this.#onFounded();
+      if (watermark > this.since) this._onFounded();
       return;
     }
-    this.#entriesLearned++;
+    this._entriesLearned++;
     this.onSettled(this.epoch);
-    this.#govern({ since: watermark, membership });
+    this._govern({ since: watermark, membership });
     // This node cannot tell which members the skipped entries removed. All but the last entry were settled before
     // that one was proposed.
-    this.#departing = [];
+    this._departing = [];
     this.onSettled(membership.epoch - 1);
   }
 
@@ -126,20 +126,20 @@ export class Configuration {
    * too.
    */
   onLearned(at: Slot, value: Value): void {
-    if (value.kind !== "membership") return this.#onFounded();
-    this.#entriesLearned++;
-    const { codec, outbox, self } = this.#deps;
+    if (value.kind !== "membership") return this._onFounded();
+    this._entriesLearned++;
+    const { codec, outbox, self } = this._deps;
     const entry = codec.decode(value.bytes);
     assert(typeof entry !== "string", "I3: a chosen membership entry decodes");
     const before = this.membership;
     if (!isStep(before, entry)) {
-      this.#onFounded();
+      this._onFounded();
       outbox.notice({ kind: "membership-void", epoch: before.epoch, replaces: entry.replaces });
       return;
     }
     const { membership } = entry;
-    this.#govern({ since: offsetSlot(at, 1), membership });
-    this.#departing = othersIn(before, self).filter((node) => memberOf(membership, node) === undefined);
+    this._govern({ since: offsetSlot(at, 1), membership });
+    this._departing = othersIn(before, self).filter((node) => memberOf(membership, node) === undefined);
     this.onSettled(before.epoch);
   }
 
@@ -147,21 +147,21 @@ export class Configuration {
    * The cluster is founded without named disks when an older version, with a majority, began this log. It
    * then goes on as it is.
    */
-  #onFounded(): void {
-    if (this.#isFounded) return;
-    this.#isFounded = true;
-    this.#entriesLearned++;
-    this.#quorum = new QuorumSystem(this.membership);
+  private _onFounded(): void {
+    if (this._isFounded) return;
+    this._isFounded = true;
+    this._entriesLearned++;
+    this._quorum = new QuorumSystem(this.membership);
   }
 
-  #govern(governing: GoverningMembership): void {
-    const { outbox, self } = this.#deps;
+  private _govern(governing: GoverningMembership): void {
+    const { outbox, self } = this._deps;
     const { membership } = governing;
-    this.#isFounded = true;
-    this.#governing = governing;
-    this.#quorum = new QuorumSystem(membership);
-    this.#others = othersIn(membership, self);
-    this.#sequence = outbox.sequence;
+    this._isFounded = true;
+    this._governing = governing;
+    this._quorum = new QuorumSystem(membership);
+    this._others = othersIn(membership, self);
+    this._sequence = outbox.sequence;
     outbox.writeMembership(governing);
     outbox.notice({ kind: "membership-changed", epoch: membership.epoch, role: this.role });
   }
@@ -171,14 +171,14 @@ export class Configuration {
    * them.
    */
   onSettled(epoch: number): void {
-    if (epoch <= this.#settled || epoch > this.epoch) return;
-    this.#settled = epoch;
-    if (this.isSettled) this.#departing = [];
+    if (epoch <= this._settled || epoch > this.epoch) return;
+    this._settled = epoch;
+    if (this.isSettled) this._departing = [];
   }
 
   /** This node's role, as far as it knows; "none" if it is not a member. */
   get role(): MemberRole | "none" {
-    return memberOf(this.membership, this.#deps.self)?.role ?? "none";
+    return memberOf(this.membership, this._deps.self)?.role ?? "none";
   }
 }
 

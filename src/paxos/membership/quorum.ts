@@ -25,30 +25,30 @@ export class QuorumSystem {
   /** Ascending by id. */
   readonly voters: readonly NodeId[];
   readonly threshold: number;
-  readonly #rule: QuorumRule;
-  readonly #indexes: ReadonlyMap<NodeId, number>;
+  private readonly _rule: QuorumRule;
+  private readonly _indexes: ReadonlyMap<NodeId, number>;
 
   constructor(membership: Membership, rule: QuorumRule = "majority") {
     this.voters = membership.members.filter((member) => member.role === "voter").map((member) => member.id);
     assert(this.voters.length >= 1 && this.voters.length <= VOTERS_MAX, "I39: 1 to 30 voters");
-    this.#rule = rule;
+    this._rule = rule;
     this.threshold = rule === "everyone" ? this.voters.length : Math.floor(this.voters.length / 2) + 1;
-    this.#indexes = new Map(this.voters.map((voter, index) => [voter, index]));
-    assert(this.#indexes.size === this.voters.length, "a voter is listed once");
+    this._indexes = new Map(this.voters.map((voter, index) => [voter, index]));
+    assert(this._indexes.size === this.voters.length, "a voter is listed once");
   }
 
   isVoter(node: NodeId): boolean {
-    return this.#indexes.has(node);
+    return this._indexes.has(node);
   }
 
   /** The position of a voter in `voters`. Throws an AssertionError for any other node. */
   indexOf(voter: NodeId): number {
-    return present(this.#indexes.get(voter), `I13: ${voter} has no vote`);
+    return present(this._indexes.get(voter), `I13: ${voter} has no vote`);
   }
 
   /** The set with only this voter; empty for a node without a vote. */
   bitOf(node: NodeId): VoterSet {
-    const index = this.#indexes.get(node);
+    const index = this._indexes.get(node);
     return index === undefined ? 0 : 1 << index;
   }
 
@@ -59,7 +59,7 @@ export class QuorumSystem {
   /** Whether definite reports from these voters reveal every value that can have been chosen in a slot. */
   isConclusive(set: VoterSet): boolean {
     // A value that needs everyone was accepted by each voter, so one report is enough.
-    return this.#rule === "everyone" ? set !== 0 : this.isQuorum(set);
+    return this._rule === "everyone" ? set !== 0 : this.isQuorum(set);
   }
 
   /**

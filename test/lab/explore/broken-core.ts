@@ -25,18 +25,13 @@ export async function brokenCore(...faults: readonly Fault[]): Promise<OpenCore>
       });
     for (const { file, sound, broken } of faults) {
       const path = join(copy, "paxos", file);
-      const parts = readFileSync(path, "utf8").split(withoutPrivacy(sound));
+      const parts = readFileSync(path, "utf8").split(sound);
       assert.equal(parts.length, 2, `${file} holds once: ${sound}`);
-      writeFileSync(path, parts.join(withoutPrivacy(broken)));
+      writeFileSync(path, parts.join(broken));
     }
     writeFileSync(join(copy, "package.json"), '{"type":"module"}');
     return await import(pathToFileURL(join(copy, "paxos/replica.js")).href);
   } finally {
     rmSync(copy, { recursive: true, force: true });
   }
-}
-
-/** Spells private fields as the build does. */
-function withoutPrivacy(code: string): string {
-  return code.replace(/#(?=[A-Za-z_]\w*)/g, "_");
 }

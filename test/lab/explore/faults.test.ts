@@ -40,7 +40,7 @@ t.test("with names reduced or not, a fault is found by equally many steps", asyn
 t.test("a rule that breaks before the search begins is found, too", async (t) => {
   const faulty = await brokenCore({
     file: "outbox.js",
-    sound: 'this.#writes.push({ kind: "promised", ballot });',
+    sound: 'this._writes.push({ kind: "promised", ballot });',
     broken: "",
   });
   const { end, depth } = searchOf(scenario("watermark"), { core: faulty }).run();

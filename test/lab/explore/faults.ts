@@ -15,13 +15,13 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     name: "a quorum of one",
     scenario: "two-ballots",
     rules: ["I9"],
-    faults: [fault("quorum.js", "Math.floor(this.voters.length / 2) + 1", "1")],
+    faults: [fault("membership/quorum.js", "Math.floor(this.voters.length / 2) + 1", "1")],
   },
   {
     name: "a promise that is not written",
     scenario: "two-ballots",
     rules: ["I8", "I6"],
-    faults: [fault("outbox.js", 'this.#writes.push({ kind: "promised", ballot });', "")],
+    faults: [fault("outbox.js", 'this._writes.push({ kind: "promised", ballot });', "")],
   },
   {
     name: "an answer before its write",
@@ -30,8 +30,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "outbox.js",
-        "this.#messagesAfterWrites.push({ to, message });",
-        "this.#messages.push({ to: [to], message });",
+        "this._messagesAfterWrites.push({ to, message });",
+        "this._messages.push({ to: [to], message });",
       ),
     ],
   },
@@ -39,20 +39,20 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     name: "learning by watermark at another ballot",
     scenario: "watermark",
     rules: ["I31", "I1"],
-    faults: [fault("learner.js", "(entry.ballot !== this.#leaderBallot && !entry.chosen)", "false")],
+    faults: [fault("log/learner.js", "(entry.ballot !== this._leaderBallot && !entry.chosen)", "false")],
   },
   {
     name: "damaged counted as empty",
     scenario: "damage",
     rules: ["I7", "I1"],
-    faults: [fault("phase-one.js", "collected.damaged.add(report.slot);", ";")],
+    faults: [fault("leader/phase-one.js", "collected.damaged.add(report.slot);", ";")],
   },
   {
     name: "the own damaged record counted as empty",
     scenario: "damage",
     rules: ["I7", "I1"],
     faults: [
-      fault("phase-one.js", "this.isOwnPromiseDurable && !log.isDamaged(slot)", "this.isOwnPromiseDurable"),
+      fault("leader/phase-one.js", "this.isOwnPromiseDurable && !log.isDamaged(slot)", "this.isOwnPromiseDurable"),
     ],
   },
   {
@@ -60,20 +60,20 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     scenario: "rivals",
     rules: ["I7", "I1"],
     faults: [
-      fault("phase-one.js", "isChosen || ballot > known.ballot", "isChosen || ballot < known.ballot"),
+      fault("leader/phase-one.js", "isChosen || ballot > known.ballot", "isChosen || ballot < known.ballot"),
       fault(
-        "phase-one.js",
+        "leader/phase-one.js",
         "best === undefined || own.ballot > best.ballot",
         "best === undefined || own.ballot < best.ballot",
       ),
-      fault("phase-one.js", "assert(own.ballot < best.ballot, `I5", "assert(true, `I5"),
+      fault("leader/phase-one.js", "assert(own.ballot < best.ballot, `I5", "assert(true, `I5"),
     ],
   },
   {
     name: "a read answered without a round",
     scenario: "reads",
     rules: ["I28"],
-    faults: [fault("read-index.js", "!position.isConfirmed(this.#current.round)", "false")],
+    faults: [fault("leader/read-index.js", "!position.isConfirmed(this._current.round)", "false")],
   },
   {
     name: "a heartbeat answered below the promise",
@@ -82,7 +82,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "replica.js",
-        'message.ballot < this.#acceptor.promised) {\n            this.#acceptor.reject(from, message.ballot, "heartbeat");',
+        'message.ballot < this._acceptor.promised) {\n            this._acceptor.reject(from, message.ballot, "heartbeat");',
         "false) {",
       ),
     ],
@@ -94,8 +94,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "replica.js",
-        'message.ballot < this.#acceptor.promised) {\n            this.#acceptor.reject(from, message.ballot, "heartbeat");',
-        "message.ballot < this.#acceptor.promised && this.#log.durableSequence >= this.#outbox.sequence - 1) {",
+        'message.ballot < this._acceptor.promised) {\n            this._acceptor.reject(from, message.ballot, "heartbeat");',
+        "message.ballot < this._acceptor.promised && this._log.durableSequence >= this._outbox.sequence - 1) {",
       ),
     ],
   },
@@ -105,9 +105,9 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I28"],
     faults: [
       fault(
-        "leadership.js",
-        "this.#phaseTwo.isSettled && this.#heartbeats.isFresh(nowMs)",
-        "this.#heartbeats.isFresh(nowMs)",
+        "leader/leadership.js",
+        "this._phaseTwo.isSettled && this._heartbeats.isFresh(nowMs)",
+        "this._heartbeats.isFresh(nowMs)",
       ),
     ],
   },
@@ -117,9 +117,9 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I28"],
     faults: [
       fault(
-        "read-index.js",
-        "this.#waiting.push({ from, id, arrivedMs: nowMs });",
-        "(this.#current?.readers ?? this.#waiting).push({ from, id, arrivedMs: nowMs });",
+        "leader/read-index.js",
+        "this._waiting.push({ from, id, arrivedMs: nowMs });",
+        "(this._current?.readers ?? this._waiting).push({ from, id, arrivedMs: nowMs });",
       ),
     ],
   },
@@ -127,7 +127,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     name: "an answer to an older question taken for the newer one",
     scenario: "asked-again",
     rules: ["I28"],
-    faults: [fault("remote-read.js", "question.id !== reply.id || ", "")],
+    faults: [fault("leader/remote-read.js", "question.id !== reply.id || ", "")],
   },
   {
     name: "a page that closes up over a damaged slot",
@@ -135,7 +135,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I1"],
     faults: [
       fault(
-        "catch-up.js",
+        "log/catch-up.js",
         'if (entry === undefined || entry === "damaged")\n                break;',
         'if (entry === "damaged")\n                continue;\n            if (entry === undefined)\n                break;',
       ),
@@ -148,8 +148,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "replica.js",
-        "if (message.ballot !== this.#proposer.ballot)\n                    return;\n                return this.#proposer.leadership?.onAccepted",
-        "return this.#proposer.leadership?.onAccepted",
+        "if (message.ballot !== this._proposer.ballot)\n                    return;\n                return this._proposer.leadership?.onAccepted",
+        "return this._proposer.leadership?.onAccepted",
       ),
     ],
   },
@@ -159,14 +159,14 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I9"],
     faults: [
       fault(
-        "phase-one.js",
+        "leader/phase-one.js",
         "selected.push({ slot, value });",
         "if (value !== NOOP) selected.push({ slot, value });",
       ),
       fault(
-        "phase-two.js",
-        'assert(recovered.slot === this.#next, "I9: recovered slots leave no gap");',
-        "this.#next = recovered.slot;",
+        "leader/phase-two.js",
+        'assert(recovered.slot === this._next, "I9: recovered slots leave no gap");',
+        "this._next = recovered.slot;",
       ),
     ],
   },
@@ -176,8 +176,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I1"],
     faults: [
       fault(
-        "phase-one.js",
-        "this.chosenAt(slot) !== undefined || this.#quorum.isQuorum(this.#definiteAt(slot, log))",
+        "leader/phase-one.js",
+        "this.chosenAt(slot) !== undefined || this._quorum.isQuorum(this._definiteAt(slot, log))",
         "true",
       ),
     ],
@@ -189,15 +189,15 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "replica.js",
-        "nodeOf(message.ballot) === from && message.ballot === this.#election.leaderBallot",
+        "nodeOf(message.ballot) === from && message.ballot === this._election.leaderBallot",
         "nodeOf(message.ballot) === from",
       ),
       fault(
         "replica.js",
-        "if (!isOurLeader || message.ballot < this.#acceptor.promised)",
+        "if (!isOurLeader || message.ballot < this._acceptor.promised)",
         "if (!isOurLeader)",
       ),
-      fault("hand-over.js", " || (call.ballot !== BALLOT_ZERO && promised > call.ballot)", ""),
+      fault("leader/hand-over.js", " || (call.ballot !== BALLOT_ZERO && promised > call.ballot)", ""),
     ],
   },
   {
@@ -207,12 +207,12 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "acceptor.js",
-        'if (ballot < this.#promised) {\n            this.reject(from, ballot, "accept");',
+        'if (ballot < this._promised) {\n            this.reject(from, ballot, "accept");',
         "if (false) {",
       ),
       fault(
         "acceptor.js",
-        'assert(ballot === this.#promised, "I6: accepted only at the promised ballot");',
+        'assert(ballot === this._promised, "I6: accepted only at the promised ballot");',
         "",
       ),
     ],
@@ -223,9 +223,9 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I14", "I1", "I7"],
     faults: [
       fault(
-        "phase-two.js",
-        "const slot = log.learned;\n            const proposal = this.#open.get(slot);\n            if (proposal === undefined || !quorum.isQuorum(proposal.acceptedBy))",
-        "const [slot, proposal] = [...this.#open].find(([, { acceptedBy }]) => quorum.isQuorum(acceptedBy)) ?? [log.learned];\n            if (proposal === undefined)",
+        "leader/phase-two.js",
+        "const slot = log.learned;\n            const proposal = this._open.get(slot);\n            if (proposal === undefined || !quorum.isQuorum(proposal.acceptedBy))",
+        "const [slot, proposal] = [...this._open].find(([, { acceptedBy }]) => quorum.isQuorum(acceptedBy)) ?? [log.learned];\n            if (proposal === undefined)",
       ),
     ],
   },
@@ -235,9 +235,9 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["hand-over"],
     faults: [
       fault(
-        "leadership.js",
-        "!this.#phaseTwo.isSettled || this.#handOver.isUnderWay || ",
-        "!this.#phaseTwo.isSettled || ",
+        "leader/leadership.js",
+        "!this._phaseTwo.isSettled || this._handOver.isUnderWay || ",
+        "!this._phaseTwo.isSettled || ",
       ),
     ],
   },
@@ -247,7 +247,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I8"],
     faults: [
       fault(
-        "proposer.js",
+        "leader/proposer.js",
         'outbox.sendAfterWrites(voter, { kind: "prepare"',
         'outbox.send(voter, { kind: "prepare"',
       ),
@@ -258,7 +258,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     scenario: "slow-disk",
     rules: ["I1"],
     faults: [
-      fault("phase-two.js", "acceptedBy: 0,", "acceptedBy: this.#deps.quorum.bitOf(this.#deps.self),"),
+      fault("leader/phase-two.js", "acceptedBy: 0,", "acceptedBy: this._deps.quorum.bitOf(this._deps.self),"),
     ],
   },
   {
@@ -276,8 +276,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "replica.js",
-        "const granted = this.#isWelcome(from, message);",
-        "const granted = this.#isWelcome(from, message);\n        if (granted) this.#acceptor.promise(message.ballot);",
+        "const granted = this._isWelcome(from, message);",
+        "const granted = this._isWelcome(from, message);\n        if (granted) this._acceptor.promise(message.ballot);",
       ),
     ],
   },
@@ -287,7 +287,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I9", "I1"],
     faults: [
       fault(
-        "membership-step.js",
+        "membership/membership-step.js",
         "if (one === undefined || more !== undefined)\n        return false;",
         "if (one === undefined)\n        return false;",
       ),
@@ -298,8 +298,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     scenario: "remove",
     rules: ["I10"],
     faults: [
-      fault("phase-two.js", 'this.#isBarred = value.kind === "membership";', ""),
-      fault("membership-change.js", 'return this.#state.kind !== "none";', "return false;"),
+      fault("leader/phase-two.js", 'this._isBarred = value.kind === "membership";', ""),
+      fault("leader/membership-change.js", 'return this._state.kind !== "none";', "return false;"),
     ],
   },
   {
@@ -308,9 +308,9 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I9", "I1"],
     faults: [
       fault(
-        "configuration.js",
-        "this.#governing = governing;\n        this.#quorum = new QuorumSystem(membership);",
-        "this.#governing = governing;",
+        "membership/configuration.js",
+        "this._governing = governing;\n        this._quorum = new QuorumSystem(membership);",
+        "this._governing = governing;",
       ),
     ],
   },
@@ -320,13 +320,13 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I9", "I1"],
     faults: [
       fault(
-        "phase-one.js",
-        "!this.#quorum.isQuorum(this.#complete) || !this.isOwnPromiseDurable",
+        "leader/phase-one.js",
+        "!this._quorum.isQuorum(this._complete) || !this.isOwnPromiseDurable",
         "!this.isOwnPromiseDurable",
       ),
       fault(
-        "phase-one.js",
-        "if (!this.#quorum.isConclusive(this.#definiteAt(slot, log)))\n            return undefined;",
+        "leader/phase-one.js",
+        "if (!this._quorum.isConclusive(this._definiteAt(slot, log)))\n            return undefined;",
         "",
       ),
     ],
@@ -337,7 +337,7 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["settled"],
     faults: [
       fault(
-        "membership-change.js",
+        "leader/membership-change.js",
         "if (!quorum.isQuorum(followers.reported(quorum, epoch, ownEpoch)))\n            return;",
         "",
       ),
@@ -349,14 +349,14 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     rules: ["I1", "I9"],
     faults: [
       fault(
-        "quorum.js",
+        "membership/quorum.js",
         "return index === undefined ? 0 : 1 << index;",
         "return index === undefined ? 1 << 29 : 1 << index;",
       ),
       fault(
-        "leadership.js",
-        "if (!this.#deps.quorum.isVoter(from))\n            return;\n        this.#heartbeats.onHeard(from, this.#nowMs);\n        this.#phaseTwo",
-        "if (this.#deps.quorum.isVoter(from)) this.#heartbeats.onHeard(from, this.#nowMs);\n        this.#phaseTwo",
+        "leader/leadership.js",
+        "if (!this._deps.quorum.isVoter(from))\n            return;\n        this._heartbeats.onHeard(from, this._nowMs);\n        this._phaseTwo",
+        "if (this._deps.quorum.isVoter(from)) this._heartbeats.onHeard(from, this._nowMs);\n        this._phaseTwo",
       ),
     ],
   },
@@ -367,8 +367,8 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     faults: [
       fault(
         "ballot-ceiling.js",
-        "this.#highest = highest;\n    }\n    get",
-        "this.#highest = 0;\n    }\n    get",
+        "this._highest = highest;\n    }\n    get",
+        "this._highest = 0;\n    }\n    get",
       ),
     ],
   },

@@ -15,7 +15,7 @@ function brokenBy(search: Search): readonly SearchStep[] {
 t.test("a counter-example reads as numbered steps in a column per member, up to what breaks", async (t) => {
   const core = await brokenCore({
     file: "outbox.js",
-    sound: 'this.#writes.push({ kind: "promised", ballot });',
+    sound: 'this._writes.push({ kind: "promised", ballot });',
     broken: "",
   });
   const search = searchOf(ONE_CANDIDATE, { core });
@@ -35,7 +35,7 @@ t.test("a prelude is part of the counter-example, so that it can be followed fro
   const scenario = SCENARIOS.find(({ name }) => name === "watermark");
   const core = await brokenCore({
     file: "log/learner.js",
-    sound: "(entry.ballot !== this.#leaderBallot && !entry.chosen)",
+    sound: "(entry.ballot !== this._leaderBallot && !entry.chosen)",
     broken: "false",
   });
   const search = searchOf(scenario ?? ONE_CANDIDATE, { core, statesMax: 10_000 });

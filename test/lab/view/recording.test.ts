@@ -199,7 +199,7 @@ t.test("recording a seed keeps its digest, pairs every arrival, and ends with it
 t.test("a counter-example shows its elections, and leads from the violation to a time-out", async (t) => {
   const core = await brokenCore({
     file: "log/learner.js",
-    sound: "(entry.ballot !== this.#leaderBallot && !entry.chosen)",
+    sound: "(entry.ballot !== this._leaderBallot && !entry.chosen)",
     broken: "false",
   });
   const search = searchOf(SCENARIOS.find(({ name }) => name === "watermark")!, { core, statesMax: 10_000 });
