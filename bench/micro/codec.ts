@@ -1,7 +1,12 @@
 import { BALLOT_ZERO, ballot, GROUP_ZERO, nodeId, slot } from "../../src/base/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
-import { decodeBatch, decodeCommand, encodeBatch, encodeCommand } from "../../src/wire/commands/command-codec.ts";
+import {
+  decodeBatch,
+  decodeCommand,
+  encodeBatch,
+  encodeCommand,
+} from "../../src/wire/commands/command-codec.ts";
 import { decodePeer, encodePeer } from "../../src/wire/members/peer-codec.ts";
 import type { Reply } from "../../src/wire/reply-messages.ts";
 import type { Request } from "../../src/wire/request-messages.ts";

@@ -2,10 +2,10 @@
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { COMMIT_SECTORS_MAX, JournalFile } from "../../src/storage/log/journal-file.ts";
-import { commitSectors, FIRST_POSITION } from "../../src/storage/log/journal-layout.ts";
 import type { RowOperation } from "../../src/storage/format/record.ts";
 import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
+import { COMMIT_SECTORS_MAX, JournalFile } from "../../src/storage/log/journal-file.ts";
+import { commitSectors, FIRST_POSITION } from "../../src/storage/log/journal-layout.ts";
 import { DEFAULT_LOAD } from "../load/load.ts";
 import { batchOf, KIND, openLink } from "./link.ts";
 

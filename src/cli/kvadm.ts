@@ -1,9 +1,3 @@
-import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
-import type { Program } from "./shared/program/program.ts";
-import { runProgram } from "./shared/program/program.ts";
-import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
-import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
-import { processTerminal } from "./shared/terminal/terminal.ts";
 import { bundleCommand } from "./kvadm/verbs/bundle.ts";
 import { checkCommand } from "./kvadm/verbs/check.ts";
 import { clusterCommand } from "./kvadm/verbs/cluster.ts";
@@ -27,6 +21,12 @@ import { snapshotCommand } from "./kvadm/verbs/snapshot.ts";
 import { statusCommand } from "./kvadm/verbs/status.ts";
 import { topCommand } from "./kvadm/verbs/top.ts";
 import { traceCommand } from "./kvadm/verbs/trace.ts";
+import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
+import type { Program } from "./shared/program/program.ts";
+import { runProgram } from "./shared/program/program.ts";
+import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
+import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
+import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
   "See how the cluster is": [

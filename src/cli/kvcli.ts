@@ -1,9 +1,3 @@
-import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
-import type { Program } from "./shared/program/program.ts";
-import { runProgram } from "./shared/program/program.ts";
-import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
-import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
-import { processTerminal } from "./shared/terminal/terminal.ts";
 import { appendCommand } from "./kvcli/verbs/append.ts";
 import { assertCommand } from "./kvcli/verbs/assert.ts";
 import { casCommand } from "./kvcli/verbs/cas.ts";
@@ -31,6 +25,12 @@ import { ttlCommand } from "./kvcli/verbs/ttl.ts";
 import { txnCommand } from "./kvcli/verbs/txn.ts";
 import { waitCommand } from "./kvcli/verbs/wait.ts";
 import { watchCommand } from "./kvcli/verbs/watch.ts";
+import { CLIENT_EXIT_TABLE } from "./shared/program/exit-codes.ts";
+import type { Program } from "./shared/program/program.ts";
+import { runProgram } from "./shared/program/program.ts";
+import { obeySignalsAsFirstProcess } from "./shared/program/signals.ts";
+import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
+import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
   Read: [getCommand, mgetCommand, lsCommand, rangeCommand, countCommand, historyCommand],

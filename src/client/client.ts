@@ -1,36 +1,46 @@
 import { assert } from "../base/assert.ts";
 import type { Slot } from "../base/ids.ts";
 import type { Address, Clock } from "../base/seams.ts";
-import type { Operation, Result } from "../kv/command.ts";
 import type { Rights } from "../kv/access/rights.ts";
+import type { Operation, Result } from "../kv/command.ts";
+import { LINEARIZABLE } from "../wire/clients/shard-codec.ts";
 import type { RangeItem, Reply } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
-import { LINEARIZABLE } from "../wire/clients/shard-codec.ts";
 import type { LeaderHint, NodeStatus } from "../wire/status-messages.ts";
+import { fenced } from "./arguments/fence.ts";
+import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
+import { bytesOf, intervalOf, keyAfter } from "./arguments/key-bytes.ts";
+import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
+import type { Modification } from "./arguments/operations.ts";
+import {
+  deleteOperation,
+  modifyOperation,
+  NO_OPTIONS,
+  putAllOperation,
+  putOperation,
+} from "./arguments/operations.ts";
+import { LOCK_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
+import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
+import type { TxnRequest } from "./arguments/txn.ts";
+import { txnOperation } from "./arguments/txn.ts";
 import type { CallOptions } from "./calls/call.ts";
 import { Caller } from "./calls/caller.ts";
-import { lockName } from "./locks/contenders.ts";
-import { deleteInSteps } from "./delete-in-steps.ts";
 import type { Contact } from "./calls/directory.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { expectBody } from "./calls/exchange.ts";
-import { fenced } from "./arguments/fence.ts";
-import { answeredAs, consistencyOf, readTarget } from "./arguments/freshness.ts";
+import type { LinksDeps } from "./calls/links.ts";
+import { atKey, nodeAt, type Target } from "./calls/target.ts";
+import { Writer } from "./calls/writer.ts";
+import { deleteInSteps } from "./delete-in-steps.ts";
+import { lockName } from "./locks/contenders.ts";
 import type { HeldLease } from "./locks/held-lease.ts";
-import { walkHistory } from "./watches/history.ts";
-import { bytesOf, intervalOf, keyAfter } from "./arguments/key-bytes.ts";
 import { Leadership } from "./locks/leadership.ts";
 import { Leases } from "./locks/leases.ts";
-import type { LinksDeps } from "./calls/links.ts";
 import type { Lock } from "./locks/lock.ts";
 import { lockRequests } from "./locks/lock-requests.ts";
 import { Locks, type LocksDeps } from "./locks/locks.ts";
-import { refuseUnfit, revisionOf, verifierOf, wholeNumber } from "./arguments/misuse.ts";
 import { type ObserveDeps, observeHolder } from "./locks/observe.ts";
-import type { Modification } from "./arguments/operations.ts";
-import { deleteOperation, modifyOperation, NO_OPTIONS, putAllOperation, putOperation } from "./arguments/operations.ts";
 import { Operator } from "./operator.ts";
-import { LOCK_NAMES, READ_NAMES, REQUEST_NAMES } from "./arguments/option-names.ts";
 import type {
   Bytes,
   CampaignOptions,
@@ -85,13 +95,9 @@ import type {
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
 import { SpreadDelete } from "./spread/spread-delete.ts";
-import { atKey, nodeAt, type Target } from "./calls/target.ts";
-import { modifyReply, timedModify } from "./arguments/timed-modify.ts";
-import type { TxnRequest } from "./arguments/txn.ts";
-import { txnOperation } from "./arguments/txn.ts";
+import { walkHistory } from "./watches/history.ts";
 import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
-import { Writer } from "./calls/writer.ts";
 
 /** The rights of a restricted view, and the parts that it shares with its parent client. */
 interface Limits {

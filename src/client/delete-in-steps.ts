@@ -1,7 +1,7 @@
 import { hasCode, KvdError } from "../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../base/limits.ts";
-import type { OperationOf, Result } from "../kv/command.ts";
 import type { Extent } from "../kv/arguments/operation-parts.ts";
+import type { OperationOf, Result } from "../kv/command.ts";
 import { fenced } from "./arguments/fence.ts";
 import { intervalOf } from "./arguments/key-bytes.ts";
 import { misuse, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";

@@ -5,23 +5,23 @@ import { keysOf, parseToken, type Token } from "../io/principal-token.ts";
 import { Endpoint } from "../transport/endpoint.ts";
 import type { Credentials } from "../transport/handshake/keyring.ts";
 import { withAccess } from "./arguments/access.ts";
-import { Client } from "./client.ts";
 import { misuse, refuseUnfit } from "./arguments/misuse.ts";
 import { CLIENT_NAMES } from "./arguments/option-names.ts";
+import { Client } from "./client.ts";
 import type { ClientOptions, OpenOptions } from "./options.ts";
 
 export type { Conflict, ErrorCode, Failure, Outcome } from "../base/errors.ts";
 // biome-ignore lint/performance/noBarrelFile: the package has one entry, and callers need the error's class.
 export { KvdError } from "../base/errors.ts";
+export type { Modification } from "./arguments/operations.ts";
+export { parseRequestId } from "./arguments/request-id.ts";
+export type { TxnCompare, TxnDo, TxnRequest } from "./arguments/txn.ts";
 export type { Client } from "./client.ts";
 export type { HeldLease } from "./locks/held-lease.ts";
 export type { Leadership } from "./locks/leadership.ts";
 export type { Lock } from "./locks/lock.ts";
-export type { Modification } from "./arguments/operations.ts";
 export type * from "./options.ts";
 export type * from "./replies.ts";
-export { parseRequestId } from "./arguments/request-id.ts";
-export type { TxnCompare, TxnDo, TxnRequest } from "./arguments/txn.ts";
 export type { Watch } from "./watches/watch.ts";
 
 /**

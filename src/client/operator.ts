@@ -4,13 +4,13 @@ import type { MemberStep, MembersView } from "../wire/member-messages.ts";
 import type { HashAnswer, LogPage } from "../wire/reply-messages.ts";
 import type { KeyChange, Request } from "../wire/request-messages.ts";
 import type { NodeStatus } from "../wire/status-messages.ts";
-import type { Caller } from "./calls/caller.ts";
-import { expectBody } from "./calls/exchange.ts";
 import { type Names, refuseUnfit } from "./arguments/misuse.ts";
 import { REQUEST_NAMES } from "./arguments/option-names.ts";
+import type { Caller } from "./calls/caller.ts";
+import { expectBody } from "./calls/exchange.ts";
+import { nodeAt } from "./calls/target.ts";
 import type { ChangeOptions, RequestOptions } from "./options.ts";
 import { type PulledSnapshot, pullSnapshot, type SnapshotOptions } from "./snapshot-pull.ts";
-import { nodeAt } from "./calls/target.ts";
 
 const ANY_KEY = Uint8Array.of(0);
 const SNAPSHOT: Names<SnapshotOptions> = { ...REQUEST_NAMES, least: true, maxAgeMs: "wait" };

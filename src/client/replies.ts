@@ -1,6 +1,6 @@
+import type { StepAnswer } from "../kv/arguments/operation-parts.ts";
 import type { Result } from "../kv/command.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
-import type { StepAnswer } from "../kv/arguments/operation-parts.ts";
 import type { LeaseItem, PrincipalItem, RangeItem } from "../wire/reply-messages.ts";
 import type { ReadLevel } from "./options.ts";
 

@@ -6,20 +6,20 @@ import { misplacedCount } from "../kv/shards/map.ts";
 import type { MapChange } from "../kv/shards/map-change.ts";
 import { changedMap, mapOperation } from "../kv/shards/map-change.ts";
 import { GROUP_SIZE, spreadPlan } from "../kv/shards/plans.ts";
-import type { Request } from "../wire/request-messages.ts";
 import type { ShardView } from "../wire/clients/shard-codec.ts";
 import { LINEARIZABLE } from "../wire/clients/shard-codec.ts";
-import type { Caller } from "./calls/caller.ts";
+import type { Request } from "../wire/request-messages.ts";
 import { Deadline } from "./arguments/deadline.ts";
+import { bytesOf } from "./arguments/key-bytes.ts";
+import { misuse, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
+import { REQUEST_NAMES } from "./arguments/option-names.ts";
+import type { Caller } from "./calls/caller.ts";
 import type { Directory } from "./calls/directory.ts";
 import { expectBody } from "./calls/exchange.ts";
-import { bytesOf } from "./arguments/key-bytes.ts";
 import type { LinksDeps } from "./calls/links.ts";
-import { misuse, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
-import { Operator } from "./operator.ts";
-import { REQUEST_NAMES } from "./arguments/option-names.ts";
-import type { Bytes, RequestOptions } from "./options.ts";
 import { pause } from "./calls/pause.ts";
+import { Operator } from "./operator.ts";
+import type { Bytes, RequestOptions } from "./options.ts";
 
 const LOOK_MS = 100;
 

@@ -1,8 +1,6 @@
-import { LOG_FORMATS } from "../node/log.ts";
-import { LOG_LEVELS } from "../node/log.ts";
 import { type Logger, pino } from "pino";
 import type { Log, LogFields, LogLevel } from "../node/log.ts";
-
+import { type LOG_FORMATS, LOG_LEVELS } from "../node/log.ts";
 
 /** The priorities of syslog and the journal: sd-daemon(3). */
 const PRIORITIES: Readonly<Record<LogLevel, number>> = { debug: 7, info: 6, warning: 4, error: 3 };

@@ -1,13 +1,13 @@
 import { TICK_MS } from "../base/limits.ts";
 import type { Clock, Crypto } from "../base/seams.ts";
+import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
+import { ProgramError } from "../cli/shared/program/program-error.ts";
+import { VERSION } from "../cli/version.ts";
 import type { Log } from "../node/log.ts";
 import type { Step } from "../node/step.ts";
 import { StepTrace } from "../recorder/step-trace.ts";
 import { TRACE_VERSION } from "../recorder/trace-line.ts";
 import type { Identity } from "../storage/storage.ts";
-import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
-import { ProgramError } from "../cli/shared/program/program-error.ts";
-import { VERSION } from "../cli/version.ts";
 import { TraceFile } from "./trace-file.ts";
 
 /** Wall time is recorded at this interval, because clocks drift and can be set. */

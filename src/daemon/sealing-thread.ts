@@ -1,8 +1,8 @@
 import { Worker } from "node:worker_threads";
 import { present } from "../base/assert.ts";
 import type { Address, Network, Timer, Timers } from "../base/seams.ts";
-import type { Sealer, Unsealed } from "../transport/packets/protection.ts";
 import { VERSION } from "../cli/version.ts";
+import type { Sealer, Unsealed } from "../transport/packets/protection.ts";
 import { addPacket, BATCH_BYTES, packetAt, type SealingBatch } from "./sealing-batch.ts";
 
 const WORKER = new URL("./sealing-worker.js", import.meta.url);

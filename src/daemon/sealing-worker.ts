@@ -1,7 +1,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../base/assert.ts";
-import { SystemCrypto } from "../io/system-crypto.ts";
 import { expectOwnVersion } from "../cli/version.ts";
+import { SystemCrypto } from "../io/system-crypto.ts";
 import { type SealingBatch, sealBatch } from "./sealing-batch.ts";
 
 // The thread that `SealingThread` starts. It answers each batch with that batch, and says when it is ready.

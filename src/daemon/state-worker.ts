@@ -1,11 +1,11 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { present } from "../base/assert.ts";
+import { expectOwnVersion } from "../cli/version.ts";
 import { watchDiskReads } from "../io/disk-reads.ts";
 import { SystemClock } from "../io/system-clock.ts";
 import { SystemCrypto } from "../io/system-crypto.ts";
 import { LmdbEnvironment } from "../storage/lmdb/lmdb-environment.ts";
 import { type JobFiles, type JobKind, STATE_JOBS, StateDamage } from "../storage/state/state-jobs.ts";
-import { expectOwnVersion } from "../cli/version.ts";
 import { ownBuffers, type StateAnswer, type StateOrder } from "./state-messages.ts";
 
 // The thread that `openStateThread` starts. It gets one job at a time, and answers when that is done and durable.

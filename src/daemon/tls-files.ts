@@ -2,9 +2,9 @@ import { readFileSync, type Stats, statSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import { TextError, Utf8Converter } from "../base/saved-text.ts";
 import type { Timer, Timers } from "../base/seams.ts";
-import type { TlsPair } from "../gateway/server.ts";
 import { EXIT_CODES } from "../cli/shared/program/exit-codes.ts";
 import { ProgramError } from "../cli/shared/program/program-error.ts";
+import type { TlsPair } from "../gateway/server.ts";
 
 /** How often the files are checked for a new certificate. */
 const LOOK_MS = 10_000;

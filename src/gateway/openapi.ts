@@ -1,8 +1,8 @@
-import type { HealthOptions } from "./monitoring/health-routes.ts";
 import type { Parameter } from "./http/parameters.ts";
 import type { Content, Route, Schema } from "./http/route.ts";
-import { allRoutes, methodsOf } from "./routes.ts";
 import { PROBLEM } from "./http/schemas.ts";
+import type { HealthOptions } from "./monitoring/health-routes.ts";
+import { allRoutes, methodsOf } from "./routes.ts";
 
 /** Refusals that every route may answer besides its own. */
 const REFUSALS: Readonly<Record<number, string>> = {

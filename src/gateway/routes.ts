@@ -1,15 +1,15 @@
+import type { Method, Route } from "./http/route.ts";
 import { healthRoutes } from "./monitoring/health-routes.ts";
+import { type MetricsOptions, metricsRoute } from "./monitoring/metrics-route.ts";
+import { SEED_MODIFY } from "./simple/seed-modify.ts";
+import { SEED_READS } from "./simple/seed-reads.ts";
+import { SEED_WRITES } from "./simple/seed-writes.ts";
 import { ITEM_PATCH } from "./v1/item-patch.ts";
 import { ITEM_READ } from "./v1/item-reads.ts";
 import { ITEM_WRITES } from "./v1/item-writes.ts";
 import { LEASE_ROUTES } from "./v1/lease-routes.ts";
 import { LOCK_ROUTES } from "./v1/lock-routes.ts";
-import { type MetricsOptions, metricsRoute } from "./monitoring/metrics-route.ts";
 import { RANGE_ROUTES } from "./v1/range-routes.ts";
-import type { Method, Route } from "./http/route.ts";
-import { SEED_MODIFY } from "./simple/seed-modify.ts";
-import { SEED_READS } from "./simple/seed-reads.ts";
-import { SEED_WRITES } from "./simple/seed-writes.ts";
 import { TXN_ROUTES } from "./v1/txn-routes.ts";
 import { WATCH_ROUTE } from "./v1/watch-routes.ts";
 

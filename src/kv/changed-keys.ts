@@ -1,6 +1,6 @@
 import { equalBytes } from "../base/bytes.ts";
-import { KeyIndex, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
 import type { KeyRecord } from "./key-record.ts";
+import { KeyIndex, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
 import type { KeyRow } from "./state.ts";
 
 /** A key's row of the slot. */

@@ -1,8 +1,8 @@
 import { assert } from "../base/assert.ts";
 import type { Ballot } from "../base/ids.ts";
+import type { PlainPut } from "./history/plain-puts.ts";
 import { OPERATIONS } from "./operations/all.ts";
 import type { Declaration } from "./operations/operation.ts";
-import type { PlainPut } from "./history/plain-puts.ts";
 
 type AskedIn<Declared> = Declared extends Declaration<infer Asked, infer _> ? Asked : never;
 type AnswerIn<Declared> = Declared extends Declaration<infer _, infer Answer> ? Answer : never;

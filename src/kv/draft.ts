@@ -1,14 +1,14 @@
 import { assert } from "../base/assert.ts";
 import { compareBytes } from "../base/bytes.ts";
+import type { Principals } from "./access/principals.ts";
 import { type ChangedKey, ChangedKeys } from "./changed-keys.ts";
+import type { Expiries } from "./expiries.ts";
 import type { KeyEvent } from "./history/event.ts";
 import { touchNote } from "./history/event.ts";
 import { cutEvents } from "./history/event-rows.ts";
-import type { Expiries } from "./expiries.ts";
-import { keyHash } from "./memtable/key-index.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
-import type { Principals } from "./access/principals.ts";
+import { keyHash } from "./memtable/key-index.ts";
 import type { Holdings } from "./shards/holdings.ts";
 import type { MovedRow } from "./shards/page.ts";
 import { isInScope } from "./shards/shard.ts";

@@ -1,7 +1,7 @@
 import type { Failure } from "../base/errors.ts";
-import type { Operation } from "./command.ts";
 import { badRequest, invalidKeyReason } from "./arguments/invalid-key-reason.ts";
 import type { Fence } from "./arguments/operation-parts.ts";
+import type { Operation } from "./command.ts";
 
 /** The lock that an operation depends on, if any. */
 export function fenceOf(operation: Operation): Fence | undefined {

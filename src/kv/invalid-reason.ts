@@ -1,7 +1,7 @@
 import type { Failure } from "../base/errors.ts";
+import { badRequest, invalidKeyReason, invalidValueReason } from "./arguments/invalid-key-reason.ts";
 import { declarationOf, isPlainPut, type Operation, type RequestIdentity } from "./command.ts";
 import { fenceOf, invalidFenceReason } from "./fence.ts";
-import { badRequest, invalidKeyReason, invalidValueReason } from "./arguments/invalid-key-reason.ts";
 
 /** Why an operation is refused whatever the store holds; the same answer at admission and at apply. */
 export function invalidReason(operation: Operation): Failure | undefined {

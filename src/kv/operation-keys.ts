@@ -1,6 +1,6 @@
+import { keyAccess } from "./access/key-access.ts";
 import { declarationOf, type Operation } from "./command.ts";
 import { fenceOf } from "./fence.ts";
-import { keyAccess } from "./access/key-access.ts";
 import type { KeyInterval } from "./key-record.ts";
 
 /** The keys on which an operation depends, its fence included; empty for one that names no keys. */

@@ -2,10 +2,10 @@ import { assert, unreachable } from "../base/assert.ts";
 import { type FieldReader, type FieldWriter, LayoutError } from "../base/layout.ts";
 import type { Shape } from "../base/shape.ts";
 import { BOOLEAN, BYTES, listOf, optional, WHOLE } from "../base/shape.ts";
-import type { Result } from "./command.ts";
 import type { FieldTypes, StoredType } from "./arguments/fields.ts";
-import type { KeyRecord } from "./key-record.ts";
 import type { StepAnswer } from "./arguments/operation-parts.ts";
+import type { Result } from "./command.ts";
+import type { KeyRecord } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
 
 /** Results of executed commands as they lie in the exactly-once rows. Readers throw LayoutError; arrays are views. */

@@ -1,8 +1,8 @@
 import { ITEM_BYTES } from "../base/limits.ts";
-import type { Result } from "./command.ts";
 import type { FieldTypes, StoredType } from "./arguments/fields.ts";
-import type { KeyRecord } from "./key-record.ts";
 import type { StepAnswer } from "./arguments/operation-parts.ts";
+import type { Result } from "./command.ts";
+import type { KeyRecord } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
 import { ownedBytes } from "./owned-bytes.ts";
 

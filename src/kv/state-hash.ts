@@ -1,10 +1,10 @@
 import { unreachable } from "../base/assert.ts";
 import type { Crypto } from "../base/seams.ts";
+import type { Principal } from "./access/principal.ts";
+import { ROLES } from "./access/principal.ts";
 import { crc32Within } from "./fast-path/crc-parts.ts";
 import type { KeyEvent } from "./history/event.ts";
 import type { PlainChange } from "./history/plain-puts.ts";
-import type { Principal } from "./access/principal.ts";
-import { ROLES } from "./access/principal.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
 import type { Expiry, Lease, MachineMeta } from "./state.ts";
 

@@ -1,7 +1,7 @@
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
+import type { Principal } from "./access/principal.ts";
 import type { KeyEvent } from "./history/event.ts";
 import type { KeyHead, KeyRecord } from "./key-record.ts";
-import type { Principal } from "./access/principal.ts";
 
 /** A lease: it ends at `expiresMs` of cluster time, and lasts `ttlMs` from each keep-alive. */
 export interface Lease {

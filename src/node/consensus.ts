@@ -1,16 +1,16 @@
 import type { GroupId, Slot } from "../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MAX, LEASE_MS_MAX } from "../base/limits.ts";
 import { SuspensionClock } from "../base/suspension-clock.ts";
-import type { ChangeRefusal } from "../paxos/membership/change-refusal.ts";
 import type { Effects, Input, ReplicaView } from "../paxos/effects.ts";
 import type { LogEntry, LogReader } from "../paxos/log/log-reader.ts";
 import type { LogTailBounds } from "../paxos/log/log-tail.ts";
+import type { ChangeRefusal } from "../paxos/membership/change-refusal.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
 import { Replica } from "../paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../wire/members/membership-codec.ts";
 import type { NodeDeps } from "./node-deps.ts";
-import { PausingClock } from "./pausing-clock.ts";
 import type { ReplicaArguments } from "./node-recorder.ts";
+import { PausingClock } from "./pausing-clock.ts";
 import type { StepObserver } from "./step.ts";
 
 /** The replica of one group, and its view after the last step. Only `Group` calls `step`, and performs the effects. */

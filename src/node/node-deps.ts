@@ -9,9 +9,9 @@ import type { NodeKeys } from "./access/node-keys.ts";
 import type { SpaceLimits } from "./health/space.ts";
 import type { Log } from "./log.ts";
 import type { MovedMember } from "./members/roster.ts";
+import type { NodeRecorder } from "./node-recorder.ts";
 import type { HistoryWindow } from "./requests/compaction.ts";
 import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
-import type { NodeRecorder } from "./node-recorder.ts";
 import type { StepObserver } from "./step.ts";
 
 /** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */

@@ -1,6 +1,6 @@
 import type { Ballot, NodeId, Slot } from "../base/ids.ts";
-import type { ChangeRefusal } from "./membership/change-refusal.ts";
 import type { LogEntry } from "./log/log-reader.ts";
+import type { ChangeRefusal } from "./membership/change-refusal.ts";
 import type { MemberRole, Membership } from "./membership/membership.ts";
 import type { Message } from "./messages.ts";
 import type { Value } from "./value.ts";

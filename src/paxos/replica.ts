@@ -13,17 +13,22 @@ import { CANDIDATE_LAG_SLOTS_MAX, ELECTION_TIMEOUT_MS_MIN, TICK_MS } from "../ba
 import type { Crypto, Random } from "../base/seams.ts";
 import { Acceptor } from "./acceptor.ts";
 import { BallotCeiling } from "./ballot-ceiling.ts";
-import { CatchUp } from "./log/catch-up.ts";
-import type { ChangeRefusal } from "./membership/change-refusal.ts";
-import { Configuration } from "./membership/configuration.ts";
 import type { Effects, Input, ReplicaView } from "./effects.ts";
 import { Election } from "./leader/election.ts";
 import { TakeOver } from "./leader/hand-over.ts";
-import { Learner } from "./log/learner.ts";
 import { LeaseGrants } from "./leader/lease.ts";
+import { Proposer } from "./leader/proposer.ts";
+import { RemoteRead } from "./leader/remote-read.ts";
+import { SlowDisk } from "./leader/slow-disk.ts";
+import { WriteAge } from "./leader/write-age.ts";
+import { CatchUp } from "./log/catch-up.ts";
+import { Learner } from "./log/learner.ts";
 import { Log } from "./log/log.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "./log/log-reader.ts";
 import type { LogTailBounds } from "./log/log-tail.ts";
+import { Truncation } from "./log/truncation.ts";
+import type { ChangeRefusal } from "./membership/change-refusal.ts";
+import { Configuration } from "./membership/configuration.ts";
 import type { Membership } from "./membership/membership.ts";
 import type { MembershipCodec } from "./membership/membership-entry.ts";
 import type {
@@ -40,11 +45,6 @@ import type {
 } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
 import { Peers } from "./peers.ts";
-import { Proposer } from "./leader/proposer.ts";
-import { RemoteRead } from "./leader/remote-read.ts";
-import { SlowDisk } from "./leader/slow-disk.ts";
-import { Truncation } from "./log/truncation.ts";
-import { WriteAge } from "./leader/write-age.ts";
 
 const WITHOUT_BOUNDS: LogTailBounds = { slots: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
 /**
@@ -461,7 +461,10 @@ export class Replica {
   }
 
   /** Call for a message of a leader whose ballot is not below this node's promise. */
-  private _follow(leader: NodeId, from: { readonly ballot: AcceptMessage["ballot"]; readonly chosen: Slot }): void {
+  private _follow(
+    leader: NodeId,
+    from: { readonly ballot: AcceptMessage["ballot"]; readonly chosen: Slot },
+  ): void {
     this._ceiling.raise(from.ballot);
     this._proposer.yieldTo(from.ballot, this._nowMs);
     if (from.ballot !== this._election.leaderBallot) {

@@ -1,32 +1,32 @@
 import { present } from "../base/assert.ts";
 import { Acceptor } from "../paxos/acceptor.ts";
 import { BallotCeiling } from "../paxos/ballot-ceiling.ts";
-import { CatchUp } from "../paxos/log/catch-up.ts";
-import { Configuration } from "../paxos/membership/configuration.ts";
-import { ChainDigest, DigestRing } from "../paxos/log/digest.ts";
 import { Election } from "../paxos/leader/election.ts";
 import { Followers } from "../paxos/leader/followers.ts";
 import { HandOver, TakeOver } from "../paxos/leader/hand-over.ts";
 import { Heartbeats } from "../paxos/leader/heartbeats.ts";
 import { Leadership } from "../paxos/leader/leadership.ts";
-import { Learner } from "../paxos/log/learner.ts";
 import { LeaderLease, LeaseGrants } from "../paxos/leader/lease.ts";
-import { Log } from "../paxos/log/log.ts";
-import { LogTail } from "../paxos/log/log-tail.ts";
 import { MembershipChange } from "../paxos/leader/membership-change.ts";
-import { Outbox } from "../paxos/outbox.ts";
-import { Peers } from "../paxos/peers.ts";
 import { PhaseOne } from "../paxos/leader/phase-one.ts";
 import { PhaseTwo } from "../paxos/leader/phase-two.ts";
 import { Proposer } from "../paxos/leader/proposer.ts";
-import { QuorumSystem } from "../paxos/membership/quorum.ts";
 import { ReadIndex } from "../paxos/leader/read-index.ts";
 import { RemoteRead } from "../paxos/leader/remote-read.ts";
 import { Repair } from "../paxos/leader/repair.ts";
-import type { Replica } from "../paxos/replica.ts";
 import { SlowDisk } from "../paxos/leader/slow-disk.ts";
-import { Truncation } from "../paxos/log/truncation.ts";
 import { WriteAge } from "../paxos/leader/write-age.ts";
+import { CatchUp } from "../paxos/log/catch-up.ts";
+import { ChainDigest, DigestRing } from "../paxos/log/digest.ts";
+import { Learner } from "../paxos/log/learner.ts";
+import { Log } from "../paxos/log/log.ts";
+import { LogTail } from "../paxos/log/log-tail.ts";
+import { Truncation } from "../paxos/log/truncation.ts";
+import { Configuration } from "../paxos/membership/configuration.ts";
+import { QuorumSystem } from "../paxos/membership/quorum.ts";
+import { Outbox } from "../paxos/outbox.ts";
+import { Peers } from "../paxos/peers.ts";
+import type { Replica } from "../paxos/replica.ts";
 
 /** The classes that a replica consists of. Their private fields are written `private _name`, because `#name` could not be copied. */
 const CLASSES = new Map<string, { readonly prototype: object }>(

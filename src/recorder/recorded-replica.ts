@@ -1,11 +1,11 @@
 import type { GroupId, Slot } from "../base/ids.ts";
 import type { Clock } from "../base/seams.ts";
+import type { ReplicaArguments } from "../node/node-recorder.ts";
 import type { Effects, Input, ReplicaView } from "../paxos/effects.ts";
 import type { LogEntry } from "../paxos/log/log-reader.ts";
 import { Replica, type ReplicaDeps } from "../paxos/replica.ts";
 import { EMPTY_LIST } from "./block-format.ts";
 import { checkpointOf } from "./checkpoint.ts";
-import type { ReplicaArguments } from "../node/node-recorder.ts";
 import type { ProtocolRecord } from "./records.ts";
 import type { RequestRecorder } from "./request-recorder.ts";
 import type { Tape } from "./tape.ts";

@@ -1,11 +1,12 @@
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import { CHUNK_BYTES_MAX } from "../base/limits.ts";
 import type { Clock, Crypto } from "../base/seams.ts";
+import type { Log } from "../node/log.ts";
+import type { AnswerObserver, NodeRecorder, ReplicaArguments } from "../node/node-recorder.ts";
 import type { Replica } from "../paxos/replica.ts";
 import type { Identity } from "../storage/storage.ts";
 import type { LinkId } from "../transport/service.ts";
 import type { Request } from "../wire/request-messages.ts";
-import type { Log } from "../node/log.ts";
 import {
   type ByTape,
   CAPTURE_VERSION,
@@ -15,7 +16,6 @@ import {
   type RecorderHead,
 } from "./capture.ts";
 import { hashedKey } from "./command-fields.ts";
-import type { AnswerObserver, NodeRecorder, ReplicaArguments } from "../node/node-recorder.ts";
 import { RecordedReplica } from "./recorded-replica.ts";
 import type { TapeRecords } from "./records.ts";
 import { RequestRecorder } from "./request-recorder.ts";

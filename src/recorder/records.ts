@@ -1,8 +1,8 @@
 import type { GroupId, Slot } from "../base/ids.ts";
+import type { Step } from "../node/step.ts";
 import type { Input } from "../paxos/effects.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { CommandFields } from "./command-fields.ts";
-import type { Step } from "../node/step.ts";
 
 /** `nowMs` is the node's monotonic clock in all records. */
 interface OfGroup {

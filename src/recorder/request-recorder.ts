@@ -1,11 +1,11 @@
 import type { GroupId } from "../base/ids.ts";
 import type { Clock } from "../base/seams.ts";
+import type { AnswerObserver } from "../node/node-recorder.ts";
 import type { LinkId } from "../transport/service.ts";
 import { decodeCommand } from "../wire/commands/command-codec.ts";
 import type { ReplyBody } from "../wire/reply-messages.ts";
 import type { Request } from "../wire/request-messages.ts";
 import { type CommandFields, commandFields, commandsIn, printableKey } from "./command-fields.ts";
-import type { AnswerObserver } from "../node/node-recorder.ts";
 import type { Sighting, TapeRecords } from "./records.ts";
 import { Sample } from "./sample.ts";
 import type { Tape } from "./tape.ts";

@@ -1,9 +1,9 @@
 import { type Ballot, formatBallot } from "../base/ids.ts";
 import type { Crypto } from "../base/seams.ts";
+import type { Step } from "../node/step.ts";
 import type { Input, Notice, ReplicaView, Write } from "../paxos/effects.ts";
 import type { LogEntry } from "../paxos/log/log-reader.ts";
 import type { Message, SlotReport } from "../paxos/messages.ts";
-import type { Step } from "../node/step.ts";
 import type { Json, JsonObject, StepLine } from "./trace-line.ts";
 
 /** Up to this length bytes are recorded themselves, longer ones only by length and checksum. */

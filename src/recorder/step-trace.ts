@@ -1,5 +1,5 @@
-import type { ReplicaView } from "../paxos/effects.ts";
 import type { Step } from "../node/step.ts";
+import type { ReplicaView } from "../paxos/effects.ts";
 import { recordStep, type StepRecorderOptions } from "./step-record.ts";
 import { encodeTraceLine, type StepLine, TRACE_LINE_BYTES_MAX } from "./trace-line.ts";
 

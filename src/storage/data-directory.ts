@@ -11,20 +11,30 @@ import {
   isOutOfRoom,
   unwritable,
 } from "./directory/data-directory-error.ts";
-import { checkDataDirectory, FIRST_STATE, isUnfinished, listDirectory } from "./directory-contents.ts";
 import { DirectoryLock } from "./directory/directory-lock.ts";
-import { emptyState, type FoundingState } from "./state/founding-state.ts";
+import { syncPath } from "./directory/files.ts";
+import { writeSecrets } from "./directory/secrets-file.ts";
+import { checkDataDirectory, FIRST_STATE, isUnfinished, listDirectory } from "./directory-contents.ts";
+import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
+import { RECORD_TYPE } from "./format/record.ts";
+import {
+  FORMAT_KEY,
+  IDENTITY_KEY,
+  LOG_DIRECTORY,
+  LOG_DIRECTORY_UNFINISHED,
+  LOG_TABLES,
+  START_COUNT_KEY,
+} from "./format/schema.ts";
 import type { StorageDeps } from "./group-directory.ts";
 import { GroupDirectory, removeOtherGroups } from "./group-directory.ts";
 import { commitOrFail } from "./lmdb/guarded-commit.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
-import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
-import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
-import { FIRST_POSITION } from "./log/journal-layout.ts";
-import { journalChecksums, journalOperation, NO_JOURNAL } from "./log/journal-recovery.ts";
 import { DATA_FILE } from "./lmdb/lmdb-check.ts";
 import { COMMIT_FAILED, commitNew, LmdbEnvironment } from "./lmdb/lmdb-environment.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
+import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
+import { FIRST_POSITION } from "./log/journal-layout.ts";
+import { journalChecksums, journalOperation, NO_JOURNAL } from "./log/journal-recovery.ts";
 import {
   countOperation,
   encodeFormat,
@@ -35,20 +45,10 @@ import {
   stateNumberOf,
 } from "./log/log-directory.ts";
 import { recoveredLog } from "./log/log-group.ts";
-import { RECORD_TYPE } from "./format/record.ts";
-import {
-  FORMAT_KEY,
-  IDENTITY_KEY,
-  LOG_DIRECTORY,
-  LOG_DIRECTORY_UNFINISHED,
-  LOG_TABLES,
-  START_COUNT_KEY,
-} from "./format/schema.ts";
-import { writeSecrets } from "./directory/secrets-file.ts";
 import type { StateMark } from "./snapshot.ts";
 import { SnapshotFileError } from "./snapshots/snapshot-file.ts";
+import { emptyState, type FoundingState } from "./state/founding-state.ts";
 import { createStateDirectory, type StateDirectoryDeps } from "./state/state-directory.ts";
-import { syncPath } from "./directory/files.ts";
 import type { Identity, Storage } from "./storage.ts";
 
 const CLUSTER_ID_BYTES = 32;

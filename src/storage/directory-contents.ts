@@ -16,9 +16,14 @@ import {
   NOTHING_THERE_ADVICE,
   REPLACE_NODE_ADVICE,
 } from "./directory/data-directory-error.ts";
-import { DATA_FILE } from "./lmdb/lmdb-check.ts";
 import { replaceFile, unfinished } from "./directory/replaced-file.ts";
-import { LOG_DIRECTORY, LOG_DIRECTORY_UNFINISHED, SECRETS_FILE, stateDirectoryName } from "./format/schema.ts";
+import {
+  LOG_DIRECTORY,
+  LOG_DIRECTORY_UNFINISHED,
+  SECRETS_FILE,
+  stateDirectoryName,
+} from "./format/schema.ts";
+import { DATA_FILE } from "./lmdb/lmdb-check.ts";
 import type { DirectoryMarks } from "./storage.ts";
 
 /** Number of the state directory that `init` makes. */

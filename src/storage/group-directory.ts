@@ -3,20 +3,20 @@ import { dirname, join } from "node:path";
 import { assert, present } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
 import type { Crypto, Fatal, Timers } from "../base/seams.ts";
-import { AbsentState } from "./state/absent-state.ts";
 import { syncInBackground } from "./directory/files.ts";
 import { fenceOf, liftFence } from "./directory-contents.ts";
-import type { GroupState } from "./state/group-state.ts";
+import { GROUPS_DIRECTORY } from "./format/schema.ts";
 import type { HangGuard } from "./lmdb/hang-guard.ts";
-import type { OpenStateThread } from "./state/lazy-thread.ts";
 import { failStop } from "./lmdb/lmdb-environment.ts";
 import { LmdbSnapshots } from "./lmdb-snapshots.ts";
 import type { OpenedLog } from "./log/log-directory.ts";
-import { GROUPS_DIRECTORY } from "./format/schema.ts";
 import { type FoundSnapshots, openSnapshots } from "./snapshots/snapshot-directory.ts";
+import { AbsentState } from "./state/absent-state.ts";
+import type { GroupState } from "./state/group-state.ts";
+import type { OpenStateThread } from "./state/lazy-thread.ts";
 import { removeUnusableState, StateDirectory, type StateDirectoryDeps } from "./state/state-directory.ts";
-import type { StateStorage } from "./storage.ts";
 import { type OnStateLost, openUsableState, type StateSource } from "./state/usable-state.ts";
+import type { StateStorage } from "./storage.ts";
 
 export interface StorageDeps {
   readonly crypto: Crypto;

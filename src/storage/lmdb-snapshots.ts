@@ -1,15 +1,15 @@
 import { assert, present } from "../base/assert.ts";
 import { equalBytes } from "../base/bytes.ts";
 import type { Timers } from "../base/seams.ts";
-import type { GroupState } from "./state/group-state.ts";
+import { chunkKey, type SealedChunk } from "./format/snapshot-chunks.ts";
+import { manifestOf } from "./format/snapshot-manifest.ts";
 import { failStop } from "./lmdb/lmdb-environment.ts";
-import { type NewStateDeps, NewStateDirectory } from "./state/new-state-directory.ts";
 import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./received-snapshot.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "./snapshot.ts";
-import { chunkKey, type SealedChunk } from "./format/snapshot-chunks.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
-import { manifestOf } from "./format/snapshot-manifest.ts";
 import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
+import type { GroupState } from "./state/group-state.ts";
+import { type NewStateDeps, NewStateDirectory } from "./state/new-state-directory.ts";
 
 export interface LmdbSnapshotsDeps extends NewStateDeps {
   readonly dataDirectory: string;

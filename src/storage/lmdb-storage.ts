@@ -3,24 +3,29 @@ import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
 import type { Timer } from "../base/seams.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log/log-reader.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
+import type { DirectoryLock } from "./directory/directory-lock.ts";
 import { removeInBackground } from "./directory/files.ts";
 import { FIRST_STATE } from "./directory-contents.ts";
-import type { DirectoryLock } from "./directory/directory-lock.ts";
-import { emptyState } from "./state/founding-state.ts";
+import { encodePeer } from "./format/identity-record.ts";
+import type { RowOperation } from "./format/record.ts";
+import { RECORD_TYPE } from "./format/record.ts";
+import { peerKey } from "./format/schema.ts";
 import type { GroupDirectoryDeps } from "./group-directory.ts";
 import { GroupDirectory, groupPath, makeGroupPath } from "./group-directory.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
-import { encodePeer } from "./format/identity-record.ts";
+import { failStop } from "./lmdb/lmdb-environment.ts";
 import type { JournalFile } from "./log/journal-file.ts";
 import { JournaledLog } from "./log/journaled-log.ts";
-import { failStop } from "./lmdb/lmdb-environment.ts";
-import type { RowOperation } from "./format/record.ts";
-import { logRemovalOperations, metaOperation, newLogOperations, pointerOperation } from "./log/log-directory.ts";
+import {
+  logRemovalOperations,
+  metaOperation,
+  newLogOperations,
+  pointerOperation,
+} from "./log/log-directory.ts";
 import { LogGroup, type LogGroupDeps } from "./log/log-group.ts";
 import { recoverGroup } from "./log/log-recovery.ts";
-import { RECORD_TYPE } from "./format/record.ts";
-import { peerKey } from "./format/schema.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
+import { emptyState } from "./state/founding-state.ts";
 import { createStateDirectory } from "./state/state-directory.ts";
 import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./storage.ts";
 

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import type { Crypto, Timers } from "../base/seams.ts";
-import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "./snapshot.ts";
 import { openChunk, type SealedChunk } from "./format/snapshot-chunks.ts";
+import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "./snapshot.ts";
 import { type NewState, StateBuild } from "./state/state-build.ts";
 
 /** Stores received chunks until the state is built. */

@@ -2,16 +2,20 @@ import { assert } from "../base/assert.ts";
 import { EMPTY_BYTES } from "../base/bytes.ts";
 import { TICK_MS } from "../base/limits.ts";
 import type { Address } from "../base/seams.ts";
-import { AckBlock } from "./packets/ack-ranges.ts";
-import { Attempt } from "./handshake/attempt.ts";
-import { KEY_LIFETIME } from "./packets/cipher-protection.ts";
-import { COOKIE_BYTES } from "./handshake/cookies.ts";
+import { SendMemory } from "./delivery/send-memory.ts";
 import { Drops } from "./drops.ts";
 import { explainSilence, type Silence } from "./echo.ts";
 import { Fifo } from "./fifo.ts";
+import { Attempt } from "./handshake/attempt.ts";
+import { COOKIE_BYTES } from "./handshake/cookies.ts";
 import { type Greeting, isRefusal, type Opening } from "./handshake/handshake.ts";
 import type { Credentials, Remote } from "./handshake/keyring.ts";
+import { openPlain } from "./handshake/plain-handshake.ts";
+import { Reception } from "./handshake/reception.ts";
+import { isPrincipalsHello, openSealed, type SealedDeps } from "./handshake/sealed-handshake.ts";
 import { Link, type LinkContext, type LinkPeer } from "./link.ts";
+import { AckBlock } from "./packets/ack-ranges.ts";
+import { KEY_LIFETIME } from "./packets/cipher-protection.ts";
 import { readU32 } from "./packets/octets.ts";
 import {
   DATAGRAM_BYTES_MAX,
@@ -24,12 +28,8 @@ import {
   PHASE_BIT,
   receiverOf,
 } from "./packets/packet.ts";
-import { datagramBytesFor, windowOffered } from "./path/path.ts";
-import { openPlain } from "./handshake/plain-handshake.ts";
 import { ChecksumProtection, type Protection } from "./packets/protection.ts";
-import { Reception } from "./handshake/reception.ts";
-import { isPrincipalsHello, openSealed, type SealedDeps } from "./handshake/sealed-handshake.ts";
-import { SendMemory } from "./delivery/send-memory.ts";
+import { datagramBytesFor, windowOffered } from "./path/path.ts";
 import type {
   DownReason,
   EndpointDeps,

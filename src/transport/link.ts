@@ -1,7 +1,15 @@
 import { assert } from "../base/assert.ts";
 import type { Address, Random } from "../base/seams.ts";
-import type { AckBlock } from "./packets/ack-ranges.ts";
 import { Acknowledger } from "./delivery/acknowledger.ts";
+import { Inbox } from "./delivery/inbox.ts";
+import { Outbox } from "./delivery/outbox.ts";
+import { type SentPacket, SentPackets } from "./delivery/retransmit.ts";
+import { RttEstimator } from "./delivery/rtt.ts";
+import type { SendMemory } from "./delivery/send-memory.ts";
+import { SlidingWindow } from "./delivery/sliding-window.ts";
+import type { Remote } from "./handshake/keyring.ts";
+import { type Addressee, CHALLENGE_BYTES, cutFor, Packer, type PackerContext } from "./packer.ts";
+import type { AckBlock } from "./packets/ack-ranges.ts";
 import {
   ABANDON_OFFSET,
   DATAGRAM_OFFSET,
@@ -12,21 +20,13 @@ import {
   readFragmentPlace,
   WHOLE_OFFSET,
 } from "./packets/frame.ts";
-import { Inbox } from "./delivery/inbox.ts";
-import type { Remote } from "./handshake/keyring.ts";
 import { readU32, readU48, U48_LIMIT } from "./packets/octets.ts";
-import { Outbox } from "./delivery/outbox.ts";
-import { type Addressee, CHALLENGE_BYTES, cutFor, Packer, type PackerContext } from "./packer.ts";
 import { DATAGRAM_BYTES_SAFE, numberOf } from "./packets/packet.ts";
 import { datagramBytesWithin } from "./path/path.ts";
 import { PathSize } from "./path/path-size.ts";
 import { PathTally } from "./path/path-tally.ts";
-import { type SentPacket, SentPackets } from "./delivery/retransmit.ts";
-import { RttEstimator } from "./delivery/rtt.ts";
-import type { SendMemory } from "./delivery/send-memory.ts";
-import type { DownReason, LinkHandler, LinkId, LinkStats, Urgency, Withdrawable } from "./service.ts";
-import { SlidingWindow } from "./delivery/sliding-window.ts";
 import { Windows } from "./path/windows.ts";
+import type { DownReason, LinkHandler, LinkId, LinkStats, Urgency, Withdrawable } from "./service.ts";
 
 /** Source: RFC 6479; larger than any reordering that a path shows. */
 const REPLAY_PACKETS = 2048;

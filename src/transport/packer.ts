@@ -1,9 +1,11 @@
 import { assert } from "../base/assert.ts";
 import { type Address, TAG_BYTES } from "../base/seams.ts";
-import { ACK_BLOCK_BYTES_MAX, writeEmptyAckBlock } from "./packets/ack-ranges.ts";
 import type { Acknowledger } from "./delivery/acknowledger.ts";
+import type { Cut, Outbox } from "./delivery/outbox.ts";
+import { SentPacket, type SentPackets } from "./delivery/retransmit.ts";
 import type { Drops } from "./drops.ts";
 import { Fifo } from "./fifo.ts";
+import { ACK_BLOCK_BYTES_MAX, writeEmptyAckBlock } from "./packets/ack-ranges.ts";
 import {
   DATAGRAM_OVERHEAD_BYTES,
   FRAGMENT_OVERHEAD_BYTES,
@@ -14,15 +16,13 @@ import {
   writePing,
 } from "./packets/frame.ts";
 import { U48_LIMIT } from "./packets/octets.ts";
-import type { Cut, Outbox } from "./delivery/outbox.ts";
 import { DATAGRAM_BYTES_SAFE, PACKET_OFFSET, PACKET_TYPE, writeHeader } from "./packets/packet.ts";
+import type { Protection, Sealer } from "./packets/protection.ts";
 import { chargeOf } from "./path/path.ts";
 import type { PathSize } from "./path/path-size.ts";
 import type { PathTally } from "./path/path-tally.ts";
-import type { Protection, Sealer } from "./packets/protection.ts";
-import { SentPacket, type SentPackets } from "./delivery/retransmit.ts";
-import type { Urgency } from "./service.ts";
 import type { Windows } from "./path/windows.ts";
+import type { Urgency } from "./service.ts";
 
 const DATAGRAMS_QUEUED_MAX = 64;
 const MEASURING_PACKETS_MAX = 64;

@@ -1,7 +1,7 @@
 import type { Address, Crypto, Probe, Random } from "../base/seams.ts";
-import type { KeyLifetime } from "./packets/cipher-protection.ts";
 import type { Silence } from "./echo.ts";
 import type { Credentials, Keyring, Remote } from "./handshake/keyring.ts";
+import type { KeyLifetime } from "./packets/cipher-protection.ts";
 import type { Sealer } from "./packets/protection.ts";
 
 declare const brand: unique symbol;

@@ -3,24 +3,11 @@ import { unreachable } from "../base/assert.ts";
 import { LEASES_PAGE_MAX, PRINCIPALS_MAX } from "../base/limits.ts";
 import { KEY_BYTES } from "../base/seams.ts";
 import { eventsBody, historyBody, readEvents, readHistoryReply } from "./clients/event-fields.ts";
-import {
-  bytesField,
-  countField,
-  malformed,
-  refuseCrowded,
-  sizedField,
-  slotField,
-  textField,
-} from "./fields.ts";
 import { freshnessBody } from "./clients/freshness-fields.ts";
 import { hashBody, hashField } from "./clients/hash-fields.ts";
-import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
 import { leaseBody, leaseField } from "./clients/lease-fields.ts";
 import { logBody, readLog } from "./clients/log-fields.ts";
 import { membersBody, membersField } from "./clients/member-fields.ts";
-import { decodeBytes, encodePayload, MESSAGE_TYPE } from "./payload.ts";
-import { readPlainReply, writePlainReply } from "./fast-path/plain-replies.ts";
-import { readPlainRequest, writePlainRequest } from "./fast-path/plain-requests.ts";
 import { principalBody, principalField } from "./clients/principal-fields.ts";
 import {
   failureBody,
@@ -35,14 +22,27 @@ import {
   withFreshness,
   withHead,
 } from "./clients/reply-fields.ts";
-import type { Reply } from "./reply-messages.ts";
-import type { Request } from "./request-messages.ts";
-import { declarationOf, REQUESTS } from "./requests.ts";
-import { RESULT_REPLY, readResultReply } from "./commands/result-fields.ts";
-import { kvd } from "./schema.generated.js";
 import { readRouted, routedPayload } from "./clients/shard-codec.ts";
 import { chunkBody, chunkField, snapshotBody, snapshotField } from "./clients/snapshot-reply-fields.ts";
 import { statusBody, statusField } from "./clients/status-fields.ts";
+import { RESULT_REPLY, readResultReply } from "./commands/result-fields.ts";
+import { readPlainReply, writePlainReply } from "./fast-path/plain-replies.ts";
+import { readPlainRequest, writePlainRequest } from "./fast-path/plain-requests.ts";
+import {
+  bytesField,
+  countField,
+  malformed,
+  refuseCrowded,
+  sizedField,
+  slotField,
+  textField,
+} from "./fields.ts";
+import { NAME_CHARACTERS_MAX } from "./leader-hint.ts";
+import { decodeBytes, encodePayload, MESSAGE_TYPE } from "./payload.ts";
+import type { Reply } from "./reply-messages.ts";
+import type { Request } from "./request-messages.ts";
+import { declarationOf, REQUESTS } from "./requests.ts";
+import { kvd } from "./schema.generated.js";
 
 /** Fields of a reply besides its items. */
 const REPLY_FIELDS_MAX = 11;

@@ -1,10 +1,10 @@
 import type { Failure } from "../base/errors.ts";
 import type { Ballot, Slot } from "../base/ids.ts";
 import type { KeyFormat } from "../base/verifier.ts";
+import type { Role } from "../kv/access/principal.ts";
 import type { Result } from "../kv/command.ts";
 import type { KeyEvent } from "../kv/history/event.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
-import type { Role } from "../kv/access/principal.ts";
 import type { ValueKind } from "../paxos/value.ts";
 import type { MembersView } from "./member-messages.ts";
 import type { ReadLevel } from "./request-messages.ts";

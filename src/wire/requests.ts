@@ -1,9 +1,8 @@
 import type protobuf from "protobufjs/minimal.js";
 import { keyAccess } from "../kv/access/key-access.ts";
-import type { KeyInterval } from "../kv/key-record.ts";
 import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/access/rights.ts";
+import type { KeyInterval } from "../kv/key-record.ts";
 import { changeMembersBody, readChangeMembers } from "./clients/member-fields.ts";
-import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
 import {
   changeKeysBody,
   consistencyBody,
@@ -29,9 +28,10 @@ import {
   readWatch,
   watchBody,
 } from "./clients/request-fields.ts";
+import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
+import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
 import type { Request } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
-import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
 
 type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
 

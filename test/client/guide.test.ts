@@ -3,7 +3,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { KvdError } from "../../src/base/errors.ts";
-import type { Client } from "../../src/client/client.ts";
 import {
   CHANGE_NAMES,
   CLIENT_NAMES,
@@ -12,6 +11,7 @@ import {
   READ_NAMES,
 } from "../../src/client/arguments/option-names.ts";
 import { parseRequestId } from "../../src/client/arguments/request-id.ts";
+import type { Client } from "../../src/client/client.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { threeNodes } from "./world.ts";
 

@@ -1,8 +1,8 @@
 import t from "tap";
-import { ConsoleService } from "../../src/daemon/console/console-service.ts";
 import type { Client } from "../../src/client/client.ts";
 import { Api, type Pages, problemOf, type Watched, type Write } from "../../src/console/api.ts";
 import { escaped, unescaped } from "../../src/console/bytes-text.ts";
+import { ConsoleService } from "../../src/daemon/console/console-service.ts";
 import { SystemTimers } from "../../src/io/system-timers.ts";
 import { withSharedCluster } from "../e2e/shared-cluster.ts";
 

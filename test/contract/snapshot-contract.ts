@@ -5,8 +5,8 @@ import type { Row } from "../../src/kv/slot-effects.ts";
 import type { MachineMeta } from "../../src/kv/state.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { AbsentState } from "../../src/storage/state/absent-state.ts";
 import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../../src/storage/snapshot.ts";
+import { AbsentState } from "../../src/storage/state/absent-state.ts";
 import type { Slice, StateStorage, Storage } from "../../src/storage/storage.ts";
 import {
   bal,

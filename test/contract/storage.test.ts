@@ -3,11 +3,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
+import {
+  entryKey,
+  LOG_TABLES,
+  SNAPSHOT_TABLES,
+  STATE_TABLES,
+  userKey,
+} from "../../src/storage/format/schema.ts";
+import { chunkKey } from "../../src/storage/format/snapshot-chunks.ts";
 import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { MemoryDisk } from "../../src/storage/memory/memory-disk.ts";
 import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
-import { entryKey, LOG_TABLES, SNAPSHOT_TABLES, STATE_TABLES, userKey } from "../../src/storage/format/schema.ts";
-import { chunkKey } from "../../src/storage/format/snapshot-chunks.ts";
 import type { Storage } from "../../src/storage/storage.ts";
 import { snapshotContract } from "./snapshot-contract.ts";
 import { storageContract } from "./storage-contract.ts";

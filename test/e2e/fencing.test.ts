@@ -10,11 +10,11 @@ import { KVLAB } from "../../src/cli/kvlab.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
 import { groupKey, STATE_TABLES } from "../../src/storage/format/schema.ts";
 import { stateOperation } from "../../src/storage/format/state-operation.ts";
 import { decodeStateMark, encodeStateMark } from "../../src/storage/format/state-rows.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { runAt } from "../cli/run-at.ts";
 import { until } from "../until.ts";
 

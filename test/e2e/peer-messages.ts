@@ -4,8 +4,8 @@ import { AckBlock } from "../../src/transport/packets/ack-ranges.ts";
 import { FRAME_TYPE, frameEnd, WHOLE_OFFSET } from "../../src/transport/packets/frame.ts";
 import { PACKET_OFFSET, PACKET_TYPE } from "../../src/transport/packets/packet.ts";
 import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
-import { payloadKind } from "../../src/wire/payload.ts";
 import { decodePeer } from "../../src/wire/members/peer-codec.ts";
+import { payloadKind } from "../../src/wire/payload.ts";
 
 const protection = new ChecksumProtection(new SystemCrypto());
 

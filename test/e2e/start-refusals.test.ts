@@ -6,9 +6,9 @@ import t, { type Test } from "tap";
 import { present } from "../../src/base/assert.ts";
 import { FieldWriter } from "../../src/base/layout.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
 import { FORMAT_KEY, LOG_TABLES } from "../../src/storage/format/schema.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";
 

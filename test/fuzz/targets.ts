@@ -2,13 +2,18 @@ import fc from "fast-check";
 import type { GroupId } from "../../src/base/ids.ts";
 import { TAG_BYTES } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
+import { readGreeting } from "../../src/transport/handshake/handshake.ts";
 import { AckBlock } from "../../src/transport/packets/ack-ranges.ts";
 import { inspectFrames } from "../../src/transport/packets/frame.ts";
-import { readGreeting } from "../../src/transport/handshake/handshake.ts";
 import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../../src/transport/packets/packet.ts";
 import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
 import { decodeReply, decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
-import { decodeHello, decodeHelloReply, encodeHello, encodeHelloReply } from "../../src/wire/members/hello-codec.ts";
+import {
+  decodeHello,
+  decodeHelloReply,
+  encodeHello,
+  encodeHelloReply,
+} from "../../src/wire/members/hello-codec.ts";
 import { decodePeer, encodePeer } from "../../src/wire/members/peer-codec.ts";
 import { encrypted, PRINCIPAL } from "../transport/encrypted-endpoint.ts";
 import { LossyWorld, numbered } from "../transport/lossy-world.ts";

@@ -1,7 +1,7 @@
 import t from "tap";
+import type { Change } from "../../src/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../src/kv/command.ts";
 import { invalidReason } from "../../src/kv/invalid-reason.ts";
-import type { Change } from "../../src/kv/arguments/operation-parts.ts";
 import { del, delRange, modify, put, putAll, text } from "./test-state.ts";
 
 const KEY = Uint8Array.of(0);

@@ -3,11 +3,11 @@ import type { Operation } from "../../src/kv/command.ts";
 import { Effort } from "../../src/kv/history/effort.ts";
 import type { EventReader, KeyEvent } from "../../src/kv/history/event.ts";
 import { EventHistory } from "../../src/kv/history/event-history.ts";
+import { PastChanges } from "../../src/kv/history/past-changes.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { keyText } from "../../src/kv/key-text.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Overlay } from "../../src/kv/memtable/overlay.ts";
-import { PastChanges } from "../../src/kv/history/past-changes.ts";
 import { sliceRows } from "../../src/kv/memtable/slice.ts";
 import { batch, command, TestState, testCrypto, text } from "./test-state.ts";
 

@@ -1,12 +1,12 @@
 import { crc32 } from "node:zlib";
 import { compareBytes } from "../../src/base/bytes.ts";
 import { BALLOT_ZERO, type Slot } from "../../src/base/ids.ts";
+import type { Principal } from "../../src/kv/access/principal.ts";
+import type { Change, Extent } from "../../src/kv/arguments/operation-parts.ts";
 import type { Batch, Command, Operation, OperationOf } from "../../src/kv/command.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { keyText, textBytes } from "../../src/kv/key-text.ts";
 import type { RecoveredMachine } from "../../src/kv/machine.ts";
-import type { Change, Extent } from "../../src/kv/arguments/operation-parts.ts";
-import type { Principal } from "../../src/kv/access/principal.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "../../src/kv/slot-effects.ts";
 import {
   type AppliedState,

@@ -5,8 +5,8 @@ import { Heartbeats } from "../../src/paxos/leader/heartbeats.ts";
 import { Leadership } from "../../src/paxos/leader/leadership.ts";
 import * as lease from "../../src/paxos/leader/lease.ts";
 import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
-import { Replica } from "../../src/paxos/replica.ts";
 import { SlowDisk } from "../../src/paxos/leader/slow-disk.ts";
+import { Replica } from "../../src/paxos/replica.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";
 import { during, override, overrideGetter, silence } from "./override.ts";
 

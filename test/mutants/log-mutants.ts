@@ -1,12 +1,12 @@
 import { BALLOT_ZERO, slot } from "../../src/base/ids.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { Overlay } from "../../src/kv/memtable/overlay.ts";
+import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
 import { CatchUp } from "../../src/paxos/log/catch-up.ts";
 import { Learner } from "../../src/paxos/log/learner.ts";
 import { Log } from "../../src/paxos/log/log.ts";
-import { Outbox } from "../../src/paxos/outbox.ts";
-import { PhaseOne } from "../../src/paxos/leader/phase-one.ts";
 import { Truncation } from "../../src/paxos/log/truncation.ts";
+import { Outbox } from "../../src/paxos/outbox.ts";
 import { JournalFile } from "../../src/storage/log/journal-file.ts";
 import { LogSummary } from "../../src/storage/log/log-summary.ts";
 import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";

@@ -1,10 +1,10 @@
 import { PeerDisks } from "../../src/node/members/peer-disks.ts";
-import { Configuration } from "../../src/paxos/membership/configuration.ts";
 import { Followers } from "../../src/paxos/leader/followers.ts";
-import * as founding from "../../src/paxos/membership/founding.ts";
 import { MembershipChange } from "../../src/paxos/leader/membership-change.ts";
-import * as membershipStep from "../../src/paxos/membership/membership-step.ts";
 import { PhaseTwo } from "../../src/paxos/leader/phase-two.ts";
+import { Configuration } from "../../src/paxos/membership/configuration.ts";
+import * as founding from "../../src/paxos/membership/founding.ts";
+import * as membershipStep from "../../src/paxos/membership/membership-step.ts";
 import type { QuorumSystem } from "../../src/paxos/membership/quorum.ts";
 import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
 import { explorer, type Mutant, SWARM, testFile } from "./mutant.ts";

@@ -1,11 +1,11 @@
 import { RESULT_GRACE_MS } from "../../src/base/limits.ts";
 import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
 import { Draft } from "../../src/kv/draft.ts";
-import { Effort } from "../../src/kv/history/effort.ts";
 import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
-import { Generation } from "../../src/kv/memtable/generation.ts";
+import { Effort } from "../../src/kv/history/effort.ts";
 import { Machine } from "../../src/kv/machine.ts";
+import { Generation } from "../../src/kv/memtable/generation.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
 import { Compaction } from "../../src/node/requests/compaction.ts";
 import * as memoryRows from "../../src/storage/memory/memory-rows.ts";

@@ -102,7 +102,11 @@ t.test("an alarm of the table is one that a node can raise", async (t) => {
   const firstColumn = table.split("\n").map((row) => row.split("|")[1] ?? "");
   const alarms = firstColumn.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, text = ""]) => text));
   t.ok(alarms.length >= 8, "the alarms were found");
-  const sources = [...sourceFiles("src/node", [".ts"]), ...sourceFiles("src/recorder", [".ts"]), ...sourceFiles("src/paxos", [".ts"])];
+  const sources = [
+    ...sourceFiles("src/node", [".ts"]),
+    ...sourceFiles("src/recorder", [".ts"]),
+    ...sourceFiles("src/paxos", [".ts"]),
+  ];
   const raised = sources.map(({ text }) => text).join("\n");
   for (const part of alarms.flatMap((alarm) => alarm.split("…")).map((piece) => piece.trim()))
     t.ok(raised.includes(part), part);

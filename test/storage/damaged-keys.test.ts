@@ -3,10 +3,10 @@ import { dirname, join } from "node:path";
 import t, { type Test } from "tap";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import type { GroupState } from "../../src/storage/state/group-state.ts";
-import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
-import { PinnedState } from "../../src/storage/state/pinned-state.ts";
 import { STATE_TABLES } from "../../src/storage/format/schema.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
+import type { GroupState } from "../../src/storage/state/group-state.ts";
+import { PinnedState } from "../../src/storage/state/pinned-state.ts";
 import {
   bytesOf,
   deps,

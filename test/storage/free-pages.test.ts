@@ -1,8 +1,8 @@
 import t from "tap";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { createEnvironment, LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import type { RowOperation } from "../../src/storage/format/record.ts";
 import { undoKey } from "../../src/storage/format/schema.ts";
+import { createEnvironment, LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import { pageCensus } from "./page-census.ts";
 import { scratch } from "./scratch.ts";
 

@@ -3,7 +3,6 @@ import t, { type Test } from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
-import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import type { RowOperation } from "../../src/storage/format/record.ts";
 import {
   entryKey,
@@ -13,6 +12,7 @@ import {
   STATE_TABLES,
   userKey,
 } from "../../src/storage/format/schema.ts";
+import { LmdbEnvironment } from "../../src/storage/lmdb/lmdb-environment.ts";
 import {
   deps,
   entryWrite,

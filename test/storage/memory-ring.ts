@@ -1,3 +1,5 @@
+import type { RowOperation } from "../../src/storage/format/record.ts";
+import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
 import { COMMIT_SECTORS_MAX } from "../../src/storage/log/journal-file.ts";
 import {
   BLOCK_SECTORS,
@@ -8,8 +10,6 @@ import {
   RING_SECTORS,
   SECTOR_BYTES,
 } from "../../src/storage/log/journal-layout.ts";
-import type { RowOperation } from "../../src/storage/format/record.ts";
-import { makeRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
 import { crypto, pattern } from "../contract/storage-fixture.ts";
 
 export const CHECKSUMS = { crypto, salt: 0xfedc_ba98 };

@@ -22,13 +22,31 @@ interface Row {
 export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
   base: { folders: [] },
   paxos: {
-    rooms: ["membership", "log", "leader"], folders: ["base"] },
+    rooms: ["membership", "log", "leader"],
+    folders: ["base"],
+  },
   kv: {
-    rooms: ["access", "arguments", "history", "exactly-once", "memtable", "shards", "operations", "fast-path"], folders: ["base"] },
+    rooms: [
+      "access",
+      "arguments",
+      "history",
+      "exactly-once",
+      "memtable",
+      "shards",
+      "operations",
+      "fast-path",
+    ],
+    folders: ["base"],
+  },
   transport: {
-    rooms: ["packets", "delivery", "path", "handshake"], folders: ["base"] },
+    rooms: ["packets", "delivery", "path", "handshake"],
+    folders: ["base"],
+  },
   wire: {
-    rooms: ["members", "clients", "fast-path", "commands"], folders: ["base", "paxos", "kv", "transport"], outside: ["protobufjs", "protobufjs/*"] },
+    rooms: ["members", "clients", "fast-path", "commands"],
+    folders: ["base", "paxos", "kv", "transport"],
+    outside: ["protobufjs", "protobufjs/*"],
+  },
   storage: {
     rooms: ["format", "directory", "lmdb", "log", "snapshots", "state", "offline", "memory"],
     folders: ["base", "paxos", "kv", "wire"],
@@ -88,7 +106,10 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     folders: ["base", "paxos", "kv", "transport", "wire"],
     files: ["src/storage/storage.ts", "src/storage/snapshot.ts"],
   },
-  recorder: { folders: ["base", "paxos", "kv", "transport", "wire", "node"], files: ["src/storage/storage.ts"] },
+  recorder: {
+    folders: ["base", "paxos", "kv", "transport", "wire", "node"],
+    files: ["src/storage/storage.ts"],
+  },
   client: {
     rooms: ["arguments", "calls", "spread", "watches", "locks"],
     folders: ["base", "kv", "transport", "wire"],
@@ -112,7 +133,9 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:stream",
     ],
   },
-  lab: { folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "recorder", "client", "view"] },
+  lab: {
+    folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "recorder", "client", "view"],
+  },
   // Runs in a browser.
   view: {
     folders: ["base"],
@@ -137,7 +160,19 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     ],
   },
   daemon: {
-    folders: ["base", "paxos", "kv", "transport", "wire", "storage", "io", "node", "recorder", "client", "gateway"],
+    folders: [
+      "base",
+      "paxos",
+      "kv",
+      "transport",
+      "wire",
+      "storage",
+      "io",
+      "node",
+      "recorder",
+      "client",
+      "gateway",
+    ],
     // The settings, the errors of a program, and the survey that the console shares with kvadm.
     files: ["src/cli/shared/", "src/cli/version.ts", "src/console/reports.ts"],
     outside: ["pino", "yaml", "zod", "node:*"],

@@ -4,7 +4,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Address, TAG_BYTES } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";
-import { numberOf, PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../../src/transport/packets/packet.ts";
+import {
+  numberOf,
+  PACKET_OFFSET,
+  PACKET_TYPE,
+  receiverOf,
+  writeHeader,
+} from "../../src/transport/packets/packet.ts";
 import { ChecksumProtection } from "../../src/transport/packets/protection.ts";
 
 /** Kinds of hostile datagrams, in equal shares. */

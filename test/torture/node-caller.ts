@@ -1,8 +1,8 @@
 import { KvdError } from "../../src/base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
-import { Dispatcher } from "../../src/client/calls/dispatcher.ts";
 import type { RequestId } from "../../src/client/arguments/request-id.ts";
+import { Dispatcher } from "../../src/client/calls/dispatcher.ts";
 import type { Target } from "../../src/client/calls/target.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";

@@ -5,7 +5,12 @@ import type { Address } from "../../src/base/seams.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import type { DevCluster } from "../../src/dev/cluster.ts";
-import { History, historyLines, type Operation, type Violation } from "../../src/lab/oracles/history/history.ts";
+import {
+  History,
+  historyLines,
+  type Operation,
+  type Violation,
+} from "../../src/lab/oracles/history/history.ts";
 import { checkKey } from "../../src/lab/oracles/history/key-checker.ts";
 import { decodeTagged } from "../../src/lab/workload/stored-value.ts";
 import type { SeededRandom } from "../../src/lab/world/seeded-random.ts";

@@ -1,9 +1,9 @@
 import t from "tap";
 import type { Address } from "../../src/base/seams.ts";
-import { AckBlock } from "../../src/transport/packets/ack-ranges.ts";
 import { Acknowledger } from "../../src/transport/delivery/acknowledger.ts";
-import { numberOf } from "../../src/transport/packets/packet.ts";
 import { SentPackets } from "../../src/transport/delivery/retransmit.ts";
+import { AckBlock } from "../../src/transport/packets/ack-ranges.ts";
+import { numberOf } from "../../src/transport/packets/packet.ts";
 import { encrypted, MEMBER, PRINCIPAL } from "./encrypted-endpoint.ts";
 import { LossyWorld, numbered } from "./lossy-world.ts";
 

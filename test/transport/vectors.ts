@@ -1,11 +1,11 @@
 import { toHex } from "../../src/base/bytes.ts";
 import { type Random, TAG_BYTES } from "../../src/base/seams.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { KEY_LIFETIME } from "../../src/transport/packets/cipher-protection.ts";
 import type { Credentials, Keyring } from "../../src/transport/handshake/keyring.ts";
+import { checkSealed, openSealed, readSealed } from "../../src/transport/handshake/sealed-handshake.ts";
+import { KEY_LIFETIME } from "../../src/transport/packets/cipher-protection.ts";
 import { PACKET_OFFSET, PACKET_TYPE, writeHeader } from "../../src/transport/packets/packet.ts";
 import { ChecksumProtection, type Protection } from "../../src/transport/packets/protection.ts";
-import { checkSealed, openSealed, readSealed } from "../../src/transport/handshake/sealed-handshake.ts";
 
 const crypto = new SystemCrypto();
 const checksum = new ChecksumProtection(crypto);

@@ -1,14 +1,15 @@
 import fc from "fast-check";
 import type { Conflict, Failure } from "../../src/base/errors.ts";
 import type { Ballot, GroupId, NodeId, Slot } from "../../src/base/ids.ts";
-import type { RequestIdentity, Result } from "../../src/kv/command.ts";
-import type { FieldTypes, StoredType } from "../../src/kv/arguments/fields.ts";
-import type { KeyRecord } from "../../src/kv/key-record.ts";
-import type { StepAnswer } from "../../src/kv/arguments/operation-parts.ts";
-import { OPERATIONS } from "../../src/kv/operations/all.ts";
 import { ROLES } from "../../src/kv/access/principal.ts";
+import type { FieldTypes, StoredType } from "../../src/kv/arguments/fields.ts";
+import type { StepAnswer } from "../../src/kv/arguments/operation-parts.ts";
+import type { RequestIdentity, Result } from "../../src/kv/command.ts";
+import type { KeyRecord } from "../../src/kv/key-record.ts";
+import { OPERATIONS } from "../../src/kv/operations/all.ts";
 import { firstCursor } from "../../src/kv/shards/page.ts";
 import type { Value } from "../../src/paxos/value.ts";
+import { LINEARIZABLE } from "../../src/wire/clients/shard-codec.ts";
 import type { MemberStep } from "../../src/wire/member-messages.ts";
 import type {
   EventItem,
@@ -19,7 +20,6 @@ import type {
   SlotItem,
 } from "../../src/wire/reply-messages.ts";
 import type { Consistency, KeyChange, Request } from "../../src/wire/request-messages.ts";
-import { LINEARIZABLE } from "../../src/wire/clients/shard-codec.ts";
 import { membershipOf } from "../paxos/fixtures.ts";
 
 const COUNT_MAX = Number.MAX_SAFE_INTEGER;

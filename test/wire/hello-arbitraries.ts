@@ -1,6 +1,12 @@
 import fc from "fast-check";
 import type { GroupId } from "../../src/base/ids.ts";
-import type { Hello, HelloReply, PeerHello, RefusalCode, Witness } from "../../src/wire/members/hello-messages.ts";
+import type {
+  Hello,
+  HelloReply,
+  PeerHello,
+  RefusalCode,
+  Witness,
+} from "../../src/wire/members/hello-messages.ts";
 import { amount, ballot, bytes, hint, name, node, positive, shape, slot } from "./arbitraries.ts";
 
 const clusterId = bytes({ minLength: 32, maxLength: 32 });

@@ -1,9 +1,15 @@
 import fc from "fast-check";
-import type { Operation } from "../../src/kv/command.ts";
-import type { Fields, FieldTypes } from "../../src/kv/arguments/fields.ts";
-import type { Change, Compare, Condition, Lifetime, TxnStep } from "../../src/kv/arguments/operation-parts.ts";
-import { OPERATIONS } from "../../src/kv/operations/all.ts";
 import { ROLES } from "../../src/kv/access/principal.ts";
+import type { Fields, FieldTypes } from "../../src/kv/arguments/fields.ts";
+import type {
+  Change,
+  Compare,
+  Condition,
+  Lifetime,
+  TxnStep,
+} from "../../src/kv/arguments/operation-parts.ts";
+import type { Operation } from "../../src/kv/command.ts";
+import { OPERATIONS } from "../../src/kv/operations/all.ts";
 import { bytes, count, interval, name, positive, STORED, shape, shortBytes } from "./arbitraries.ts";
 
 const condition: fc.Arbitrary<Condition> = fc.oneof(

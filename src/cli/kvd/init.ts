@@ -3,10 +3,15 @@ import { equalBytes, toHex } from "../../base/bytes.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { initDataDirectory } from "../../storage/data-directory.ts";
 import { DataDirectoryError } from "../../storage/directory/data-directory-error.ts";
+import { secretsPath, writeSecretsOffline } from "../../storage/directory/secrets-file.ts";
 import { checkDataDirectory } from "../../storage/directory-contents.ts";
 import { readIdentity } from "../../storage/offline/offline-log.ts";
-import { secretsPath, writeSecretsOffline } from "../../storage/directory/secrets-file.ts";
+import type { Command, Run } from "../shared/program/command.ts";
 import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
+import { EXIT_CODES } from "../shared/program/exit-codes.ts";
+import { printResult } from "../shared/program/output.ts";
+import { ProgramError, usageError } from "../shared/program/program-error.ts";
+import type { Result } from "../shared/program/result.ts";
 import {
   type NewNode,
   NODE_OPTIONS,
@@ -15,11 +20,6 @@ import {
   placeOf,
   plannedNodeOf,
 } from "../shared/settings/new-node.ts";
-import type { Command, Run } from "../shared/program/command.ts";
-import { EXIT_CODES } from "../shared/program/exit-codes.ts";
-import { printResult } from "../shared/program/output.ts";
-import { ProgramError, usageError } from "../shared/program/program-error.ts";
-import type { Result } from "../shared/program/result.ts";
 import { isForExisting } from "../shared/settings/node-file.ts";
 import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
 

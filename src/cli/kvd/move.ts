@@ -5,13 +5,13 @@ import { isSamePlace, type MovedMember } from "../../node/members/roster.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { readMovedMembers, writeMovedMembers } from "../../storage/directory/moved-file.ts";
 import { readLogOffline } from "../../storage/offline/offline-log.ts";
-import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
-import { memberNamed } from "../shared/syntax/named-member.ts";
 import type { Command, Run } from "../shared/program/command.ts";
+import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
 import { usageError } from "../shared/program/program-error.ts";
 import type { Result } from "../shared/program/result.ts";
 import { formatMoved, parseMoved } from "../shared/settings/moved-text.ts";
 import { typedAddress } from "../shared/syntax/member-address.ts";
+import { memberNamed } from "../shared/syntax/named-member.ts";
 
 /** `kvd move`: for a cluster whose members all changed address and cannot find each other. */
 export const moveCommand: Command = {

@@ -1,7 +1,7 @@
 import type { Address } from "../../base/seams.ts";
 import { invalidAddressReason, parseEndpoint } from "../endpoint-text.ts";
-import { listOf, misuse, shown } from "./misuse.ts";
 import type { ClientOptions, OpenOptions } from "../options.ts";
+import { listOf, misuse, shown } from "./misuse.ts";
 
 /**
  * Parses the endpoints into addresses. Without endpoints, `variable` supplies KVD_ENDPOINTS and KVD_KEY_FILE,

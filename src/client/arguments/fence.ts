@@ -1,8 +1,8 @@
-import type { Operation } from "../../kv/command.ts";
 import type { Fenced } from "../../kv/arguments/operation-parts.ts";
+import type { Operation } from "../../kv/command.ts";
+import type { FencedOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, objectOf, wholeNumber } from "./misuse.ts";
-import type { FencedOptions } from "../options.ts";
 
 /** Adds the fence of the options to a change, if they have one. */
 export function fenced<Change extends Operation & Fenced>(change: Change, { fence }: FencedOptions): Change {

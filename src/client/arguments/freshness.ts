@@ -1,11 +1,11 @@
 import type { Slot } from "../../base/ids.ts";
+import { LINEARIZABLE } from "../../wire/clients/shard-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Consistency } from "../../wire/request-messages.ts";
-import { LINEARIZABLE } from "../../wire/clients/shard-codec.ts";
-import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
-import { READ_NAMES } from "./option-names.ts";
 import type { ReadOptions } from "../options.ts";
 import type { Answered, FreshAnswer } from "../replies.ts";
+import { misuse, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
+import { READ_NAMES } from "./option-names.ts";
 
 /**
  * Returns a function that gives a read's consistency for the session's current `token`, so that each attempt

@@ -1,8 +1,8 @@
-import type { OperationOf } from "../../kv/command.ts";
 import type { Change, Condition, Lifetime } from "../../kv/arguments/operation-parts.ts";
+import type { OperationOf } from "../../kv/command.ts";
+import type { Bytes, LifetimeOptions, ModifyOptions, PutOptions, WriteOptions } from "../options.ts";
 import { bytesOf } from "./key-bytes.ts";
 import { misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
-import type { Bytes, LifetimeOptions, ModifyOptions, PutOptions, WriteOptions } from "../options.ts";
 
 /**
  * How a value is made from the present one. Numbers are signed 64-bit integers, stored as decimal text; a

@@ -1,5 +1,4 @@
 import { declarationOf, type Operation } from "../../kv/command.ts";
-import { misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 import type {
   CampaignOptions,
   ChangeOptions,
@@ -27,6 +26,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "../options.ts";
+import { misuse, type Names, objectOf, type Rule, refuseUnfit, wholeNumber } from "./misuse.ts";
 import { CLIENT_BYTES } from "./request-id.ts";
 
 const REQUEST: Names<RequestOptions> = { timeoutMs: "timeout", signal: "signal" };

@@ -1,9 +1,9 @@
 import { assert } from "../../base/assert.ts";
+import type { Bytes, FencedOptions, ModifyOptions } from "../options.ts";
+import type { ModifyReply, TxnReply } from "../replies.ts";
 import { refuseUnfit } from "./misuse.ts";
 import type { Modification } from "./operations.ts";
 import { MODIFY_NAMES } from "./option-names.ts";
-import type { Bytes, FencedOptions, ModifyOptions } from "../options.ts";
-import type { ModifyReply, TxnReply } from "../replies.ts";
 import type { TxnDo, TxnRequest } from "./txn.ts";
 
 /** These may leave a record as it is. */

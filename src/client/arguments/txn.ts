@@ -1,11 +1,11 @@
 import { assert } from "../../base/assert.ts";
 import { prefixEnd } from "../../base/bytes.ts";
-import type { OperationOf } from "../../kv/command.ts";
 import type { Compare, Relation, TxnStep } from "../../kv/arguments/operation-parts.ts";
+import type { OperationOf } from "../../kv/command.ts";
+import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 import { bytesOf, intervalOf } from "./key-bytes.ts";
 import { listOf, misuse, type Names, objectOf, refuseUnfit, shown, wholeNumber } from "./misuse.ts";
 import { changeOf, lifetimeOf, type Modification, newTtlOf } from "./operations.ts";
-import type { Bytes, IntervalOptions, LifetimeOptions } from "../options.ts";
 
 /**
  * A condition on one key. `is` defaults to `=`, and `revision` is that of the last change. For an absent key

@@ -1,13 +1,13 @@
 import { type ErrorCode, type Failure, failure, KvdError } from "../../base/errors.ts";
 import type { Result } from "../../kv/command.ts";
+import { LINEARIZABLE, STALE } from "../../wire/clients/shard-codec.ts";
 import type { Reply, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import { LINEARIZABLE, STALE } from "../../wire/clients/shard-codec.ts";
+import type { RequestOptions } from "../options.ts";
+import type { Answered } from "../replies.ts";
 import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
-import type { RequestOptions } from "../options.ts";
 import type { Round } from "./quorum-reads.ts";
-import type { Answered } from "../replies.ts";
 import type { Target } from "./target.ts";
 import type { Mutation, Named, Writer } from "./writer.ts";
 

@@ -1,12 +1,12 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { MESSAGE_BYTES_MAX } from "../../base/limits.ts";
 import type { Address, Clock, Crypto, Lookup, Network, Random, Timers } from "../../base/seams.ts";
+import { RTT_INITIAL_MS } from "../../transport/delivery/rtt.ts";
 import { type Silence, silenceText } from "../../transport/echo.ts";
 import { HINT, hintText, isOfOtherCluster } from "../../transport/handshake/hint.ts";
-import { HostNames } from "../../transport/host-names.ts";
 import type { Credentials } from "../../transport/handshake/keyring.ts";
+import { HostNames } from "../../transport/host-names.ts";
 import { DATAGRAM_BYTES_SAFE } from "../../transport/packets/packet.ts";
-import { RTT_INITIAL_MS } from "../../transport/delivery/rtt.ts";
 import type {
   Admission,
   DownReason,

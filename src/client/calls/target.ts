@@ -8,8 +8,8 @@ import type { ShardMap } from "../../kv/shards/map.ts";
 import { ownerOf } from "../../kv/shards/map.ts";
 import type { Scope } from "../../kv/shards/shard.ts";
 import { entryFor } from "../../kv/shards/shard.ts";
-import { invalidAddressReason } from "../endpoint-text.ts";
 import { misuse } from "../arguments/misuse.ts";
+import { invalidAddressReason } from "../endpoint-text.ts";
 
 /** Where a request goes: to the leader (possibly forwarded), to any replica, or to one specific node. */
 export type Target = (

@@ -3,10 +3,10 @@ import type { Clock } from "../../base/seams.ts";
 import type { Operation } from "../../kv/command.ts";
 import { encodeCommand } from "../../wire/commands/command-codec.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import type { ClusterTime } from "./cluster-time.ts";
-import type { ChangeOptions, ChosenIdentity } from "../options.ts";
 import type { RequestId } from "../arguments/request-id.ts";
 import { formatRequestId } from "../arguments/request-id.ts";
+import type { ChangeOptions, ChosenIdentity } from "../options.ts";
+import type { ClusterTime } from "./cluster-time.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 
 /** The options with which a caller gives a change its id. */

@@ -1,11 +1,11 @@
 import { failure, KvdError } from "../../base/errors.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
-import { contenderKey } from "./contenders.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
-import { type LockQueue, type LockQueueDeps, type NewContender, waitingFor } from "./lock-queue.ts";
 import type { ClaimOptions, RequestOptions } from "../options.ts";
 import type { Claim } from "../replies.ts";
+import { contenderKey } from "./contenders.ts";
+import { type LockQueue, type LockQueueDeps, type NewContender, waitingFor } from "./lock-queue.ts";
 
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
 const LEAVE_MS = 2_000;

@@ -1,5 +1,5 @@
-import type { Lock } from "./lock.ts";
 import type { Bytes, ChangeOptions, Fence, PutOptions } from "../options.ts";
+import type { Lock } from "./lock.ts";
 
 /** Stores the leader's value under its key. */
 export type Proclaim = (value: Bytes, options: PutOptions) => Promise<unknown>;

@@ -4,14 +4,14 @@ import { LEASES_PAGE_MAX } from "../../base/limits.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
 import { leaseOwner, mayRead, type Rights } from "../../kv/access/rights.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import type { Caller } from "../calls/caller.ts";
-import { expectBody } from "../calls/exchange.ts";
 import { answeredAs, consistencyOf, readTarget } from "../arguments/freshness.ts";
-import { HeldLease } from "./held-lease.ts";
 import { refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
+import type { Caller } from "../calls/caller.ts";
+import { expectBody } from "../calls/exchange.ts";
 import type { ChangeOptions, GrantOptions, LeasesOptions, ReadOptions } from "../options.ts";
 import type { GrantReply, KeepAliveReply, LeaseReply, LeasesPage, RevokeReply } from "../replies.ts";
+import { HeldLease } from "./held-lease.ts";
 
 export interface LeasesDeps {
   readonly caller: Caller;

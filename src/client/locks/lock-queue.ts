@@ -1,9 +1,9 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Timers } from "../../base/seams.ts";
-import { type Contender, inOrder } from "./contenders.ts";
 import type { Deadline } from "../arguments/deadline.ts";
-import type { HeldLease } from "./held-lease.ts";
 import type { ReadOptions } from "../options.ts";
+import { type Contender, inOrder } from "./contenders.ts";
+import type { HeldLease } from "./held-lease.ts";
 
 /** The pause before a failed read is retried. */
 const PAUSE_MS = 250;

@@ -1,11 +1,5 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Clock, Timers } from "../../base/seams.ts";
-import type { Standing } from "./claims.ts";
-import { type Contender, contenderInterval, contenderOf } from "./contenders.ts";
-import type { HeldLease } from "./held-lease.ts";
-import type { NewContender } from "./lock-queue.ts";
-import type { LocksDeps } from "./locks.ts";
-import type { ObserveDeps } from "./observe.ts";
 import type {
   Bytes,
   ChangeOptions,
@@ -26,6 +20,12 @@ import type {
   RevokeReply,
   WatchEvent,
 } from "../replies.ts";
+import type { Standing } from "./claims.ts";
+import { type Contender, contenderInterval, contenderOf } from "./contenders.ts";
+import type { HeldLease } from "./held-lease.ts";
+import type { NewContender } from "./lock-queue.ts";
+import type { LocksDeps } from "./locks.ts";
+import type { ObserveDeps } from "./observe.ts";
 
 /** The client methods that locks use. */
 export interface LockClient {

@@ -1,6 +1,6 @@
 import { failure, KvdError } from "../../base/errors.ts";
-import type { HeldLease } from "./held-lease.ts";
 import type { Bytes, Fence } from "../options.ts";
+import type { HeldLease } from "./held-lease.ts";
 
 /** The key and lease behind a lock. */
 export interface LockDeps {

@@ -1,15 +1,15 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Clock } from "../../base/seams.ts";
-import { type ClaimsDeps, claimPlace } from "./claims.ts";
-import { contenderKey, inOrder, lockName } from "./contenders.ts";
 import { Deadline } from "../arguments/deadline.ts";
-import type { HeldLease } from "./held-lease.ts";
 import { bytesOf } from "../arguments/key-bytes.ts";
-import { Lock } from "./lock.ts";
-import { LockQueue, type NewContender, type Place, waitingFor } from "./lock-queue.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
 import type { Bytes, ClaimOptions, LockOptions, ReadOptions, RequestOptions } from "../options.ts";
 import type { Claim, LockReply } from "../replies.ts";
+import { type ClaimsDeps, claimPlace } from "./claims.ts";
+import { contenderKey, inOrder, lockName } from "./contenders.ts";
+import type { HeldLease } from "./held-lease.ts";
+import { Lock } from "./lock.ts";
+import { LockQueue, type NewContender, type Place, waitingFor } from "./lock-queue.ts";
 
 const TTL_MS = 15_000;
 /** The timeout for leaving the queue after the caller's own timeout has passed. */

@@ -1,9 +1,9 @@
 import { equalBytes, toHex } from "../../base/bytes.ts";
 import { KvdError } from "../../base/errors.ts";
-import { type Contender, contenderInterval, contenderOf, inOrder } from "./contenders.ts";
-import type { LocksDeps } from "./locks.ts";
 import type { ObserveOptions, WatchOptions } from "../options.ts";
 import type { Holder, WatchEvent } from "../replies.ts";
+import { type Contender, contenderInterval, contenderOf, inOrder } from "./contenders.ts";
+import type { LocksDeps } from "./locks.ts";
 
 export interface ObserveDeps extends Pick<LocksDeps, "contenders"> {
   readonly watch: (options: WatchOptions) => AsyncIterable<WatchEvent>;

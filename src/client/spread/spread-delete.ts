@@ -6,16 +6,16 @@ import type { OperationOf } from "../../kv/command.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
 import { wrongCount } from "../../kv/operations/delete-range.ts";
 import { SCOPE } from "../../kv/shards/shard.ts";
-import type { Caller } from "../calls/caller.ts";
 import { Deadline } from "../arguments/deadline.ts";
 import { keyAfter } from "../arguments/key-bytes.ts";
-import type { RequestOptions } from "../options.ts";
+import type { Caller } from "../calls/caller.ts";
 import { pause } from "../calls/pause.ts";
+import type { Section, Share } from "../calls/sections.ts";
+import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
+import type { RequestOptions } from "../options.ts";
 import type { Ranges } from "../ranges.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
-import type { Section, Share } from "../calls/sections.ts";
-import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 
 export interface SpreadDeleteDeps {
   readonly caller: Caller;

@@ -7,13 +7,13 @@ import { locate } from "../../kv/shards/location.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
 import { groupOf } from "../../kv/shards/map.ts";
 import { pause } from "../calls/pause.ts";
-import type { WatchEvent } from "../replies.ts";
-import type { WatchDeps, WatchPage, WatchPlan } from "./watch-poll.ts";
-import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
+import type { WatchEvent } from "../replies.ts";
 import { formatCursor } from "../spread/watch-cursor.ts";
 import type { Lane, WatchPosition } from "../spread/watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "../spread/watch-position.ts";
+import type { WatchDeps, WatchPage, WatchPlan } from "./watch-poll.ts";
+import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
 
 /** After this many `moved` answers in a row with no move under way, assume that the map has dropped a needed move. */
 const LOST_AFTER = 100;

@@ -1,7 +1,7 @@
 import type { Clock } from "../../base/seams.ts";
+import { type Rates, ratesOf } from "../../cli/shared/monitor/activity.ts";
 import type { HistoryReport, Series } from "../../console/reports.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
-import { type Rates, ratesOf } from "../../cli/shared/monitor/activity.ts";
 
 export const SAMPLE_MS = 5_000;
 const SAMPLES_MAX = 3_600_000 / SAMPLE_MS;

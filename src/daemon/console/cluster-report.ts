@@ -1,7 +1,4 @@
 import type { Address } from "../../base/seams.ts";
-import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
-import type { ShardMap } from "../../kv/shards/map.ts";
-import type { NodeStatus } from "../../wire/status-messages.ts";
 import { activityOf, type NodeActivity } from "../../cli/shared/monitor/activity.ts";
 import { findingsOf } from "../../cli/shared/monitor/cluster-probe.ts";
 import { answeredOf, type Finding, worstFirst } from "../../cli/shared/monitor/findings.ts";
@@ -12,6 +9,9 @@ import { groupState, shardCount } from "../../cli/shared/monitor/group-table.ts"
 import { formatBytes } from "../../cli/shared/monitor/status-table.ts";
 import { memberNamed, type Surveyed, votersOf } from "../../cli/shared/monitor/survey.ts";
 import { showDuration } from "../../cli/shared/syntax/duration.ts";
+import type { ClusterReport, GroupReport, MemberReport } from "../../console/reports.ts";
+import type { ShardMap } from "../../kv/shards/map.ts";
+import type { NodeStatus } from "../../wire/status-messages.ts";
 import type { SurveyPair } from "./shared-survey.ts";
 
 const NO_TOKEN: Finding = {

@@ -2,8 +2,8 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { Timer, Timers } from "../../base/seams.ts";
 import { digestOf, equalVerifiers, parseToken, verifierOf } from "../../io/principal-token.ts";
 import type { PrincipalTable, Principal as StoredPrincipal } from "../../kv/access/principal.ts";
-import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
 import { HttpError } from "../http/http-error.ts";
+import type { Admission, Authenticate, Credentials, Principal } from "./access.ts";
 
 /** A principal that was revoked longer ago than this is admitted nowhere. */
 const AGE_MS_MAX = 1_000;

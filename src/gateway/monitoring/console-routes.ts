@@ -1,8 +1,8 @@
 import { EMPTY_BYTES, toHex } from "../../base/bytes.ts";
 import type { ClusterReport, HistoryReport, SessionReport } from "../../console/reports.ts";
 import { bearerOf } from "../access/authenticator.ts";
-import type { HealthOptions } from "./health-routes.ts";
 import type { AnswerBody, Context, Input, Route } from "../http/route.ts";
+import type { HealthOptions } from "./health-routes.ts";
 
 /** The parts of the console that come from the daemon. */
 export interface ConsoleSource {

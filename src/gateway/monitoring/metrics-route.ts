@@ -1,7 +1,7 @@
-import type { HealthOptions } from "./health-routes.ts";
-import { nodeMetrics } from "./node-metrics.ts";
 import type { Route } from "../http/route.ts";
 import { TEXT } from "../http/schemas.ts";
+import type { HealthOptions } from "./health-routes.ts";
+import { nodeMetrics } from "./node-metrics.ts";
 
 const STATUS_MS = 2_000;
 /** The text format that every version of Prometheus reads. */

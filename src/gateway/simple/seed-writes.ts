@@ -5,12 +5,30 @@ import { json } from "../http/answer.ts";
 import { askedFields, namesAny } from "../http/asked-fields.ts";
 import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
-import { FORM_TYPE, formText, isForm, isString, JsonFields, listBody, mediaType } from "../http/json-fields.ts";
+import {
+  FORM_TYPE,
+  formText,
+  isForm,
+  isString,
+  JsonFields,
+  listBody,
+  mediaType,
+} from "../http/json-fields.ts";
 import { checkedKey, checkedValue, lifetimeField, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets, textOctets } from "../http/octets.ts";
 import { type Parameter, Parameters, pairsOf } from "../http/parameters.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
-import { ANYTHING, COUNT, FLAG, jsonContent, LEASE_ENDED, list, object, octets, TEXT } from "../http/schemas.ts";
+import {
+  ANYTHING,
+  COUNT,
+  FLAG,
+  jsonContent,
+  LEASE_ENDED,
+  list,
+  object,
+  octets,
+  TEXT,
+} from "../http/schemas.ts";
 
 const ITEM_IN = object({
   ...octets("key"),

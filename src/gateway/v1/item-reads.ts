@@ -4,13 +4,13 @@ import { headersOf, json, withHeaders } from "../http/answer.ts";
 import { READ_PARAMETERS, REVISION, revisionOf } from "../http/common-parameters.ts";
 import { isUnchanged, tagOf } from "../http/entity-tags.ts";
 import { notFound } from "../http/http-error.ts";
-import { ITEM_HISTORY } from "./item-history.ts";
 import { itemKey } from "../http/item-path.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
 import { itemOf, touchKey } from "../http/keys.ts";
 import { showOctets } from "../http/octets.ts";
 import type { Answer, Input, Plan, Route } from "../http/route.ts";
 import { ANYTHING, FULL_ITEM, jsonContent, NO_BODY, object } from "../http/schemas.ts";
+import { ITEM_HISTORY } from "./item-history.ts";
 
 const RAW_TYPE = "application/octet-stream";
 

@@ -12,7 +12,17 @@ import { checkedValue, itemOf, lifetimeField, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import type { Context, Input, Plan, Route } from "../http/route.ts";
-import { ANYTHING, COUNT, FLAG, ITEM, jsonContent, LEASE_ENDED, object, octets, orNull } from "../http/schemas.ts";
+import {
+  ANYTHING,
+  COUNT,
+  FLAG,
+  ITEM,
+  jsonContent,
+  LEASE_ENDED,
+  object,
+  octets,
+  orNull,
+} from "../http/schemas.ts";
 import { ENVELOPE_BYTES, namesValue } from "../simple/seed-writes.ts";
 
 const PREVIOUS: Parameter = {

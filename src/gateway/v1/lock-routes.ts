@@ -7,14 +7,21 @@ import { CHANGE_PARAMETERS, READ_PARAMETERS, refuseWeakChange } from "../http/co
 import { fenceText } from "../http/fence-header.ts";
 import { badRequest, HttpError, notFound } from "../http/http-error.ts";
 import { lockNameOf } from "../http/item-path.ts";
-import { isForm, JSON_MEDIA_TYPE, JsonFields, jsonBody, mediaType, preferredType } from "../http/json-fields.ts";
+import {
+  isForm,
+  JSON_MEDIA_TYPE,
+  JsonFields,
+  jsonBody,
+  mediaType,
+  preferredType,
+} from "../http/json-fields.ts";
 import { checkedValue } from "../http/keys.ts";
-import { claim, type Standing } from "./lock-claim.ts";
 import { octetsField } from "../http/octets.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { ENVELOPE_BYTES } from "../simple/seed-writes.ts";
+import { claim, type Standing } from "./lock-claim.ts";
 import { endOnOutage } from "./watch-routes.ts";
 
 const EVENTS_TYPE = "text/event-stream";

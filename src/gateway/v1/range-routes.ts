@@ -17,7 +17,17 @@ import { base64Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
-import { COUNT, FLAG, FULL_ITEM, HEAD_ITEM, jsonContent, list, object, orNull, TEXT } from "../http/schemas.ts";
+import {
+  COUNT,
+  FLAG,
+  FULL_ITEM,
+  HEAD_ITEM,
+  jsonContent,
+  list,
+  object,
+  orNull,
+  TEXT,
+} from "../http/schemas.ts";
 
 const LINES_TYPE = "application/x-ndjson";
 const PAGE_KEYS = 1_000;

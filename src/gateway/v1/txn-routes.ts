@@ -1,9 +1,9 @@
 import { choiceOf } from "../../base/choice.ts";
 import { TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
-import type { TxnAnswer } from "../../client/replies.ts";
 import type { TxnCompare, TxnDo, TxnRequest } from "../../client/arguments/txn.ts";
-import type { Json } from "../../kv/arguments/json-text.ts";
+import type { TxnAnswer } from "../../client/replies.ts";
 import type { KeyAccess } from "../../kv/access/key-access.ts";
+import type { Json } from "../../kv/arguments/json-text.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { json } from "../http/answer.ts";
 import { CHANGE_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";

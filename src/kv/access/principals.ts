@@ -1,5 +1,5 @@
-import type { Principal } from "./principal.ts";
 import type { PrincipalRow } from "../state.ts";
+import type { Principal } from "./principal.ts";
 
 /** All principals, in memory: they are few, and each request may ask for one. */
 export class Principals {

@@ -1,8 +1,8 @@
 import { prefixEnd } from "../../base/bytes.ts";
 import { declarationOf, type Operation } from "../command.ts";
 import { fenceOf } from "../fence.ts";
-import { isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
 import { shownKey } from "../key-text.ts";
+import { isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
 import type { Role } from "./principal.ts";
 
 const ADVICE = "ask an admin for a key that allows it (kvadm key create)";

@@ -1,7 +1,8 @@
 import type { Failure } from "../../base/errors.ts";
+import type { Role } from "../access/principal.ts";
+import type { KeyRecord } from "../key-record.ts";
 import { invalidKeyReason, invalidValueReason } from "./invalid-key-reason.ts";
 import { invalidLeaseIdReason, invalidLifetimeReason, invalidTtlReason } from "./invalid-lifetime-reason.ts";
-import type { KeyRecord } from "../key-record.ts";
 import type {
   Change,
   Compare,
@@ -13,7 +14,6 @@ import type {
   StepAnswer,
   TxnStep,
 } from "./operation-parts.ts";
-import type { Role } from "../access/principal.ts";
 
 /**
  * The types of the fields that operations and results are made of. `wire/commands/field-codecs.ts` says how each travels,

@@ -3,18 +3,18 @@ import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/
 import type { Crypto } from "../../base/seams.ts";
 import type { Binding } from "../bindings.ts";
 import type { PlainBatch, PlainCommand } from "../command.ts";
-import { crc32Within, joinedCrc32 } from "./crc-parts.ts";
-import { plainChangeBytes } from "../history/event-layout.ts";
 import type { ExactlyOnce } from "../exactly-once/exactly-once.ts";
 import type { Expiries } from "../expiries.ts";
-import { keyHash, NOWHERE } from "../memtable/key-index.ts";
+import { plainChangeBytes } from "../history/event-layout.ts";
+import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
 import { keyText } from "../key-text.ts";
-import type { CommandOutcome } from "../outcome.ts";
+import { keyHash, NOWHERE } from "../memtable/key-index.ts";
 import type { Overlay } from "../memtable/overlay.ts";
 import type { PackedChanges } from "../memtable/packed-changes.ts";
-import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
+import type { CommandOutcome } from "../outcome.ts";
 import type { Holdings } from "../shards/holdings.ts";
 import type { Row } from "../slot-effects.ts";
+import { crc32Within, joinedCrc32 } from "./crc-parts.ts";
 
 /** Up to this length a checksum in JavaScript is faster than the call of a native one. */
 const SHORT_VALUE_BYTES_MAX = 96;

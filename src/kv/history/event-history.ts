@@ -1,10 +1,10 @@
 import { assert, present } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
+import { keyText } from "../key-text.ts";
+import type { AppliedState } from "../state.ts";
 import type { Effort } from "./effort.ts";
 import type { EventReader, KeyEvent } from "./event.ts";
 import { touchedKey } from "./event.ts";
-import { keyText } from "../key-text.ts";
-import type { AppliedState } from "../state.ts";
 
 /** How far the changes reach, as of the last applied slot. */
 export interface EventMarks {

@@ -1,6 +1,6 @@
 import { FieldReader, FieldWriter, putSafeInteger } from "../../base/layout.ts";
-import type { KeyEvent } from "./event.ts";
 import type { KeyRecord } from "../key-record.ts";
+import type { KeyEvent } from "./event.ts";
 import type { PlainChange, PlainPut } from "./plain-puts.ts";
 
 /**

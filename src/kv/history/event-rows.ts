@@ -1,8 +1,8 @@
 import { EVENT_ROW_BYTES_MAX } from "../../base/limits.ts";
 import { firstAtLeast } from "../../base/lists.ts";
+import type { EventRow } from "../state.ts";
 import type { KeyEvent } from "./event.ts";
 import { changeBytes } from "./event-layout.ts";
-import type { EventRow } from "../state.ts";
 
 /** Cuts the changes of one slot into rows of at most EVENT_ROW_BYTES_MAX. A larger change gets a row of its own. */
 export function cutEvents(events: readonly KeyEvent[]): EventRow[] {

@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { Effort } from "./effort.ts";
 import type { KeyRecord } from "../key-record.ts";
+import type { Effort } from "./effort.ts";
 
 /** A change of one key, as watches report it and the history keeps it. */
 export interface KeyEvent {

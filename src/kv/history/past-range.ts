@@ -1,10 +1,10 @@
 import { assert } from "../../base/assert.ts";
 import { compareBytes, concatBytes, equalBytes } from "../../base/bytes.ts";
-import type { Effort } from "./effort.ts";
 import type { KeyRecord } from "../key-record.ts";
-import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
 import type { ChangeReader, StateReader } from "../state.ts";
+import type { Effort } from "./effort.ts";
+import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
 
 /** The cost of moving to the next key, in changes looked at. */
 const KEY_COST = 4;

@@ -1,8 +1,8 @@
+import type { KeyRecord } from "../key-record.ts";
+import type { StateReader } from "../state.ts";
 import type { Effort } from "./effort.ts";
 import type { EventReader, KeyEvent } from "./event.ts";
-import type { KeyRecord } from "../key-record.ts";
 import { NextChange } from "./next-change.ts";
-import type { StateReader } from "../state.ts";
 
 /** The state and the changes that a read of the past needs. */
 export interface PastSource<State = Pick<StateReader, "get">> {

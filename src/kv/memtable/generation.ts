@@ -4,11 +4,11 @@ import type { Slot } from "../../base/ids.ts";
 import { SLICE_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
 import { SerialMap } from "../../base/serial-map.ts";
 import { keyText } from "../key-text.ts";
-import { PackedChanges } from "./packed-changes.ts";
 import { resultBytes } from "../result-memory.ts";
-import type { StateSlice } from "./slice.ts";
 import type { Row, SlotEffects } from "../slot-effects.ts";
 import type { MachineMeta, TombstoneRow } from "../state.ts";
+import { PackedChanges } from "./packed-changes.ts";
+import type { StateSlice } from "./slice.ts";
 
 /** The memory of a slot without its rows, roughly. */
 const SLOT_BYTES = 300;

@@ -1,15 +1,15 @@
 import { assert } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
+import type { KeyHead, KeyInterval, KeyRecord } from "../key-record.ts";
+import type { SlotEffects } from "../slot-effects.ts";
+import type { AppliedState, EventRow } from "../state.ts";
 import { Generation } from "./generation.ts";
 import { keyHash, NOWHERE } from "./key-index.ts";
-import type { KeyHead, KeyInterval, KeyRecord } from "../key-record.ts";
 import type { PackedChanges } from "./packed-changes.ts";
 import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
 import type { StateSlice } from "./slice.ts";
-import type { SlotEffects } from "../slot-effects.ts";
 import { releaseBlocks } from "./spare-blocks.ts";
-import type { AppliedState, EventRow } from "../state.ts";
 
 const PREFETCHED_KEYS_MIN = 4;
 

@@ -11,10 +11,13 @@ import {
   writePlainChange,
   writeRowHead,
 } from "../history/event-layout.ts";
-import { KeyHeads, SHORT_KEY_BYTES_MAX } from "./key-heads.ts";
-import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./key-index.ts";
+import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
 import type { KeyHead, KeyInterval } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
+import { SortedKeys } from "../sorted-keys.ts";
+import type { EventRow, KeyRow } from "../state.ts";
+import { KeyHeads, SHORT_KEY_BYTES_MAX } from "./key-heads.ts";
+import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./key-index.ts";
 import {
   BLOCK_BYTES_MAX,
   blockAt,
@@ -23,10 +26,7 @@ import {
   type Position,
   type RowPlaces,
 } from "./packed-rows.ts";
-import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
-import { SortedKeys } from "../sorted-keys.ts";
 import { takeBlock } from "./spare-blocks.ts";
-import type { EventRow, KeyRow } from "../state.ts";
 
 /** Blocks grow from this size on, so that a quiet node needs little memory and a busy one few allocations. */
 const BLOCK_BYTES_MIN = 8 * 1024;

@@ -2,7 +2,13 @@ import { FieldReader } from "../../base/layout.ts";
 import { firstAtLeast } from "../../base/lists.ts";
 import { newCopy } from "../../base/new-bytes.ts";
 import type { KeyEvent } from "../history/event.ts";
-import { decodeEvents, ROW_HEADER_BYTES, readEvent, readEventKey, readEventRecord } from "../history/event-layout.ts";
+import {
+  decodeEvents,
+  ROW_HEADER_BYTES,
+  readEvent,
+  readEventKey,
+  readEventRecord,
+} from "../history/event-layout.ts";
 import type { KeyRecord } from "../key-record.ts";
 import type { EventRow, KeyRow } from "../state.ts";
 

@@ -1,7 +1,7 @@
 import type { Slot } from "../../base/ids.ts";
-import { type ChangeBlocks, packedEventRows, packedKeyRows } from "./packed-rows.ts";
 import type { Row } from "../slot-effects.ts";
 import type { MachineMeta } from "../state.ts";
+import { type ChangeBlocks, packedEventRows, packedKeyRows } from "./packed-rows.ts";
 
 /**
  * Merged effects of the whole slots [from, watermark): each row as it stood after the last of them. A slot

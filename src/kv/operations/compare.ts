@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
-import type { KeyRecord } from "../key-record.ts";
 import type { Compare, Relation } from "../arguments/operation-parts.ts";
+import type { KeyRecord } from "../key-record.ts";
 
 /** Whether a transaction's comparison is true of a key. */
 export function holds(compare: Compare, present: KeyRecord | undefined): boolean {

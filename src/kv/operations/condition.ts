@@ -1,8 +1,8 @@
 import { unreachable } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { conditionFailed, type Failure } from "../../base/errors.ts";
-import type { KeyRecord } from "../key-record.ts";
 import type { Condition } from "../arguments/operation-parts.ts";
+import type { KeyRecord } from "../key-record.ts";
 
 /** Why the condition does not hold of a key's present record, or undefined when it does. */
 export function conditionFailure(condition: Condition, present: KeyRecord | undefined): Failure | undefined {

@@ -1,5 +1,5 @@
-import { condition, fence, flag, key, previous } from "../arguments/fields.ts";
 import { keyAccess } from "../access/key-access.ts";
+import { condition, fence, flag, key, previous } from "../arguments/fields.ts";
 import { conditionFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
 

@@ -1,6 +1,6 @@
 import { type Failure, failure } from "../../base/errors.ts";
-import type { Draft } from "../draft.ts";
 import type { Fence } from "../arguments/operation-parts.ts";
+import type { Draft } from "../draft.ts";
 
 /** Fails unless the lock's key is still the one that was created at the token. */
 export function fenceFailure({ key, token }: Fence, draft: Draft): Failure | undefined {

@@ -10,9 +10,9 @@ import {
   tooLarge,
 } from "../arguments/invalid-key-reason.ts";
 import { invalidLifetimeReason, invalidNewTtlReason } from "../arguments/invalid-lifetime-reason.ts";
+import type { Compare, Txn, TxnStep } from "../arguments/operation-parts.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
-import type { Compare, Txn, TxnStep } from "../arguments/operation-parts.ts";
 import { stepBytes } from "./txn-steps.ts";
 
 /** Why a transaction is refused whatever the store holds. */

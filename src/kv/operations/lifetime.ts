@@ -1,8 +1,8 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import { LEASE_KEYS_MAX } from "../../base/limits.ts";
+import type { Lifetime } from "../arguments/operation-parts.ts";
 import type { Draft } from "../draft.ts";
 import { keyText } from "../key-text.ts";
-import type { Lifetime } from "../arguments/operation-parts.ts";
 import type { Expiry, Lease } from "../state.ts";
 
 /** The lease, if it has not expired and belongs to `owner`. Without an `owner`, any live lease matches. */

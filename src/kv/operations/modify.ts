@@ -2,15 +2,15 @@ import { unreachable } from "../../base/assert.ts";
 import { concatBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { VALUE_BYTES_MAX } from "../../base/limits.ts";
+import { keyAccess } from "../access/key-access.ts";
 import { decimalText, parseDecimal, within64Bits } from "../arguments/decimal.ts";
 import { fence, field, flag, key, previous } from "../arguments/fields.ts";
 import { invalidChangeReason } from "../arguments/invalid-change-reason.ts";
 import { mergeJson } from "../arguments/json-merge.ts";
 import { parseJson, printJson } from "../arguments/json-text.ts";
-import { keyAccess } from "../access/key-access.ts";
+import type { Change } from "../arguments/operation-parts.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
-import type { Change } from "../arguments/operation-parts.ts";
 import { valueFailure } from "./condition.ts";
 import { operation } from "./operation.ts";
 

@@ -1,7 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
-import type { Draft } from "../draft.ts";
-import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
 import type { KeyAccess } from "../access/key-access.ts";
+import type { Fields, StoredFields, ValuesOf } from "../arguments/fields.ts";
+import type { Draft } from "../draft.ts";
 
 /** A request's answer, or the reason why it changed nothing. */
 export type OutcomeOf<Answer> =

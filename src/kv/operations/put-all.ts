@@ -1,11 +1,16 @@
 import type { Failure } from "../../base/errors.ts";
 import { ITEM_BYTES, SLOT_KEYS_MAX, TXN_BYTES_MAX } from "../../base/limits.ts";
-import { count, fence, field, owner } from "../arguments/fields.ts";
-import { badRequest, invalidKeyReason, invalidValueReason, tooLarge } from "../arguments/invalid-key-reason.ts";
-import { invalidLifetimeReason } from "../arguments/invalid-lifetime-reason.ts";
 import { keyAccess } from "../access/key-access.ts";
-import { keyText } from "../key-text.ts";
+import { count, fence, field, owner } from "../arguments/fields.ts";
+import {
+  badRequest,
+  invalidKeyReason,
+  invalidValueReason,
+  tooLarge,
+} from "../arguments/invalid-key-reason.ts";
+import { invalidLifetimeReason } from "../arguments/invalid-lifetime-reason.ts";
 import type { Entry } from "../arguments/operation-parts.ts";
+import { keyText } from "../key-text.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";
 

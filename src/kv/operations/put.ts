@@ -1,5 +1,5 @@
-import { condition, fence, field, flag, key, lifetime, owner, previous, value } from "../arguments/fields.ts";
 import { keyAccess } from "../access/key-access.ts";
+import { condition, fence, field, flag, key, lifetime, owner, previous, value } from "../arguments/fields.ts";
 import { conditionFailure } from "./condition.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";
 import { operation } from "./operation.ts";

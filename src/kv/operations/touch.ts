@@ -1,6 +1,6 @@
 import { failure } from "../../base/errors.ts";
-import { fence, flag, key, ttl } from "../arguments/fields.ts";
 import { keyAccess } from "../access/key-access.ts";
+import { fence, flag, key, ttl } from "../arguments/fields.ts";
 import { keyText } from "../key-text.ts";
 import { operation } from "./operation.ts";
 

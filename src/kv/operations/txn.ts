@@ -1,11 +1,11 @@
 import { unreachable } from "../../base/assert.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { ITEM_BYTES, SLOT_KEYS_MAX, TXN_BYTES_MAX } from "../../base/limits.ts";
-import type { Draft } from "../draft.ts";
-import { fence, field, flag, owner } from "../arguments/fields.ts";
 import { keyAccess } from "../access/key-access.ts";
-import type { KeyInterval, KeyRecord } from "../key-record.ts";
+import { fence, field, flag, owner } from "../arguments/fields.ts";
 import type { StepAnswer, TxnStep } from "../arguments/operation-parts.ts";
+import type { Draft } from "../draft.ts";
+import type { KeyInterval, KeyRecord } from "../key-record.ts";
 import { holds } from "./compare.ts";
 import { tooLargeRange } from "./delete-range.ts";
 import { invalidTxnReason } from "./invalid-txn-reason.ts";

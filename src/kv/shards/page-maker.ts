@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { prefixEnd } from "../../base/bytes.ts";
-import { touchedKey } from "../history/event.ts";
 import { encodeExecuted } from "../exactly-once/executed-layout.ts";
+import { touchedKey } from "../history/event.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { Machine } from "../machine.ts";

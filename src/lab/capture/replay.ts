@@ -1,13 +1,13 @@
 import { assert } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { BALLOT_ZERO, nodeId, slot } from "../../base/ids.ts";
+import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
+import type { Member } from "../../paxos/membership/membership.ts";
+import { Replica } from "../../paxos/replica.ts";
 import type { StandIn } from "../../recorder/block-reader.ts";
 import { type Part, recordsOf } from "../../recorder/capture.ts";
 import { type Checkpoint, isComposite, restore } from "../../recorder/checkpoint.ts";
 import type { FailedStepRecord, ProtocolRecord, StepRecord } from "../../recorder/records.ts";
-import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
-import type { Member } from "../../paxos/membership/membership.ts";
-import { Replica } from "../../paxos/replica.ts";
 import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
 import { equalData } from "../oracles/equal-data.ts";
 

@@ -11,8 +11,8 @@ import type { Consistency, ReadLevel, Request } from "../../wire/request-message
 import { Changes } from "./changes.ts";
 import type { Asked, ClientListener } from "./client-tap.ts";
 import { equalData } from "./equal-data.ts";
-import { equalRecords, type Model } from "./reference/model.ts";
 import { checkHistory, checkPastRefusal } from "./past-answers.ts";
+import { equalRecords, type Model } from "./reference/model.ts";
 import type { StaleBounds } from "./stale-bounds.ts";
 import { demand } from "./violation.ts";
 

@@ -1,6 +1,6 @@
 import type { Crypto } from "../../base/seams.ts";
-import { commandFields, commandsIn } from "../../recorder/command-fields.ts";
 import type { Step } from "../../node/step.ts";
+import { commandFields, commandsIn } from "../../recorder/command-fields.ts";
 import { StepTrace } from "../../recorder/step-trace.ts";
 import { type StepLine, TRACE_VERSION, type TraceLine } from "../../recorder/trace-line.ts";
 import type { SimulationObserver } from "../simulation.ts";

@@ -1,8 +1,8 @@
 import { present } from "../../base/assert.ts";
 import { hasCode } from "../../base/errors.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
-import { Client } from "../../client/client.ts";
 import type { LinksDeps } from "../../client/calls/links.ts";
+import { Client } from "../../client/client.ts";
 import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { History } from "../oracles/history/history.ts";

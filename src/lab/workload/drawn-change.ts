@@ -1,5 +1,4 @@
 import { VERIFIER_BYTES } from "../../base/limits.ts";
-import type { Client } from "../../client/client.ts";
 import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
 import {
   deleteOperation,
@@ -8,10 +7,11 @@ import {
   putAllOperation,
   putOperation,
 } from "../../client/arguments/operations.ts";
-import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
 import { type TxnCompare, type TxnDo, type TxnRequest, txnOperation } from "../../client/arguments/txn.ts";
-import type { Operation, Result } from "../../kv/command.ts";
+import type { Client } from "../../client/client.ts";
+import type { ChangeOptions, LifetimeOptions, WriteOptions } from "../../client/options.ts";
 import { ROLES } from "../../kv/access/principal.ts";
+import type { Operation, Result } from "../../kv/command.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import type { HotKeys } from "./hot-keys.ts";
 

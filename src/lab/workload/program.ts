@@ -1,13 +1,13 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Address, Crypto } from "../../base/seams.ts";
-import { Client } from "../../client/client.ts";
-import type { LinksDeps } from "../../client/calls/links.ts";
 import { parseRequestId, type RequestId } from "../../client/arguments/request-id.ts";
+import type { LinksDeps } from "../../client/calls/links.ts";
+import { Client } from "../../client/client.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import type { Answers } from "../oracles/answers.ts";
-import type { CallLog } from "../oracles/history/call-log.ts";
 import { tapped } from "../oracles/client-tap.ts";
+import type { CallLog } from "../oracles/history/call-log.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import type { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
 import type { Watching } from "../oracles/watch-log.ts";

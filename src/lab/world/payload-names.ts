@@ -1,5 +1,5 @@
-import { MESSAGE_TYPE, payloadKind } from "../../wire/payload.ts";
 import { decodePeer } from "../../wire/members/peer-codec.ts";
+import { MESSAGE_TYPE, payloadKind } from "../../wire/payload.ts";
 
 const PREFIX = {
   peer: "message:",

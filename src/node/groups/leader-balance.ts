@@ -1,8 +1,8 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
 import { NOBODY } from "../../base/ids.ts";
 import { HEARTBEAT_MS } from "../../base/limits.ts";
-import type { Progress } from "../../paxos/messages.ts";
 import { SLOW_WRITE_MS } from "../../paxos/leader/slow-disk.ts";
+import type { Progress } from "../../paxos/messages.ts";
 
 const LATELY_MS = 3 * HEARTBEAT_MS;
 /** A hand-over that fails holds writes up, so the pause after one doubles between these bounds. */

@@ -1,7 +1,7 @@
 import { type Failure, failure } from "../../base/errors.ts";
 import { COMMAND_BYTES_MAX, DEADLINE_AHEAD_MS_MAX, EXPIRIES_MAX, PRINCIPALS_MAX } from "../../base/limits.ts";
-import type { Command } from "../../kv/command.ts";
 import { tooLarge } from "../../kv/arguments/invalid-key-reason.ts";
+import type { Command } from "../../kv/command.ts";
 import { invalidReason } from "../../kv/invalid-reason.ts";
 import { addsExpiries, needsSpace } from "../../kv/operation-size.ts";
 

@@ -6,9 +6,9 @@ import {
   RANGE_PAGE_BYTES_MAX,
   RANGE_PAGE_KEYS_MAX,
 } from "../../base/limits.ts";
+import { badRequest } from "../../kv/arguments/invalid-key-reason.ts";
 import type { Effort } from "../../kv/history/effort.ts";
 import type { EventReader, KeyEvent } from "../../kv/history/event.ts";
-import { badRequest } from "../../kv/arguments/invalid-key-reason.ts";
 import { PastChanges } from "../../kv/history/past-changes.ts";
 import { type KnownKeys, PastRange } from "../../kv/history/past-range.ts";
 import { PastRecord, type PastSource } from "../../kv/history/past-record.ts";

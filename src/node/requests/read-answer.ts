@@ -3,24 +3,24 @@ import type { Failure } from "../../base/errors.ts";
 import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../base/limits.ts";
 import { encodeShape } from "../../base/shape.ts";
 import { formatOfVerifier } from "../../base/verifier.ts";
+import { isWithin } from "../../kv/access/key-access.ts";
+import { leaseOwner, mayRead, type Rights } from "../../kv/access/rights.ts";
 import {
   badRequest,
   invalidIntervalReason,
   invalidKeyReason,
   invalidRangeReason,
 } from "../../kv/arguments/invalid-key-reason.ts";
-import { isWithin } from "../../kv/access/key-access.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Machine } from "../../kv/machine.ts";
 import { readRange } from "../../kv/read-range.ts";
-import { leaseOwner, mayRead, type Rights } from "../../kv/access/rights.ts";
 import type { Move, ShardMap } from "../../kv/shards/map.ts";
 import { COPY_PAGE } from "../../kv/shards/page.ts";
 import { type Giver, PageMaker } from "../../kv/shards/page-maker.ts";
 import { hasPrefix } from "../../kv/shards/shard.ts";
 import type { AppliedState, Expiry } from "../../kv/state.ts";
-import type { LeaseItem, PrincipalItem, ReplyBody } from "../../wire/reply-messages.ts";
 import { SHARD_VIEW } from "../../wire/clients/shard-codec.ts";
+import type { LeaseItem, PrincipalItem, ReplyBody } from "../../wire/reply-messages.ts";
 import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
 
 /** The present state, from which reads are answered. */

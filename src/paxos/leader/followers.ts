@@ -1,7 +1,7 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../base/limits.ts";
-import type { Progress } from "../messages.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
+import type { Progress } from "../messages.ts";
 
 /** Only a voter heard of within this time is picked as the target of a hand-over. */
 const LATELY_MS = 4 * HEARTBEAT_MS;

@@ -1,22 +1,22 @@
 import type { Ballot, NodeId, Slot } from "../../base/ids.ts";
 import { HEARTBEAT_MS, IN_FLIGHT_SLOTS_MAX, TICK_MS } from "../../base/limits.ts";
+import type { Truncation } from "../log/truncation.ts";
 import type { ChangeRefusal } from "../membership/change-refusal.ts";
 import type { Configuration } from "../membership/configuration.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { MembershipCodec, MembershipEntry } from "../membership/membership-entry.ts";
+import type { HeartbeatAckMessage, Progress, PromiseMessage } from "../messages.ts";
+import type { Value } from "../value.ts";
 import { Followers } from "./followers.ts";
 import { HandOver } from "./hand-over.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import { LeaderLease, type LeaseGrants } from "./lease.ts";
-import type { Membership } from "../membership/membership.ts";
 import { MembershipChange, type MembershipChangeLeader } from "./membership-change.ts";
-import type { MembershipCodec, MembershipEntry } from "../membership/membership-entry.ts";
-import type { HeartbeatAckMessage, Progress, PromiseMessage } from "../messages.ts";
 import type { RecoveredSlot } from "./phase-one.ts";
 import { PhaseTwo, type PhaseTwoDeps } from "./phase-two.ts";
 import { type LeaderPosition, ReadIndex } from "./read-index.ts";
 import { Repair } from "./repair.ts";
 import type { SlowDisk } from "./slow-disk.ts";
-import type { Truncation } from "../log/truncation.ts";
-import type { Value } from "../value.ts";
 import type { WriteAge } from "./write-age.ts";
 
 export interface LeadershipDeps extends PhaseTwoDeps {

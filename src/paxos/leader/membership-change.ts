@@ -1,14 +1,14 @@
 import type { NodeId } from "../../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MAX, IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
+import type { Log } from "../log/log.ts";
 import type { ChangeRefusal } from "../membership/change-refusal.ts";
 import type { Configuration } from "../membership/configuration.ts";
-import type { Followers } from "./followers.ts";
-import type { Log } from "../log/log.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { MembershipEntry } from "../membership/membership-entry.ts";
 import { isStep, namesDisksOf } from "../membership/membership-step.ts";
-import type { Outbox } from "../outbox.ts";
 import { QuorumSystem } from "../membership/quorum.ts";
+import type { Outbox } from "../outbox.ts";
+import type { Followers } from "./followers.ts";
 
 /** A change is given up when it cannot be proposed within this time, because new writes wait for it. */
 const DRAIN_MS = ELECTION_TIMEOUT_MS_MAX;

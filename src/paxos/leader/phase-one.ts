@@ -1,8 +1,8 @@
 import { assert } from "../../base/assert.ts";
 import { BALLOT_ZERO, type Ballot, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
 import type { Log } from "../log/log.ts";
-import type { PromiseMessage } from "../messages.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
+import type { PromiseMessage } from "../messages.ts";
 import { equalValues, NOOP, type Value } from "../value.ts";
 
 /** A slot whose value must be proposed again before anything new. */

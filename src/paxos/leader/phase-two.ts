@@ -2,13 +2,13 @@ import { assert } from "../../base/assert.ts";
 import { type Ballot, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
 import { IN_FLIGHT_BYTES_MAX, IN_FLIGHT_SLOTS_MAX } from "../../base/limits.ts";
 import type { Acceptor } from "../acceptor.ts";
-import type { Configuration } from "../membership/configuration.ts";
 import type { Learner } from "../log/learner.ts";
 import type { Log } from "../log/log.ts";
-import type { Outbox } from "../outbox.ts";
-import type { RecoveredSlot } from "./phase-one.ts";
+import type { Configuration } from "../membership/configuration.ts";
 import type { QuorumSystem, VoterSet } from "../membership/quorum.ts";
+import type { Outbox } from "../outbox.ts";
 import { NOOP, type Value } from "../value.ts";
+import type { RecoveredSlot } from "./phase-one.ts";
 
 /** After this time an Accept is sent again to the members that have not answered it. */
 const RESEND_MS = 250;

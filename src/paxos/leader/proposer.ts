@@ -1,9 +1,9 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { BALLOT_ZERO, type Ballot, type NodeId, nodeOf } from "../../base/ids.ts";
 import type { BallotCeiling } from "../ballot-ceiling.ts";
+import type { PromiseMessage, RejectMessage } from "../messages.ts";
 import type { Election } from "./election.ts";
 import { Leadership, type LeadershipDeps } from "./leadership.ts";
-import type { PromiseMessage, RejectMessage } from "../messages.ts";
 import { PhaseOne } from "./phase-one.ts";
 
 /** A Prepare without an answer is sent again after this time. */

@@ -1,12 +1,12 @@
 import type { Ballot, NodeId } from "../../base/ids.ts";
 import { BALLOT_ZERO } from "../../base/ids.ts";
-import type { Configuration } from "../membership/configuration.ts";
 import type { Learner } from "../log/learner.ts";
 import type { Log } from "../log/log.ts";
+import type { Configuration } from "../membership/configuration.ts";
+import type { QuorumSystem } from "../membership/quorum.ts";
 import type { PromiseMessage } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import { PhaseOne } from "./phase-one.ts";
-import type { QuorumSystem } from "../membership/quorum.ts";
 
 const RETRY_MS = 500;
 

@@ -1,11 +1,11 @@
 import { NOBODY, type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
 import { PAGE_BYTES_MAX, PAGE_SLOTS_MAX } from "../../base/limits.ts";
-import type { Learner } from "./learner.ts";
-import type { Log } from "./log.ts";
 import type { ChosenMessage, FetchMessage } from "../messages.ts";
 import type { Outbox } from "../outbox.ts";
 import type { Peers } from "../peers.ts";
 import type { Value } from "../value.ts";
+import type { Learner } from "./learner.ts";
+import type { Log } from "./log.ts";
 
 /** A page that has not arrived after this time is requested from another member. */
 const ANSWER_MS = 200;

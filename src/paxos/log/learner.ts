@@ -2,11 +2,11 @@ import { assert } from "../../base/assert.ts";
 import { BALLOT_ZERO, type Ballot, type Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Configuration } from "../membership/configuration.ts";
+import type { Outbox } from "../outbox.ts";
+import { equalValues, type Value } from "../value.ts";
 import { ChainDigest, DigestRing } from "./digest.ts";
 import type { Log } from "./log.ts";
 import type { LogEntry } from "./log-reader.ts";
-import type { Outbox } from "../outbox.ts";
-import { equalValues, type Value } from "../value.ts";
 
 export interface LearnerDeps {
   readonly crypto: Pick<Crypto, "crc32">;

@@ -1,6 +1,6 @@
 import { type Ballot, offsetSlot, type Slot, slot } from "../../base/ids.ts";
-import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
 import { equalValues, type Value } from "../value.ts";
+import type { LogEntry, LogReader, RecoveredLog } from "./log-reader.ts";
 
 /** The log on the disk of an acceptor that no longer runs. */
 export interface SurvivingLog {

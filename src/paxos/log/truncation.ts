@@ -1,7 +1,7 @@
 import { type Slot, slot } from "../../base/ids.ts";
+import type { Outbox } from "../outbox.ts";
 import type { Log } from "./log.ts";
 import { LogTail, type LogTailBounds } from "./log-tail.ts";
-import type { Outbox } from "../outbox.ts";
 
 /** Slots are dropped in steps of at most this many: each deletes a bounded range of rows. */
 const STEP_SLOTS_MAX = 500;

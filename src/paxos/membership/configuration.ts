@@ -1,12 +1,12 @@
 import { assert } from "../../base/assert.ts";
 import { type NodeId, offsetSlot, type Slot } from "../../base/ids.ts";
+import type { Outbox } from "../outbox.ts";
+import type { Value } from "../value.ts";
 import { namesNoDisks } from "./founding.ts";
 import type { GoverningMembership, MemberRole, Membership } from "./membership.ts";
 import type { MembershipCodec } from "./membership-entry.ts";
 import { isStep, memberOf } from "./membership-step.ts";
-import type { Outbox } from "../outbox.ts";
 import { QuorumSystem } from "./quorum.ts";
-import type { Value } from "../value.ts";
 
 export interface ConfigurationDeps {
   readonly self: NodeId;

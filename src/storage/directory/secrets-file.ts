@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { SECRETS_FILE } from "../format/schema.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { replaceFile } from "./replaced-file.ts";
-import { SECRETS_FILE } from "../format/schema.ts";
 
 /** The path of the secrets in a data directory, if it has any. */
 export function secretsPath(directory: string): string | undefined {

@@ -1,9 +1,9 @@
 import type { GroupId } from "../../base/ids.ts";
 import { FieldReader, FieldWriter } from "../../base/layout.ts";
 import type { Witness } from "../../wire/members/hello-messages.ts";
+import type { Identity, PeerRecord } from "../storage.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import { readNode } from "./node-field.ts";
-import type { Identity, PeerRecord } from "../storage.ts";
 
 /** The part of an identity that `init` writes. The start count has a record of its own. */
 export type FoundingIdentity = Omit<Identity, "startCount">;

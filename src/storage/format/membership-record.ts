@@ -2,9 +2,14 @@ import type { GroupId } from "../../base/ids.ts";
 import { slot } from "../../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
-import type { GoverningMembership, Member, MemberRole, Membership } from "../../paxos/membership/membership.ts";
-import type { RowOperation } from "./record.ts";
+import type {
+  GoverningMembership,
+  Member,
+  MemberRole,
+  Membership,
+} from "../../paxos/membership/membership.ts";
 import { readNode } from "./node-field.ts";
+import type { RowOperation } from "./record.ts";
 import { makeRecord, RECORD_TYPE } from "./record.ts";
 import { membershipKey } from "./schema.ts";
 

@@ -1,13 +1,13 @@
 import { unreachable } from "../../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { encodeEvents } from "../../kv/history/event-layout.ts";
 import { encodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
+import { encodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import { encodeExpiry, encodeLease } from "./expiry-rows.ts";
 import { encodeKeyRecord } from "./key-rows.ts";
-import type { RowOperation } from "./record.ts";
 import { encodePrincipal } from "./principal-rows.ts";
+import type { RowOperation } from "./record.ts";
 import {
   addChecksum,
   labelRecord,

@@ -1,9 +1,9 @@
 import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Ballot, isBallot, isSlot } from "../../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
+import type { StateMark } from "../snapshot.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import type { RowTable } from "./schema.ts";
-import type { StateMark } from "../snapshot.ts";
 
 /**
  * Bodies of the records in a state environment. Every decoder throws LayoutError. Arrays are views of the

@@ -1,8 +1,8 @@
 import { unreachable } from "../../base/assert.ts";
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { decodeEvents } from "../../kv/history/event-layout.ts";
 import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
+import { decodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
 import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
 import { decodeKeyRecord } from "./key-rows.ts";

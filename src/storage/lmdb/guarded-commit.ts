@@ -1,7 +1,7 @@
 import type { Fatal, Timers } from "../../base/seams.ts";
+import type { RowOperation } from "../format/record.ts";
 import { HangGuard } from "./hang-guard.ts";
 import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
-import type { RowOperation } from "../format/record.ts";
 
 /**
  * Ends the process when the commit fails or hangs. It is never tried again, and the environment is not closed, which

@@ -1,12 +1,12 @@
-import { type RowOperation } from "../format/record.ts";
 import * as lmdb from "lmdb";
 import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
 import { present } from "../../base/assert.ts";
 import { newCopy } from "../../base/new-bytes.ts";
 import type { Fatal } from "../../base/seams.ts";
 import { unwritable } from "../directory/data-directory-error.ts";
-import { groupMapBytes, mapBytes } from "./map-bytes.ts";
+import type { RowOperation } from "../format/record.ts";
 import { GROUPS_DIRECTORY } from "../format/schema.ts";
+import { groupMapBytes, mapBytes } from "./map-bytes.ts";
 
 /**
  * The only module that calls lmdb. It relies on these facts, found by experiment with the pinned version:
@@ -57,7 +57,6 @@ export interface EnvironmentOptions {
    */
   readonly unsafeNoSync?: boolean;
 }
-
 
 /** The types of lmdb leave out this export. */
 const OPENED = (lmdb as unknown as { readonly allDbs: Map<string, unknown> }).allDbs;

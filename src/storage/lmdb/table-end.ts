@@ -1,6 +1,6 @@
 import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
-import type { LmdbEnvironment } from "./lmdb-environment.ts";
 import type { RowOperation } from "../format/record.ts";
+import type { LmdbEnvironment } from "./lmdb-environment.ts";
 
 /**
  * Finds the rows that may be appended to a table, which halves the pages that large rows take. Every put into the

@@ -1,10 +1,10 @@
 import { closeSync, constants, fsyncSync, openSync, readSync, write, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { syncPath } from "../directory/files.ts";
+import type { RowOperation } from "../format/record.ts";
+import type { EnvironmentOptions } from "../lmdb/lmdb-environment.ts";
 import type { JournalChecksums } from "./journal-layout.ts";
 import { BLOCK_SECTORS, encodeCommit, RING_SECTORS, SECTOR_BYTES } from "./journal-layout.ts";
-import type { EnvironmentOptions } from "../lmdb/lmdb-environment.ts";
-import type { RowOperation } from "../format/record.ts";
-import { syncPath } from "../directory/files.ts";
 
 export const JOURNAL_FILE = "journal";
 /** For a larger commit, LMDB's second sync costs less than writing the rows twice. */

@@ -2,14 +2,14 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { fileSystemError, hasCode } from "../directory/data-directory-error.ts";
 import { encodeCount } from "../format/identity-record.ts";
-import { JOURNAL_FILE, readRing } from "./journal-file.ts";
-import type { JournalChecksums } from "./journal-layout.ts";
-import { decodeJournal } from "./journal-layout.ts";
-import type { EnvironmentOptions } from "../lmdb/lmdb-environment.ts";
 import type { RowOperation } from "../format/record.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { JOURNAL_KEY } from "../format/schema.ts";
+import type { EnvironmentOptions } from "../lmdb/lmdb-environment.ts";
 import type { Identity } from "../storage.ts";
+import { JOURNAL_FILE, readRing } from "./journal-file.ts";
+import type { JournalChecksums } from "./journal-layout.ts";
+import { decodeJournal } from "./journal-layout.ts";
 
 /** In place of a position: LMDB has every commit, and the journal's file does not matter. */
 export const NO_JOURNAL = 0;

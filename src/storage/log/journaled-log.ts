@@ -1,12 +1,12 @@
 import type { Crypto, Fatal, Timer, Timers } from "../../base/seams.ts";
+import type { RowOperation } from "../format/record.ts";
 import { commitOrFail } from "../lmdb/guarded-commit.ts";
+import { failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import { TableEnd } from "../lmdb/table-end.ts";
 import { COMMIT_SECTORS_MAX, type JournalFile } from "./journal-file.ts";
 import { commitSectors, FIRST_POSITION, RING_SECTORS, SECTOR_BYTES } from "./journal-layout.ts";
 import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
-import { failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
-import type { RowOperation } from "../format/record.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
-import { TableEnd } from "../lmdb/table-end.ts";
 
 /** A checkpoint begins when the journal has gained this much, so that it takes the main thread about a millisecond. */
 const CHECKPOINT_SECTORS = RING_SECTORS / 8;

@@ -6,14 +6,8 @@ import { DataDirectoryError, REPLACE_NODE_ADVICE } from "../directory/data-direc
 import { FIRST_STATE } from "../directory-contents.ts";
 import { Fingerprint } from "../format/fingerprint.ts";
 import { decodeCount, decodeIdentity, decodePeer, encodeCount } from "../format/identity-record.ts";
-import { journalChecksums, NO_JOURNAL, recoverJournal } from "./journal-recovery.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { LmdbEnvironment, STORAGE_OPTIONS } from "../lmdb/lmdb-environment.ts";
-import type { RowOperation } from "../format/record.ts";
-import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";
-import { LogSummary } from "./log-summary.ts";
 import { membershipOperation } from "../format/membership-record.ts";
-import { RecentRows, type RowReader } from "./recent-rows.ts";
+import type { RowOperation } from "../format/record.ts";
 import { isIntact, makeRecord, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
 import {
   FORMAT_KEY,
@@ -31,8 +25,14 @@ import {
   START_COUNT_KEY,
   statePointerKey,
 } from "../format/schema.ts";
+import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
+import { LmdbEnvironment, STORAGE_OPTIONS } from "../lmdb/lmdb-environment.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { Identity, PeerRecord } from "../storage.ts";
+import { journalChecksums, NO_JOURNAL, recoverJournal } from "./journal-recovery.ts";
+import { type RecoveredGroup, recoverGroup } from "./log-recovery.ts";
+import { LogSummary } from "./log-summary.ts";
+import { RecentRows, type RowReader } from "./recent-rows.ts";
 import { encodeSummary } from "./summary-record.ts";
 
 const EVERY_KEY = { start: Uint8Array.of(0), end: new Uint8Array(64).fill(0xff) };

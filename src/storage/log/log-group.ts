@@ -5,13 +5,13 @@ import type { Write } from "../../paxos/effects.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
 import { cutEntry, type EntryRow, joinEntry } from "../format/entry-rows.ts";
 import { Fingerprint } from "../format/fingerprint.ts";
-import type { RowOperation } from "../format/record.ts";
-import type { HeldEntry, RecoveredGroup } from "./log-recovery.ts";
-import type { LogSummary } from "./log-summary.ts";
 import { membershipOperation } from "../format/membership-record.ts";
-import type { RowReader } from "./recent-rows.ts";
+import type { RowOperation } from "../format/record.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { entryKey, groupKey, readSlot } from "../format/schema.ts";
+import type { HeldEntry, RecoveredGroup } from "./log-recovery.ts";
+import type { LogSummary } from "./log-summary.ts";
+import type { RowReader } from "./recent-rows.ts";
 import { encodeSummary } from "./summary-record.ts";
 
 /**

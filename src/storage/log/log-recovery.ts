@@ -4,11 +4,11 @@ import type { LogEntry } from "../../paxos/log/log-reader.ts";
 import type { GoverningMembership } from "../../paxos/membership/membership.ts";
 import { type EntryRow, joinEntry } from "../format/entry-rows.ts";
 import { type EntryMark, Fingerprint } from "../format/fingerprint.ts";
-import type { LogSummary } from "./log-summary.ts";
 import { decodeGoverning } from "../format/membership-record.ts";
-import type { RowReader } from "./recent-rows.ts";
 import { openRecord, RECORD_TYPE } from "../format/record.ts";
 import { ENTRY_KEY_BYTES, entryKey, groupKey, membershipKey, readSlot } from "../format/schema.ts";
+import type { LogSummary } from "./log-summary.ts";
+import type { RowReader } from "./recent-rows.ts";
 import { decodeSummary } from "./summary-record.ts";
 
 /** An entry above the learned watermark, reduced to what overwriting it needs. */

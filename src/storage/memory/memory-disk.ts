@@ -1,10 +1,10 @@
 import { unreachable } from "../../base/assert.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { type GroupId, type NodeId, type Slot, slot } from "../../base/ids.ts";
+import type { Principal } from "../../kv/access/principal.ts";
 import { eventRowBytes } from "../../kv/history/event-layout.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
-import type { Principal } from "../../kv/access/principal.ts";
 import { sliceRows } from "../../kv/memtable/slice.ts";
 import type { ExecutedRecord, Row } from "../../kv/slot-effects.ts";
 import { type EventRow, type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../kv/state.ts";
@@ -14,8 +14,8 @@ import type { Membership } from "../../paxos/membership/membership.ts";
 import type { FoundingIdentity } from "../format/identity-record.ts";
 import { LogSummary } from "../log/log-summary.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import type { PeerRecord, Slice } from "../storage.ts";
 import { TrimAllowance } from "../state/trim-allowance.ts";
+import type { PeerRecord, Slice } from "../storage.ts";
 
 /** One group's log on a disk in memory. */
 export class MemoryLog {

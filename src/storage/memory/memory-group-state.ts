@@ -9,11 +9,10 @@ import { sliceRows } from "../../kv/memtable/slice.ts";
 import type { EventRow } from "../../kv/state.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import type { RowOperation } from "../format/record.ts";
-import type { MemoryState, StateRecord, Trimmed } from "./memory-disk.ts";
-import { memoryRows } from "./memory-rows.ts";
 import { eventKey, type RowTable, userKey } from "../format/schema.ts";
-import type { StateMark } from "../snapshot.ts";
 import { type CutChunks, cutChunks, type StoredRow, type StreamParts } from "../format/snapshot-chunks.ts";
+import { stateOperation } from "../format/state-operation.ts";
+import type { StateMark } from "../snapshot.ts";
 import {
   type SnapshotWriter,
   type WalkedState,
@@ -21,8 +20,9 @@ import {
   type WalkStep,
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
-import { stateOperation } from "../format/state-operation.ts";
 import type { RecoveredState, Slice, StateStorage } from "../storage.ts";
+import type { MemoryState, StateRecord, Trimmed } from "./memory-disk.ts";
+import { memoryRows } from "./memory-rows.ts";
 
 export interface MemoryGroupStateDeps {
   readonly group: GroupId;

@@ -1,8 +1,8 @@
 import { unreachable } from "../../base/assert.ts";
 import { textBytes } from "../../kv/key-text.ts";
 import type { Row } from "../../kv/slot-effects.ts";
-import type { MemoryState, StateRecord } from "./memory-disk.ts";
 import type { RowTable } from "../format/schema.ts";
+import type { MemoryState, StateRecord } from "./memory-disk.ts";
 
 /** A row, and the object by which the state marks it as damaged. */
 export interface MemoryRow {

@@ -2,14 +2,14 @@ import { assert, present } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import type { GroupId } from "../../base/ids.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
-import type { MemoryDisk, MemorySnapshot } from "./memory-disk.ts";
-import { MemoryStateBuild } from "./memory-state-build.ts";
-import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "../received-snapshot.ts";
 import { ROW_TABLES } from "../format/schema.ts";
-import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "../snapshot.ts";
 import { openChunk } from "../format/snapshot-chunks.ts";
 import { manifestOf } from "../format/snapshot-manifest.ts";
+import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "../received-snapshot.ts";
+import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "../snapshot.ts";
 import { SnapshotWriter, type WalkedState } from "../snapshots/snapshot-writer.ts";
+import type { MemoryDisk, MemorySnapshot } from "./memory-disk.ts";
+import { MemoryStateBuild } from "./memory-state-build.ts";
 
 export interface MemorySnapshotsDeps {
   readonly disk: MemoryDisk;

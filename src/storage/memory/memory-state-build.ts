@@ -1,11 +1,11 @@
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { type MemorySnapshot, MemoryState } from "./memory-disk.ts";
 import { ROW_TABLES, readChunk, readRevision } from "../format/schema.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
 import type { StreamProgress } from "../format/snapshot-chunks.ts";
-import { type BuildStep, joinChunks, type NewState, StateBuild } from "../state/state-build.ts";
 import { decodeStoredRow } from "../format/stored-row.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { type BuildStep, joinChunks, type NewState, StateBuild } from "../state/state-build.ts";
+import { type MemorySnapshot, MemoryState } from "./memory-disk.ts";
 
 /** Builds a state in memory from a snapshot's rows. */
 export class MemoryStateBuild {

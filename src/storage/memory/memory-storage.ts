@@ -3,15 +3,15 @@ import { GROUP_ZERO, type GroupId, type Slot, slot } from "../../base/ids.ts";
 import type { Crypto, Fatal, Random, Timers } from "../../base/seams.ts";
 import type { LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
-import { AbsentState } from "../state/absent-state.ts";
 import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
+import type { SnapshotStorage } from "../snapshot.ts";
+import { AbsentState } from "../state/absent-state.ts";
 import { isAlone } from "../state/founding-state.ts";
+import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "../storage.ts";
 import { type MemoryDisk, type MemoryLog, MemoryState, type Trimmed } from "./memory-disk.ts";
 import { MemoryGroupState } from "./memory-group-state.ts";
 import { MemorySnapshots } from "./memory-snapshots.ts";
 import { restoreState } from "./memory-state-build.ts";
-import type { SnapshotStorage } from "../snapshot.ts";
-import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "../storage.ts";
 
 /** The environment that a commit writes to. */
 export type Environment = "log" | "state" | "snapshot";

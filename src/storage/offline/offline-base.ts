@@ -2,18 +2,18 @@ import { join, resolve } from "node:path";
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import type { FoundingState } from "../state/founding-state.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
-import type { OfflineSnapshot } from "./offline-state.ts";
-import type { RowReader } from "../log/recent-rows.ts";
 import { groupKey, ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
-import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
 import { rowCounts } from "../format/state-rows.ts";
 import { isSoundRow } from "../format/stored-row.ts";
+import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
+import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { RowReader } from "../log/recent-rows.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import type { FoundingState } from "../state/founding-state.ts";
 import { asRolledBack } from "../state/undo-rows.ts";
 import { ValueReferences } from "../state/value-references.ts";
+import type { OfflineSnapshot } from "./offline-state.ts";
 
 /** How much of a state is read at a time. */
 const ROWS_PER_PAGE_MAX = 1000;

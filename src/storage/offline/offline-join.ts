@@ -1,10 +1,16 @@
 import type { Crypto } from "../../base/seams.ts";
-import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
-import { stateRows } from "./offline-base.ts";
 import { STATE_TABLES } from "../format/schema.ts";
-import type { SnapshotManifest, StateMark } from "../snapshot.ts";
-import { type CutChunks, cutChunks, STREAM_START, type StoredRow, streamOf } from "../format/snapshot-chunks.ts";
+import {
+  type CutChunks,
+  cutChunks,
+  STREAM_START,
+  type StoredRow,
+  streamOf,
+} from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
+import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { stateRows } from "./offline-base.ts";
 
 /**
  * Joins rows of several snapshots in a temporary state, and makes one snapshot of them. They have to pass through a

@@ -5,10 +5,10 @@ import type { Crypto } from "../../base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
 import { checkDataDirectory } from "../directory-contents.ts";
 import { joinEntry } from "../format/entry-rows.ts";
+import { entryKey, LOG_DIRECTORY } from "../format/schema.ts";
 import { type OpenedLog, openLogDirectory, stateNumberOf } from "../log/log-directory.ts";
 import { recoveredLog } from "../log/log-group.ts";
 import { scanSlots } from "../log/log-recovery.ts";
-import { entryKey, LOG_DIRECTORY } from "../format/schema.ts";
 import type { Identity } from "../storage.ts";
 
 /** The log of one group in the directory of a stopped node, or in a copy of one. */

@@ -3,8 +3,6 @@ import { join, resolve } from "node:path";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { fenceOf } from "../directory-contents.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import { openRecord, RECORD_TYPE } from "../format/record.ts";
 import {
   groupKey,
@@ -15,11 +13,13 @@ import {
   stateDirectoryName,
   WANTED_KEY,
 } from "../format/schema.ts";
-import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { chunkKey } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
-import { CONDEMNED_FILE } from "../state/state-directory.ts";
 import { decodeStateMark } from "../format/state-rows.ts";
+import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
+import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { CONDEMNED_FILE } from "../state/state-directory.ts";
 
 /** The state on a node's disk. The node may be stopped or running. */
 export type OfflineState =

@@ -4,11 +4,8 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto, Fatal } from "../../base/seams.ts";
-import { removeInBackground, syncInBackground } from "../directory/files.ts";
 import { DataDirectoryError } from "../directory/data-directory-error.ts";
-import type { HangGuard } from "../lmdb/hang-guard.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { createEnvironment, failStop, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import { removeInBackground, syncInBackground } from "../directory/files.ts";
 import type { RowOperation } from "../format/record.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
 import {
@@ -19,9 +16,12 @@ import {
   snapshotDirectoryName,
   WANTED_KEY,
 } from "../format/schema.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
 import { chunkKey, openChunk } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
+import { createEnvironment, failStop, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
 
 const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
 

@@ -2,9 +2,9 @@ import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { FORMAT_VERSION, FORMAT_VERSION_OLDEST, isKnownFormat } from "../format/schema.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
 import { CHUNK_BYTES, ChunkChain, openChunk } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
 
 /**
  * A snapshot in a file, to be read from its beginning to its end; numbers big-endian:

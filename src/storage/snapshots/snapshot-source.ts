@@ -1,9 +1,9 @@
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
 import { RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
-import { SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
 import { isSoundRow } from "../format/stored-row.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { SnapshotFileError, type SnapshotFileItem, SnapshotFileReader } from "./snapshot-file.ts";
 
 /** A snapshot that is read from a file's bytes. They may come from anywhere, so everything is verified. */
 export interface SnapshotSource {

@@ -3,7 +3,6 @@ import { compareBytes, copyBytes } from "../../base/bytes.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
 import type { RowOperation } from "../format/record.ts";
 import { ROW_TABLES, type RowTable } from "../format/schema.ts";
-import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import {
   CHUNK_BYTES,
   type CutChunks,
@@ -15,6 +14,7 @@ import {
 } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
 import { takeForTurn } from "../lmdb/turn-rows.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 
 /** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
 const CHUNKS_WAITING_MAX = 4;

@@ -1,7 +1,7 @@
 import { AssertionError } from "../../base/assert.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
-import { emptyState } from "./founding-state.ts";
 import type { RecoveredState, StateStorage } from "../storage.ts";
+import { emptyState } from "./founding-state.ts";
 
 /**
  * Takes the place of a state that is lost or must not be used, until a state from a snapshot replaces it. It

@@ -4,13 +4,13 @@ import type { KeyEvent } from "../../kv/history/event.ts";
 import { eventCount, placedEvents } from "../../kv/history/event-layout.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { ChangePlace } from "../../kv/memtable/packed-rows.ts";
-import type { RangeBounds } from "../lmdb/lmdb-environment.ts";
 import type { RowOperation } from "../format/record.ts";
-import type { FirstRows } from "../lmdb/lmdb-trees.ts";
-import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import { eventKey, readChunk, readRevision, readUserKey, userKey } from "../format/schema.ts";
-import type { ChangeCounts } from "../snapshot.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
+import type { RangeBounds } from "../lmdb/lmdb-environment.ts";
+import type { FirstRows } from "../lmdb/lmdb-trees.ts";
+import type { ChangeCounts } from "../snapshot.ts";
+import { type PinnedState, rowsAfter } from "./pinned-state.ts";
 import { TrimAllowance } from "./trim-allowance.ts";
 import { isReferred } from "./value-references.ts";
 

@@ -6,8 +6,8 @@ import { ALL_SHARDS } from "../../kv/shards/shard.ts";
 import { FRESH_META } from "../../kv/state.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import type { RowTable } from "../format/schema.ts";
-import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
+import type { SnapshotManifest, StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
 import type { SnapshotSource } from "../snapshots/snapshot-source.ts";
 

@@ -4,18 +4,12 @@ import { KEY_BYTES_MAX, SLICE_ROWS_MAX } from "../../base/limits.ts";
 import type { Crypto, Fatal, Timers } from "../../base/seams.ts";
 import { NO_CHANGES } from "../../kv/memtable/packed-rows.ts";
 import { releaseBlocks } from "../../kv/memtable/spare-blocks.ts";
-import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
-import { trimsMoreThan } from "./event-trim.ts";
-import type { HangGuard } from "../lmdb/hang-guard.ts";
-import type { LazyThread, StateThread } from "./lazy-thread.ts";
-import { failStop, type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
-import { packSlice, withOwnBlocks } from "./packed-slice.ts";
-import { type OnDamage, PinnedState } from "./pinned-state.ts";
 import { ROW_TABLES, userKey } from "../format/schema.ts";
-import { SliceCommit } from "./slice-commit.ts";
-import { QUEUES } from "./slice-pieces.ts";
-import type { StateMark } from "../snapshot.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import { failStop, type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
+import { mapInTurns, type Turns } from "../lmdb/turn-rows.ts";
+import type { StateMark } from "../snapshot.ts";
 import {
   type SnapshotWriter,
   type WalkedState,
@@ -23,10 +17,16 @@ import {
   type WalkStep,
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
+import type { RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
+import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
+import { trimsMoreThan } from "./event-trim.ts";
+import type { LazyThread, StateThread } from "./lazy-thread.ts";
+import { packSlice, withOwnBlocks } from "./packed-slice.ts";
+import { type OnDamage, PinnedState } from "./pinned-state.ts";
+import { SliceCommit } from "./slice-commit.ts";
+import { QUEUES } from "./slice-pieces.ts";
 import { type FlushEnd, StateDamage } from "./state-jobs.ts";
 import { StateScrub } from "./state-scrub.ts";
-import type { RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
-import { mapInTurns, type Turns } from "../lmdb/turn-rows.ts";
 
 export interface GroupStateDeps {
   readonly environment: LmdbEnvironment;

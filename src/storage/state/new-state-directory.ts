@@ -2,17 +2,17 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Crypto, Fatal } from "../../base/seams.ts";
 import { removeInBackground, syncInBackground } from "../directory/files.ts";
-import { BUILD_PASSES, writeChunks } from "./built-rows.ts";
-import type { HangGuard } from "../lmdb/hang-guard.ts";
-import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
-import { createEnvironment, failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
-import { MARK_KEY } from "./pinned-state.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
 import { CHUNK_BYTES, type StreamProgress } from "../format/snapshot-chunks.ts";
-import type { BuildStep, NewState } from "./state-build.ts";
 import { encodeStateMark, rowCounts } from "../format/state-rows.ts";
+import type { HangGuard } from "../lmdb/hang-guard.ts";
+import { createEnvironment, failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
+import { BUILD_PASSES, writeChunks } from "./built-rows.ts";
+import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
+import { MARK_KEY } from "./pinned-state.ts";
+import type { BuildStep, NewState } from "./state-build.ts";
 
 export interface NewStateDeps {
   readonly crypto: Crypto;

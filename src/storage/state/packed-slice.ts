@@ -1,14 +1,14 @@
 import { copyBytes } from "../../base/bytes.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { BLOCK_BYTES_MAX, type ChangeBlocks } from "../../kv/memtable/packed-rows.ts";
-import type { Row } from "../../kv/slot-effects.ts";
 import { takeBlock } from "../../kv/memtable/spare-blocks.ts";
+import type { Row } from "../../kv/slot-effects.ts";
 import type { RowOperation } from "../format/record.ts";
-import type { StateMark } from "../snapshot.ts";
 import { streamOf } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
-import type { Slice } from "../storage.ts";
 import { mapInTurns, type Turns } from "../lmdb/turn-rows.ts";
+import type { StateMark } from "../snapshot.ts";
+import type { Slice } from "../storage.ts";
 
 /** Copying this much takes less than a millisecond. */
 const COPIED_BYTES_MAX = 512 * 1024;

@@ -1,20 +1,13 @@
 import { compareBytes, concatBytes } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId, type Slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { decodeEvents } from "../../kv/history/event-layout.ts";
-import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
-import type { KeyHead, KeyRecord } from "../../kv/key-record.ts";
 import type { Principal } from "../../kv/access/principal.ts";
+import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
+import { decodeEvents } from "../../kv/history/event-layout.ts";
+import type { KeyHead, KeyRecord } from "../../kv/key-record.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
 import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
 import { decodeExpiry, decodeLease } from "../format/expiry-rows.ts";
-import {
-  type LmdbEnvironment,
-  PAGE_BYTES,
-  type RangeBounds,
-  type ReadTransaction,
-  type Row,
-} from "../lmdb/lmdb-environment.ts";
 import { decodePrincipal } from "../format/principal-rows.ts";
 import { isIntact, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
 import {
@@ -29,11 +22,18 @@ import {
   readUserKey,
   userKey,
 } from "../format/schema.ts";
-import type { StateMark } from "../snapshot.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
-import type { WalkStart } from "../snapshots/snapshot-writer.ts";
 import { isSoundRow } from "../format/stored-row.ts";
 import { decodeTombstone } from "../format/tombstone-rows.ts";
+import {
+  type LmdbEnvironment,
+  PAGE_BYTES,
+  type RangeBounds,
+  type ReadTransaction,
+  type Row,
+} from "../lmdb/lmdb-environment.ts";
+import type { StateMark } from "../snapshot.ts";
+import type { WalkStart } from "../snapshots/snapshot-writer.ts";
 import { ValueReferences } from "./value-references.ts";
 
 /** The key of a state's mark. */

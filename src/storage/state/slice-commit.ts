@@ -3,16 +3,16 @@ import { firstAtLeast } from "../../base/lists.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { keyText } from "../../kv/key-text.ts";
 import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.ts";
-import { EventTrim } from "./event-trim.ts";
 import type { RowOperation } from "../format/record.ts";
-import type { FirstRows } from "../lmdb/lmdb-trees.ts";
-import type { PackedSlice } from "./packed-slice.ts";
-import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
-import type { StateMark } from "../snapshot.ts";
 import { splitRows } from "../format/snapshot-chunks.ts";
 import { stateOperation, unsealedOperation, withChecksum } from "../format/state-operation.ts";
 import { encodeStateMark } from "../format/state-rows.ts";
+import type { FirstRows } from "../lmdb/lmdb-trees.ts";
+import type { StateMark } from "../snapshot.ts";
+import { EventTrim } from "./event-trim.ts";
+import type { PackedSlice } from "./packed-slice.ts";
+import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
 import { keyOperation } from "./value-references.ts";
 
 /** The operations that write a slice into a state, in whichever thread: the trim, the slice's rows, and the new mark. */

@@ -1,7 +1,7 @@
 import { compareBytes } from "../../base/bytes.ts";
 import { append } from "../../base/lists.ts";
-import { type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
 import type { RowOperation } from "../format/record.ts";
+import { type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
 
 /** Rows of these tables come at the end and go at the beginning, so neighbours share their pages. */
 export const QUEUES: ReadonlySet<string> = new Set(["events", "executed"]);

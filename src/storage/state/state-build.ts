@@ -3,7 +3,6 @@ import { concatBytes, EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { LayoutError } from "../../base/layout.ts";
 import type { Crypto, Timers } from "../../base/seams.ts";
 import type { RowTable } from "../format/schema.ts";
-import type { SnapshotManifest } from "../snapshot.ts";
 import {
   ChunkChain,
   openChunk,
@@ -13,6 +12,7 @@ import {
   splitRows,
 } from "../format/snapshot-chunks.ts";
 import { isSoundRow } from "../format/stored-row.ts";
+import type { SnapshotManifest } from "../snapshot.ts";
 
 /** The next chunks of a snapshot. */
 export interface BuildStep {

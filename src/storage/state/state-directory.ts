@@ -4,19 +4,19 @@ import { equalBytes } from "../../base/bytes.ts";
 import type { Crypto, Fatal, Timers } from "../../base/seams.ts";
 import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
 import { removeInBackground, syncInBackground } from "../directory/files.ts";
-import type { FoundingState } from "./founding-state.ts";
-import { GroupState, type GroupStateDeps } from "./group-state.ts";
-import { commitOrFail } from "../lmdb/guarded-commit.ts";
-import { HangGuard } from "../lmdb/hang-guard.ts";
-import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
-import { checkLmdbFile, DATA_FILE } from "../lmdb/lmdb-check.ts";
-import { commitNew, createEnvironment, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
-import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
 import { isIntact, makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
 import { IDENTITY_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
+import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-rows.ts";
+import { commitOrFail } from "../lmdb/guarded-commit.ts";
+import { HangGuard } from "../lmdb/hang-guard.ts";
+import { checkLmdbFile, DATA_FILE } from "../lmdb/lmdb-check.ts";
+import { commitNew, createEnvironment, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
-import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-rows.ts";
+import type { FoundingState } from "./founding-state.ts";
+import { GroupState, type GroupStateDeps } from "./group-state.ts";
+import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
+import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
 import { rollBack } from "./undo-rows.ts";
 
 /** A file that marks a state directory as found damaged while it was in use. */
@@ -218,4 +218,3 @@ export function removeOtherStates(dataDirectory: string, number: number): void {
 export function removeUnusableState(dataDirectory: string, number: number): Promise<void> {
   return removeInBackground(join(dataDirectory, stateDirectoryName(number)));
 }
-

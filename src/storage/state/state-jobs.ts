@@ -1,15 +1,26 @@
 import { present } from "../../base/assert.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/seams.ts";
-import { writeChunks } from "./built-rows.ts";
+import {
+  type CutChunks,
+  cutChunks,
+  type StreamParts,
+  type StreamProgress,
+} from "../format/snapshot-chunks.ts";
 import { readAhead } from "../lmdb/lmdb-read-ahead.ts";
+import type { StateMark } from "../snapshot.ts";
+import {
+  redoStream,
+  type Walking,
+  type WalkStart,
+  type WalkStep,
+  walkStep,
+} from "../snapshots/snapshot-writer.ts";
+import { writeChunks } from "./built-rows.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { PieceWriter, type WrittenPiece } from "./piece-writer.ts";
 import { PinnedState, type StateFiles } from "./pinned-state.ts";
 import { SliceCommit } from "./slice-commit.ts";
-import type { StateMark } from "../snapshot.ts";
-import { type CutChunks, cutChunks, type StreamParts, type StreamProgress } from "../format/snapshot-chunks.ts";
-import { redoStream, type Walking, type WalkStart, type WalkStep, walkStep } from "../snapshots/snapshot-writer.ts";
 import type { BuildStep } from "./state-build.ts";
 
 /** A step in a thread holds up only the commits of states, so it may be longer than a turn. */

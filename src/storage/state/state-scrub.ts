@@ -1,9 +1,9 @@
 import type { Timers } from "../../base/seams.ts";
-import type { OnDamage, PinnedState } from "./pinned-state.ts";
 import { ROW_TABLES, type RowTable } from "../format/schema.ts";
-import type { StateMark } from "../snapshot.ts";
 import { rowCounts } from "../format/state-rows.ts";
+import type { StateMark } from "../snapshot.ts";
 import type { Scrub } from "../storage.ts";
+import type { OnDamage, PinnedState } from "./pinned-state.ts";
 
 /** The pages of a step may have left the page cache, and the main thread waits for each. */
 const STEP_BYTES = 64 * 1024;

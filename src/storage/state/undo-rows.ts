@@ -1,13 +1,13 @@
 import { concatBytes, equalBytes } from "../../base/bytes.ts";
 import { LOG_ROW_BYTES_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
-import type { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { RowOperation } from "../format/record.ts";
-import { RecentRows, type RowReader } from "../log/recent-rows.ts";
 import { makeRecord, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE } from "../format/record.ts";
 import { UNDO_KEYS, undoKey } from "../format/schema.ts";
 import { RowJoiner, type StoredRow, streamOf } from "../format/snapshot-chunks.ts";
+import type { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import { takeForTurn } from "../lmdb/turn-rows.ts";
+import { RecentRows, type RowReader } from "../log/recent-rows.ts";
 
 // Each piece of a slice, except the last, stores the rows that it replaces: as a stream of `streamOf`, cut into undo rows.
 // The last piece moves the mark and removes those. So undo rows always lead back to the state that the mark describes.

@@ -5,7 +5,12 @@ import { newCopy } from "../../base/new-bytes.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { EMPTY_ROW_BYTES, ROW_HEADER_BYTES, readEventRecord } from "../../kv/history/event-layout.ts";
 import type { KeyHead, KeyRecord } from "../../kv/key-record.ts";
-import { type ChangePlace, type PackedKeyRow, placeOf, type RowPlaces } from "../../kv/memtable/packed-rows.ts";
+import {
+  type ChangePlace,
+  type PackedKeyRow,
+  placeOf,
+  type RowPlaces,
+} from "../../kv/memtable/packed-rows.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "../format/key-rows.ts";
 import type { RowOperation } from "../format/record.ts";
 import { isSoundRecord, makeRecord, RECORD_TYPE, type RecordType, typeOf } from "../format/record.ts";

@@ -1,6 +1,14 @@
 import { assert } from "../../base/assert.ts";
 import { Fifo } from "../fifo.ts";
 import {
+  ABANDON_BYTES,
+  FRAGMENT_OVERHEAD_BYTES,
+  type Room,
+  writeAbandon,
+  writeFragment,
+} from "../packets/frame.ts";
+import type { Urgency } from "../service.ts";
+import {
   BACKGROUND_PLACES_MAX,
   BULK_ACTIVE_MAX,
   FRAGMENTED_IDS_AHEAD_MAX,
@@ -9,10 +17,8 @@ import {
   MEDIUM_ACTIVE_MAX,
   MEDIUM_BYTES_MAX,
 } from "./fragment.ts";
-import { ABANDON_BYTES, FRAGMENT_OVERHEAD_BYTES, type Room, writeAbandon, writeFragment } from "../packets/frame.ts";
 import type { Outgoing, Pieces } from "./outgoing.ts";
 import { PART_ABANDON, type SentPacket } from "./retransmit.ts";
-import type { Urgency } from "../service.ts";
 import type { WithdrawMarks } from "./withdraw-marks.ts";
 
 /** Messages of one class, which share a bounded number of reassembly places at the receiver. */

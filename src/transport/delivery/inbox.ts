@@ -1,5 +1,5 @@
-import { FRAGMENTED_IDS_AHEAD_MAX, Reassembler } from "./fragment.ts";
 import type { FragmentPlace } from "../packets/frame.ts";
+import { FRAGMENTED_IDS_AHEAD_MAX, Reassembler } from "./fragment.ts";
 import { WHOLE_IDS_AHEAD_MAX } from "./outbox.ts";
 import { SlidingWindow } from "./sliding-window.ts";
 

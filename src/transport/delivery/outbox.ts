@@ -1,11 +1,11 @@
 import { assert } from "../../base/assert.ts";
 import { Fifo } from "../fifo.ts";
-import { FragmentSender } from "./fragment-sender.ts";
 import { type Room, WHOLE_OVERHEAD_BYTES, writeWhole } from "../packets/frame.ts";
+import type { Urgency, Withdrawable } from "../service.ts";
+import { FragmentSender } from "./fragment-sender.ts";
 import { MESSAGE_OVERHEAD_BYTES, Outgoing } from "./outgoing.ts";
 import { PART_WHOLE, type SentPacket } from "./retransmit.ts";
 import type { SendMemory } from "./send-memory.ts";
-import type { Urgency, Withdrawable } from "../service.ts";
 import { WithdrawMarks } from "./withdraw-marks.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
-import type { AckBlock } from "../packets/ack-ranges.ts";
 import { Fifo } from "../fifo.ts";
+import type { AckBlock } from "../packets/ack-ranges.ts";
 import type { Outgoing } from "./outgoing.ts";
 
 /** A packet is lost once this many later ones were acknowledged. Source: RFC 9002, 6.1.1. */

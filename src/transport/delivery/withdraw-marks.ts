@@ -1,5 +1,5 @@
-import type { Outgoing } from "./outgoing.ts";
 import type { Withdrawable } from "../service.ts";
+import type { Outgoing } from "./outgoing.ts";
 
 /** Applies only to messages submitted before `order`. */
 interface Mark {

@@ -1,7 +1,7 @@
 import type { Address } from "../../base/seams.ts";
-import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 import type { LinkPeer } from "../link.ts";
 import type { LinkClaim } from "../service.ts";
+import { HANDSHAKE_TIMEOUT_MS } from "./handshake.ts";
 
 /** Beyond this many unproven hellos, the oldest is evicted. In a smaller table, the hellos of a crowd evict each other. */
 export const HALF_OPEN_MAX = 2048;

@@ -1,10 +1,10 @@
 import { assert } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
-import type { Remote } from "./keyring.ts";
 import { readU16, readU32, writeU16, writeU32 } from "../packets/octets.ts";
 import { DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_SAFE, PACKET_OFFSET } from "../packets/packet.ts";
-import { windowMin } from "../path/path.ts";
 import type { Protection } from "../packets/protection.ts";
+import { windowMin } from "../path/path.ts";
+import type { Remote } from "./keyring.ts";
 
 /**
  * The greeting that each side of a handshake sends, as a plain packet's payload

@@ -1,5 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { TAG_BYTES } from "../../base/seams.ts";
+import { PACKET_OFFSET, PACKET_TYPE, type PacketHeader, receiverOf, writeHeader } from "../packets/packet.ts";
+import type { Protection } from "../packets/protection.ts";
 import {
   type Arrival,
   GREETING_OVERHEAD_BYTES,
@@ -11,8 +13,6 @@ import {
   writeGreeting,
 } from "./handshake.ts";
 import { UNPROVEN } from "./keyring.ts";
-import { PACKET_OFFSET, PACKET_TYPE, type PacketHeader, receiverOf, writeHeader } from "../packets/packet.ts";
-import type { Protection } from "../packets/protection.ts";
 
 const FIXED_BYTES = PACKET_OFFSET.payload + GREETING_OVERHEAD_BYTES + TAG_BYTES;
 /** The longest body of a plain hello or reply. */

@@ -1,18 +1,18 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { type Address, TAG_BYTES } from "../../base/seams.ts";
-import { COOKIE_BYTES, Cookies } from "./cookies.ts";
 import type { Drops } from "../drops.ts";
 import { echoPacket } from "../echo.ts";
-import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
-import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
-import { HINT, type Hint, hintPayload } from "./hint.ts";
 import type { LinkPeer } from "../link.ts";
 import { readU32 } from "../packets/octets.ts";
 import { PACKET_OFFSET, PACKET_TYPE, type PacketType, writeHeader } from "../packets/packet.ts";
+import type { LinkClaim, LinkHandler } from "../service.ts";
+import { COOKIE_BYTES, Cookies } from "./cookies.ts";
+import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
+import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
+import { HINT, type Hint, hintPayload } from "./hint.ts";
 import { receivePlain } from "./plain-handshake.ts";
 import { COOKIE_AT, checkSealed, type HelloFault, readSealed, type SealedDeps } from "./sealed-handshake.ts";
-import type { LinkClaim, LinkHandler } from "../service.ts";
 import { Sources } from "./sources.ts";
 import { TokenBucket } from "./token-bucket.ts";
 

@@ -3,6 +3,10 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Crypto, KEY_BYTES, type KeyPair, type Random, TAG_BYTES } from "../../base/seams.ts";
 import { formatOfVerifier, verifierOfKey } from "../../base/verifier.ts";
 import { CipherProtection, type KeyLifetime, type LinkSecrets } from "../packets/cipher-protection.ts";
+import { readU32, writeU32 } from "../packets/octets.ts";
+import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../packets/packet.ts";
+import type { Protection } from "../packets/protection.ts";
+import type { EndpointDeps } from "../service.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import {
   type Arrival,
@@ -16,11 +20,7 @@ import {
 } from "./handshake.ts";
 import type { Credentials, Keyring, Remote } from "./keyring.ts";
 import { IK_PSK2, IN_PSK0, NN_PSK0, NoiseHandshake } from "./noise.ts";
-import { readU32, writeU32 } from "../packets/octets.ts";
-import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../packets/packet.ts";
-import type { Protection } from "../packets/protection.ts";
 import { isSameSecret } from "./secrets.ts";
-import type { EndpointDeps } from "../service.ts";
 
 /**
  * The handshake of an encrypted link. The hello, HELLO_BYTES long:

@@ -1,6 +1,6 @@
+import type { SentPacket } from "../delivery/retransmit.ts";
 import { ACK_BLOCK_BYTES_MAX } from "../packets/ack-ranges.ts";
 import { DATAGRAM_BYTES_SAFE } from "../packets/packet.ts";
-import type { SentPacket } from "../delivery/retransmit.ts";
 import type { LinkStats } from "../service.ts";
 
 const LOSS_SMOOTHING = 1 / 64;

@@ -1,12 +1,12 @@
 import { TICK_MS } from "../../base/limits.ts";
+import type { SentPacket, SentPackets } from "../delivery/retransmit.ts";
+import type { RttEstimator } from "../delivery/rtt.ts";
+import type { Urgency } from "../service.ts";
 import { CongestionWindow } from "./congestion.ts";
 import { Deliveries } from "./deliveries.ts";
 import { Pace } from "./pace.ts";
 import { BUSY_LINKS, chargeOf } from "./path.ts";
 import type { PathTally } from "./path-tally.ts";
-import type { SentPacket, SentPackets } from "../delivery/retransmit.ts";
-import type { RttEstimator } from "../delivery/rtt.ts";
-import type { Urgency } from "../service.ts";
 
 /** Background packets fill only this share of the windows, so that prompt ones find room. */
 const BACKGROUND_SHARE = 1 / 2;

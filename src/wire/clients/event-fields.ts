@@ -1,10 +1,10 @@
 import type protobuf from "protobufjs/minimal.js";
 import { EVENTS_PAGE_MAX } from "../../base/limits.ts";
 import { bytesField, countField, malformed, positiveField, refuseCrowded } from "../fields.ts";
-import { recordField } from "./record-fields.ts";
-import type { ReplyHead } from "./reply-fields.ts";
 import type { EventItem, ReplyBody } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";
+import { recordField } from "./record-fields.ts";
+import type { ReplyHead } from "./reply-fields.ts";
 
 type EventsAnswer = Extract<ReplyBody, { kind: "events" }>;
 type HistoryAnswer = Extract<ReplyBody, { kind: "history" }>;

@@ -1,7 +1,7 @@
 import { countField, slotField } from "../fields.ts";
-import type { ReplyHead } from "./reply-fields.ts";
 import type { ReplyBody } from "../reply-messages.ts";
 import type { kvd } from "../schema.generated.js";
+import type { ReplyHead } from "./reply-fields.ts";
 
 type HashBody = Extract<ReplyBody, { kind: "state-hash" }>;
 

@@ -12,9 +12,9 @@ import {
   wordNumber,
 } from "../fields.ts";
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
-import type { ReplyHead } from "./reply-fields.ts";
 import type { ReplyBody, SlotItem } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";
+import type { ReplyHead } from "./reply-fields.ts";
 
 type LogAnswer = Extract<ReplyBody, { kind: "log" }>;
 

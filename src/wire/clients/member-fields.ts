@@ -14,9 +14,9 @@ import {
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import type { ChangeMembersRequest, MemberStep } from "../member-messages.ts";
 import { keyField, membershipBody, membershipField } from "../members/membership-codec.ts";
-import type { ReplyHead } from "./reply-fields.ts";
 import type { ReplyBody } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";
+import type { ReplyHead } from "./reply-fields.ts";
 
 const STEPS: readonly MemberStep["kind"][] = ["add", "promote", "remove", "update"];
 const CLUSTER_ID_BYTES = 32;

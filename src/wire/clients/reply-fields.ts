@@ -12,12 +12,12 @@ import {
   wordField,
   wordNumber,
 } from "../fields.ts";
-import { type FreshnessBody, freshnessField } from "./freshness-fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
-import { presentRecord } from "./record-fields.ts";
 import type { RangeItem, Reply, ReplyBody } from "../reply-messages.ts";
 import type { kvd } from "../schema.generated.js";
 import type { LeaderHint } from "../status-messages.ts";
+import { type FreshnessBody, freshnessField } from "./freshness-fields.ts";
+import { presentRecord } from "./record-fields.ts";
 
 type RecordAnswer = Extract<ReplyBody, { kind: "record" }>;
 type Pong = Extract<ReplyBody, { kind: "pong" }>;

@@ -16,11 +16,17 @@ import {
   wordField,
   wordNumber,
 } from "../fields.ts";
-import { READ_LEVELS } from "./freshness-fields.ts";
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
-import { principalIdField } from "./principal-fields.ts";
-import type { ChangeKeysRequest, Consistency, KeyChange, Request, WatchRequest } from "../request-messages.ts";
+import type {
+  ChangeKeysRequest,
+  Consistency,
+  KeyChange,
+  Request,
+  WatchRequest,
+} from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
+import { READ_LEVELS } from "./freshness-fields.ts";
+import { principalIdField } from "./principal-fields.ts";
 
 /** Reads a request that has only an id. */
 export function readAsked<Kind extends "status" | "cancel" | "measure">(

@@ -1,8 +1,8 @@
 import { CHUNK_BYTES_MAX, SNAPSHOT_HASH_BYTES } from "../../base/limits.ts";
 import { bytesField, malformed, positiveField, sizedField } from "../fields.ts";
-import type { ReplyHead } from "./reply-fields.ts";
 import type { ReplyBody } from "../reply-messages.ts";
 import type { kvd } from "../schema.generated.js";
+import type { ReplyHead } from "./reply-fields.ts";
 
 type SnapshotBody = Extract<ReplyBody, { kind: "snapshot" }>;
 type ChunkBody = Extract<ReplyBody, { kind: "chunk" }>;

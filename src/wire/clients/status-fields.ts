@@ -10,10 +10,10 @@ import {
   wordNumber,
 } from "../fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
-import { measuresBody, measuresField } from "./measures-fields.ts";
 import type { kvd } from "../schema.generated.js";
-import { groupStatusField } from "./shard-codec.ts";
 import type { NodeStatus, PathStatus, PeerStatus } from "../status-messages.ts";
+import { measuresBody, measuresField } from "./measures-fields.ts";
+import { groupStatusField } from "./shard-codec.ts";
 
 const ROLES: readonly NodeStatus["role"][] = ["follower", "candidate", "leader"];
 const CLUSTER_ID_BYTES = 32;

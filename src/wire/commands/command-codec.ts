@@ -7,12 +7,12 @@ import {
   type Operation,
   type RequestIdentity,
 } from "../../kv/command.ts";
-import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "../fields.ts";
-import { encodeOperation, readOperation } from "./operation-codec.ts";
-import { decodeBytes, encodeBody } from "../payload.ts";
 import { readPlainBatch, readPlainPut, writePlainPut } from "../fast-path/plain-commands.ts";
 import { PlainReader } from "../fast-path/plain-reader.ts";
+import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "../fields.ts";
+import { decodeBytes, encodeBody } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
+import { encodeOperation, readOperation } from "./operation-codec.ts";
 
 /** Encodes a command as it is sent and stored. A retry must send the same bytes, because their hash identifies it. */
 export function encodeCommand(identity: RequestIdentity, operation: Operation): Uint8Array {

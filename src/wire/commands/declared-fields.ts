@@ -1,9 +1,9 @@
 import type protobuf from "protobufjs/minimal.js";
 import { assert } from "../../base/assert.ts";
 import type { Fields } from "../../kv/arguments/fields.ts";
-import { CODECS, type Codec } from "./field-codecs.ts";
 import { refuseCrowded } from "../fields.ts";
 import type { Scalar } from "../scalars.ts";
+import { CODECS, type Codec } from "./field-codecs.ts";
 
 interface Placed {
   readonly name: string;

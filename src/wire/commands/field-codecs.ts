@@ -1,13 +1,12 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
+import { ROLES } from "../../kv/access/principal.ts";
 import type { FieldTypes } from "../../kv/arguments/fields.ts";
 import type { Condition, Extent } from "../../kv/arguments/operation-parts.ts";
-import { ROLES } from "../../kv/access/principal.ts";
-import { changeBody, changeField } from "./change-fields.ts";
-import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
 import { lifetimeBody, lifetimeField, ownerField } from "../clients/lease-fields.ts";
 import { principalIdField } from "../clients/principal-fields.ts";
 import { recordField } from "../clients/record-fields.ts";
+import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
 import {
   BOOL,
   BYTES,
@@ -21,6 +20,7 @@ import {
   UINT32,
 } from "../scalars.ts";
 import { kvd } from "../schema.generated.js";
+import { changeBody, changeField } from "./change-fields.ts";
 import { answerBody, answerField, compareBody, compareField, stepBody, stepField } from "./txn-fields.ts";
 
 /** Sends a field as one or more scalars with consecutive numbers. */

@@ -2,9 +2,9 @@ import type protobuf from "protobufjs/minimal.js";
 import { assert } from "../../base/assert.ts";
 import type { Operation } from "../../kv/command.ts";
 import { OPERATIONS } from "../../kv/operations/all.ts";
-import { DeclaredFields } from "./declared-fields.ts";
 import { malformed } from "../fields.ts";
 import { encodePayload } from "../payload.ts";
+import { DeclaredFields } from "./declared-fields.ts";
 
 const CODECS = OPERATIONS.map(({ kind, type, fields, options }) => {
   return { kind, type, fields: new DeclaredFields(fields, options) };

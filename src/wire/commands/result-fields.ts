@@ -1,13 +1,13 @@
 import type protobuf from "protobufjs/minimal.js";
 import { assert } from "../../base/assert.ts";
-import type { Result } from "../../kv/command.ts";
 import { flag } from "../../kv/arguments/fields.ts";
+import type { Result } from "../../kv/command.ts";
 import { OPERATIONS } from "../../kv/operations/all.ts";
-import { DeclaredFields } from "./declared-fields.ts";
-import { countField, malformed } from "../fields.ts";
 import type { ReplyHead } from "../clients/reply-fields.ts";
+import { countField, malformed } from "../fields.ts";
 import type { ReplyBody } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";
+import { DeclaredFields } from "./declared-fields.ts";
 
 type ResultAnswer = Extract<ReplyBody, { kind: "result" }>;
 

@@ -2,12 +2,12 @@ import { copyBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { put } from "../../kv/operations/put.ts";
 import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/freshness-fields.ts";
-import { decodeBytes, encodeBody, MESSAGE_TYPE } from "../payload.ts";
-import { PlainReader } from "./plain-reader.ts";
-import { PLAIN_WRITER } from "./plain-writer.ts";
 import { withHead } from "../clients/reply-fields.ts";
+import { decodeBytes, encodeBody, MESSAGE_TYPE } from "../payload.ts";
 import type { Freshness, Reply, ReplyBody } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";
+import { PlainReader } from "./plain-reader.ts";
+import { PLAIN_WRITER } from "./plain-writer.ts";
 
 // The usual answers to a put and to a linearizable or stale get. Both directions return undefined for anything else.
 

@@ -1,9 +1,9 @@
 import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/freshness-fields.ts";
+import { LINEARIZABLE, STALE } from "../clients/shard-codec.ts";
 import { MESSAGE_TYPE } from "../payload.ts";
+import type { Request } from "../request-messages.ts";
 import { PlainReader } from "./plain-reader.ts";
 import { PLAIN_WRITER } from "./plain-writer.ts";
-import type { Request } from "../request-messages.ts";
-import { LINEARIZABLE, STALE } from "../clients/shard-codec.ts";
 
 // A client's own change, and a linearizable or stale get without options. Both functions return undefined for anything else.
 

@@ -14,10 +14,10 @@ import {
   slotField,
   textField,
 } from "../fields.ts";
-import type { Hello, HelloReply, PeerHello, RefusalCode } from "./hello-messages.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX, presentHint } from "../leader-hint.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
+import type { Hello, HelloReply, PeerHello, RefusalCode } from "./hello-messages.ts";
 
 const CLUSTER_ID_BYTES = 32;
 const INCARNATION_BYTES = 16;

@@ -10,8 +10,8 @@ import type {
 import type { Value } from "../../paxos/value.ts";
 import { countField, malformed, slotField } from "../fields.ts";
 import { encodePayload, MESSAGE_TYPE } from "../payload.ts";
-import { type Received, received } from "./received.ts";
 import { kvd } from "../schema.generated.js";
+import { type Received, received } from "./received.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
 export function encodeFetch(group: GroupId, { from }: FetchMessage): Uint8Array {

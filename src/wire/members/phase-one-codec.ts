@@ -21,8 +21,8 @@ import {
   wordNumber,
 } from "../fields.ts";
 import { encodePayload, MESSAGE_TYPE } from "../payload.ts";
-import { type Received, received } from "./received.ts";
 import { kvd } from "../schema.generated.js";
+import { type Received, received } from "./received.ts";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
 const REPORT_KINDS: readonly SlotReport["kind"][] = ["accepted", "chosen", "damaged"];

@@ -10,9 +10,9 @@ import type {
 } from "../../paxos/messages.ts";
 import { amountField, countField, malformed, positiveField, slotField, usedBallotField } from "../fields.ts";
 import { encodePayload, MESSAGE_TYPE } from "../payload.ts";
+import { kvd } from "../schema.generated.js";
 import type { Piggyback } from "./received.ts";
 import { type Received, received, stateBody, stateField } from "./received.ts";
-import { kvd } from "../schema.generated.js";
 import { valueField, valueKindNumber } from "./value-codec.ts";
 
 export function encodeAccept(group: GroupId, { ballot, slot, chosen, value }: AcceptMessage): Uint8Array {

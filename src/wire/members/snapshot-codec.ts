@@ -2,7 +2,15 @@ import type protobuf from "protobufjs/minimal.js";
 import { unreachable } from "../../base/assert.ts";
 import type { GroupId, Slot } from "../../base/ids.ts";
 import { CHUNK_BYTES_MAX, SNAPSHOT_HASH_BYTES } from "../../base/limits.ts";
-import { bytesField, groupField, malformed, sizedField, slotField, wordField, wordNumber } from "../fields.ts";
+import {
+  bytesField,
+  groupField,
+  malformed,
+  sizedField,
+  slotField,
+  wordField,
+  wordNumber,
+} from "../fields.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
 

@@ -8,8 +8,8 @@ import { GROUP_ZERO, slot } from "../../../src/base/ids.ts";
 import { KVD } from "../../../src/cli/kvd.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
 import { freePorts } from "../../../src/dev/ports.ts";
-import { LmdbEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
 import { entryKey, LOG_TABLES } from "../../../src/storage/format/schema.ts";
+import { LmdbEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
 import { FakeTerminal } from "../fake-terminal.ts";
 import { makeLeft, puts } from "../left-directory.ts";
 

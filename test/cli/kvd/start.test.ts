@@ -5,14 +5,14 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { clusterCommand } from "../../../src/cli/kvadm/verbs/cluster.ts";
+import { devCommand } from "../../../src/cli/kvadm/verbs/dev.ts";
 import { KVADM } from "../../../src/cli/kvadm.ts";
+import { initCommand } from "../../../src/cli/kvd/init.ts";
+import { startCommand } from "../../../src/cli/kvd/start.ts";
 import { KVD as KVD_PROGRAM } from "../../../src/cli/kvd.ts";
 import { runProgram } from "../../../src/cli/shared/program/program.ts";
 import { newClusterSecrets } from "../../../src/cli/shared/settings/cluster-secrets.ts";
-import { clusterCommand } from "../../../src/cli/kvadm/verbs/cluster.ts";
-import { devCommand } from "../../../src/cli/kvadm/verbs/dev.ts";
-import { initCommand } from "../../../src/cli/kvd/init.ts";
-import { startCommand } from "../../../src/cli/kvd/start.ts";
 import { openClient } from "../../../src/client/open.ts";
 import { freePorts } from "../../../src/dev/ports.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";

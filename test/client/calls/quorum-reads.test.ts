@@ -2,9 +2,7 @@ import t from "tap";
 import { present } from "../../../src/base/assert.ts";
 import { slot } from "../../../src/base/ids.ts";
 import type { CallOptions } from "../../../src/client/calls/call.ts";
-import { Client } from "../../../src/client/client.ts";
 import { Directory } from "../../../src/client/calls/directory.ts";
-import type { ClientOptions } from "../../../src/client/options.ts";
 import {
   GETS_MIN,
   PAUSE_MS,
@@ -12,6 +10,8 @@ import {
   QuorumReads,
   UNDER_WAY_MAX,
 } from "../../../src/client/calls/quorum-reads.ts";
+import { Client } from "../../../src/client/client.ts";
+import type { ClientOptions } from "../../../src/client/options.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../../src/lab/world/simulated-network.ts";
 import { PLACE_MS, READERS_MAX } from "../../../src/node/requests/standings.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
-import { SharedSurvey } from "../../../src/daemon/console/shared-survey.ts";
 import type { Client } from "../../../src/client/client.ts";
+import { SharedSurvey } from "../../../src/daemon/console/shared-survey.ts";
 import { threeNodes } from "../../client/world.ts";
 
 t.test("viewers share one survey, and no client outlives its use", async (t) => {

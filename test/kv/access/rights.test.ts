@@ -1,9 +1,15 @@
 import fc from "fast-check";
 import t from "tap";
-import { declarationOf, type Operation } from "../../../src/kv/command.ts";
 import { keyAccess } from "../../../src/kv/access/key-access.ts";
 import { ROLES } from "../../../src/kv/access/principal.ts";
-import { adminRefusal, keyRefusal, narrowed, operationRefusal, type Rights } from "../../../src/kv/access/rights.ts";
+import {
+  adminRefusal,
+  keyRefusal,
+  narrowed,
+  operationRefusal,
+  type Rights,
+} from "../../../src/kv/access/rights.ts";
+import { declarationOf, type Operation } from "../../../src/kv/command.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";

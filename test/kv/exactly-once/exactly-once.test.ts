@@ -3,9 +3,9 @@ import fc from "fast-check";
 import t from "tap";
 import type { Slot } from "../../../src/base/ids.ts";
 import { Machine } from "../../../src/kv/machine.ts";
-import type { CommandOutcome } from "../../../src/kv/outcome.ts";
 import { Overlay } from "../../../src/kv/memtable/overlay.ts";
 import { sliceRows } from "../../../src/kv/memtable/slice.ts";
+import type { CommandOutcome } from "../../../src/kv/outcome.ts";
 import { Bench, code } from "../test-bench.ts";
 import { batch, command, del, put, TestState, testCrypto, text } from "../test-state.ts";
 

@@ -13,12 +13,12 @@ import {
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../src/base/limits.ts";
 import { encodeBindings } from "../../../src/kv/bindings.ts";
 import type { Batch, Operation } from "../../../src/kv/command.ts";
-import { keyHash } from "../../../src/kv/memtable/key-index.ts";
 import { Machine } from "../../../src/kv/machine.ts";
+import { keyHash } from "../../../src/kv/memtable/key-index.ts";
 import { Overlay } from "../../../src/kv/memtable/overlay.ts";
+import { sliceRows } from "../../../src/kv/memtable/slice.ts";
 import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { ALL_SHARDS, shardBit, shardOf } from "../../../src/kv/shards/shard.ts";
-import { sliceRows } from "../../../src/kv/memtable/slice.ts";
 import { StateHash } from "../../../src/kv/state-hash.ts";
 import { decodeBatch, encodeBatch, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
 import { scanPlainPuts } from "../../../src/wire/fast-path/plain-commands.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
-import type { Operation } from "../../../src/kv/command.ts";
 import type { Fence } from "../../../src/kv/arguments/operation-parts.ts";
+import type { Operation } from "../../../src/kv/command.ts";
 import { Asker, asRepeat, code } from "../test-bench.ts";
 import { del, delRange, modify, put, putAll, text, txn } from "../test-state.ts";
 

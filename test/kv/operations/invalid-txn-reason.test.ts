@@ -1,6 +1,6 @@
 import t from "tap";
-import type { OperationOf } from "../../../src/kv/command.ts";
 import type { TxnStep } from "../../../src/kv/arguments/operation-parts.ts";
+import type { OperationOf } from "../../../src/kv/command.ts";
 import { invalidTxnReason } from "../../../src/kv/operations/invalid-txn-reason.ts";
 import { text, txn } from "../test-state.ts";
 

@@ -2,15 +2,21 @@ import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import type { Slot } from "../../../src/base/ids.ts";
+import { ROLES } from "../../../src/kv/access/principal.ts";
+import type {
+  Change,
+  Compare,
+  Condition,
+  Lifetime,
+  TxnStep,
+} from "../../../src/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../src/kv/command.ts";
 import type { EventReader, KeyEvent } from "../../../src/kv/history/event.ts";
 import { EventHistory } from "../../../src/kv/history/event-history.ts";
 import { invalidReason } from "../../../src/kv/invalid-reason.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
 import { Machine } from "../../../src/kv/machine.ts";
-import type { Change, Compare, Condition, Lifetime, TxnStep } from "../../../src/kv/arguments/operation-parts.ts";
 import { Overlay } from "../../../src/kv/memtable/overlay.ts";
-import { ROLES } from "../../../src/kv/access/principal.ts";
 import { sliceRows } from "../../../src/kv/memtable/slice.ts";
 import { executionKey, Model } from "../../../src/lab/oracles/reference/model.ts";
 import { changesOf } from "../recorded.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
-import type { Operation } from "../../../src/kv/command.ts";
 import type { Condition } from "../../../src/kv/arguments/operation-parts.ts";
+import type { Operation } from "../../../src/kv/command.ts";
 import { Asker, asRepeat, code } from "../test-bench.ts";
 import { command, put, text } from "../test-state.ts";
 

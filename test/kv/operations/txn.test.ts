@@ -1,6 +1,6 @@
 import t from "tap";
-import type { KeyRecord } from "../../../src/kv/key-record.ts";
 import type { TxnStep } from "../../../src/kv/arguments/operation-parts.ts";
+import type { KeyRecord } from "../../../src/kv/key-record.ts";
 import { Asker, asRepeat, code } from "../test-bench.ts";
 import { put, putAll, text, txn } from "../test-state.ts";
 

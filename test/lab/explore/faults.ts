@@ -52,7 +52,11 @@ export const KNOWN_FAULTS: readonly KnownFault[] = [
     scenario: "damage",
     rules: ["I7", "I1"],
     faults: [
-      fault("leader/phase-one.js", "this.isOwnPromiseDurable && !log.isDamaged(slot)", "this.isOwnPromiseDurable"),
+      fault(
+        "leader/phase-one.js",
+        "this.isOwnPromiseDurable && !log.isDamaged(slot)",
+        "this.isOwnPromiseDurable",
+      ),
     ],
   },
   {

@@ -1,8 +1,8 @@
 import t from "tap";
 import { compacted, type Failure, failure } from "../../../src/base/errors.ts";
 import { slot } from "../../../src/base/ids.ts";
-import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { checkHistory, checkPastRefusal } from "../../../src/lab/oracles/past-answers.ts";
+import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import type { EventItem, Reply } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";
 import { batch, command, del, put, text } from "../../kv/test-state.ts";

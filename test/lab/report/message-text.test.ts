@@ -5,9 +5,9 @@ import { GROUP_ZERO, nodeId } from "../../../src/base/ids.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { messageText, slotsText } from "../../../src/lab/report/message-text.ts";
 import { part } from "../../../src/lab/report/record-fields.ts";
+import type { Message } from "../../../src/paxos/messages.ts";
 import { recordStep } from "../../../src/recorder/step-record.ts";
 import type { Json, JsonObject } from "../../../src/recorder/trace-line.ts";
-import type { Message } from "../../../src/paxos/messages.ts";
 import { step } from "../../recorder/steps.ts";
 import { message } from "../../wire/message-arbitraries.ts";
 

@@ -1,8 +1,8 @@
 import { present } from "../../../src/base/assert.ts";
 import { KvdError } from "../../../src/base/errors.ts";
 import type { Address } from "../../../src/base/seams.ts";
-import { Client } from "../../../src/client/client.ts";
 import type { LinksDeps } from "../../../src/client/calls/links.ts";
+import { Client } from "../../../src/client/client.ts";
 import { keysOf, newToken, type Token, verifierOf } from "../../../src/io/principal-token.ts";
 import { settledPromises } from "../../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";

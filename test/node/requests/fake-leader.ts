@@ -1,7 +1,7 @@
 import { nodeId } from "../../../src/base/ids.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
-import type { ChangeRefusal } from "../../../src/paxos/membership/change-refusal.ts";
 import type { Input, ReplicaView } from "../../../src/paxos/effects.ts";
+import type { ChangeRefusal } from "../../../src/paxos/membership/change-refusal.ts";
 import type { Membership } from "../../../src/paxos/membership/membership.ts";
 
 /** A group whose membership changes when the test says so. */

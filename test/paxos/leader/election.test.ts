@@ -6,8 +6,8 @@ import {
   ELECTION_TIMEOUT_MS_MIN,
 } from "../../../src/base/limits.ts";
 import { Election } from "../../../src/paxos/leader/election.ts";
-import type { HeartbeatMessage, PreVoteMessage } from "../../../src/paxos/messages.ts";
 import { QuorumSystem } from "../../../src/paxos/membership/quorum.ts";
+import type { HeartbeatMessage, PreVoteMessage } from "../../../src/paxos/messages.ts";
 import { Bench, b, membershipOf, messagesOf, n, SeededRandom, s } from "../fixtures.ts";
 
 function election(count = 3, seed = 1): Election {

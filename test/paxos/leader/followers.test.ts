@@ -1,8 +1,8 @@
 import t from "tap";
 import { ELECTION_TIMEOUT_MS_MIN, HEARTBEAT_MS } from "../../../src/base/limits.ts";
 import { Followers } from "../../../src/paxos/leader/followers.ts";
-import type { Progress } from "../../../src/paxos/messages.ts";
 import { QuorumSystem } from "../../../src/paxos/membership/quorum.ts";
+import type { Progress } from "../../../src/paxos/messages.ts";
 import { membershipOf, n, s } from "../fixtures.ts";
 
 const THREE = new QuorumSystem(membershipOf(3));

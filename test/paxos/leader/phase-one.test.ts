@@ -1,9 +1,9 @@
 import t from "tap";
+import { PhaseOne } from "../../../src/paxos/leader/phase-one.ts";
 import { Log } from "../../../src/paxos/log/log.ts";
 import type { LogEntry } from "../../../src/paxos/log/log-reader.ts";
-import type { PromiseMessage, SlotReport } from "../../../src/paxos/messages.ts";
-import { PhaseOne } from "../../../src/paxos/leader/phase-one.ts";
 import { QuorumSystem } from "../../../src/paxos/membership/quorum.ts";
+import type { PromiseMessage, SlotReport } from "../../../src/paxos/messages.ts";
 import { b, batch, entryOf, FRESH_LOG, membershipOf, n, s, textOf } from "../fixtures.ts";
 
 const BALLOT = b(9, 1);

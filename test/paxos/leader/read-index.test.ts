@@ -1,7 +1,7 @@
 import t from "tap";
 import { ELECTION_TIMEOUT_MS_MAX } from "../../../src/base/limits.ts";
-import { Outbox } from "../../../src/paxos/outbox.ts";
 import { type LeaderPosition, ReadIndex } from "../../../src/paxos/leader/read-index.ts";
+import { Outbox } from "../../../src/paxos/outbox.ts";
 import { n, s } from "../fixtures.ts";
 
 class Position implements LeaderPosition {

@@ -1,8 +1,8 @@
 import t from "tap";
 import { NOBODY } from "../../../src/base/ids.ts";
 import type { Effects } from "../../../src/paxos/effects.ts";
-import { Outbox } from "../../../src/paxos/outbox.ts";
 import { RemoteRead } from "../../../src/paxos/leader/remote-read.ts";
+import { Outbox } from "../../../src/paxos/outbox.ts";
 import { messagesOf, n, s } from "../fixtures.ts";
 
 function idOf(effects: Effects): number {

@@ -1,8 +1,8 @@
 import t from "tap";
 import { Log } from "../../../src/paxos/log/log.ts";
 import type { LogTailBounds } from "../../../src/paxos/log/log-tail.ts";
-import { Outbox } from "../../../src/paxos/outbox.ts";
 import { Truncation } from "../../../src/paxos/log/truncation.ts";
+import { Outbox } from "../../../src/paxos/outbox.ts";
 import { FRESH_LOG, s } from "../fixtures.ts";
 
 const EVERYTHING = { slots: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import t from "tap";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
+import { eventKey } from "../../../src/storage/format/schema.ts";
 import { createEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
 import { readAhead } from "../../../src/storage/lmdb/lmdb-read-ahead.ts";
-import { eventKey } from "../../../src/storage/format/schema.ts";
 import { scratch } from "../scratch.ts";
 
 const keyAt = (revision: number) => eventKey(GROUP_ZERO, revision, 0);

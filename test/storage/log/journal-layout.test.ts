@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import t from "tap";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
+import type { RowOperation } from "../../../src/storage/format/record.ts";
+import { isSoundRecord, RECORD_TYPE } from "../../../src/storage/format/record.ts";
 import {
   BLOCK_SECTORS,
   commitSectors,
@@ -9,8 +11,6 @@ import {
   RING_SECTORS,
   SECTOR_BYTES,
 } from "../../../src/storage/log/journal-layout.ts";
-import type { RowOperation } from "../../../src/storage/format/record.ts";
-import { isSoundRecord, RECORD_TYPE } from "../../../src/storage/format/record.ts";
 import { crypto } from "../../contract/storage-fixture.ts";
 import { CHECKSUMS, MemoryRing, rowOf } from "../memory-ring.ts";
 

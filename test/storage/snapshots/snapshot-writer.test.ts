@@ -1,8 +1,8 @@
 import t from "tap";
 import { EMPTY_BYTES } from "../../../src/base/bytes.ts";
-import { emptyState } from "../../../src/storage/state/founding-state.ts";
 import { cutChunks } from "../../../src/storage/format/snapshot-chunks.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot-writer.ts";
+import { emptyState } from "../../../src/storage/state/founding-state.ts";
 import { crypto, IDENTITY, stillTimers } from "../../contract/storage-fixture.ts";
 
 const STEP_BYTES = 100_000;

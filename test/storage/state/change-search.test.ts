@@ -2,8 +2,8 @@ import t from "tap";
 import { compareBytes } from "../../../src/base/bytes.ts";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
 import { cutEvents } from "../../../src/kv/history/event-rows.ts";
-import { ChangeSearch } from "../../../src/storage/state/change-search.ts";
 import { stateOperation } from "../../../src/storage/format/state-operation.ts";
+import { ChangeSearch } from "../../../src/storage/state/change-search.ts";
 import { crypto, pattern } from "../../contract/storage-fixture.ts";
 import { text } from "../../kv/test-state.ts";
 

@@ -8,8 +8,8 @@ import {
 import { FragmentSender } from "../../../src/transport/delivery/fragment-sender.ts";
 import { Outgoing } from "../../../src/transport/delivery/outgoing.ts";
 import { PART_ABANDON, SentPacket } from "../../../src/transport/delivery/retransmit.ts";
-import type { Urgency } from "../../../src/transport/service.ts";
 import { WithdrawMarks } from "../../../src/transport/delivery/withdraw-marks.ts";
+import type { Urgency } from "../../../src/transport/service.ts";
 
 class Bench {
   readonly marks = new WithdrawMarks();

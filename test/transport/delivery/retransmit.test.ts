@@ -1,7 +1,7 @@
 import t from "tap";
-import { AckBlock, AckRanges } from "../../../src/transport/packets/ack-ranges.ts";
 import { Outgoing } from "../../../src/transport/delivery/outgoing.ts";
 import { SentPacket, SentPackets } from "../../../src/transport/delivery/retransmit.ts";
+import { AckBlock, AckRanges } from "../../../src/transport/packets/ack-ranges.ts";
 
 function block(...numbers: number[]): AckBlock {
   const ranges = new AckRanges();

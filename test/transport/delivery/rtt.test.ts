@@ -1,5 +1,10 @@
 import t from "tap";
-import { ACK_DELAY_MS_MAX, PROBE_MS_MAX, PROBE_MS_MIN, RttEstimator } from "../../../src/transport/delivery/rtt.ts";
+import {
+  ACK_DELAY_MS_MAX,
+  PROBE_MS_MAX,
+  PROBE_MS_MIN,
+  RttEstimator,
+} from "../../../src/transport/delivery/rtt.ts";
 
 t.test("the first sample counts whole, later ones by an eighth", async (t) => {
   const rtt = new RttEstimator();

@@ -7,7 +7,11 @@ import {
   refusalGreeting,
   writeGreeting,
 } from "../../../src/transport/handshake/handshake.ts";
-import { openPlain, PLAIN_BODY_BYTES_MAX, receivePlain } from "../../../src/transport/handshake/plain-handshake.ts";
+import {
+  openPlain,
+  PLAIN_BODY_BYTES_MAX,
+  receivePlain,
+} from "../../../src/transport/handshake/plain-handshake.ts";
 import { ChecksumProtection } from "../../../src/transport/packets/protection.ts";
 import { SeededRandom } from "../lossy-world.ts";
 

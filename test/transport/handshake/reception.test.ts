@@ -3,8 +3,8 @@ import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { Endpoint } from "../../../src/transport/endpoint.ts";
 import { hintText } from "../../../src/transport/handshake/hint.ts";
 import type { Credentials, Keyring } from "../../../src/transport/handshake/keyring.ts";
-import { ChecksumProtection } from "../../../src/transport/packets/protection.ts";
 import { HALF_OPEN_CALM } from "../../../src/transport/handshake/reception.ts";
+import { ChecksumProtection } from "../../../src/transport/packets/protection.ts";
 import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "../encrypted-endpoint.ts";
 import { type Host, LossyWorld } from "../lossy-world.ts";
 

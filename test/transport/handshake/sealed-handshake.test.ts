@@ -1,15 +1,20 @@
 import t from "tap";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
-import { KEY_LIFETIME } from "../../../src/transport/packets/cipher-protection.ts";
-import { type Answer, type Arrival, type Reply, refusalGreeting } from "../../../src/transport/handshake/handshake.ts";
+import {
+  type Answer,
+  type Arrival,
+  type Reply,
+  refusalGreeting,
+} from "../../../src/transport/handshake/handshake.ts";
 import type { Credentials, Keyring } from "../../../src/transport/handshake/keyring.ts";
-import { ChecksumProtection } from "../../../src/transport/packets/protection.ts";
 import {
   checkSealed,
   openSealed,
   readSealed,
   type SealedHello,
 } from "../../../src/transport/handshake/sealed-handshake.ts";
+import { KEY_LIFETIME } from "../../../src/transport/packets/cipher-protection.ts";
+import { ChecksumProtection } from "../../../src/transport/packets/protection.ts";
 import { encrypted, KEYRING, MEMBER, PRINCIPAL } from "../encrypted-endpoint.ts";
 import { indexOf, LossyWorld, numbered, SeededRandom } from "../lossy-world.ts";
 

@@ -1,5 +1,10 @@
 import t from "tap";
-import { ACK_BLOCK_BYTES_MAX, ACK_RANGES_MAX, AckBlock, AckRanges } from "../../../src/transport/packets/ack-ranges.ts";
+import {
+  ACK_BLOCK_BYTES_MAX,
+  ACK_RANGES_MAX,
+  AckBlock,
+  AckRanges,
+} from "../../../src/transport/packets/ack-ranges.ts";
 import { SeededRandom } from "../lossy-world.ts";
 
 function roundTrip(ranges: AckRanges, delayMs = 0): { block: AckBlock; numbers: number[] } {

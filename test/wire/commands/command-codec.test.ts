@@ -4,7 +4,12 @@ import fc from "fast-check";
 import t from "tap";
 import { BALLOT_ZERO } from "../../../src/base/ids.ts";
 import type { Operation, RequestIdentity } from "../../../src/kv/command.ts";
-import { decodeBatch, decodeCommand, encodeBatch, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
+import {
+  decodeBatch,
+  decodeCommand,
+  encodeBatch,
+  encodeCommand,
+} from "../../../src/wire/commands/command-codec.ts";
 import { amount, count, identity } from "../arbitraries.ts";
 import { survivesDamage } from "../hostile-bytes.ts";
 import { operation } from "../operation-arbitraries.ts";

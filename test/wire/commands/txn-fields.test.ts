@@ -1,10 +1,10 @@
 import { deepStrictEqual } from "node:assert/strict";
 import t from "tap";
-import type { OperationOf } from "../../../src/kv/command.ts";
 import type { Compare, TxnStep } from "../../../src/kv/arguments/operation-parts.ts";
+import type { OperationOf } from "../../../src/kv/command.ts";
 import { encodeOperation, readOperation } from "../../../src/wire/commands/operation-codec.ts";
-import { decodeBytes } from "../../../src/wire/payload.ts";
 import { compareField } from "../../../src/wire/commands/txn-fields.ts";
+import { decodeBytes } from "../../../src/wire/payload.ts";
 
 const KEY = Uint8Array.of(1);
 const txn = (parts: Partial<OperationOf<"txn">>): OperationOf<"txn"> => ({

@@ -10,6 +10,7 @@ import {
   encodeReply,
   encodeRequest,
 } from "../../../src/wire/client-codec.ts";
+import { LINEARIZABLE, routedPayload, STALE } from "../../../src/wire/clients/shard-codec.ts";
 import {
   decodeBatch,
   decodeCommand,
@@ -23,10 +24,20 @@ import { readPlainRequest, writePlainRequest } from "../../../src/wire/fast-path
 import type { Reply } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";
 import { declarationOf } from "../../../src/wire/requests.ts";
-import { LINEARIZABLE, routedPayload, STALE } from "../../../src/wire/clients/shard-codec.ts";
 import { bal } from "../../contract/storage-fixture.ts";
 import { del, put } from "../../kv/test-state.ts";
-import { count, hint, identity, name, positive, record, reply, request, shape, slot } from "../arbitraries.ts";
+import {
+  count,
+  hint,
+  identity,
+  name,
+  positive,
+  record,
+  reply,
+  request,
+  shape,
+  slot,
+} from "../arbitraries.ts";
 
 /** A field that no version knows. It leaves the bytes behind it to the general decoder. */
 const UNKNOWN = Uint8Array.of(15 * 8, 0);

@@ -2,7 +2,12 @@ import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
 import type { NodeId } from "../../../src/base/ids.ts";
-import { decodeHello, decodeHelloReply, encodeHello, encodeHelloReply } from "../../../src/wire/members/hello-codec.ts";
+import {
+  decodeHello,
+  decodeHelloReply,
+  encodeHello,
+  encodeHelloReply,
+} from "../../../src/wire/members/hello-codec.ts";
 import type { PeerHello } from "../../../src/wire/members/hello-messages.ts";
 import { payloadKind } from "../../../src/wire/payload.ts";
 import { hello, helloReply } from "../hello-arbitraries.ts";

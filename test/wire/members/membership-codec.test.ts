@@ -3,7 +3,11 @@ import fc from "fast-check";
 import t from "tap";
 import type { NodeId } from "../../../src/base/ids.ts";
 import type { Member, Membership } from "../../../src/paxos/membership/membership.ts";
-import { decodeMembership, encodeMembership, MEMBERSHIP_CODEC } from "../../../src/wire/members/membership-codec.ts";
+import {
+  decodeMembership,
+  encodeMembership,
+  MEMBERSHIP_CODEC,
+} from "../../../src/wire/members/membership-codec.ts";
 import { bytes, shape } from "../arbitraries.ts";
 import { survivesDamage } from "../hostile-bytes.ts";
 

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import t from "tap";
 import type { GroupId, Slot } from "../../../src/base/ids.ts";
-import { payloadKind } from "../../../src/wire/payload.ts";
 import {
   decodeSnapshotMessage,
   encodeSnapshotMessage,
   type SnapshotMessage,
 } from "../../../src/wire/members/snapshot-codec.ts";
+import { payloadKind } from "../../../src/wire/payload.ts";
 import { survivesDamage } from "../hostile-bytes.ts";
 
 const GROUP = 0 as GroupId;

@@ -1,6 +1,7 @@
 import { copyBytes } from "../../../base/bytes.ts";
 import { BALLOT_ZERO } from "../../../base/ids.ts";
 import { CIPHERS, type Crypto, TAG_BYTES } from "../../../base/seams.ts";
+import { hintText } from "../../../transport/handshake/hint.ts";
 import { AckBlock } from "../../../transport/packets/ack-ranges.ts";
 import { CipherProtection, KEY_LIFETIME } from "../../../transport/packets/cipher-protection.ts";
 import {
@@ -11,7 +12,6 @@ import {
   readFragmentPlace,
   WHOLE_OFFSET,
 } from "../../../transport/packets/frame.ts";
-import { hintText } from "../../../transport/handshake/hint.ts";
 import {
   MAGIC_BITS,
   numberOf,
@@ -23,8 +23,8 @@ import {
   receiverOf,
 } from "../../../transport/packets/packet.ts";
 import { decodeRequest } from "../../../wire/client-codec.ts";
-import { MESSAGE_TYPE } from "../../../wire/payload.ts";
 import { decodeRest } from "../../../wire/clients/shard-codec.ts";
+import { MESSAGE_TYPE } from "../../../wire/payload.ts";
 
 const TYPE_NAMES = new Map(Object.entries(PACKET_TYPE).map(([name, type]) => [type as number, name]));
 const MESSAGE_NAMES = new Map(Object.entries(MESSAGE_TYPE).map(([name, type]) => [type as number, name]));

@@ -1,8 +1,8 @@
 import { assert } from "../../../base/assert.ts";
 import { offsetSlot, type Slot, slot } from "../../../base/ids.ts";
+import { type Reach, Salvage } from "../../../paxos/log/salvage.ts";
 import type { Member, Membership } from "../../../paxos/membership/membership.ts";
 import { isStep } from "../../../paxos/membership/membership-step.ts";
-import { type Reach, Salvage } from "../../../paxos/log/salvage.ts";
 import { decodeBatch } from "../../../wire/commands/command-codec.ts";
 import { MEMBERSHIP_CODEC } from "../../../wire/members/membership-codec.ts";
 import type { Base, StoppedNode } from "./stopped-nodes.ts";

@@ -3,13 +3,13 @@ import type { Capture } from "../../../recorder/capture.ts";
 import { readCapture } from "../../shared/capture/capture-file.ts";
 import { captureFor, captureOptions } from "../../shared/capture/capture-options.ts";
 import { coveredMs, missingNotes } from "../../shared/capture/coverage.ts";
-import { checkHistory, type HistoryVerdict, type RecordedCall } from "../diagnosis/history-check.ts";
-import { drawing } from "../diagnosis/history-drawing.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { showDuration } from "../../shared/syntax/duration.ts";
+import { checkHistory, type HistoryVerdict, type RecordedCall } from "../diagnosis/history-check.ts";
+import { drawing } from "../diagnosis/history-drawing.ts";
 
 const LAST = "5m";
 /** The leader's lease assumes the same bound for a clock. */

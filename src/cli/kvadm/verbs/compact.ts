@@ -20,8 +20,8 @@ import { printResult, tableText } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
-import { askNamedGroup } from "../shards/group-option.ts";
 import { parseDuration } from "../../shared/syntax/duration.ts";
+import { askNamedGroup } from "../shards/group-option.ts";
 
 /** Applied slots take a few seconds to become durable, and a single node writes a snapshot first. */
 const TIMEOUT_MS = 30_000;

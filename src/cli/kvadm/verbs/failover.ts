@@ -2,7 +2,6 @@ import { unreachable } from "../../../base/assert.ts";
 import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
 import type { Operator } from "../../../client/operator.ts";
-import { lookAtReach } from "../members/member-reach.ts";
 import { leaderOf, outageOf, type Surveyed, votersOf } from "../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
@@ -10,6 +9,7 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { print, printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
+import { lookAtReach } from "../members/member-reach.ts";
 import { askNamedGroup, GROUP_OPTION, groupOption } from "../shards/group-option.ts";
 
 /** `kvadm failover [--to NODE]`: the leader hands over, without an election's pause. */

@@ -1,5 +1,4 @@
 import { KvdError } from "../../../base/errors.ts";
-import { diskFindings, measureDisk } from "../diagnosis/disk-probe.ts";
 import { type ClusterProbe, endpointFindings, probeCluster } from "../../shared/monitor/cluster-probe.ts";
 import { diagnose, doctorText, type Finding, worstFirst } from "../../shared/monitor/findings.ts";
 import { groupFindings } from "../../shared/monitor/group-findings.ts";
@@ -14,6 +13,7 @@ import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
 import { columnsOf, formatTable } from "../../shared/terminal/table.ts";
+import { diskFindings, measureDisk } from "../diagnosis/disk-probe.ts";
 
 /** `kvadm health`: status 7 if there is any finding. */
 export const healthCommand: Command = {

@@ -17,7 +17,15 @@ import {
   readSnapshotsOffline,
   readStateOffline,
 } from "../../../storage/offline/offline-state.ts";
+import { groupName } from "../../shared/monitor/group-survey.ts";
+import { formatBytes } from "../../shared/monitor/status-table.ts";
+import type { Command, Run } from "../../shared/program/command.ts";
 import { dataDirectoryProblem } from "../../shared/program/data-directory-problem.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { tableText } from "../../shared/program/output.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
+import { titledText } from "../../shared/terminal/table.ts";
 import { type SlotLine, slotLine } from "../diagnosis/slot-lines.ts";
 import {
   snapshotFields,
@@ -26,15 +34,7 @@ import {
   stateLines,
   type TitledLine,
 } from "../diagnosis/state-lines.ts";
-import { groupName } from "../../shared/monitor/group-survey.ts";
-import { formatBytes } from "../../shared/monitor/status-table.ts";
-import type { Command, Run } from "../../shared/program/command.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { tableText } from "../../shared/program/output.ts";
-import { usageError } from "../../shared/program/program-error.ts";
-import type { Json, Result } from "../../shared/program/result.ts";
 import { GROUP_OPTION, groupOption } from "../shards/group-option.ts";
-import { titledText } from "../../shared/terminal/table.ts";
 
 const SLOTS_SHOWN = 20;
 

@@ -1,5 +1,11 @@
 import { toHex } from "../../../base/bytes.ts";
-import { leaderNameOf, leaderOf, memberNamed, surveyMembers, whyNoLeader } from "../../shared/monitor/survey.ts";
+import {
+  leaderNameOf,
+  leaderOf,
+  memberNamed,
+  surveyMembers,
+  whyNoLeader,
+} from "../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";

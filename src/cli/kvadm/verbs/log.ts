@@ -7,8 +7,8 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
-import { askNamedGroup, GROUP_OPTION } from "../shards/group-option.ts";
 import { formatTable } from "../../shared/terminal/table.ts";
+import { askNamedGroup, GROUP_OPTION } from "../shards/group-option.ts";
 
 const SLOTS_SHOWN = 20;
 const SLOTS_MAX = 100_000;

@@ -8,12 +8,6 @@ import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
 import type { Member } from "../../../paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../wire/member-messages.ts";
-import { changeMembers } from "../members/member-change.ts";
-import { type MemberResult, withGroupsOf } from "../members/member-groups.ts";
-import { knownMembers, memberLines, memberRows } from "../members/member-table.ts";
-import { memberNamed } from "../../shared/syntax/named-member.ts";
-import { awaitVote, memberOfView } from "../members/promotion-wait.ts";
-import { confirmHalfDone, type Replacement } from "../members/replacement.ts";
 import { hasMajority, outageOf, type Surveyed, surveyMembers } from "../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
@@ -26,6 +20,12 @@ import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { joinPlan, newKeyPair, nodeFileName } from "../../shared/settings/cluster-secrets.ts";
 import { formatNodeFile, type NodePlan, plannedMember } from "../../shared/settings/node-file.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../shared/syntax/member-address.ts";
+import { memberNamed } from "../../shared/syntax/named-member.ts";
+import { changeMembers } from "../members/member-change.ts";
+import { type MemberResult, withGroupsOf } from "../members/member-groups.ts";
+import { knownMembers, memberLines, memberRows } from "../members/member-table.ts";
+import { awaitVote, memberOfView } from "../members/promotion-wait.ts";
+import { confirmHalfDone, type Replacement } from "../members/replacement.ts";
 
 const DRY_RUN = { type: "boolean", describe: "only show what would change" } as const;
 const WAIT = {

@@ -1,13 +1,13 @@
-import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { parseKeyLog } from "../../../daemon/key-log.ts";
-import { datagramsOf } from "../diagnosis/capture.ts";
-import { PacketReader } from "../diagnosis/packet-lines.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { readBytes, textIn } from "../../shared/files/text-file.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { usageError } from "../../shared/program/program-error.ts";
+import { datagramsOf } from "../diagnosis/capture.ts";
+import { PacketReader } from "../diagnosis/packet-lines.ts";
 
 /** `kvadm net decode FILE`. */
 export const decodeCommand: Command = {

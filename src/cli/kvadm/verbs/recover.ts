@@ -9,6 +9,7 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { titledText } from "../../shared/terminal/table.ts";
 import { contradictionOf, nothingLeft, recoveryOf, writeFirst } from "../recovery/first-course.ts";
 import { writeJoined } from "../recovery/joined-snapshot.ts";
 import {
@@ -23,7 +24,6 @@ import { hasMap, planRecovery, type RecoveryPlan } from "../recovery/recovery-pl
 import { runJob, withScratch } from "../recovery/snapshot-job.ts";
 import { openStoppedNodes, type StoppedNode } from "../recovery/stopped-nodes.ts";
 import { showScope } from "../shards/shard-text.ts";
-import { titledText } from "../../shared/terminal/table.ts";
 
 /** `kvadm recover`: salvages a snapshot from a cluster that has permanently lost its majority. */
 export const recoverCommand: Command = {

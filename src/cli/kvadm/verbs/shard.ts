@@ -18,14 +18,14 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { tableText } from "../../shared/program/output.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../shared/session/data-options.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { columnsOf } from "../../shared/terminal/table.ts";
 import { EDIT_OPTIONS, editMap, type Layout, SIZE_OPTION, withGroupSize } from "../shards/map-edit.ts";
 import { jsonMove, moveProgress } from "../shards/moves.ts";
 import { cancelMoves, REPAIR_OPTIONS } from "../shards/repairs.ts";
 import { knownGroup, parseGroup, parseShards, showShards } from "../shards/shard-text.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { columnsOf } from "../../shared/terminal/table.ts";
-import { KEY_OPTIONS, keyBoundOf } from "../../shared/session/data-options.ts";
 
 /** `ls` counts requests for this long. */
 const SAMPLE_MS = 500;

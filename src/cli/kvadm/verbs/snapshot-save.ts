@@ -9,13 +9,13 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { timeoutOf, withClient } from "../../shared/session/session.ts";
+import { parseDuration } from "../../shared/syntax/duration.ts";
 import { fetchParts } from "../recovery/fetched-parts.ts";
 import { writeJoined } from "../recovery/joined-snapshot.ts";
 import { type Fetching, fetchSnapshot } from "../recovery/snapshot-fetch.ts";
 import { snapshotProblem } from "../recovery/snapshot-input.ts";
 import { runJob, type Sink, withScratch, writeSnapshot } from "../recovery/snapshot-job.ts";
-import { timeoutOf, withClient } from "../../shared/session/session.ts";
-import { parseDuration } from "../../shared/syntax/duration.ts";
 
 export const saveSnapshot: Command = {
   usage: "save <file>",

@@ -15,10 +15,10 @@ import { formatOf, printResult } from "../../shared/program/output.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { askNamedGroup, GROUP_OPTION } from "../shards/group-option.ts";
 import { canShowLive, type LiveSubject, showLive } from "../../shared/terminal/live-view.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
 import { columnsOf } from "../../shared/terminal/table.ts";
+import { askNamedGroup, GROUP_OPTION } from "../shards/group-option.ts";
 
 const WATCH_MS = 1_000;
 

@@ -4,8 +4,8 @@ import { withoutInvisibleEnds } from "../../../base/saved-text.ts";
 import { type Json, parseJson } from "../../../kv/arguments/json-text.ts";
 import type { ByteLine } from "../../shared/files/byte-lines.ts";
 import { lineText } from "../../shared/files/byte-lines.ts";
-import { ownFields, type RecordSource, type Warn } from "../import/foreign-fields.ts";
 import { usageError } from "../../shared/program/program-error.ts";
+import { ownFields, type RecordSource, type Warn } from "../import/foreign-fields.ts";
 import type { Entry } from "./entry.ts";
 
 /** A lone surrogate cannot be encoded as UTF-8. */

@@ -3,10 +3,10 @@ import { hasCode, KvdError } from "../../../base/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../../client/options.ts";
 import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/invalid-key-reason.ts";
-import type { Warn } from "../import/foreign-fields.ts";
 import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import type { Warn } from "../import/foreign-fields.ts";
 import type { Entry } from "./entry.ts";
 
 /** Outstanding puts: enough to fill the leader's batches, with bounded memory. */

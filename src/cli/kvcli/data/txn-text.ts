@@ -1,12 +1,12 @@
 import { durationMs } from "../../../base/duration.ts";
 import { TTL_MS_MAX, TTL_MS_MIN } from "../../../base/limits.ts";
-import type { LifetimeOptions } from "../../../client/options.ts";
 import type { TxnCompare, TxnDo, TxnRequest } from "../../../client/arguments/txn.ts";
+import type { LifetimeOptions } from "../../../client/options.ts";
 import { parseDecimal } from "../../../kv/arguments/decimal.ts";
 import type { Relation } from "../../../kv/arguments/operation-parts.ts";
 import { usageError } from "../../shared/program/program-error.ts";
-import { ScriptReader } from "./script-reader.ts";
 import { textOf } from "../../shared/syntax/word-bytes.ts";
+import { ScriptReader } from "./script-reader.ts";
 
 const HOUR_MS = 3_600_000;
 const RELATIONS: readonly Relation[] = ["!=", "=", "<", ">"];

@@ -1,6 +1,6 @@
+import { usageError } from "../../shared/program/program-error.ts";
 import type { Entry } from "../data/entry.ts";
 import { entryOfFields } from "../data/entry-lines.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { Warn } from "./foreign-fields.ts";
 
 const DELIMITERS = [",", ";", "\t", "|"];

@@ -1,7 +1,7 @@
 import { type Json, parseJson } from "../../../kv/arguments/json-text.ts";
+import { usageError } from "../../shared/program/program-error.ts";
 import type { Entry } from "../data/entry.ts";
 import { entryOfFields, entryOfJson } from "../data/entry-lines.ts";
-import { usageError } from "../../shared/program/program-error.ts";
 import type { RecordSource } from "./foreign-fields.ts";
 
 type JsonObject = Extract<Json, { kind: "object" }>;

@@ -1,11 +1,11 @@
 import { unreachable } from "../../../base/assert.ts";
-import type { Entry } from "../data/entry.ts";
-import { entryOfLine } from "../data/entry-lines.ts";
 import { byteLines, utf8Pieces } from "../../shared/files/byte-lines.ts";
 import { textIn } from "../../shared/files/text-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import { printable } from "../../shared/syntax/key-text.ts";
+import type { Entry } from "../data/entry.ts";
+import { entryOfLine } from "../data/entry-lines.ts";
 import { entriesOfCsv } from "./csv-entries.ts";
 import { entriesOfDocument } from "./document-entries.ts";
 import type { Warn } from "./foreign-fields.ts";

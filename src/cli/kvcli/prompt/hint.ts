@@ -1,7 +1,7 @@
 import type { Completable } from "../../shared/program/completion.ts";
-import { SCRIPT_WORDS } from "../../shared/words/script-words.ts";
 import { argumentsOf, placeOf } from "../../shared/words/line-place.ts";
 import { PROMPT_WORDS } from "../../shared/words/prompt-words.ts";
+import { SCRIPT_WORDS } from "../../shared/words/script-words.ts";
 
 /** The hint to show after the cursor, or an empty string. */
 export function hintOf(program: Completable, line: string): string {

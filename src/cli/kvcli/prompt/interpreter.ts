@@ -9,10 +9,10 @@ import { interrupted } from "../../shared/session/session.ts";
 import type { SharedClients } from "../../shared/session/shared-clients.ts";
 import { parseDuration } from "../../shared/syntax/duration.ts";
 import { showKey } from "../../shared/syntax/key-text.ts";
-import { checkTxnLine, parseTxn } from "../data/txn-text.ts";
 import { bytesOfWord } from "../../shared/syntax/word-bytes.ts";
 import type { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
 import { quoteBytes, withoutComment, wordsOf } from "../../shared/words/words.ts";
+import { checkTxnLine, parseTxn } from "../data/txn-text.ts";
 
 const REPEATS_MAX = 1_000_000;
 

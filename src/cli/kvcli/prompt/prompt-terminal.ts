@@ -1,6 +1,6 @@
+import type { Terminal } from "../../shared/terminal/terminal.ts";
 import type { CaptureOptions } from "../../shared/words/captured-terminal.ts";
 import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
-import type { Terminal } from "../../shared/terminal/terminal.ts";
 
 /** The terminal for commands typed at the prompt. Their questions go through the prompt's line editor. */
 export class PromptTerminal extends CapturedTerminal {

@@ -4,10 +4,16 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
+import {
+  KEY_OPTIONS,
+  keyOf,
+  READ_OPTIONS,
+  readOptionsOf,
+  readValue,
+} from "../../shared/session/data-options.ts";
 import { ownPrefix, withClient } from "../../shared/session/session.ts";
-import { holds, parseCondition } from "../data/condition.ts";
 import { showKey } from "../../shared/syntax/key-text.ts";
-import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf, readValue } from "../../shared/session/data-options.ts";
+import { holds, parseCondition } from "../data/condition.ts";
 
 /** `kvcli assert COND [KEY]`: an assertion for scripts. */
 export const assertCommand: Command = {

@@ -1,6 +1,5 @@
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
 import {
   KEY_OPTIONS,
   keyBoundOf,
@@ -9,6 +8,7 @@ import {
   readOptionsOf,
   revisionOf,
 } from "../../shared/session/data-options.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
 
 const PAGE_KEYS = 10_000;
 

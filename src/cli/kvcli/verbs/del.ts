@@ -2,14 +2,20 @@ import { KvdError } from "../../../base/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import type { WriteOptions } from "../../../client/options.ts";
 import type { DeleteReply } from "../../../client/replies.ts";
-import { jsonPrevious, previousLine } from "../data/record-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
 import { ProgramError, READ_AGAIN, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import {
+  CONDITION_OPTIONS,
+  KEY_OPTIONS,
+  keyOf,
+  WRITE_OPTIONS,
+  writeOptionsOf,
+} from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { CONDITION_OPTIONS, KEY_OPTIONS, keyOf, WRITE_OPTIONS, writeOptionsOf } from "../../shared/session/data-options.ts";
+import { jsonPrevious, previousLine } from "../data/record-text.ts";
 import { deleteRange, namesRange, RANGE_GUARDS, RANGE_OPTIONS } from "./del-range.ts";
 
 /** `kvcli del KEY...`, where each name is a key, never the end of a range; or `--prefix P`, `--range A B`. */

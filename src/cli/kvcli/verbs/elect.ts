@@ -1,7 +1,6 @@
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Holder } from "../../../client/replies.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
-import { holdDuring } from "../exec/hold-during.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -9,9 +8,10 @@ import { printResult } from "../../shared/program/output.ts";
 import { notFound, ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { EndSignals } from "../../shared/program/signals.ts";
+import { readValue } from "../../shared/session/data-options.ts";
 import { interrupted, namedTimeoutOf, withClient } from "../../shared/session/session.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { readValue } from "../../shared/session/data-options.ts";
+import { holdDuring } from "../exec/hold-during.ts";
 import { HOLD_OPTIONS, heldWordsOf, jsonHolder, lockNameOf, ttlOptionOf } from "./lock-options.ts";
 import { warnOfOutage } from "./watch.ts";
 

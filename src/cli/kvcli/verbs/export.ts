@@ -1,10 +1,7 @@
 import type { RangeItem } from "../../../wire/reply-messages.ts";
-import { lineOfEntry } from "../data/entry.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
-import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import {
   KEY_OPTIONS,
   PAGE_OPTIONS,
@@ -14,6 +11,9 @@ import {
   readOptionsOf,
   revisionOf,
 } from "../../shared/session/data-options.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+import { lineOfEntry } from "../data/entry.ts";
 import { pagesUpTo } from "./pages-up-to.ts";
 
 /** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */

@@ -1,10 +1,7 @@
-import { jsonRecord, recordRow, recordsText, valueText } from "../data/record-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { notFound, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { withClient } from "../../shared/session/session.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   jsonFreshness,
   KEY_OPTIONS,
@@ -16,6 +13,9 @@ import {
   readOptionsOf,
   revisionOf,
 } from "../../shared/session/data-options.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { jsonRecord, recordRow, recordsText, valueText } from "../data/record-text.ts";
 import { PREFIX_OPTION, printRange } from "./range.ts";
 
 /** `kvcli get KEY`: the value's exact bytes, and status 1 when there is none. */

@@ -1,12 +1,12 @@
-import { changeResult } from "../data/change-lines.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { notFound } from "../../shared/program/program-error.ts";
+import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
+import { changeResult } from "../data/change-lines.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 

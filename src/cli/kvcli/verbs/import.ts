@@ -1,17 +1,17 @@
 import type { Options } from "yargs";
-import type { Entry } from "../data/entry.ts";
-import type { ImportMode, Tally } from "../data/importer.ts";
-import { Importer, refuseInvalid } from "../data/importer.ts";
 import { filePieces } from "../../shared/files/text-file.ts";
-import { IMPORT_FORMATS, type ImportFormat } from "../import/format.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { FENCE_OPTION, fencedOptionsOf } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { shortened } from "../../shared/terminal/shortened.ts";
-import { FENCE_OPTION, fencedOptionsOf } from "../../shared/session/data-options.ts";
+import type { Entry } from "../data/entry.ts";
+import type { ImportMode, Tally } from "../data/importer.ts";
+import { Importer, refuseInvalid } from "../data/importer.ts";
+import { IMPORT_FORMATS, type ImportFormat } from "../import/format.ts";
 
 /** The number of parsed entries that a dry run shows. */
 const SHOWN_KEYS = 5;

@@ -3,8 +3,8 @@ import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { jsonLine, namedFormat, print } from "../../shared/program/output.ts";
 import type { Json } from "../../shared/program/result.ts";
-import { columnsOf, withShortCells } from "../../shared/terminal/table.ts";
 import { jsonFreshness } from "../../shared/session/data-options.ts";
+import { columnsOf, withShortCells } from "../../shared/terminal/table.ts";
 
 /** How items of a range are shown, in each format. */
 export interface ItemView {

@@ -3,8 +3,8 @@ import type { Holder } from "../../../client/replies.ts";
 import type { Arguments } from "../../shared/program/command.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Json } from "../../shared/program/result.ts";
-import { jsonBytes, refuseReplaced } from "../../shared/syntax/key-text.ts";
 import { ttlOf } from "../../shared/session/data-options.ts";
+import { jsonBytes, refuseReplaced } from "../../shared/syntax/key-text.ts";
 
 export const HOLD_OPTIONS: Readonly<Record<string, Options>> = {
   ttl: { type: "string", describe: "release it after the holder has been silent for this long [15s]" },

@@ -1,16 +1,16 @@
 import { durationMs } from "../../../base/duration.ts";
 import type { Client } from "../../../client/client.ts";
-import { holdDuring } from "../exec/hold-during.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { readValue } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { parseDuration } from "../../shared/syntax/duration.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { readValue } from "../../shared/session/data-options.ts";
+import { holdDuring } from "../exec/hold-during.ts";
 import { HOLD_OPTIONS, heldWordsOf, jsonHolder, lockNameOf, ttlOptionOf } from "./lock-options.ts";
 
 const YEAR_MS = 365 * 24 * 3_600_000;

@@ -1,14 +1,10 @@
 import { existsSync } from "node:fs";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
-import { KeyTree } from "../data/key-tree.ts";
-import { jsonMetadata } from "../data/record-text.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { namedFormat } from "../../shared/program/output.ts";
 import { usageError } from "../../shared/program/program-error.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   KEY_OPTIONS,
   PAGE_OPTIONS,
@@ -18,6 +14,10 @@ import {
   readOptionsOf,
   revisionOf,
 } from "../../shared/session/data-options.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { KeyTree } from "../data/key-tree.ts";
+import { jsonMetadata } from "../data/record-text.ts";
 import type { ItemView } from "./item-lines.ts";
 import { printItems } from "./item-lines.ts";
 import { pagesUpTo } from "./pages-up-to.ts";

@@ -1,13 +1,19 @@
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import type { GetReply } from "../../../client/replies.ts";
-import { jsonRecord, recordRow, recordsText } from "../data/record-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { jsonLine } from "../../shared/program/output.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
+import {
+  jsonFreshness,
+  KEY_OPTIONS,
+  keyOf,
+  READ_OPTIONS,
+  readOptionsOf,
+} from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { jsonFreshness, KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
+import { jsonRecord, recordRow, recordsText } from "../data/record-text.ts";
 
 /** `kvcli mget KEY...`: status 1 when one of them is absent. */
 export const mgetCommand: Command = {

@@ -2,16 +2,16 @@ import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import type { Modification } from "../../../client/arguments/operations.ts";
 import { withStoredValue } from "../../../client/stored-value.ts";
 import { parseDecimal } from "../../../kv/arguments/decimal.ts";
-import { jsonPrevious, previousLine, valueText } from "../data/record-text.ts";
 import { textIn } from "../../shared/files/text-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { formatOf } from "../../shared/program/output.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { OutputFormat, Result } from "../../shared/program/result.ts";
+import { fencedOptionsOf, keyOf, newTtlOf, readValue } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { textOf } from "../../shared/syntax/word-bytes.ts";
-import { fencedOptionsOf, keyOf, newTtlOf, readValue } from "../../shared/session/data-options.ts";
+import { jsonPrevious, previousLine, valueText } from "../data/record-text.ts";
 
 /** Like `numberOf`, but also reads `-` or `@FILE`, ignoring whitespace around their content. */
 export async function readNumber(run: Run, text: string): Promise<bigint> {

@@ -1,13 +1,19 @@
 import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../base/limits.ts";
-import type { Entry } from "../data/entry.ts";
 import { filePieces } from "../../shared/files/text-file.ts";
-import { FOREIGN_LEASE } from "../import/foreign-fields.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import {
+  CHANGE_OPTIONS,
+  fencedOptionsOf,
+  KEY_OPTIONS,
+  keyOf,
+  readValue,
+} from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
-import { CHANGE_OPTIONS, fencedOptionsOf, KEY_OPTIONS, keyOf, readValue } from "../../shared/session/data-options.ts";
+import type { Entry } from "../data/entry.ts";
+import { FOREIGN_LEASE } from "../import/foreign-fields.ts";
 
 /** `kvcli mput KEY=VALUE...` or `-f FILE`: all of them or none. */
 export const mputCommand: Command = {

@@ -1,8 +1,5 @@
-import { jsonPrevious, previousLine } from "../data/record-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { withClient } from "../../shared/session/session.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   CONDITION_OPTIONS,
   KEY_OPTIONS,
@@ -13,6 +10,9 @@ import {
   WRITE_OPTIONS,
   writeOptionsOf,
 } from "../../shared/session/data-options.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { jsonPrevious, previousLine } from "../data/record-text.ts";
 
 /** `kvcli put KEY VALUE|-|@FILE`. */
 export const putCommand: Command = {

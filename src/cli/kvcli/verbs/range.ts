@@ -1,12 +1,9 @@
 import type { Options } from "yargs";
 import type { IntervalOptions } from "../../../client/options.ts";
-import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { usageError } from "../../shared/program/program-error.ts";
-import { withClient } from "../../shared/session/session.ts";
-import { jsonBytes } from "../../shared/syntax/key-text.ts";
 import {
   KEY_OPTIONS,
   keyBoundOf,
@@ -17,6 +14,9 @@ import {
   readOptionsOf,
   revisionOf,
 } from "../../shared/session/data-options.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { jsonBytes } from "../../shared/syntax/key-text.ts";
+import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
 import type { ItemView } from "./item-lines.ts";
 import { printItems } from "./item-lines.ts";
 import { pagesUpTo } from "./pages-up-to.ts";

@@ -4,12 +4,12 @@ import { filePieces } from "../../shared/files/text-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
-import { runPrompt } from "../prompt/prompt.ts";
-import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
-import { Interpreter } from "../prompt/interpreter.ts";
-import { runScript } from "../prompt/script.ts";
 import { SharedClients } from "../../shared/session/shared-clients.ts";
 import { printable } from "../../shared/syntax/key-text.ts";
+import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
+import { Interpreter } from "../prompt/interpreter.ts";
+import { runPrompt } from "../prompt/prompt.ts";
+import { runScript } from "../prompt/script.ts";
 
 /** Fits a command with the largest value, fully escaped. */
 const LINE_BYTES_MAX = 8 * 1024 * 1024;

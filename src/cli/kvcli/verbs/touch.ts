@@ -1,9 +1,15 @@
 import type { Command, Run } from "../../shared/program/command.ts";
 import { notFound } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import {
+  CHANGE_OPTIONS,
+  fencedOptionsOf,
+  KEY_OPTIONS,
+  keyOf,
+  ttlOf,
+} from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { CHANGE_OPTIONS, fencedOptionsOf, KEY_OPTIONS, keyOf, ttlOf } from "../../shared/session/data-options.ts";
 
 /** `kvcli touch KEY TTL`. */
 export const touchCommand: Command = {

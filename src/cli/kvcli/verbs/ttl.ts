@@ -1,11 +1,11 @@
-import { jsonLeaseId } from "../data/record-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { notFound } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { showDuration } from "../../shared/syntax/duration.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
+import { jsonLeaseId } from "../data/record-text.ts";
 
 /** `kvcli ttl KEY`. */
 export const ttlCommand: Command = {

@@ -1,18 +1,18 @@
 import { present, unreachable } from "../../../base/assert.ts";
 import { TXN_BYTES_MAX } from "../../../base/limits.ts";
+import type { TxnDo, TxnRequest } from "../../../client/arguments/txn.ts";
 import type { Bytes } from "../../../client/options.ts";
 import type { TxnAnswer, TxnReply } from "../../../client/replies.ts";
-import type { TxnDo, TxnRequest } from "../../../client/arguments/txn.ts";
-import { jsonRecord } from "../data/record-text.ts";
 import { type InputKind, readTextOrInput } from "../../shared/files/text-file.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
+import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../shared/syntax/key-text.ts";
+import { jsonRecord } from "../data/record-text.ts";
 import { parseTxn } from "../data/txn-text.ts";
-import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../../shared/session/data-options.ts";
 
 /** `kvcli txn 'if ... then ... else ...'` or `-f FILE`: status 1 when the condition did not hold. */
 export const txnCommand: Command = {

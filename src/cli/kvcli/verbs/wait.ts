@@ -3,16 +3,22 @@ import type { Client } from "../../../client/client.ts";
 import type { ReadOptions } from "../../../client/options.ts";
 import type { GetReply } from "../../../client/replies.ts";
 import { pause } from "../../../io/system-timers.ts";
-import { jsonRecord, valueText } from "../data/record-text.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import {
+  KEY_OPTIONS,
+  keyOf,
+  READ_OPTIONS,
+  readOptionsOf,
+  readValue,
+} from "../../shared/session/data-options.ts";
 import { namedTimeoutOf, withClient } from "../../shared/session/session.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import type { Condition } from "../data/condition.ts";
 import { holds, parseCondition } from "../data/condition.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf, readValue } from "../../shared/session/data-options.ts";
+import { jsonRecord, valueText } from "../data/record-text.ts";
 
 const LOOK_MS_MIN = 20;
 const LOOK_MS_MAX = 250;

@@ -1,22 +1,22 @@
 import { KvdError } from "../../../base/errors.ts";
 import type { Timer } from "../../../base/seams.ts";
-import type { Client } from "../../../client/client.ts";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
+import type { Client } from "../../../client/client.ts";
 import type { WatchOptions } from "../../../client/options.ts";
 import type { RangePage, WatchEvent } from "../../../client/replies.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
-import { eventResult } from "../data/change-lines.ts";
-import { type CommandEnd, runForChange, type ToldChange } from "../exec/event-command.ts";
-import { replaceFile } from "../data/replaced-file.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import { untilInterrupted } from "../../shared/program/signals.ts";
-import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { KEY_OPTIONS, keyBoundOf, keyOf } from "../../shared/session/data-options.ts";
+import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
+import { eventResult } from "../data/change-lines.ts";
+import { replaceFile } from "../data/replaced-file.ts";
+import { type CommandEnd, runForChange, type ToldChange } from "../exec/event-command.ts";
 
 type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
 

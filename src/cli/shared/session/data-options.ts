@@ -4,6 +4,7 @@ import { choiceOf } from "../../../base/choice.ts";
 import { KvdError } from "../../../base/errors.ts";
 import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../base/limits.ts";
 import { keyAfter } from "../../../client/arguments/key-bytes.ts";
+import { parseRequestId } from "../../../client/arguments/request-id.ts";
 import type {
   ChangeOptions,
   FencedOptions,
@@ -14,7 +15,6 @@ import type {
   WriteOptions,
 } from "../../../client/options.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
-import { parseRequestId } from "../../../client/arguments/request-id.ts";
 import { invalidKeyReason } from "../../../kv/arguments/invalid-key-reason.ts";
 import { type InputKind, readBytes, readInput } from "../files/text-file.ts";
 import type { Arguments, Run } from "../program/command.ts";

@@ -3,9 +3,9 @@ import { HAND_WRITTEN_BYTES_MAX, readText } from "../files/text-file.ts";
 import type { Run } from "../program/command.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
+import { checkedPath } from "../syntax/path-text.ts";
 import type { LoadedConfig } from "./config.ts";
 import { flagOf, loadConfig, SETTING_KEYS, variableOf } from "./config.ts";
-import { checkedPath } from "../syntax/path-text.ts";
 
 /** `--config` and a flag for every setting. */
 export const SETTING_OPTIONS: Readonly<Record<string, Options>> = {

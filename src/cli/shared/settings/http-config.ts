@@ -1,6 +1,6 @@
 import type { Address } from "../../../base/seams.ts";
-import { parseEndpoint } from "../../../client/endpoint-text.ts";
 import { isLoopback } from "../../../client/calls/links.ts";
+import { parseEndpoint } from "../../../client/endpoint-text.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError } from "../program/program-error.ts";
 

@@ -11,13 +11,13 @@ import { HAND_WRITTEN_BYTES_MAX, type InputKind, readText, readTextOrInput } fro
 import type { Run } from "../program/command.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";
-import type { ClusterPlan } from "./cluster-file.ts";
-import { parseClusterFile, planCluster } from "./cluster-file.ts";
-import { type NodePlan, parseNodeFile, plannedMember } from "./node-file.ts";
-import { keyOf } from "./node-keys-text.ts";
 import { listenAddress } from "../syntax/listen-address.ts";
 import { checkedPath } from "../syntax/path-text.ts";
+import type { ClusterPlan } from "./cluster-file.ts";
+import { parseClusterFile, planCluster } from "./cluster-file.ts";
 import { configOf } from "./config-options.ts";
+import { type NodePlan, parseNodeFile, plannedMember } from "./node-file.ts";
+import { keyOf } from "./node-keys-text.ts";
 
 const INCARNATION_BYTES = 16;
 

@@ -1,8 +1,8 @@
 import { lookup } from "node:dns/promises";
 import { isIP, isIPv6 } from "node:net";
 import type { Address } from "../../../base/seams.ts";
-import { formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
 import { isLoopback } from "../../../client/calls/links.ts";
+import { formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
 import type { Run } from "../program/command.ts";
 import { usageError } from "../program/program-error.ts";
 import { withoutLocalhost } from "./listen-address.ts";

@@ -4,12 +4,12 @@ import { nameOf } from "../program/command.ts";
 import type { Completable } from "../program/completion.ts";
 import type { Known } from "../program/known-words.ts";
 import { knownArgument, knownOption } from "../program/known-words.ts";
-import { firstWords } from "./script-words.ts";
-import { escapeBare } from "./words.ts";
 import { bytesOfWord } from "../syntax/word-bytes.ts";
 import type { LinePlace } from "./line-place.ts";
 import { argumentsOf, placeOf } from "./line-place.ts";
 import { PROMPT_WORDS } from "./prompt-words.ts";
+import { firstWords } from "./script-words.ts";
+import { escapeBare } from "./words.ts";
 
 /** Candidates for the word under the cursor. All of them start with `typed`. */
 export interface Completion {

@@ -3,11 +3,11 @@ import { Arguments } from "../program/command.ts";
 import type { Completable } from "../program/completion.ts";
 import { completionScript, SHELLS } from "../program/completion.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
+import { bytesOfWord } from "../syntax/word-bytes.ts";
+import { CapturedTerminal } from "./captured-terminal.ts";
 import { complete } from "./completer.ts";
 import { Connection } from "./connection.ts";
-import { CapturedTerminal } from "./captured-terminal.ts";
 import { escapeBare, quoteBytes } from "./words.ts";
-import { bytesOfWord } from "../syntax/word-bytes.ts";
 
 /** Words that need no quoting. Others are not offered, because each shell quotes differently. */
 const PLAIN_WORD = /^[\w@%+,./-]+$/;

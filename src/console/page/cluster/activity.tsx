@@ -3,10 +3,10 @@ import { useState } from "preact/hooks";
 import { timeOfDay } from "../../figures.ts";
 import { nearest, runsOf } from "../../plot-shapes.ts";
 import type { HistoryReport, MemberReport } from "../../reports.ts";
-import { Plot, type PlotKind, type TimeAxis } from "./plot.tsx";
 import { usePoll } from "../polling.ts";
 import { colourOf } from "../theme.ts";
 import { useViewer } from "../viewer.ts";
+import { Plot, type PlotKind, type TimeAxis } from "./plot.tsx";
 
 const POLL_MS = 5_000;
 const MINUTE_MS = 60_000;

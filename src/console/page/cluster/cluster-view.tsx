@@ -2,9 +2,9 @@ import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
 import { counted, figure } from "../../figures.ts";
 import type { ClusterReport, FindingReport } from "../../reports.ts";
+import { Facts } from "../facts.tsx";
 import { Activity } from "./activity.tsx";
 import { ClusterMap } from "./cluster-map.tsx";
-import { Facts } from "../facts.tsx";
 import { Groups } from "./groups.tsx";
 import { Members } from "./members.tsx";
 

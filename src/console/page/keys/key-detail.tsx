@@ -4,14 +4,14 @@ import type { Change, Stored } from "../../api.ts";
 import { escaped, excerpt } from "../../bytes-text.ts";
 import { counted, figure } from "../../figures.ts";
 import { ChangeKind, kindOf } from "../change-kind.tsx";
-import { EditingContext } from "./editing.ts";
 import { Facts } from "../facts.tsx";
 import { Notice } from "../notice.tsx";
-import { ListEnd, usePages } from "./paging.tsx";
 import { linkTo } from "../place.ts";
 import { usePoll } from "../polling.ts";
-import { Difference, Value } from "./value.tsx";
 import { useViewer } from "../viewer.ts";
+import { EditingContext } from "./editing.ts";
+import { ListEnd, usePages } from "./paging.tsx";
+import { Difference, Value } from "./value.tsx";
 
 const POLL_MS = 1_000;
 const CHANGES = 10;

@@ -3,11 +3,11 @@ import { useContext, useEffect, useState } from "preact/hooks";
 import { equalBytes } from "../../../base/bytes.ts";
 import { startsWith } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
-import { EditingContext } from "./editing.ts";
 import { ownShortcut } from "../keyboard.ts";
-import { ListEnd, usePages } from "./paging.tsx";
 import { linkTo } from "../place.ts";
 import { useViewer } from "../viewer.ts";
+import { EditingContext } from "./editing.ts";
+import { ListEnd, usePages } from "./paging.tsx";
 
 const ROWS = 100;
 

@@ -1,11 +1,11 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { escaped } from "../../bytes-text.ts";
+import { moveInTree } from "../keyboard.ts";
+import { useViewer } from "../viewer.ts";
 import { EditingContext, type Intent } from "./editing.ts";
 import { KeyDetail } from "./key-detail.tsx";
 import { Children, Matches } from "./key-tree.tsx";
-import { moveInTree } from "../keyboard.ts";
-import { useViewer } from "../viewer.ts";
 import { WriteDialog } from "./write-dialog.tsx";
 
 /** A search begins when the viewer has stopped typing for this long. */

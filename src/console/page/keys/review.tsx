@@ -5,8 +5,8 @@ import { type Problem, problemOf, type Write } from "../../api.ts";
 import { escaped } from "../../bytes-text.ts";
 import { counted } from "../../figures.ts";
 import { Notice } from "../notice.tsx";
-import { Difference, Value } from "./value.tsx";
 import { useViewer } from "../viewer.ts";
+import { Difference, Value } from "./value.tsx";
 
 interface ReviewProps {
   readonly write: Write;

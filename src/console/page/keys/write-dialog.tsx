@@ -3,12 +3,12 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import { type Api, problemOf, refusal, type Write } from "../../api.ts";
 import { figure } from "../../figures.ts";
-import type { Intent } from "./editing.ts";
-import { Editor } from "./editor.tsx";
 import { Notice } from "../notice.tsx";
 import { linkTo } from "../place.ts";
-import { Review } from "./review.tsx";
 import { useViewer } from "../viewer.ts";
+import type { Intent } from "./editing.ts";
+import { Editor } from "./editor.tsx";
+import { Review } from "./review.tsx";
 
 /** Leads from an intent to its review. The page has no other way to write. */
 export function WriteDialog({

@@ -1,4 +1,5 @@
 import { keyText } from "../../../kv/key-text.ts";
+import { Violation } from "../violation.ts";
 import type { StoreCall } from "./call-log.ts";
 import type { History, Operation } from "./history.ts";
 import { historyLines } from "./history.ts";
@@ -7,7 +8,6 @@ import { checkKey } from "./key-checker.ts";
 import { minimise, minimiseGroup } from "./minimise.ts";
 import { checkRanges, type GroupOperation } from "./range-checker.ts";
 import { checkStore } from "./store-checker.ts";
-import { Violation } from "../violation.ts";
 
 /** How many calls a report shows, ending with the one that cannot be explained. */
 const CALLS_SHOWN = 40;

@@ -1,5 +1,5 @@
-import type { History, Operation, SeenRecord } from "./history.ts";
 import { demand } from "../violation.ts";
+import type { History, Operation, SeenRecord } from "./history.ts";
 
 /** One key as a read showed it, and the revision of the store in which it did. */
 export interface Sight {

@@ -1,10 +1,10 @@
+import type { Lifetime } from "../../../kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../kv/command.ts";
 import { keyText } from "../../../kv/key-text.ts";
-import type { Lifetime } from "../../../kv/arguments/operation-parts.ts";
-import type { StoreAnswer, StoreCall } from "./call-log.ts";
-import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
 import { perform } from "../reference/plain-operations.ts";
 import { PlainStore } from "../reference/plain-store.ts";
+import type { StoreAnswer, StoreCall } from "./call-log.ts";
+import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
 import { agrees, leastOf, unknownRevision, withKnown } from "./told-revisions.ts";
 
 /** Enough for any correct history. A search that needs more gives up. */

@@ -4,10 +4,10 @@ import type { Write } from "../../../paxos/effects.ts";
 import type { LogEntry } from "../../../paxos/log/log-reader.ts";
 import { NO_EFFECTS } from "../../../paxos/outbox.ts";
 import type { MemoryDisk } from "../../../storage/memory/memory-disk.ts";
+import { demand } from "../violation.ts";
 import { Grants } from "./grants.ts";
 import { HigherPromiseCheck } from "./overtaken.ts";
 import { Statements } from "./statements.ts";
-import { demand } from "../violation.ts";
 
 interface PendingWrites {
   readonly sequence: number;

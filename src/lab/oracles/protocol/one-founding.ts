@@ -1,7 +1,7 @@
 import type { Slot } from "../../../base/ids.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
-import type { Learning } from "./slot-oracle.ts";
 import { demand } from "../violation.ts";
+import type { Learning } from "./slot-oracle.ts";
 
 /**
  * Remembers the first value that any member learned in each slot, even if that member's disk is wiped later. This is

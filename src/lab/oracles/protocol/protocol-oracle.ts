@@ -15,11 +15,11 @@ import type { Membership } from "../../../paxos/membership/membership.ts";
 import type { Message } from "../../../paxos/messages.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
 import type { MemoryDisk, MemoryLog } from "../../../storage/memory/memory-disk.ts";
+import { demand } from "../violation.ts";
 import { Acceptances, type MemberSet, memberBit, type ProposalSeen } from "./acceptances.ts";
 import { GoverningHistory, votersOf } from "./governing-history.ts";
 import { MemberTrack } from "./member-track.ts";
 import { checkStep } from "./step-rules.ts";
-import { demand } from "../violation.ts";
 
 export interface ProtocolOracleOptions {
   /** The names of the nodes 1, 2, ..., including those that become members later. */

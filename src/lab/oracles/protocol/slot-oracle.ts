@@ -6,8 +6,8 @@ import type { LogEntry } from "../../../paxos/log/log-reader.ts";
 import { equalValues, type Value } from "../../../paxos/value.ts";
 import type { MemoryDisk } from "../../../storage/memory/memory-disk.ts";
 import type { NodeStatus } from "../../../wire/status-messages.ts";
-import { GoverningHistory, votersOf } from "./governing-history.ts";
 import { demand } from "../violation.ts";
+import { GoverningHistory, votersOf } from "./governing-history.ts";
 
 /** A node's report of what it learned: every slot in [from, watermark) holds what `read` returns. */
 export interface Learning {

@@ -2,8 +2,8 @@ import { BALLOT_ZERO, formatBallot, nodeOf, offsetSlot, type Slot } from "../../
 import { IN_FLIGHT_SLOTS_MAX } from "../../../base/limits.ts";
 import type { Step } from "../../../node/step.ts";
 import type { AcceptMessage, Message } from "../../../paxos/messages.ts";
-import type { MemberTrack } from "./member-track.ts";
 import { demand } from "../violation.ts";
+import type { MemberTrack } from "./member-track.ts";
 
 /**
  * After a hand-over, a member must not hand over for a slow disk for this long, by its own clock. Clock drift does not

@@ -1,17 +1,17 @@
 import { equalBytes } from "../../../base/bytes.ts";
 import type { Ballot, Slot } from "../../../base/ids.ts";
 import { RESULT_GRACE_MS } from "../../../base/limits.ts";
+import type { Principal } from "../../../kv/access/principal.ts";
 import { decodeBindings } from "../../../kv/bindings.ts";
 import type { Batch, Command } from "../../../kv/command.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
-import type { Principal } from "../../../kv/access/principal.ts";
 import { type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../../kv/state.ts";
+import { demand } from "../violation.ts";
 import { withoutEnded } from "./plain-expiry.ts";
 import { perform, roomOf } from "./plain-operations.ts";
 import type { PlainOutcome } from "./plain-refusal.ts";
 import { PlainStore } from "./plain-store.ts";
-import { demand } from "../violation.ts";
 
 /**
  * One executed command, which the model never forgets. A command whose operation was refused counts as

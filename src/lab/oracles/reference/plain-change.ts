@@ -3,9 +3,9 @@ import { concatBytes, EMPTY_BYTES, equalBytes } from "../../../base/bytes.ts";
 import { VALUE_BYTES_MAX } from "../../../base/limits.ts";
 import { mergeJson } from "../../../kv/arguments/json-merge.ts";
 import { parseJson, printJson } from "../../../kv/arguments/json-text.ts";
+import type { Change } from "../../../kv/arguments/operation-parts.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText, textBytes } from "../../../kv/key-text.ts";
-import type { Change } from "../../../kv/arguments/operation-parts.ts";
 import { conflictWith, Refused } from "./plain-refusal.ts";
 
 const NUMBER = /^(?:0|-?[1-9][0-9]{0,18})$/;

@@ -1,9 +1,6 @@
 import { AssertionError, unreachable } from "../../../base/assert.ts";
 import { compareBytes, equalBytes } from "../../../base/bytes.ts";
 import { SLOT_KEYS_MAX } from "../../../base/limits.ts";
-import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.ts";
-import type { KeyRecord } from "../../../kv/key-record.ts";
-import { keyText } from "../../../kv/key-text.ts";
 import type {
   Compare,
   Condition,
@@ -12,6 +9,9 @@ import type {
   StepAnswer,
   TxnStep,
 } from "../../../kv/arguments/operation-parts.ts";
+import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import { keyText } from "../../../kv/key-text.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
 import { changedValue } from "./plain-change.ts";
 import { endLease } from "./plain-expiry.ts";

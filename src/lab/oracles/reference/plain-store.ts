@@ -1,6 +1,6 @@
+import type { Principal } from "../../../kv/access/principal.ts";
 import type { KeyInterval, KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
-import type { Principal } from "../../../kv/access/principal.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
 
 /** A map that shares its content with its copies until one of them is changed. */

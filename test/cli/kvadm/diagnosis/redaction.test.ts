@@ -1,5 +1,9 @@
 import t from "tap";
-import { STRUCK_OUT, withoutSecretSettings, withoutSecrets } from "../../../../src/cli/kvadm/diagnosis/redaction.ts";
+import {
+  STRUCK_OUT,
+  withoutSecretSettings,
+  withoutSecrets,
+} from "../../../../src/cli/kvadm/diagnosis/redaction.ts";
 import { formatToken, newToken } from "../../../../src/io/principal-token.ts";
 
 t.test("text that looks like a secret is removed everywhere", async (t) => {

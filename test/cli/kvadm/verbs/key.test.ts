@@ -2,9 +2,9 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { keyCommand } from "../../../../src/cli/kvadm/verbs/key.ts";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
-import { keyCommand } from "../../../../src/cli/kvadm/verbs/key.ts";
 import { DevCluster } from "../../../../src/dev/cluster.ts";
 import { parseToken } from "../../../../src/io/principal-token.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";

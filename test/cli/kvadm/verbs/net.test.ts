@@ -1,6 +1,6 @@
 import t from "tap";
-import { dropsAt } from "../../../../src/daemon/machine-figures.ts";
 import { netText } from "../../../../src/cli/kvadm/verbs/net.ts";
+import { dropsAt } from "../../../../src/daemon/machine-figures.ts";
 import { pathTo, surveyed } from "../../shared/monitor/surveyed.ts";
 
 t.test("a row for each direction, and why datagrams were dropped", async (t) => {

@@ -2,7 +2,11 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { HISTORY_LINES_MAX, HistoryFile, historyPath } from "../../../../src/cli/kvcli/prompt/history-file.ts";
+import {
+  HISTORY_LINES_MAX,
+  HistoryFile,
+  historyPath,
+} from "../../../../src/cli/kvcli/prompt/history-file.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "kvd-history-test-"));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));

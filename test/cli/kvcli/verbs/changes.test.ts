@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import { nameOf } from "../../../../src/cli/shared/program/command.ts";
-import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { delCommand } from "../../../../src/cli/kvcli/verbs/del.ts";
 import { RANGE_OPTIONS } from "../../../../src/cli/kvcli/verbs/del-range.ts";
 import { numberOf } from "../../../../src/cli/kvcli/verbs/modify-run.ts";
 import { mputCommand } from "../../../../src/cli/kvcli/verbs/mput.ts";
 import { txnCommand } from "../../../../src/cli/kvcli/verbs/txn.ts";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import { nameOf } from "../../../../src/cli/shared/program/command.ts";
+import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { KVADM } from "../../../../src/cli/kvadm.ts";
-import { KVCLI } from "../../../../src/cli/kvcli.ts";
-import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { failoverCommand } from "../../../../src/cli/kvadm/verbs/failover.ts";
 import { leaderCommand } from "../../../../src/cli/kvadm/verbs/leader.ts";
+import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { delCommand } from "../../../../src/cli/kvcli/verbs/del.ts";
 import { lsCommand } from "../../../../src/cli/kvcli/verbs/ls.ts";
 import { putCommand } from "../../../../src/cli/kvcli/verbs/put.ts";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
+import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { runAt } from "../../run-at.ts";
 

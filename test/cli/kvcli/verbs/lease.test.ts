@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { leaseCommand } from "../../../../src/cli/kvcli/verbs/lease.ts";
 import { touchCommand } from "../../../../src/cli/kvcli/verbs/touch.ts";
 import { ttlCommand } from "../../../../src/cli/kvcli/verbs/ttl.ts";
+import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { DevCluster } from "../../../../src/dev/cluster.ts";
 import { runAt } from "../../run-at.ts";
 

@@ -11,13 +11,13 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
+import { getCommand } from "../../../../src/cli/kvcli/verbs/get.ts";
+import { historyCommand } from "../../../../src/cli/kvcli/verbs/history.ts";
+import { watchCommand } from "../../../../src/cli/kvcli/verbs/watch.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import { Arguments } from "../../../../src/cli/shared/program/command.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { SharedClients } from "../../../../src/cli/shared/session/shared-clients.ts";
-import { getCommand } from "../../../../src/cli/kvcli/verbs/get.ts";
-import { historyCommand } from "../../../../src/cli/kvcli/verbs/history.ts";
-import { watchCommand } from "../../../../src/cli/kvcli/verbs/watch.ts";
 import { sharedCluster } from "../../../e2e/shared-cluster.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 

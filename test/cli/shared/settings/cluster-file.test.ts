@@ -1,6 +1,10 @@
 import t from "tap";
 import { toHex } from "../../../../src/base/bytes.ts";
-import { formatClusterFile, parseClusterFile, planCluster } from "../../../../src/cli/shared/settings/cluster-file.ts";
+import {
+  formatClusterFile,
+  parseClusterFile,
+  planCluster,
+} from "../../../../src/cli/shared/settings/cluster-file.ts";
 import { SystemCrypto } from "../../../../src/io/system-crypto.ts";
 
 const crypto = new SystemCrypto();

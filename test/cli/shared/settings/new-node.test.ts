@@ -2,10 +2,10 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
-import { NODE_OPTIONS } from "../../../../src/cli/shared/settings/new-node.ts";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { KVD } from "../../../../src/cli/kvd.ts";
 import { type Program, runProgram } from "../../../../src/cli/shared/program/program.ts";
+import { NODE_OPTIONS } from "../../../../src/cli/shared/settings/new-node.ts";
 import { parseNodeKeys } from "../../../../src/cli/shared/settings/node-keys-text.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 

@@ -1,6 +1,10 @@
 import t from "tap";
 import { newClusterSecrets } from "../../../../src/cli/shared/settings/cluster-secrets.ts";
-import { formatNodeFile, parseNodeFile, plannedMember } from "../../../../src/cli/shared/settings/node-file.ts";
+import {
+  formatNodeFile,
+  parseNodeFile,
+  plannedMember,
+} from "../../../../src/cli/shared/settings/node-file.ts";
 import { SystemCrypto } from "../../../../src/io/system-crypto.ts";
 import { SystemRandom } from "../../../../src/io/system-random.ts";
 import { withLearner } from "../../../../src/paxos/membership/membership-step.ts";

@@ -1,5 +1,9 @@
 import t from "tap";
-import { memberAddress, typedAddress, unreachableReason } from "../../../../src/cli/shared/syntax/member-address.ts";
+import {
+  memberAddress,
+  typedAddress,
+  unreachableReason,
+} from "../../../../src/cli/shared/syntax/member-address.ts";
 import { parseEndpoint } from "../../../../src/client/endpoint-text.ts";
 
 const reasonOf = (...endpoints: readonly string[]): string | undefined =>

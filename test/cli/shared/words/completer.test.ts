@@ -1,9 +1,9 @@
 import t from "tap";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
+import { hintOf } from "../../../../src/cli/kvcli/prompt/hint.ts";
 import { KVCLI } from "../../../../src/cli/kvcli.ts";
 import type { Program } from "../../../../src/cli/shared/program/program.ts";
 import { complete } from "../../../../src/cli/shared/words/completer.ts";
-import { hintOf } from "../../../../src/cli/kvcli/prompt/hint.ts";
 
 const KEYS = ["app/a", "app/b c", "app/\u00e9", "other"].map((key) => Buffer.from(key));
 

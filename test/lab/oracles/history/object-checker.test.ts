@@ -1,5 +1,9 @@
 import t from "tap";
-import { type Call, checkObject, type ObjectSpec } from "../../../../src/lab/oracles/history/object-checker.ts";
+import {
+  type Call,
+  checkObject,
+  type ObjectSpec,
+} from "../../../../src/lab/oracles/history/object-checker.ts";
 import { SeededRandom } from "../../../../src/lab/world/seeded-random.ts";
 
 /** A register without versions: a read tells the number last written, 0 at first. */

@@ -1,6 +1,10 @@
 import t from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
-import { modifyOperation, putAllOperation, putOperation } from "../../../../src/client/arguments/operations.ts";
+import {
+  modifyOperation,
+  putAllOperation,
+  putOperation,
+} from "../../../../src/client/arguments/operations.ts";
 import { txnOperation } from "../../../../src/client/arguments/txn.ts";
 import type { StoreAnswer, StoreCall, StoreOperation } from "../../../../src/lab/oracles/history/call-log.ts";
 import { checkStore } from "../../../../src/lab/oracles/history/store-checker.ts";

@@ -1,7 +1,12 @@
 import t from "tap";
 import { bytesOf } from "../../../../src/client/arguments/key-bytes.ts";
+import {
+  agrees,
+  leastOf,
+  unknownRevision,
+  withKnown,
+} from "../../../../src/lab/oracles/history/told-revisions.ts";
 import { PlainStore } from "../../../../src/lab/oracles/reference/plain-store.ts";
-import { agrees, leastOf, unknownRevision, withKnown } from "../../../../src/lab/oracles/history/told-revisions.ts";
 
 t.test("an unknown revision stands for one number, above all that came before it", async (t) => {
   const first = unknownRevision(new PlainStore(undefined, 7));
