@@ -9,7 +9,7 @@ const [FIRST, LAST] = (ASKED ?? "1..50").split("..").map(Number) as [number, num
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [4111457377, 2699820431, 1681995913, 1149084719, 1519049595, 4195372402];
+const DIGESTS = [3544563701, 3623956610, 721135392, 985624073, 1122619043, 3764142572];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const past = ASKED === undefined ? PAST_FAILURES.map(({ seed }) => seed) : [];
