@@ -36,12 +36,12 @@ try {
   await page.getByRole("navigation").waitFor();
   await page.keyboard.press("w");
   console.log(await page.getByLabel("Causes").innerText());
-  await page.screenshot({ path: "docs/debugger.png" });
+  await page.screenshot({ path: "docs/internals/debugger.png" });
   await page.setViewportSize({ width: 390, height: 844 });
   await page.reload();
   await page.locator(".narrow").waitFor();
   await page.evaluate("scrollTo(0, 0)");
-  await page.screenshot({ path: "docs/debugger-phone.png" });
+  await page.screenshot({ path: "docs/internals/debugger-phone.png" });
 } finally {
   await browser.close();
   rmSync(dir, { recursive: true });

@@ -2,4 +2,4 @@ import { writeFileSync } from "node:fs";
 import { protocolVectors } from "../build/test/transport/vectors.js";
 
 // The bytes of handshakes and packets under fixed keys, for those who write another implementation.
-writeFileSync("docs/vectors.json", protocolVectors());
+writeFileSync("docs/internals/vectors.json", protocolVectors());

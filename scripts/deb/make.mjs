@@ -96,8 +96,10 @@ function putHelp() {
     put(`usr/share/zsh/vendor-completions/_${program}`, zsh);
     put(`usr/share/fish/vendor_completions.d/${program}.fish`, completion("fish"));
   }
-  for (const name of fs.readdirSync(join(ROOT, "docs")))
-    put(`usr/share/doc/kvd/${name}`, source(`docs/${name}`));
+  for (const name of fs.readdirSync(join(ROOT, "docs"), { recursive: true })) {
+    const isFile = fs.statSync(join(ROOT, "docs", name)).isFile();
+    if (isFile) put(`usr/share/doc/kvd/${name}`, source(`docs/${name}`));
+  }
   put("usr/share/doc/kvd/README.md", source("README.md"));
   put("usr/share/doc/kvd/changelog.gz", zipped(source("CHANGELOG.md")));
   const date = new Date(epoch * 1000).toUTCString().replace("GMT", "+0000");

@@ -5,7 +5,7 @@ export class AssertionError extends Error {
 
 /**
  * Stops the program when an invariant does not hold. It is never compiled out. `message` names the invariant
- * (I1..I45, listed in docs/PROTOCOL.md).
+ * (I1..I45, listed in docs/internals/PROTOCOL.md).
  */
 export function assert(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionError(message);

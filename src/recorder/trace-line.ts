@@ -30,7 +30,7 @@ export interface ClockLine {
   readonly wallMs: number;
 }
 
-/** One step of one group's replica. `docs/TRACE.md` lists the fields of each part. */
+/** One step of one group's replica. `docs/internals/FORMATS.md` lists the fields of each part. */
 export interface StepLine {
   readonly type: "step";
   readonly at: number;

@@ -75,7 +75,7 @@ export interface NodeState {
   readonly variables?: Readonly<Record<string, string>>;
 }
 
-/** `docs/TRACE.md` explains the fields under `view`. */
+/** `docs/internals/FORMATS.md` explains the fields under `view`. */
 export interface ReplicaState {
   readonly role: string;
   readonly isServing: boolean;

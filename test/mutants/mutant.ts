@@ -38,7 +38,7 @@ export interface Mutant {
   readonly name: string;
   /** The rule that is broken, and how. */
   readonly breaks: string;
-  /** The numbers in the table of docs/PROTOCOL.md; empty for a rule without a number. */
+  /** The numbers in the table of docs/internals/PROTOCOL.md; empty for a rule without a number. */
   readonly invariants: readonly number[];
   /** Each of these has to notice it. */
   readonly detectors: readonly Detector[];

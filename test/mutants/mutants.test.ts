@@ -23,7 +23,7 @@ t.test("a mutant takes effect in the process of its detector", async (t) => {
 
 t.test("every invariant has a mutant", async (t) => {
   const covered = new Set(MUTANTS.flatMap(({ invariants }) => invariants));
-  const table = readFileSync(join(REPOSITORY, "docs/PROTOCOL.md"), "utf8");
+  const table = readFileSync(join(REPOSITORY, "docs/internals/PROTOCOL.md"), "utf8");
   const listed = [...table.matchAll(/^\| (I\d[I\d, ]*)\|/gm)].flatMap(
     ([, names = ""]) => names.match(/\d+/g) ?? [],
   );

@@ -3,5 +3,9 @@ import t from "tap";
 import { protocolVectors } from "./vectors.ts";
 
 t.test("the published vectors are what the protocol sends", async (t) => {
-  t.equal(readFileSync("docs/vectors.json", "utf8"), protocolVectors(), "else run: npm run vectors");
+  t.equal(
+    readFileSync("docs/internals/vectors.json", "utf8"),
+    protocolVectors(),
+    "else run: npm run vectors",
+  );
 });

@@ -65,7 +65,7 @@ export class Round {
 
 /**
  * Gets a read index in the same round trip as the value, by asking the leader and a follower at once. A stale read that
- * has reached this index is linearizable. `docs/PROTOCOL.md`, *Reads*, says why.
+ * has reached this index is linearizable. `docs/internals/PROTOCOL.md`, *Reads*, says why.
  */
 export class QuorumReads {
   readonly #deps: QuorumReadsDeps;

@@ -30,7 +30,7 @@ export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onCho
 }
 
 /**
- * Checks a whole cluster from outside, at every step; docs/PROTOCOL.md says which invariant is checked where.
+ * Checks a whole cluster from outside, at every step; docs/internals/PROTOCOL.md says which invariant is checked where.
  * It goes by what the members do and by what lies on their disks, not by what they believe.
  */
 export class ClusterOracle {

@@ -38,7 +38,10 @@ export const labReplayCommand: Command = {
     ...LESSON_OPTION,
     ...GROUP_OPTION,
     ...htmlOption("the run"),
-    trace: { type: "string", describe: "write every step to this file, as docs/TRACE.md describes" },
+    trace: {
+      type: "string",
+      describe: "write every step to this file, as docs/internals/FORMATS.md describes",
+    },
   },
   examples: [
     ["$0 replay 17", "its last second, and the report when it fails"],
