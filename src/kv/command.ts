@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import type { Ballot } from "../base/ids.ts";
-import type { PlainPut } from "./history/plain-puts.ts";
+import type { FastPut } from "./history/fast-puts.ts";
 import { OPERATIONS } from "./operations/all.ts";
 import type { Declaration } from "./operations/operation.ts";
 
@@ -28,7 +28,7 @@ export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Op
 }
 
 /** Most operations are puts without options, so these have fast paths through codecs and checks. */
-export function isPlainPut({ condition, lifetime, owner, fence }: OperationOf<"put">): boolean {
+export function isFastPut({ condition, lifetime, owner, fence }: OperationOf<"put">): boolean {
   return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
 }
 
@@ -69,14 +69,14 @@ export interface Batch {
   readonly binds?: true;
 }
 
-export interface PlainCommand extends PlainPut {
+export interface FastCommand extends FastPut {
   readonly identity: RequestIdentity;
 }
 
 /** A batch that holds only puts without options, and at least one. */
-export interface PlainBatch extends Pick<Batch, "stampMs" | "stampBallot" | "bindings" | "binds"> {
+export interface FastBatch extends Pick<Batch, "stampMs" | "stampBallot" | "bindings" | "binds"> {
   readonly bytes: Uint8Array;
   /** Of `bytes`. */
   readonly view: DataView;
-  readonly puts: readonly PlainCommand[];
+  readonly puts: readonly FastCommand[];
 }

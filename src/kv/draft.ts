@@ -3,13 +3,13 @@ import { compareBytes } from "../base/bytes.ts";
 import type { Principals } from "./access/principals.ts";
 import { type ChangedKey, ChangedKeys } from "./changed-keys.ts";
 import type { Expiries } from "./expiries.ts";
-import type { KeyEvent } from "./history/event.ts";
-import { touchNote } from "./history/event.ts";
+import type { ChangeRecord } from "./history/change-record.ts";
+import { touchNote } from "./history/change-record.ts";
 import { cutEvents } from "./history/event-rows.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
 import { keyHash } from "./memtable/key-index.ts";
-import type { Holdings } from "./shards/holdings.ts";
+import type { OwnedShards } from "./shards/owned-shards.ts";
 import type { MovedRow } from "./shards/page.ts";
 import { isInScope } from "./shards/shard.ts";
 import type { ChangeReader, Expiry, StateReader, StateRow, TombstoneRow } from "./state.ts";
@@ -47,7 +47,7 @@ export interface DraftStart {
   /** Changed along with the keys. */
   readonly expiries: Expiries;
   readonly principals: Principals;
-  readonly holdings: Holdings;
+  readonly ownedShards: OwnedShards;
   /** Merges encoded records of another group into the exactly-once table. False when they are malformed. */
   readonly inheritResults: (records: Uint8Array) => boolean;
 }
@@ -65,10 +65,10 @@ export class Draft {
   /** Most slots neither delete a key nor make one again. */
   #tombstones: Map<string, TombstoneRow> | undefined;
   /** All changes of the slot, in order. */
-  readonly #events: KeyEvent[] = [];
+  readonly #events: ChangeRecord[] = [];
   readonly expiries: Expiries;
   readonly principals: Principals;
-  readonly holdings: Holdings;
+  readonly ownedShards: OwnedShards;
   readonly inheritResults: DraftStart["inheritResults"];
   readonly timeMs: number;
   readonly isUpgraded: boolean;
@@ -93,7 +93,7 @@ export class Draft {
     this.isUpgraded = start.isUpgraded === true;
     this.expiries = start.expiries;
     this.principals = start.principals;
-    this.holdings = start.holdings;
+    this.ownedShards = start.ownedShards;
     this.inheritResults = start.inheritResults;
   }
 
@@ -241,7 +241,7 @@ export class Draft {
   /** Sets the time at which a key ends. */
   touch(key: Uint8Array, expiresMs: number): void {
     this.expiries.set(keyText(key), { kind: "ttl", expiresMs });
-    const { part } = this.holdings;
+    const { part } = this.ownedShards;
     if (part?.kind === "offered" && isInScope(key, part.move))
       this.#events.push(touchNote(key, this.#takeRevision()));
   }
@@ -286,7 +286,7 @@ export class Draft {
     const isKnown = revision > this.#compacted;
     if (isKnown || own !== undefined)
       this.#setTombstone(keyText(key), { table: "tombstones", key, revision: undefined });
-    return isKnown && !this.holdings.isBeforeArrival(key, revision) ? revision : 0;
+    return isKnown && !this.ownedShards.isBeforeArrival(key, revision) ? revision : 0;
   }
 
   #setTombstone(text: string, row: TombstoneRow): void {

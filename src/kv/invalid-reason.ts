@@ -1,11 +1,11 @@
 import type { Failure } from "../base/errors.ts";
 import { badRequest, invalidKeyReason, invalidValueReason } from "./arguments/invalid-key-reason.ts";
-import { declarationOf, isPlainPut, type Operation, type RequestIdentity } from "./command.ts";
+import { declarationOf, isFastPut, type Operation, type RequestIdentity } from "./command.ts";
 import { fenceOf, invalidFenceReason } from "./fence.ts";
 
 /** Why an operation is refused whatever the store holds; the same answer at admission and at apply. */
 export function invalidReason(operation: Operation): Failure | undefined {
-  if (operation.kind === "put" && isPlainPut(operation))
+  if (operation.kind === "put" && isFastPut(operation))
     return invalidKeyReason(operation.key) ?? invalidValueReason(operation.value);
   const fence = fenceOf(operation);
   return (fence && invalidFenceReason(fence)) ?? declarationOf(operation).invalidReason(operation);

@@ -8,22 +8,22 @@ import { decodeShape } from "../base/shape.ts";
 import type { Principal } from "./access/principal.ts";
 import { Principals } from "./access/principals.ts";
 import { type Binding, decodeBindings } from "./bindings.ts";
-import type { Batch, Command, PlainBatch } from "./command.ts";
+import type { Batch, Command, FastBatch } from "./command.ts";
 import { CLIENT_BYTES } from "./command.ts";
 import { Draft, type DraftReader, type DraftStart } from "./draft.ts";
 import type { Verdict } from "./exactly-once/exactly-once.ts";
 import { ExactlyOnce } from "./exactly-once/exactly-once.ts";
 import { EXECUTED_RECORDS } from "./exactly-once/executed-layout.ts";
 import { Expiries } from "./expiries.ts";
-import { canSucceed, PlainSlot } from "./fast-path/plain-slot.ts";
-import type { PlainChanges } from "./history/plain-puts.ts";
+import { canSucceed, FastPutSlot } from "./fast-path/fast-put-slot.ts";
+import type { FastChanges } from "./history/fast-puts.ts";
 import { invalidIdentityReason } from "./invalid-reason.ts";
 import type { Overlay } from "./memtable/overlay.ts";
 import { changedKeysMax } from "./operation-size.ts";
 import { execute } from "./operations/execute.ts";
 import { expireDue } from "./operations/expire.ts";
 import type { CommandOutcome } from "./outcome.ts";
-import { Holdings } from "./shards/holdings.ts";
+import { OwnedShards } from "./shards/owned-shards.ts";
 import { writeRefusal } from "./shards/write-refusal.ts";
 import type { ExecutedRecord, Row, SlotEffects } from "./slot-effects.ts";
 import type { ExpiryRows, MachineMeta } from "./state.ts";
@@ -59,7 +59,7 @@ const UNBOUND: CommandOutcome = {
  */
 export class Machine {
   /** The shards after the last applied slot. */
-  readonly holdings: Holdings;
+  readonly ownedShards: OwnedShards;
   readonly #reader: DraftReader;
   readonly #crypto: Pick<Crypto, "crc32">;
   readonly #executed: ExactlyOnce;
@@ -81,7 +81,7 @@ export class Machine {
     crypto: Pick<Crypto, "crc32">,
     group: GroupId = GROUP_ZERO,
   ) {
-    this.holdings = new Holdings(group, recovered.meta.sharding);
+    this.ownedShards = new OwnedShards(group, recovered.meta.sharding);
     this.#reader = reader;
     this.#crypto = crypto;
     this.#executed = new ExactlyOnce(recovered.executed());
@@ -170,7 +170,7 @@ export class Machine {
       timeMs: this.#timeMs,
       expiries: this.#expiries,
       principals: this.#principals,
-      holdings: this.holdings,
+      ownedShards: this.ownedShards,
       isUpgraded: this.#binds,
       inheritResults: (records) => this.#inherit(slot, records),
     };
@@ -194,13 +194,14 @@ export class Machine {
    * Like `apply`, but writes the changes of keys straight into the overlay, which must be the machine's reader. Returns
    * undefined and does nothing if the slot needs more than puts that cannot fail.
    */
-  applyPlain(slot: Slot, batch: PlainBatch, overlay: Overlay): AppliedSlot | undefined {
+  applyFast(slot: Slot, batch: FastBatch, overlay: Overlay): AppliedSlot | undefined {
     const expiryMs = this.#expiries.first?.atMs ?? Number.POSITIVE_INFINITY;
     if (expiryMs <= Math.max(this.#timeMs, batch.stampMs)) return undefined;
-    if (!canSucceed(batch, this.holdings) || (this.#binds && batch.bindings === undefined)) return undefined;
+    if (!canSucceed(batch, this.ownedShards) || (this.#binds && batch.bindings === undefined))
+      return undefined;
     this.#advance(slot);
     this.#stamp(batch);
-    const plain = new PlainSlot(batch, overlay, {
+    const fast = new FastPutSlot(batch, overlay, {
       slot,
       timeMs: this.#timeMs,
       revision: this.#revision,
@@ -208,14 +209,14 @@ export class Machine {
       crypto: this.#crypto,
       executed: this.#executed,
       expiries: this.#expiries,
-      holdings: this.holdings,
+      ownedShards: this.ownedShards,
       bindings: this.#bindingsOf(batch, batch.puts),
     });
-    const outcomes = plain.run();
-    this.#revision = plain.revision;
-    this.#keyCount += plain.addedKeys;
+    const outcomes = fast.run();
+    this.#revision = fast.revision;
+    this.#keyCount += fast.addedKeys;
     return {
-      effects: this.#effects(slot, plain.rows, { view: batch.view, changes: plain.changes }),
+      effects: this.#effects(slot, fast.rows, { view: batch.view, changes: fast.changes }),
       outcomes,
     };
   }
@@ -232,7 +233,7 @@ export class Machine {
     this.#lastSlot = slot;
   }
 
-  #stamp({ stampMs, stampBallot, binds }: Batch | PlainBatch): void {
+  #stamp({ stampMs, stampBallot, binds }: Batch | FastBatch): void {
     this.#binds ||= binds === true;
     // A smaller stamp is legal, because a new leader's clock may be behind. A stale leader's batch that is recovered
     // after its successor's may be ahead. Its stamp is ignored, or leases granted since would end early.
@@ -241,7 +242,7 @@ export class Machine {
   }
 
   /** Members before 0.3.0 ignore bindings, so all do until the log says that none of those is left. */
-  #bindingsOf({ bindings }: Batch | PlainBatch, commands: readonly Pick<Command, "identity">[]): Binding[] {
+  #bindingsOf({ bindings }: Batch | FastBatch, commands: readonly Pick<Command, "identity">[]): Binding[] {
     return this.#binds && bindings !== undefined ? decodeBindings(bindings, commands) : [];
   }
 
@@ -255,7 +256,7 @@ export class Machine {
     const timeMs = this.#timeMs;
     const verdict = this.#executed.examine(identity, checksum, timeMs, binding);
     // A group without the shard may only repeat a stored answer: another group may have executed the request.
-    const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.holdings, command.operation);
+    const refusal = isRepeat(verdict) ? undefined : writeRefusal(this.ownedShards, command.operation);
     if (refusal !== undefined) return { kind: "failure", failure: refusal };
     if (verdict.kind === "answered") return verdict.outcome;
     const outcome = execute(command.operation, draft);
@@ -280,7 +281,7 @@ export class Machine {
   }
 
   /** Adds the slot's other rows to `rows`, which holds those of the keys and their changes. */
-  #effects(slot: Slot, rows: Row[], plain?: PlainChanges): SlotEffects {
+  #effects(slot: Slot, rows: Row[], fast?: FastChanges): SlotEffects {
     const records = this.#executed.closeSlot();
     if (records !== undefined) rows.push({ table: "executed", slot, records });
     for (const dropped of this.#executed.dropRows(this.#timeMs)) {
@@ -301,8 +302,8 @@ export class Machine {
       leaderLeaseMs: this.#leaderLeaseMs,
       ...(this.#binds && { binds: true }),
     };
-    const sharding = this.holdings.encoded;
-    return { slot, plain, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };
+    const sharding = this.ownedShards.encoded;
+    return { slot, fast, rows, meta: sharding === undefined ? meta : { ...meta, sharding } };
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Failure } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
 import type { Result } from "./command.ts";
-import type { PlainChanges } from "./history/plain-puts.ts";
+import type { FastChanges } from "./history/fast-puts.ts";
 import type { MachineMeta, StateRow } from "./state.ts";
 
 /** The outcome of an executed command, as it is kept for a repeat. */
@@ -37,8 +37,8 @@ export type Row =
 /** All that applying one slot changes, besides `meta`. */
 export interface SlotEffects {
   readonly slot: Slot;
-  /** The changes of a slot of plain puts. They are in the overlay already, and `rows` has none. */
-  readonly plain?: PlainChanges | undefined;
+  /** The changes of a slot of fast puts. They are in the overlay already, and `rows` has none. */
+  readonly fast?: FastChanges | undefined;
   readonly rows: readonly Row[];
   /** The state's meta as it stands after the slot. */
   readonly meta: MachineMeta;

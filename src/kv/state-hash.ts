@@ -3,8 +3,8 @@ import type { Crypto } from "../base/seams.ts";
 import type { Principal } from "./access/principal.ts";
 import { ROLES } from "./access/principal.ts";
 import { crc32Within } from "./fast-path/crc-parts.ts";
-import type { KeyEvent } from "./history/event.ts";
-import type { PlainChange } from "./history/plain-puts.ts";
+import type { ChangeRecord } from "./history/change-record.ts";
+import type { FastChange } from "./history/fast-puts.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
 import type { Expiry, Lease, MachineMeta } from "./state.ts";
 
@@ -31,7 +31,7 @@ export class StateHash {
   #copied: Uint8Array | undefined;
   #low = 0;
   #high = 0;
-  /** The holdings are long and seldom change. */
+  /** The owned shards are long and seldom change. */
   #sharding: { readonly bytes: Uint8Array; readonly sum: number } | undefined;
 
   constructor(crypto: Pick<Crypto, "crc32">) {
@@ -39,11 +39,11 @@ export class StateHash {
   }
 
   /** The hash at the watermark `effects.slot + 1`, given the one at `effects.slot`: a safe integer. */
-  extend(previous: number, { slot, plain, rows, meta }: SlotEffects): number {
+  extend(previous: number, { slot, fast, rows, meta }: SlotEffects): number {
     this.#low = previous | 0;
     this.#high = Math.floor(previous / 2 ** 32);
     this.#double(slot);
-    if (plain !== undefined) for (const change of plain.changes) this.#plainChange(plain.view, change);
+    if (fast !== undefined) for (const change of fast.changes) this.#fastChange(fast.view, change);
     for (const row of rows) this.#row(row);
     this.#copied = undefined;
     this.#meta(meta);
@@ -88,7 +88,7 @@ export class StateHash {
     }
   }
 
-  #event({ key, revision, previousRevision, record }: KeyEvent): void {
+  #event({ key, revision, previousRevision, record }: ChangeRecord): void {
     this.#bytes(key);
     this.#double(revision);
     this.#double(previousRevision);
@@ -100,7 +100,7 @@ export class StateHash {
   }
 
   /** Like `#event`. */
-  #plainChange(source: DataView, change: PlainChange): void {
+  #fastChange(source: DataView, change: FastChange): void {
     const { keyStart, keyEnd, valueStart, end } = change.put;
     this.#word(keyEnd - keyStart);
     if (keyEnd - keyStart > SHORT_BYTES_MAX) this.#word(crc32Within(source, keyStart, keyEnd));

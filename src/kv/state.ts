@@ -1,6 +1,6 @@
 import { BALLOT_ZERO, type Ballot } from "../base/ids.ts";
 import type { Principal } from "./access/principal.ts";
-import type { KeyEvent } from "./history/event.ts";
+import type { ChangeRecord } from "./history/change-record.ts";
 import type { KeyHead, KeyRecord } from "./key-record.ts";
 
 /** A lease: it ends at `expiresMs` of cluster time, and lasts `ttlMs` from each keep-alive. */
@@ -65,7 +65,7 @@ export interface EventRow {
   /** Counts the rows of the slot from 0. */
   readonly part: number;
   /** At least one, in the order in which they were made. */
-  readonly events: readonly KeyEvent[];
+  readonly events: readonly ChangeRecord[];
   /** The result of `encodeEvents`, if the row has it already. Each read of `events` then decodes it. */
   readonly encoded?: Uint8Array;
 }
@@ -88,7 +88,7 @@ export interface MachineMeta {
   readonly compacted: number;
   /** The duration of the leader lease in ms; 0 when it is off. */
   readonly leaderLeaseMs: number;
-  /** The encoded `Holdings`; absent in a cluster that was never sharded. */
+  /** The encoded `OwnedShards`; absent in a cluster that was never sharded. */
   readonly sharding?: Uint8Array;
   /** Requests belong to their principals. This begins when all members run 0.3.0 or later, and never ends. */
   readonly binds?: true;

@@ -84,8 +84,8 @@ export class Applier {
   /** Updates the slot and the revision that replies carry. */
   #noteState(): void {
     const { replies, state } = this.#deps;
-    const { holdings, revision } = state.machine;
-    if (holdings.group === GROUP_ZERO) replies.head.applied = state.applied;
+    const { ownedShards, revision } = state.machine;
+    if (ownedShards.group === GROUP_ZERO) replies.head.applied = state.applied;
     replies.head.revision = revision;
   }
 }

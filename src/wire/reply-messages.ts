@@ -3,7 +3,7 @@ import type { Ballot, Slot } from "../base/ids.ts";
 import type { KeyFormat } from "../base/verifier.ts";
 import type { Role } from "../kv/access/principal.ts";
 import type { Result } from "../kv/command.ts";
-import type { KeyEvent } from "../kv/history/event.ts";
+import type { ChangeRecord } from "../kv/history/change-record.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { ValueKind } from "../paxos/value.ts";
 import type { MembersView } from "./member-messages.ts";
@@ -33,7 +33,7 @@ export interface RangeItem {
 }
 
 /** A change of a key in a reply. */
-export interface EventItem extends KeyEvent {
+export interface EventItem extends ChangeRecord {
   /** The previous record, if it was asked for and is still in the history. */
   readonly previous: KeyRecord | undefined;
 }

@@ -36,7 +36,7 @@ interface ShardsRead {
 type Question =
   /** Asks home for the map. The answer is empty if its epoch is still `known`; 0 always gets the map. */
   | (ShardsRead & { readonly kind: "map"; readonly known: number })
-  /** Asks the giver of the move `epoch` for the next page. */
+  /** Asks the source group of the move `epoch` for the next page. */
   | (ShardsRead & { readonly kind: "copy-page"; readonly epoch: number; readonly cursor: CopyCursor })
   | {
       readonly kind: "mutate";

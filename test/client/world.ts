@@ -16,10 +16,10 @@ import { Client } from "../../src/client/client.ts";
 import type { ClientOptions } from "../../src/client/options.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import type { Command } from "../../src/kv/command.ts";
-import { Effort } from "../../src/kv/history/effort.ts";
 import { EventHistory } from "../../src/kv/history/event-history.ts";
+import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import { Machine } from "../../src/kv/machine.ts";
-import { Holdings } from "../../src/kv/shards/holdings.ts";
+import { OwnedShards } from "../../src/kv/shards/owned-shards.ts";
 import type { Origin } from "../../src/node/replies.ts";
 import { isPast, pastAnswer } from "../../src/node/requests/past-answer.ts";
 import { readAnswer } from "../../src/node/requests/read-answer.ts";
@@ -81,7 +81,7 @@ export class World implements Clock, Timers, Random {
   read(request: ReadRequest): ReplyBody {
     const { state, events, revision } = this;
     if (isPast(request))
-      return present(pastAnswer(request, { state, events }).run(new Effort(1e9)), "it is found");
+      return present(pastAnswer(request, { state, events }).run(new WorkBudget(1e9)), "it is found");
     const nowMs = this.timeMs + this.#nowMs;
     return readAnswer(request, { state, revision, machine: this.#machine, time: { timeMs: nowMs } });
   }
@@ -261,7 +261,7 @@ export class FakeNode {
         get events() {
           return world.events;
         },
-        machine: { holdings: new Holdings(GROUP_ZERO, undefined) },
+        machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) },
       },
       replies: {
         answer: (origin, body) => this.#reply(origin, body),

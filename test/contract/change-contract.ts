@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import { GROUP_ZERO } from "../../src/base/ids.ts";
-import type { KeyEvent } from "../../src/kv/history/event.ts";
+import type { ChangeRecord } from "../../src/kv/history/change-record.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
 import type { StateStorage, Storage } from "../../src/storage/storage.ts";
@@ -140,13 +140,13 @@ function backlog(): Row[] {
   return rows;
 }
 
-function changed(key: string, revision: number, valueBytes: number | "deleted" = 10): KeyEvent {
+function changed(key: string, revision: number, valueBytes: number | "deleted" = 10): ChangeRecord {
   const isDelete = valueBytes === "deleted";
   const kept = isDelete ? undefined : { ...record(pattern(valueBytes)), modRevision: revision };
   return { key: bytesOf(key), revision, record: kept, previousRevision: revision - 1 };
 }
 
-function eventRow(part: number, ...events: readonly KeyEvent[]): Row {
+function eventRow(part: number, ...events: readonly ChangeRecord[]): Row {
   return { table: "events", revision: events.at(-1)?.revision ?? 0, part, events };
 }
 

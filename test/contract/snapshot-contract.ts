@@ -1,6 +1,6 @@
 import type { Test } from "tap";
 import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
-import type { KeyEvent } from "../../src/kv/history/event.ts";
+import type { ChangeRecord } from "../../src/kv/history/change-record.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import type { MachineMeta } from "../../src/kv/state.ts";
 import { FRESH_META } from "../../src/kv/state.ts";
@@ -322,7 +322,7 @@ class Changes {
     const random = this.#random;
     const revision = this.watermark * 10;
     const rows: Row[] = [];
-    const events: KeyEvent[] = [];
+    const events: ChangeRecord[] = [];
     for (const index of this.#indexes(120)) this.#change(index, revision, rows, events);
     for (const index of this.#indexes(10)) this.#changeEnds(index, rows);
     rows.push({ table: "executed", slot: slot(this.watermark), records: [] });
@@ -343,7 +343,7 @@ class Changes {
     return { ...sliceOf(this.watermark, this.watermark + 1, rows, 0), meta };
   }
 
-  #change(index: number, revision: number, rows: Row[], events: KeyEvent[]): void {
+  #change(index: number, revision: number, rows: Row[], events: ChangeRecord[]): void {
     const key = keyAt(index);
     const previousRevision = this.#keys.get(index) ?? 0;
     if (previousRevision > 0 && this.#random.below(3) === 0) {

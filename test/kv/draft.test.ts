@@ -5,15 +5,15 @@ import { GROUP_ZERO } from "../../src/base/ids.ts";
 import { Principals } from "../../src/kv/access/principals.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
-import type { KeyEvent } from "../../src/kv/history/event.ts";
+import type { ChangeRecord } from "../../src/kv/history/change-record.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
-import { Holdings } from "../../src/kv/shards/holdings.ts";
+import { OwnedShards } from "../../src/kv/shards/owned-shards.ts";
 import type { Row } from "../../src/kv/slot-effects.ts";
 import { TestState } from "./test-state.ts";
 
 const text = (words: string): Uint8Array => new Uint8Array(Buffer.from(words, "latin1"));
 
-function changeText({ key, revision, record, previousRevision }: KeyEvent): string {
+function changeText({ key, revision, record, previousRevision }: ChangeRecord): string {
   const gone = record === undefined ? " gone" : "";
   const after = previousRevision === 0 ? "" : ` after ${previousRevision}`;
   return `${Buffer.from(key).toString("latin1")}@${revision}${gone}${after}`;
@@ -33,7 +33,7 @@ function draftOver(keys: Readonly<Record<string, string>>) {
     state.keys.set(key, [text(key), record]);
   }
   const draft = new Draft(state, {
-    holdings: new Holdings(GROUP_ZERO, undefined),
+    ownedShards: new OwnedShards(GROUP_ZERO, undefined),
     inheritResults: () => false,
     revision,
     keyCount: revision,

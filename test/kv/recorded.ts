@@ -1,9 +1,9 @@
 import type { Slot } from "../../src/base/ids.ts";
 import type { Operation } from "../../src/kv/command.ts";
-import { Effort } from "../../src/kv/history/effort.ts";
-import type { EventReader, KeyEvent } from "../../src/kv/history/event.ts";
+import type { ChangeRecord, EventReader } from "../../src/kv/history/change-record.ts";
 import { EventHistory } from "../../src/kv/history/event-history.ts";
 import { PastChanges } from "../../src/kv/history/past-changes.ts";
+import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { keyText } from "../../src/kv/key-text.ts";
 import { Machine } from "../../src/kv/machine.ts";
@@ -17,7 +17,7 @@ export class Recorded {
   readonly state = new Overlay(this.#disk, 1 as Slot);
   readonly #machine = new Machine(this.state, this.#disk.recovered(), testCrypto);
   readonly events = new EventHistory(this.state, this.#machine);
-  readonly all: KeyEvent[] = [];
+  readonly all: ChangeRecord[] = [];
   #slot = 1;
   #sequence = 0;
 
@@ -52,9 +52,9 @@ export class Recorded {
 }
 
 /** A key's changes at `upTo` and earlier, newest first. */
-export function changesOf(events: EventReader, key: string, upTo = events.revision): KeyEvent[] {
-  const found: KeyEvent[] = [];
-  new PastChanges(events, text(key), upTo).run(new Effort(Number.POSITIVE_INFINITY), (event) => {
+export function changesOf(events: EventReader, key: string, upTo = events.revision): ChangeRecord[] {
+  const found: ChangeRecord[] = [];
+  new PastChanges(events, text(key), upTo).run(new WorkBudget(Number.POSITIVE_INFINITY), (event) => {
     found.push(event);
     return true;
   });

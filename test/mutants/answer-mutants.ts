@@ -36,8 +36,8 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     invariants: [22],
     detectors: [SWARM, testFile("kv/history/past-record")],
     apply() {
-      override(PastRecord.prototype, "run", (run) => (effort) => {
-        const found = run(effort);
+      override(PastRecord.prototype, "run", (run) => (budget) => {
+        const found = run(budget);
         return found?.kind === "forgotten" ? { kind: "known", record: undefined } : found;
       });
     },

@@ -5,13 +5,13 @@ import { executorOf } from "../../src/client/calls/target.ts";
 import { Writer } from "../../src/client/calls/writer.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
-import * as event from "../../src/kv/history/event.ts";
+import * as event from "../../src/kv/history/change-record.ts";
 import * as execution from "../../src/kv/operations/execute.ts";
-import { Holdings, type MovePart } from "../../src/kv/shards/holdings.ts";
 import * as location from "../../src/kv/shards/location.ts";
 import { EMPTY_MAP } from "../../src/kv/shards/map.ts";
 import * as mapChange from "../../src/kv/shards/map-change.ts";
 import { type MoveStep, MoveSteps } from "../../src/kv/shards/move-step.ts";
+import { type MovePart, OwnedShards } from "../../src/kv/shards/owned-shards.ts";
 import { PageMaker } from "../../src/kv/shards/page-maker.ts";
 import * as plans from "../../src/kv/shards/plans.ts";
 import * as walk from "../../src/kv/shards/walk.ts";
@@ -31,7 +31,7 @@ const RETURN = explorer("shard-return");
 function rewriteSteps(rewrite: (step: MoveStep, part: MovePart) => MoveStep): void {
   let part: MovePart | undefined;
   override(execution, "execute", (execute) => (operation, draft) => {
-    part = draft.holdings.part;
+    part = draft.ownedShards.part;
     return execute(operation, draft);
   });
   override(
@@ -44,7 +44,7 @@ function rewriteSteps(rewrite: (step: MoveStep, part: MovePart) => MoveStep): vo
 const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   {
     name: "adopted-before-release",
-    breaks: "the taker serves as soon as its copy has caught up",
+    breaks: "the target group serves as soon as its copy has caught up",
     detectors: [MOVE, SHARD_SWARM],
     apply() {
       override(PageMaker.prototype, "make", (make) => (epoch, cursor) => {
@@ -57,7 +57,7 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   },
   {
     name: "late-page-taken",
-    breaks: "the taker takes a page that is not the next one",
+    breaks: "the target group takes a page that is not the next one",
     detectors: [MOVE],
     apply() {
       rewriteSteps((step, part) => {
@@ -132,14 +132,14 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   },
   {
     name: "write-after-release",
-    breaks: "the giver executes a request that its log holds behind the release",
+    breaks: "the source group executes a request that its log holds behind the release",
     detectors: [MOVE, SHARD_SWARM],
     apply: () =>
       override(
         refusals,
         "writeRefusal",
-        (refusal) => (holdings, operation) =>
-          holdings.part?.kind === "released" ? undefined : refusal(holdings, operation),
+        (refusal) => (ownedShards, operation) =>
+          ownedShards.part?.kind === "released" ? undefined : refusal(ownedShards, operation),
       ),
   },
   {
@@ -150,21 +150,24 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
       const { writeRefusal } = refusals;
       override(refusals, "writeRefusal", () => () => undefined);
       override(execution, "execute", (execute) => (operation, draft) => {
-        const failure = operation.kind === "move-step" ? undefined : writeRefusal(draft.holdings, operation);
+        const failure =
+          operation.kind === "move-step" ? undefined : writeRefusal(draft.ownedShards, operation);
         return failure === undefined ? execute(operation, draft) : { kind: "failure", failure };
       });
     },
   },
   {
     name: "read-after-release",
-    breaks: "the giver answers reads of shards that it has released",
+    breaks: "the source group answers reads of shards that it has released",
     detectors: [MOVE, SHARD_SWARM],
     apply: () =>
       override(
         shardReads,
         "readRefusal",
-        (refusal) => (holdings, request) =>
-          request.kind === "get" && holdings.transfers.length > 0 ? undefined : refusal(holdings, request),
+        (refusal) => (ownedShards, request) =>
+          request.kind === "get" && ownedShards.transfers.length > 0
+            ? undefined
+            : refusal(ownedShards, request),
       ),
   },
   {
@@ -182,13 +185,13 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   },
   {
     name: "compacted-during-copy",
-    breaks: "the giver compacts changes that the copy has yet to follow",
+    breaks: "the source group compacts changes that the copy has yet to follow",
     detectors: [TIME],
-    apply: () => overrideGetter(Holdings.prototype, "pinned", () => Number.POSITIVE_INFINITY),
+    apply: () => overrideGetter(OwnedShards.prototype, "pinned", () => Number.POSITIVE_INFINITY),
   },
   {
     name: "adopted-in-the-past",
-    breaks: "the taker serves before its time has reached the giver's",
+    breaks: "the target group serves before its time has reached the source group's",
     detectors: [TIME],
     apply() {
       override(PageMaker.prototype, "make", (make) => (epoch, cursor) => {
@@ -199,32 +202,33 @@ const UNNUMBERED: readonly Omit<Mutant, "invariants">[] = [
   },
   {
     name: "revision-not-raised",
-    breaks: "the taker goes on from its own revision",
+    breaks: "the target group goes on from its own revision",
     detectors: [MOVE],
     apply: () => override(Draft.prototype, "takeRevisionAbove", (take) => () => take(0)),
   },
   {
     name: "rows-not-forgotten",
-    breaks: "the giver keeps the rows of shards that have left",
+    breaks: "the source group keeps the rows of shards that have left",
     detectors: [MOVE],
     apply: () => override(walk, "keysInScope", () => () => ({ keys: [], nextKey: undefined })),
   },
   {
     name: "watch-passes-release",
-    breaks: "a watch stays at the giver when its shards leave",
+    breaks: "a watch stays at the source group when its shards leave",
     detectors: [SHARD_SWARM],
     apply() {
-      override(shardReads, "watchEnd", (watchEnd) => (holdings, request) => {
-        const end = watchEnd(holdings, request);
+      override(shardReads, "watchEnd", (watchEnd) => (ownedShards, request) => {
+        const end = watchEnd(ownedShards, request);
         return typeof end === "number" ? Number.POSITIVE_INFINITY : end;
       });
     },
   },
   {
     name: "past-before-arrival",
-    breaks: "the taker answers reads of the time before a key came to it",
+    breaks: "the target group answers reads of the time before a key came to it",
     detectors: [SHARD_SWARM],
-    apply: () => override(shardReads, "changesSinceArrival", () => (_holdings, _request, events) => events),
+    apply: () =>
+      override(shardReads, "changesSinceArrival", () => (_ownedShards, _request, events) => events),
   },
   {
     name: "shards-without-home",

@@ -3,7 +3,7 @@ import { ClusterTimeEstimate } from "../../src/kv/cluster-time.ts";
 import { Draft } from "../../src/kv/draft.ts";
 import { ExactlyOnce } from "../../src/kv/exactly-once/exactly-once.ts";
 import { Expiries } from "../../src/kv/expiries.ts";
-import { Effort } from "../../src/kv/history/effort.ts";
+import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Generation } from "../../src/kv/memtable/generation.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
@@ -131,7 +131,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     invariants: [43],
     detectors: [testFile("kv/history/past-range")],
     apply() {
-      overrideGetter(Effort.prototype, "isSpent", () => false);
+      overrideGetter(WorkBudget.prototype, "isSpent", () => false);
     },
   },
 ];

@@ -49,7 +49,7 @@ export class ShardMoves {
     await this.#running;
   }
 
-  /** Waits up to a period for a move, and draws home, its giver or its taker. Without a move, any group with shards. */
+  /** Waits up to a period for a move, and draws home, its source or its target. Without one, any group with shards. */
   async target(
     statuses: () => Promise<readonly (NodeStatus | undefined)[]>,
   ): Promise<{ readonly leader: string | undefined; readonly role: string }> {

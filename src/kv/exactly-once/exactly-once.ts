@@ -133,7 +133,7 @@ export class ExactlyOnce {
 
   /**
    * Merges a record that came with a shard. The acknowledgements are merged by maximum: otherwise a late duplicate of a
-   * request that the giver has executed and forgotten would be executed again here.
+   * request that the source group has executed and forgotten would be executed again here.
    */
   inherit(slot: Slot, record: ExecutedRecord, timeMs: number): void {
     const history = this.#historyOf(record.client);

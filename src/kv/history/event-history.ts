@@ -2,9 +2,9 @@ import { assert, present } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { keyText } from "../key-text.ts";
 import type { AppliedState } from "../state.ts";
-import type { Effort } from "./effort.ts";
-import type { EventReader, KeyEvent } from "./event.ts";
-import { touchedKey } from "./event.ts";
+import type { ChangeRecord, EventReader } from "./change-record.ts";
+import { touchedKey } from "./change-record.ts";
+import type { WorkBudget } from "./work-budget.ts";
 
 /** How far the changes reach, as of the last applied slot. */
 export interface EventMarks {
@@ -22,7 +22,7 @@ const WIDE_REVISIONS_MAX = 4;
 /** The changes of one revision by their keys, as texts. */
 interface WideRevision {
   readonly revision: number;
-  readonly changes: ReadonlyMap<string, KeyEvent>;
+  readonly changes: ReadonlyMap<string, ChangeRecord>;
 }
 
 /** Reads the changes of the retained window from the rows of the state. It never returns a compacted change. */
@@ -46,17 +46,17 @@ export class EventHistory implements EventReader {
     return this.#marks.compacted;
   }
 
-  *events(from: number): Iterable<KeyEvent> {
+  *events(from: number): Iterable<ChangeRecord> {
     assert(from > this.compacted, "compacted revisions are never read");
     for (const { events } of this.#state.eventRows(from))
       for (const event of events) if (event.revision >= from && touchedKey(event) === undefined) yield event;
   }
 
-  at(key: Uint8Array, revision: number, effort?: Effort): KeyEvent {
+  at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord {
     assert(revision > this.compacted, "compacted revisions are never read");
     const wide = this.#recall(revision);
     if (wide !== undefined) {
-      effort?.spend(1);
+      budget?.spend(1);
       return present(
         wide.changes.get(keyText(key)),
         "I18: a revision in a key's history holds a change of that key",
@@ -68,8 +68,8 @@ export class EventHistory implements EventReader {
       looked += events.length;
       const found = events.find((event) => event.revision === revision && equalBytes(event.key, key));
       if (found !== undefined) {
-        effort?.spend(looked);
-        if (looked > NARROW_CHANGES) this.#remember(revision, effort);
+        budget?.spend(looked);
+        if (looked > NARROW_CHANGES) this.#remember(revision, budget);
         return found;
       }
       // The changes of one revision may go over several rows.
@@ -90,13 +90,13 @@ export class EventHistory implements EventReader {
   }
 
   /** Caches a revision. Past changes are immutable, so the cache never goes stale. */
-  #remember(revision: number, effort: Effort | undefined): void {
-    const changes = new Map<string, KeyEvent>();
+  #remember(revision: number, budget: WorkBudget | undefined): void {
+    const changes = new Map<string, ChangeRecord>();
     for (const event of this.events(revision)) {
       if (event.revision > revision) break;
       changes.set(keyText(event.key), event);
     }
-    effort?.spend(changes.size);
+    budget?.spend(changes.size);
     this.#wide = [{ revision, changes }, ...this.#wide].slice(0, WIDE_REVISIONS_MAX);
   }
 }

@@ -1,7 +1,7 @@
 import { FieldReader, FieldWriter, putSafeInteger } from "../../base/layout.ts";
 import type { KeyRecord } from "../key-record.ts";
-import type { KeyEvent } from "./event.ts";
-import type { PlainChange, PlainPut } from "./plain-puts.ts";
+import type { ChangeRecord } from "./change-record.ts";
+import type { FastChange, FastPut } from "./fast-puts.ts";
 
 /**
  * The bytes of a row of changes, which are the same in memory and on disk. Readers throw LayoutError, and the
@@ -22,30 +22,33 @@ const RECORD_BYTES = 28;
 const REVISION_BYTES = 8;
 
 /** The length of one change in its row. */
-export function changeBytes({ key, record }: KeyEvent): number {
+export function changeBytes({ key, record }: ChangeRecord): number {
   return CHANGE_BYTES + key.length + (record === undefined ? 0 : RECORD_BYTES + record.value.length);
 }
 
-export function plainChangeBytes({ keyStart, keyEnd, valueStart, end }: PlainPut): number {
+export function fastChangeBytes({ keyStart, keyEnd, valueStart, end }: FastPut): number {
   return CHANGE_BYTES + (keyEnd - keyStart) + RECORD_BYTES + (end - valueStart);
 }
 
 /** The length of the row that holds these changes. */
-export function eventRowBytes(events: readonly KeyEvent[]): number {
+export function eventRowBytes(events: readonly ChangeRecord[]): number {
   let bytes = EMPTY_ROW_BYTES;
   for (const event of events) bytes += changeBytes(event);
   return bytes;
 }
 
 /** Begins a row. Call `writeEvent` for each of its changes afterwards. */
-export function writeRowHead(writer: FieldWriter, events: readonly KeyEvent[]): void {
+export function writeRowHead(writer: FieldWriter, events: readonly ChangeRecord[]): void {
   let deletes = 0;
   for (const { record } of events) if (record === undefined) deletes++;
   // The block may have been used before, so the zeros of the header are written too.
   writer.u8(0).double(0).u32(events.length).u32(deletes);
 }
 
-export function writeEvent(writer: FieldWriter, { key, revision, previousRevision, record }: KeyEvent): void {
+export function writeEvent(
+  writer: FieldWriter,
+  { key, revision, previousRevision, record }: ChangeRecord,
+): void {
   writer.u8(record === undefined ? 0 : 1).bytes(key);
   writer.safeInteger(revision).safeInteger(previousRevision);
   if (record === undefined) return;
@@ -54,11 +57,11 @@ export function writeEvent(writer: FieldWriter, { key, revision, previousRevisio
 }
 
 /** Like `writeEvent`, at an offset and up to the length of the value. `source` is the batch. */
-export function writePlainChange(
+export function writeFastChange(
   target: DataView,
   offset: number,
   source: DataView,
-  change: PlainChange,
+  change: FastChange,
 ): void {
   const { keyStart, keyEnd, valueStart, end } = change.put;
   target.setUint8(offset, 1);
@@ -82,7 +85,7 @@ export function countPut(target: DataView, offset: number): void {
 }
 
 /** A whole row, in new memory. */
-export function encodeEvents(events: readonly KeyEvent[]): Uint8Array {
+export function encodeEvents(events: readonly ChangeRecord[]): Uint8Array {
   const writer = new FieldWriter(eventRowBytes(events));
   writeRowHead(writer, events);
   for (const event of events) writeEvent(writer, event);
@@ -90,11 +93,11 @@ export function encodeEvents(events: readonly KeyEvent[]): Uint8Array {
 }
 
 /** `body` is a row without its header. */
-export function decodeEvents(body: Uint8Array): KeyEvent[] {
+export function decodeEvents(body: Uint8Array): ChangeRecord[] {
   const reader = new FieldReader(body);
   const count = reader.u32();
   reader.u32();
-  const events: KeyEvent[] = [];
+  const events: ChangeRecord[] = [];
   for (let index = 0; index < count; index++) events.push(readEvent(reader));
   reader.finish();
   return events;
@@ -106,7 +109,7 @@ export function eventCount(body: Uint8Array): number {
 }
 
 /** Like `decodeEvents`, with the offset of each change in the whole row. */
-export function placedEvents(body: Uint8Array): (readonly [number, KeyEvent])[] {
+export function placedEvents(body: Uint8Array): (readonly [number, ChangeRecord])[] {
   let end = EMPTY_ROW_BYTES;
   return decodeEvents(body).map((event) => {
     const offset = end;
@@ -131,7 +134,7 @@ export function readEventRecord(reader: FieldReader): KeyRecord | undefined {
   return readRecord(reader.skip(REVISION_BYTES), revision);
 }
 
-export function readEvent(reader: FieldReader): KeyEvent {
+export function readEvent(reader: FieldReader): ChangeRecord {
   const isPresent = reader.u8() === 1;
   const key = reader.bytes();
   const revision = reader.safeInteger();

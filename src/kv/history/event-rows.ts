@@ -1,16 +1,16 @@
 import { EVENT_ROW_BYTES_MAX } from "../../base/limits.ts";
 import { firstAtLeast } from "../../base/lists.ts";
 import type { EventRow } from "../state.ts";
-import type { KeyEvent } from "./event.ts";
+import type { ChangeRecord } from "./change-record.ts";
 import { changeBytes } from "./event-layout.ts";
 
 /** Cuts the changes of one slot into rows of at most EVENT_ROW_BYTES_MAX. A larger change gets a row of its own. */
-export function cutEvents(events: readonly KeyEvent[]): EventRow[] {
+export function cutEvents(events: readonly ChangeRecord[]): EventRow[] {
   const rows: EventRow[] = [];
   let from = 0;
   let bytes = 0;
   for (let index = 0; index < events.length; index++) {
-    const eventBytes = changeBytes(events[index] as KeyEvent);
+    const eventBytes = changeBytes(events[index] as ChangeRecord);
     if (index > from && bytes + eventBytes > EVENT_ROW_BYTES_MAX) {
       rows.push(rowOf(events.slice(from, index), rows.length));
       from = index;
@@ -22,8 +22,8 @@ export function cutEvents(events: readonly KeyEvent[]): EventRow[] {
   return rows;
 }
 
-function rowOf(events: readonly KeyEvent[], part: number): EventRow {
-  const last = events[events.length - 1] as KeyEvent;
+function rowOf(events: readonly ChangeRecord[], part: number): EventRow {
+  const last = events[events.length - 1] as ChangeRecord;
   return { table: "events", revision: last.revision, part, events };
 }
 

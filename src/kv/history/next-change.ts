@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import type { Effort } from "./effort.ts";
-import type { EventReader, KeyEvent } from "./event.ts";
+import type { ChangeRecord, EventReader } from "./change-record.ts";
+import type { WorkBudget } from "./work-budget.ts";
 
 /** Scanning this many changes costs as much as finding one by its revision. */
 const STEPS_UP = 8;
@@ -16,7 +16,7 @@ export class NextChange {
   readonly #key: Uint8Array;
   readonly #revision: number;
   /** The lowest of the key's changes above the revision that is known. */
-  #lowest: KeyEvent | undefined;
+  #lowest: ChangeRecord | undefined;
   /** All changes above the revision and below this are of other keys. */
   #up: number;
 
@@ -28,9 +28,9 @@ export class NextChange {
     this.#up = revision + 1;
   }
 
-  /** The change, or "none"; undefined when the effort ran out first. A revision is looked at as a whole. */
-  run(effort: Effort): KeyEvent | "none" | undefined {
-    this.#lowest ??= this.#newest(effort);
+  /** The change, or "none"; undefined when the budget ran out first. A revision is looked at as a whole. */
+  run(budget: WorkBudget): ChangeRecord | "none" | undefined {
+    this.#lowest ??= this.#newest(budget);
     if (this.#lowest === undefined) return "none";
     let steps = 0;
     for (const event of this.#events.events(this.#up)) {
@@ -38,17 +38,17 @@ export class NextChange {
       if (equalBytes(event.key, this.#key)) return event;
       if (event.revision > this.#up) {
         this.#up = event.revision;
-        if (effort.isSpent) return undefined;
+        if (budget.isSpent) return undefined;
       }
-      effort.spend(1);
+      budget.spend(1);
       if (++steps % STEPS_UP === 0)
-        this.#lowest = this.#events.at(this.#key, this.#lowest.previousRevision, effort);
+        this.#lowest = this.#events.at(this.#key, this.#lowest.previousRevision, budget);
     }
     assert(false, "I18: the forward search finds the change if the backward search does not");
   }
 
-  #newest(effort: Effort): KeyEvent | undefined {
+  #newest(budget: WorkBudget): ChangeRecord | undefined {
     const newest = this.#events.newest(this.#key);
-    return newest <= this.#revision ? undefined : this.#events.at(this.#key, newest, effort);
+    return newest <= this.#revision ? undefined : this.#events.at(this.#key, newest, budget);
   }
 }

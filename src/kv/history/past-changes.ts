@@ -1,6 +1,6 @@
-import type { Effort } from "./effort.ts";
-import type { EventReader, KeyEvent } from "./event.ts";
+import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { NextChange } from "./next-change.ts";
+import type { WorkBudget } from "./work-budget.ts";
 
 /** Goes through a key's changes at `upTo` and earlier, newest first, down to the end of the window, over turns. */
 export class PastChanges {
@@ -17,22 +17,22 @@ export class PastChanges {
     this.#first = new NextChange(events, key, upTo);
   }
 
-  /** Hands changes to `take`, which returns false to stop. False when the effort ran out first. */
-  run(effort: Effort, take: (event: KeyEvent) => boolean): boolean {
+  /** Hands changes to `take`, which returns false to stop. False when the budget ran out first. */
+  run(budget: WorkBudget, take: (event: ChangeRecord) => boolean): boolean {
     const { compacted } = this.#events;
-    this.#revision ??= this.#begin(effort);
+    this.#revision ??= this.#begin(budget);
     if (this.#revision === undefined) return false;
     while (this.#revision > compacted) {
-      if (effort.isSpent) return false;
-      const event = this.#events.at(this.#key, this.#revision, effort);
+      if (budget.isSpent) return false;
+      const event = this.#events.at(this.#key, this.#revision, budget);
       if (!take(event)) return true;
       this.#revision = event.previousRevision;
     }
     return true;
   }
 
-  #begin(effort: Effort): number | undefined {
-    const next = this.#first.run(effort);
+  #begin(budget: WorkBudget): number | undefined {
+    const next = this.#first.run(budget);
     return next === "none" ? this.#events.newest(this.#key) : next?.previousRevision;
   }
 }

@@ -3,8 +3,8 @@ import { compareBytes, concatBytes, equalBytes } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { type RangeAnswer, RangePage, type RangeQuery } from "../read-range.ts";
 import type { ChangeReader, StateReader } from "../state.ts";
-import type { Effort } from "./effort.ts";
 import { type FoundRecord, PastRecord, type PastSource } from "./past-record.ts";
+import type { WorkBudget } from "./work-budget.ts";
 
 /** The cost of moving to the next key, in changes looked at. */
 const KEY_COST = 4;
@@ -39,18 +39,18 @@ export class PastRange {
     this.#start = query.start;
   }
 
-  /** Returns the page, or `forgotten` if one of its records is compacted. Undefined when the effort ran out first. */
-  run(effort: Effort): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
+  /** Returns the page, or `forgotten` if one of its records is compacted. Undefined when the budget ran out first. */
+  run(budget: WorkBudget): RangeAnswer | Extract<FoundRecord, { kind: "forgotten" }> | undefined {
     for (const [key, known] of this.#knownKeys()) {
-      const found = this.#find(key, known, effort);
+      const found = this.#find(key, known, budget);
       if (found === undefined) {
         this.#start = key;
         return undefined;
       }
       if (found.kind === "forgotten") return found;
       if (found.record !== undefined && !this.#page.offer(key, found.record)) return this.#page.answer(true);
-      effort.spend(KEY_COST);
-      if (effort.isSpent) {
+      budget.spend(KEY_COST);
+      if (budget.isSpent) {
         this.#start = concatBytes([key, ZERO_BYTE]);
         return undefined;
       }
@@ -58,14 +58,14 @@ export class PastRange {
     return this.#page.answer(false);
   }
 
-  #find(key: Uint8Array, known: KeyRecord | number, effort: Effort): FoundRecord | undefined {
+  #find(key: Uint8Array, known: KeyRecord | number, budget: WorkBudget): FoundRecord | undefined {
     const { revision } = this.#query;
     const isDeleted = typeof known === "number";
     if ((isDeleted ? known : known.modRevision) <= revision)
       return { kind: "known", record: isDeleted ? undefined : known };
     const search = this.#search ?? new PastRecord(this.#source, key, revision);
     assert(equalBytes(search.key, key), "I18: a key with a change in the window has a record or a tombstone");
-    const found = search.run(effort);
+    const found = search.run(budget);
     this.#search = found === undefined ? search : undefined;
     return found;
   }

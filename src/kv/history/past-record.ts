@@ -1,8 +1,8 @@
 import type { KeyRecord } from "../key-record.ts";
 import type { StateReader } from "../state.ts";
-import type { Effort } from "./effort.ts";
-import type { EventReader, KeyEvent } from "./event.ts";
+import type { ChangeRecord, EventReader } from "./change-record.ts";
 import { NextChange } from "./next-change.ts";
+import type { WorkBudget } from "./work-budget.ts";
 
 /** The state and the changes that a read of the past needs. */
 export interface PastSource<State = Pick<StateReader, "get">> {
@@ -28,15 +28,15 @@ export class PastRecord {
     this.#next = new NextChange(source.events, key, revision);
   }
 
-  /** Undefined when the effort ran out first. */
-  run(effort: Effort): FoundRecord | undefined {
+  /** Undefined when the budget ran out first. */
+  run(budget: WorkBudget): FoundRecord | undefined {
     const { state, events } = this.#source;
-    const next = this.#next.run(effort);
+    const next = this.#next.run(budget);
     if (next === undefined) return undefined;
     if (next === "none") return { kind: "known", record: state.get(this.key) };
     const { previousRevision } = next;
     if (previousRevision > events.compacted)
-      return { kind: "known", record: events.at(this.key, previousRevision, effort).record };
+      return { kind: "known", record: events.at(this.key, previousRevision, budget).record };
     return wasThereBefore(next)
       ? { kind: "forgotten", since: next.revision }
       : { kind: "known", record: undefined };
@@ -44,6 +44,6 @@ export class PastRecord {
 }
 
 /** Whether there was a record that the change replaced or deleted. */
-function wasThereBefore({ previousRevision, record, revision }: KeyEvent): boolean {
+function wasThereBefore({ previousRevision, record, revision }: ChangeRecord): boolean {
   return previousRevision > 0 && record?.createRevision !== revision;
 }

@@ -1,17 +1,17 @@
 import { assert, present } from "../../base/assert.ts";
 import { FieldReader, FieldWriter } from "../../base/layout.ts";
-import { type KeyEvent, touchedKey } from "../history/event.ts";
+import { type ChangeRecord, touchedKey } from "../history/change-record.ts";
 import {
   countPut,
   EMPTY_ROW_BYTES,
   eventRowBytes,
+  fastChangeBytes,
   hasEventKey,
-  plainChangeBytes,
   writeEvent,
-  writePlainChange,
+  writeFastChange,
   writeRowHead,
 } from "../history/event-layout.ts";
-import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
+import type { FastChange, FastPut } from "../history/fast-puts.ts";
 import type { KeyHead, KeyInterval } from "../key-record.ts";
 import { keyText, textBytes } from "../key-text.ts";
 import { SortedKeys } from "../sorted-keys.ts";
@@ -98,16 +98,16 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   }
 
   /** Copies a change of the batch `source` to the end of the last row. Give its position to `point` next. */
-  append(source: DataView, change: PlainChange, value: Uint8Array): Position {
+  append(source: DataView, change: FastChange, value: Uint8Array): Position {
     const writer = present(this.#writer, "a row is begun before its changes");
     const { revisions, positions, lengths } = this.rows;
     const row = revisions.length - 1;
-    const bytes = plainChangeBytes(change.put);
+    const bytes = fastChangeBytes(change.put);
     const position = this.#position(writer);
     const offset = writer.length;
     // Past the end of the block this throws, so the writer never replaces its memory.
     writer.memory.set(value, offset + bytes - value.length);
-    writePlainChange(this.#view, offset, source, change);
+    writeFastChange(this.#view, offset, source, change);
     writer.skip(bytes);
     countPut(this.#view, (positions[row] as Position) % BLOCK_BYTES_MAX);
     revisions[row] = change.modRevision;
@@ -137,7 +137,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
   }
 
   /** Like `numberOf`, without a view of the key. It finds only most keys that are here. */
-  findInPlace(source: DataView, { keyStart, keyEnd }: PlainPut, hash: number): number {
+  findInPlace(source: DataView, { keyStart, keyEnd }: FastPut, hash: number): number {
     const number = this.#index.guess(hash);
     return number !== NOWHERE && this.#heads.hasKeyWithin(number, source, keyStart, keyEnd)
       ? number
@@ -204,7 +204,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     this.#heads.set(number, head);
   }
 
-  #note({ key, record }: KeyEvent, position: Position): void {
+  #note({ key, record }: ChangeRecord, position: Position): void {
     this.point(this.enter(key, keyHash(key), position), position, record);
   }
 

@@ -1,7 +1,7 @@
 import { FieldReader } from "../../base/layout.ts";
 import { firstAtLeast } from "../../base/lists.ts";
 import { newCopy } from "../../base/new-bytes.ts";
-import type { KeyEvent } from "../history/event.ts";
+import type { ChangeRecord } from "../history/change-record.ts";
 import {
   decodeEvents,
   ROW_HEADER_BYTES,
@@ -105,7 +105,7 @@ class PackedEventRow implements EventRow {
     this.encoded = encoded;
   }
 
-  get events(): readonly KeyEvent[] {
+  get events(): readonly ChangeRecord[] {
     return decodeEvents(this.encoded.subarray(ROW_HEADER_BYTES));
   }
 }
@@ -141,7 +141,7 @@ export class PackedKeyRow implements KeyRow {
   }
 
   /** The change, with views of the block. */
-  inPlace(): KeyEvent {
+  inPlace(): ChangeRecord {
     return readEvent(this.#change());
   }
 

@@ -12,7 +12,7 @@ export const compact = operation({
   result: { compacted: count(23, "revision") },
   access: () => "admin",
   apply(operation, draft) {
-    draft.compact(Math.min(operation.revision, draft.revision, draft.holdings.pinned));
+    draft.compact(Math.min(operation.revision, draft.revision, draft.ownedShards.pinned));
     const { revision, compacted } = draft;
     return { kind: "result", result: { kind: "compact", revision, compacted } };
   },

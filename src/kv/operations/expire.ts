@@ -25,7 +25,7 @@ export function expireDue(draft: Draft, limit: number): void {
     const due = expiries.first;
     if (due === undefined || due.atMs > timeMs) return;
     if (due.kind === "lease") endLease(draft, due.id, allowance);
-    else if (draft.holdings.serves(textBytes(due.text))) endKey(draft, textBytes(due.text), allowance);
+    else if (draft.ownedShards.serves(textBytes(due.text))) endKey(draft, textBytes(due.text), allowance);
     // Only the owner of a key ends it. This costs no allowance, because a restarted node has to do it again.
     else expiries.suspendFirst();
   }

@@ -7,9 +7,9 @@ import { count, field } from "../arguments/fields.ts";
 import { badRequest, invalidRangeReason } from "../arguments/invalid-key-reason.ts";
 import type { Draft } from "../draft.ts";
 import { keyText, shownKey } from "../key-text.ts";
-import { MOVE_PART } from "../shards/holdings.ts";
 import { changedMap, MAP_CHANGES, MAP_REPAIRS } from "../shards/map-change.ts";
 import { MOVE_STEP, MoveSteps } from "../shards/move-step.ts";
+import { MOVE_PART } from "../shards/owned-shards.ts";
 import { PAGE_ROWS_MAX } from "../shards/page.ts";
 import { entryFor, SCOPE } from "../shards/shard.ts";
 import { keysInScope } from "../shards/walk.ts";
@@ -50,9 +50,9 @@ export const repairMap = operation({
 function applyChanges(
   { epoch, changes: bytes }: { readonly epoch: number; readonly changes: Uint8Array },
   shape: typeof MAP_CHANGES,
-  { holdings, expiries }: Draft,
+  { ownedShards, expiries }: Draft,
 ): OutcomeOf<never> | undefined {
-  const before = holdings.map;
+  const before = ownedShards.map;
   if (epoch !== before.epoch) {
     const message = `the map of shards has changed meanwhile (epoch ${before.epoch}, not ${epoch}); plan again`;
     return refused(failure("condition_failed", "not_applied", message));
@@ -60,7 +60,7 @@ function applyChanges(
   const changes = decodeShape(shape, copyBytes(bytes));
   const map = typeof changes === "string" ? changes : changedMap(before, changes);
   if (typeof map === "string") return refused(badRequest(map));
-  if (holdings.isMoving && map.move?.epoch !== before.move?.epoch)
+  if (ownedShards.isMoving && map.move?.epoch !== before.move?.epoch)
     return refused(badRequest("the move cannot end before home has done its part; wait for it"));
   for (const { prefix } of map.prefixes) {
     if (entryFor(before.prefixes, prefix) !== undefined || !expiries.hasLeasedKey(keyText(prefix))) continue;
@@ -70,7 +70,7 @@ function applyChanges(
       ),
     );
   }
-  holdings.setMap(map);
+  ownedShards.setMap(map);
   return undefined;
 }
 
@@ -90,10 +90,10 @@ export const moveStep = operation({
   apply({ step: bytes }, draft) {
     const step = decodeShape(MOVE_STEP, bytes);
     if (typeof step === "string") return refused(badRequest(`the step of a move is malformed: ${step}`));
-    const { holdings } = draft;
+    const { ownedShards } = draft;
     const next = new MoveSteps(draft).take(step);
-    if (next !== undefined) holdings.setPart(next);
-    const part = holdings.part && encodeShape(MOVE_PART, holdings.part);
+    if (next !== undefined) ownedShards.setPart(next);
+    const part = ownedShards.part && encodeShape(MOVE_PART, ownedShards.part);
     return { kind: "result", result: { kind: "move-step", revision: draft.revision, part } };
   },
 });

@@ -29,9 +29,9 @@ import type { ShardSet } from "./shard.ts";
 import { entryFor, hasPrefix, SCOPE_FIELDS, shardBit } from "./shard.ts";
 
 /** One change of the map. Operators say where shards belong; home's leader makes the moves. */
-export type MapChange = PlainChange | Repair;
+export type MapChange = RoutineChange | Repair;
 
-type PlainChange =
+type RoutineChange =
   /** The group gets the id `nextGroup`. */
   | { readonly kind: "add-group"; readonly members: readonly NodeId[]; readonly isPinned: boolean }
   | { readonly kind: "retire-group"; readonly id: GroupId }
@@ -40,7 +40,7 @@ type PlainChange =
   | { readonly kind: "assign"; readonly prefix: Uint8Array; readonly targets: readonly GroupId[] }
   /** Begins to move the first misplaced shard, with all others that go the same way. */
   | { readonly kind: "begin-move" }
-  /** The taker has adopted the shards. */
+  /** The target group has adopted the shards. */
   | ({ readonly kind: "switch-owner" } & Handoff)
   | { readonly kind: "end-move" };
 
@@ -53,7 +53,7 @@ type Repair =
   /** Ends a move whose shards stay with the source group. */
   | { readonly kind: "drop-move" };
 
-const PLAIN_SHAPES = {
+const ROUTINE_SHAPES = {
   "add-group": { members: GROUP_MEMBERS, isPinned: BOOLEAN },
   "retire-group": { id: GROUP_ID },
   "drop-group": { id: GROUP_ID },
@@ -67,10 +67,10 @@ function changeList(change: Shape<MapChange>, lengthMax: number): Shape<readonly
   return checked(listOf(change), ({ length }) => length <= lengthMax, "the number of changes");
 }
 
-export const MAP_CHANGES = changeList(variants<PlainChange>(PLAIN_SHAPES), 2 * GROUPS_MAX + PREFIXES_MAX);
+export const MAP_CHANGES = changeList(variants<RoutineChange>(ROUTINE_SHAPES), 2 * GROUPS_MAX + PREFIXES_MAX);
 export const MAP_REPAIRS = changeList(
   variants<MapChange>({
-    ...PLAIN_SHAPES,
+    ...ROUTINE_SHAPES,
     "cancel-moves": {},
     "lose-group": { id: GROUP_ID, survivor: optional(NODE_ID) },
     "drop-move": {},
@@ -80,7 +80,7 @@ export const MAP_REPAIRS = changeList(
 
 /** The operation that makes these changes to the map of `epoch`. */
 export function mapOperation(epoch: number, changes: readonly MapChange[]) {
-  const kind = changes.every((change) => change.kind in PLAIN_SHAPES) ? "change-map" : "repair-map";
+  const kind = changes.every((change) => change.kind in ROUTINE_SHAPES) ? "change-map" : "repair-map";
   return { kind, epoch, changes: encodeShape(MAP_REPAIRS, changes) } as const;
 }
 

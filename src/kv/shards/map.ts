@@ -53,7 +53,7 @@ export interface ShardMap {
   readonly groups: readonly ShardGroup[];
   /** Ascending. None starts with another. */
   readonly prefixes: readonly ShardedPrefix[];
-  /** The one move that is under way. It ends when the giver has forgotten its rows. */
+  /** The one move that is under way. It ends when the source group has forgotten its rows. */
   readonly move: Move | undefined;
   /** Set when an operator has cancelled that move. Home stores it beside the map, and clients do not learn it. */
   readonly isCancelled?: true;

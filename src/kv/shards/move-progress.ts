@@ -1,14 +1,14 @@
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
-import type { Holdings, MovePart } from "./holdings.ts";
 import { hasSwitched, isLost, type Move, type ShardMap } from "./map.ts";
 import type { MapChange } from "./map-change.ts";
 import type { MoveStep } from "./move-step.ts";
+import type { MovePart, OwnedShards } from "./owned-shards.ts";
 import type { CopyCursor, CopyPage } from "./page.ts";
 
 /** A request that takes a move further. */
 export type Errand =
   | { readonly kind: "step"; readonly group: GroupId; readonly step: MoveStep }
-  /** A linearizable read at the giver. */
+  /** A linearizable read at the source group. */
   | {
       readonly kind: "read-page";
       readonly group: GroupId;
@@ -36,7 +36,7 @@ export function stageOf(map: ShardMap, { from, to }: Move): MoveStage {
 }
 
 /** The cancelled move of which a group still has rows. It deletes them by itself, because it may have been away. */
-export function leftoverOf({ group, part }: Holdings, { epoch, move, past }: ShardMap): Move | undefined {
+export function leftoverOf({ group, part }: OwnedShards, { epoch, move, past }: ShardMap): Move | undefined {
   if (part?.move.to !== group || (part.kind !== "copying" && part.kind !== "forgetting")) return undefined;
   const isKnown = [move, ...past].some((one) => one?.epoch === part.move.epoch);
   return epoch > part.move.epoch && !isKnown ? part.move : undefined;
@@ -93,7 +93,7 @@ export class MoveProgress {
     if (part.move.epoch !== this.move.epoch) return false;
     if (group === this.move.from) this.#source = part;
     else this.#target = part;
-    // A page that the taker still waits for is sent again: a new one would have a later time.
+    // A page that the target group still waits for is sent again: a new one would have a later time.
     const isAwaited = part.kind === "copying" && this.#page?.next.pages === part.cursor.pages + 1;
     if (!isAwaited) this.#page = undefined;
     return !isAwaited;

@@ -3,15 +3,15 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import { PAST_MOVES_MAX } from "../../base/limits.ts";
 import { variants } from "../../base/shape.ts";
 import type { Draft } from "../draft.ts";
-import type { MovePart } from "./holdings.ts";
 import type { Move } from "./map.ts";
 import { MOVE } from "./map.ts";
+import type { MovePart } from "./owned-shards.ts";
 import type { CopyPage } from "./page.ts";
 import { COPY_PAGE, firstCursor, PAGE_ROWS_MAX } from "./page.ts";
 import { isInScope } from "./shard.ts";
 import { keysInScope } from "./walk.ts";
 
-/** An entry that a move puts into the log of its giver or taker. Each may come late, or twice. */
+/** An entry that a move puts into the log of its source group or target group. Each may come late, or twice. */
 export type MoveStep =
   | { readonly kind: "offer" | "expect" | "release" | "forget"; readonly move: Move }
   /** `cancel` ends a group's part unless it has released or adopted the shards. `reclaim` also undoes a release. */
@@ -40,7 +40,7 @@ export class MoveSteps {
 
   /** The group's part after the step; undefined when the step is not due, and has changed nothing. */
   take(step: MoveStep): MovePart | undefined {
-    const { part } = this.#draft.holdings;
+    const { part } = this.#draft.ownedShards;
     if (part === undefined || step.move.epoch > part.move.epoch) return this.#begin(step);
     if (step.move.epoch < part.move.epoch) return undefined;
     if (step.kind === "cancel" || step.kind === "reclaim") return this.#cancel(part, step.kind);
@@ -59,15 +59,15 @@ export class MoveSteps {
   }
 
   #begin({ kind, move }: MoveStep): MovePart | undefined {
-    const { holdings, revision } = this.#draft;
-    const { group, map, isMoving } = holdings;
+    const { ownedShards, revision } = this.#draft;
+    const { group, map, isMoving } = ownedShards;
     const isInMap = map.move?.epoch === move.epoch && equalBytes(map.move.prefix, move.prefix);
     if (isMoving || (group === GROUP_ZERO && !isInMap)) return undefined;
     // The epoch of this part makes the group ignore an offer or an expect that comes late.
     if (kind === "cancel" || kind === "reclaim") return { kind: "forgotten", move };
-    if (kind === "offer" && move.from === group && holdings.servesAll(move))
+    if (kind === "offer" && move.from === group && ownedShards.servesAll(move))
       return { kind: "offered", move, pinned: revision };
-    if (kind === "expect" && move.to === group && holdings.servesNone(move))
+    if (kind === "expect" && move.to === group && ownedShards.servesNone(move))
       return { kind: "copying", move, cursor: firstCursor(move.prefix), newest: 0 };
     return undefined;
   }
@@ -78,7 +78,7 @@ export class MoveSteps {
     if (part.kind === "forgetting") return this.#forget(move, part.nextKey);
     if (part.kind === "offered") return { kind: "forgotten", move };
     if (part.kind !== "released" || kind !== "reclaim") return undefined;
-    this.#draft.holdings.undoRelease();
+    this.#draft.ownedShards.undoRelease();
     this.#draft.expiries.resume();
     return { kind: "forgotten", move };
   }
@@ -92,7 +92,7 @@ export class MoveSteps {
     const { move, cursor } = part;
     // A late page would undo later ones.
     if (next.pages !== cursor.pages + 1 || !rows.every(({ key }) => isInScope(key, move))) return undefined;
-    // The giver has forgotten requests that are over by its time. They must be over here, too.
+    // The source group has forgotten requests that are over by its time. They must be over here, too.
     if (release !== undefined && draft.timeMs < release.timeMs) return undefined;
     // A read of the past would look for the change of a key that is newer than its arrival.
     const newest = Math.max(part.newest, ...rows.map(({ record }) => record?.modRevision ?? 0));
@@ -122,12 +122,12 @@ export class MoveSteps {
   /** The shards come or leave at a new revision above `floor`, which is returned. */
   #transfer({ prefix, shards, to }: Move, floor: number): number {
     const draft = this.#draft;
-    const { holdings } = draft;
+    const { ownedShards } = draft;
     const skipped = Math.max(0, floor - draft.revision);
     const revision = draft.takeRevisionAbove(floor);
-    draft.compact(holdings.transfers.at(-PAST_MOVES_MAX)?.revision ?? 0);
-    holdings.transfer(
-      { prefix, shards, isArrival: to === holdings.group, revision, skipped },
+    draft.compact(ownedShards.transfers.at(-PAST_MOVES_MAX)?.revision ?? 0);
+    ownedShards.transfer(
+      { prefix, shards, isArrival: to === ownedShards.group, revision, skipped },
       draft.compacted,
     );
     draft.expiries.resume();

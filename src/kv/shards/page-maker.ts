@@ -1,7 +1,7 @@
 import { assert } from "../../base/assert.ts";
 import { prefixEnd } from "../../base/bytes.ts";
 import { encodeExecuted } from "../exactly-once/executed-layout.ts";
-import { touchedKey } from "../history/event.ts";
+import { touchedKey } from "../history/change-record.ts";
 import type { KeyRecord } from "../key-record.ts";
 import { keyText } from "../key-text.ts";
 import type { Machine } from "../machine.ts";
@@ -21,10 +21,10 @@ const ITEMS_SEEN_MAX = 8_000;
 /** A stored result without its values, roughly. */
 const RESULT_BYTES = 256;
 
-/** The state of the giver. It must be at least as new as the state from which the earlier pages were made. */
-export interface Giver {
+/** The state of the source group. It must be at least as new as the state from which the earlier pages were made. */
+export interface SourceState {
   readonly reader: AppliedState;
-  readonly machine: Pick<Machine, "holdings" | "expiries" | "executed" | "revision" | "timeMs">;
+  readonly machine: Pick<Machine, "ownedShards" | "expiries" | "executed" | "revision" | "timeMs">;
 }
 
 /** Ends the copy from a lost group that has no survivor. The target group keeps the rows that it has got so far. */
@@ -39,22 +39,22 @@ export function emptyLastPage(cursor: CopyCursor, releasedAt: number): CopyPage 
 
 /**
  * Makes one page of a copy. A copy first walks the keys, then follows the changes since it began, and then the
- * exactly-once table. Each row is sent as it is now, so the taker is exact once a page reaches the end of all three.
+ * exactly-once table. Each row is sent as it is now, so the target group is exact once a page reaches the end of all three.
  */
 export class PageMaker {
-  readonly #giver: Giver;
+  readonly #source: SourceState;
   readonly #rows = new Map<string, MovedRow>();
   readonly #results: ExecutedRecord[] = [];
   #bytes = 0;
   #seen = 0;
 
-  constructor(giver: Giver) {
-    this.#giver = giver;
+  constructor(source: SourceState) {
+    this.#source = source;
   }
 
   /** The page after `cursor`; undefined when this group is not giving the shards of that move. */
   make(epoch: number, cursor: CopyCursor): CopyPage | undefined {
-    const { part } = this.#giver.machine.holdings;
+    const { part } = this.#source.machine.ownedShards;
     if (part?.move.epoch !== epoch || (part.kind !== "offered" && part.kind !== "released")) return undefined;
     return this.#page(part.move, cursor, part.pinned, part.kind === "released" ? part.releasedAt : undefined);
   }
@@ -64,13 +64,13 @@ export class PageMaker {
    * the survivor has, whatever it knows of the move. `releasedAt` must be above all revisions of the group.
    */
   salvage(move: Move, cursor: CopyCursor, releasedAt: number): CopyPage {
-    const { holdings, revision } = this.#giver.machine;
-    const first = { row: Math.min(holdings.pinned, revision) + 1, done: 0 };
+    const { ownedShards, revision } = this.#source.machine;
+    const first = { row: Math.min(ownedShards.pinned, revision) + 1, done: 0 };
     return this.#page(move, cursor.changes.row > 0 ? cursor : { ...cursor, changes: first }, 0, releasedAt);
   }
 
   #page(move: Move, cursor: CopyCursor, pinned: number, releasedAt: number | undefined): CopyPage {
-    const { timeMs } = this.#giver.machine;
+    const { timeMs } = this.#source.machine;
     const nextKey = cursor.nextKey && this.#walk(move, cursor.nextKey);
     let { changes, results } = cursor;
     if (nextKey === undefined) {
@@ -99,7 +99,7 @@ export class PageMaker {
   }
 
   #walk(move: Move, start: Uint8Array): Uint8Array | undefined {
-    return walkScope(this.#giver.reader.range(start, prefixEnd(move.prefix)), move, (key, record) => {
+    return walkScope(this.#source.reader.range(start, prefixEnd(move.prefix)), move, (key, record) => {
       if (this.#isFull()) return false;
       this.#add(key, record);
       return true;
@@ -107,7 +107,7 @@ export class PageMaker {
   }
 
   #followChanges(move: Move, from: RowPosition): RowPosition {
-    const { reader, machine } = this.#giver;
+    const { reader, machine } = this.#source;
     let row = 0;
     let done = 0;
     for (const { events } of reader.eventRows(from.row)) {
@@ -127,7 +127,7 @@ export class PageMaker {
 
   /** The table does not say which keys a request had, so all of it goes. A result is true in any group. */
   #followResults(from: RowPosition): RowPosition {
-    const { executed } = this.#giver.machine;
+    const { executed } = this.#source.machine;
     let next = from;
     for (const { slot, records } of executed.rowsFrom(from.row)) {
       for (const [done, record] of records.entries()) {
@@ -146,7 +146,7 @@ export class PageMaker {
 
   #add(key: Uint8Array, record: KeyRecord | undefined): void {
     const text = keyText(key);
-    const expiry = this.#giver.machine.expiries.of(text);
+    const expiry = this.#source.machine.expiries.of(text);
     assert(expiry?.kind !== "lease", "a sharded key has no lease");
     this.#rows.set(text, { key, record, expiresMs: expiry?.expiresMs });
     this.#bytes += key.length + (record?.value.length ?? 0);

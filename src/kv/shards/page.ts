@@ -11,7 +11,7 @@ export interface RowPosition {
   readonly done: number;
 }
 
-/** How far a copy has come. The taker keeps it in its state, so that any leader can go on. */
+/** How far a copy has come. The target group keeps it in its state, so that any leader can go on. */
 export interface CopyCursor {
   /** The pages taken so far. */
   readonly pages: number;
@@ -19,15 +19,15 @@ export interface CopyCursor {
   readonly keys: number;
   /** The walk over the prefix goes on here; undefined when it has ended. */
   readonly nextKey: Uint8Array | undefined;
-  /** By revision, in the giver's changes since the copy began. */
+  /** By revision, in the source group's changes since the copy began. */
   readonly changes: RowPosition;
-  /** By slot, in the giver's exactly-once table. */
+  /** By slot, in the source group's exactly-once table. */
   readonly results: RowPosition;
-  /** Whether the last page reached the giver's present. */
+  /** Whether the last page reached the source group's present. */
   readonly isCaughtUp: boolean;
 }
 
-/** A key as the giver has it. */
+/** A key as the source group has it. */
 export interface MovedRow {
   readonly key: Uint8Array;
   /** Undefined: it was deleted since the copy began. */
@@ -42,7 +42,7 @@ export interface CopyPage {
   /** Encoded records of the exactly-once table. */
   readonly results: Uint8Array;
   readonly next: CopyCursor;
-  /** Only the last page has it: the revision of the release, and the giver's time when it made the page. */
+  /** Only the last page has it: the revision of the release, and the source group's time when it made the page. */
   readonly release: { readonly revision: number; readonly timeMs: number } | undefined;
 }
 

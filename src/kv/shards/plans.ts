@@ -26,7 +26,7 @@ export function balanced(current: readonly GroupId[], groups: readonly GroupId[]
     if (left > 0) room.set(from, left - 1);
     else surplus.push({ shard, from });
   }
-  // One giver's shards go to few takers, because each pair costs a walk over the giver's keys.
+  // One source group's shards go to few target groups, because each pair costs a walk over the source group's keys.
   surplus.sort((left, right) => left.from - right.from);
   const targets = [...current];
   for (const [id, left] of room) for (const { shard } of surplus.splice(0, left)) targets[shard] = id;

@@ -6,22 +6,22 @@ import type { Operation } from "../command.ts";
 import { declarationOf } from "../command.ts";
 import { shownKey } from "../key-text.ts";
 import { keysOfOperation } from "../operation-keys.ts";
-import { type Holdings, movedAway } from "./holdings.ts";
 import { locateTogether } from "./location.ts";
+import { movedAway, type OwnedShards } from "./owned-shards.ts";
 import { SCOPE, shardBit } from "./shard.ts";
 
 /** Why this group does not execute an operation. The refusal leaves no result, so the request may go on elsewhere. */
-export function writeRefusal(holdings: Holdings, operation: Operation): Failure | undefined {
-  if (holdings.isWhole || operation.kind === "compact") return undefined;
+export function writeRefusal(ownedShards: OwnedShards, operation: Operation): Failure | undefined {
+  if (ownedShards.isWhole || operation.kind === "compact") return undefined;
   if (operation.kind === "delete-shards") {
     const scope = decodeShape(SCOPE, operation.scope);
-    return typeof scope === "string" || holdings.servesAll(scope) ? undefined : movedAway(holdings);
+    return typeof scope === "string" || ownedShards.servesAll(scope) ? undefined : movedAway(ownedShards);
   }
-  const location = locateTogether(holdings.held, keysOfOperation(operation));
+  const location = locateTogether(ownedShards.held, keysOfOperation(operation));
   if ("code" in location) return location;
-  if (location.kind !== "tag") return holdings.group === GROUP_ZERO ? undefined : movedAway(holdings);
+  if (location.kind !== "tag") return ownedShards.group === GROUP_ZERO ? undefined : movedAway(ownedShards);
   const { prefix, shard } = location;
-  if (!holdings.servesAll({ prefix, shards: shardBit(shard) })) return movedAway(holdings);
+  if (!ownedShards.servesAll({ prefix, shards: shardBit(shard) })) return movedAway(ownedShards);
   if (!declarationOf(operation).namesLease(operation)) return undefined;
   const message = `${shownKey(prefix)} is sharded, and leases and locks stay in home: give the key a time to live (--ttl), and renew it with touch`;
   return failure("cross_shard", "not_applied", message);

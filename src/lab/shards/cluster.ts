@@ -1,7 +1,7 @@
 import type { GroupId } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { LinksDeps } from "../../client/calls/links.ts";
-import type { MovePart } from "../../kv/shards/holdings.ts";
+import type { MovePart } from "../../kv/shards/owned-shards.ts";
 import type { Step } from "../../node/step.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { memberOf } from "../../paxos/membership/membership-step.ts";

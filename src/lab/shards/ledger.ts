@@ -4,13 +4,13 @@ import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Batch, Command, RequestIdentity, Result } from "../../kv/command.ts";
 import { ExactlyOnce } from "../../kv/exactly-once/exactly-once.ts";
-import type { KeyEvent } from "../../kv/history/event.ts";
+import type { ChangeRecord } from "../../kv/history/change-record.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
 import { keysOfOperation } from "../../kv/operation-keys.ts";
 import { changedKeysMax } from "../../kv/operation-size.ts";
 import type { CommandOutcome } from "../../kv/outcome.ts";
-import type { MovePart } from "../../kv/shards/holdings.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
+import type { MovePart } from "../../kv/shards/owned-shards.ts";
 import { writeRefusal } from "../../kv/shards/write-refusal.ts";
 import type { ChosenEntry } from "../../paxos/effects.ts";
 import { equalValues, type Value } from "../../paxos/value.ts";
@@ -53,7 +53,7 @@ export class Ledger {
   }
 
   get map(): ShardMap {
-    return this.replicaOf(GROUP_ZERO).machine.holdings.map;
+    return this.replicaOf(GROUP_ZERO).machine.ownedShards.map;
   }
 
   /** The chosen slots of all groups. */
@@ -79,24 +79,24 @@ export class Ledger {
       "I14 slots are chosen in order, and decode",
       () => place,
     );
-    const { holdings } = replica.machine;
-    const { map, held, part } = holdings;
+    const { ownedShards } = replica.machine;
+    const { map, held, part } = ownedShards;
     if (batch === undefined) replica.apply(undefined);
     else this.#apply(replica, batch);
-    if (holdings.map !== map) checkNextMap(map, holdings.map, this.#epoch);
-    for (const { id, isLost } of holdings.map.groups) if (isLost) this.#lost.add(id);
-    if (holdings.held !== held)
+    if (ownedShards.map !== map) checkNextMap(map, ownedShards.map, this.#epoch);
+    for (const { id, isLost } of ownedShards.map.groups) if (isLost) this.#lost.add(id);
+    if (ownedShards.held !== held)
       checkOwners(
         this.map,
-        Array.from(this.#replicas.values(), ({ machine }) => machine.holdings).filter(
+        Array.from(this.#replicas.values(), ({ machine }) => machine.ownedShards).filter(
           (one) => !this.#lost.has(one.group),
         ),
       );
-    if (holdings.part === undefined || holdings.part === part) return;
-    this.#deps.onPart(group, holdings.part);
-    if (holdings.part.kind !== "adopted") return;
-    if (this.#lost.has(holdings.part.move.from)) this.reference.acceptLoss(holdings.part.move, replica);
-    else this.#checkTaker(replica);
+    if (ownedShards.part === undefined || ownedShards.part === part) return;
+    this.#deps.onPart(group, ownedShards.part);
+    if (ownedShards.part.kind !== "adopted") return;
+    if (this.#lost.has(ownedShards.part.move.from)) this.reference.acceptLoss(ownedShards.part.move, replica);
+    else this.#checkTarget(replica);
   }
 
   /** Checks a result that a client has received. */
@@ -109,10 +109,10 @@ export class Ledger {
     );
   }
 
-  /** A taker has the keys, and its stored results would stop every duplicate, whether or not one comes. */
-  #checkTaker(replica: LoneReplica): void {
-    const { holdings, timeMs } = replica.machine;
-    this.reference.checkReplica(`group ${holdings.group}`, replica);
+  /** A target group has the keys, and its stored results would stop every duplicate, whether or not one comes. */
+  #checkTarget(replica: LoneReplica): void {
+    const { ownedShards, timeMs } = replica.machine;
+    this.reference.checkReplica(`group ${ownedShards.group}`, replica);
     const table = new ExactlyOnce(
       Array.from(replica.rows.executed, ([slot, records]) => ({ slot, records })),
     );
@@ -120,9 +120,9 @@ export class Ledger {
       if (table.examine(identity, 0, timeMs).kind === "answered" || keysOfOperation(operation).length === 0)
         continue;
       demand(
-        writeRefusal(holdings, operation) !== undefined,
+        writeRefusal(ownedShards, operation) !== undefined,
         "I20 a request is executed once",
-        () => `group ${holdings.group} would execute request ${id} again`,
+        () => `group ${ownedShards.group} would execute request ${id} again`,
       );
     }
   }
@@ -132,7 +132,7 @@ export class Ledger {
     let { revision } = machine;
     const mayEnd = this.reference
       .dueKeys(Math.max(machine.timeMs, batch.stampMs))
-      .filter((key) => machine.holdings.serves(textBytes(key)));
+      .filter((key) => machine.ownedShards.serves(textBytes(key)));
     const { effects, outcomes } = replica.apply(batch);
     const { timeMs } = machine;
     const hasRoom =
@@ -152,7 +152,7 @@ export class Ledger {
     demand(
       revision === machine.revision,
       "keys expire on time, at their owner",
-      () => `group ${machine.holdings.group} has revision ${machine.revision}, not ${revision}`,
+      () => `group ${machine.ownedShards.group} has revision ${machine.revision}, not ${revision}`,
     );
   }
 
@@ -175,7 +175,7 @@ export class Ledger {
   #execute(
     { operation }: Command,
     outcome: CommandOutcome,
-    at: GroupTime & { readonly events: readonly KeyEvent[] },
+    at: GroupTime & { readonly events: readonly ChangeRecord[] },
   ): void {
     const result = outcome.kind === "result" ? outcome.result : undefined;
     if ((operation.kind === "change-map" || operation.kind === "repair-map") && result !== undefined) {

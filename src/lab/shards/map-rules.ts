@@ -1,16 +1,16 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { keyText } from "../../kv/key-text.ts";
-import type { Holdings } from "../../kv/shards/holdings.ts";
 import type { ShardedPrefix, ShardGroup, ShardMap } from "../../kv/shards/map.ts";
 import { ALL_HOME, hasSwitched, misplacedCount, shardsByGroup } from "../../kv/shards/map.ts";
+import type { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import { entryFor, SHARD_COUNT, shardsIn } from "../../kv/shards/shard.ts";
 import { demand } from "../oracles/violation.ts";
 
 /** The rules for maps, owners and leaders. Each throws a Violation. */
 
 /** No two groups serve a shard, and the map names the one that does, unless the shard is on its way. */
-export function checkOwners(map: ShardMap, groups: readonly Holdings[]): void {
+export function checkOwners(map: ShardMap, groups: readonly OwnedShards[]): void {
   for (const { prefix, owners } of map.prefixes) {
     const moving =
       map.move === undefined || hasSwitched(map) ? 0n : (entryFor([map.move], prefix)?.shards ?? 0n);

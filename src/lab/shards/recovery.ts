@@ -75,11 +75,11 @@ export async function awaitOrder(cluster: ShardedCluster): Promise<void> {
       const who = `group ${id} at ${name}`;
       cluster.ledger.reference.checkReplica(who, state);
       const served = [...state.reader.range(EMPTY_BYTES, undefined)].filter(([key]) =>
-        state.machine.holdings.serves(key),
+        state.machine.ownedShards.serves(key),
       );
       demand(
         served.length === state.machine.keyCount,
-        "a giver forgets its rows",
+        "a source group forgets its rows",
         () => `${who} counts ${state.machine.keyCount} keys, and serves ${served.length}`,
       );
     }

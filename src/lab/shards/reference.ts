@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Operation } from "../../kv/command.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText, textBytes } from "../../kv/key-text.ts";
-import type { Giver } from "../../kv/shards/page-maker.ts";
+import type { SourceState } from "../../kv/shards/page-maker.ts";
 import { isInScope, type Scope } from "../../kv/shards/shard.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import { perform } from "../oracles/reference/plain-operations.ts";
@@ -92,10 +92,10 @@ export class Reference {
   }
 
   /** Checks the keys that a replica serves, and their times to live. The replica must have applied its whole log. */
-  checkReplica(who: string, { reader, machine }: Giver): void {
+  checkReplica(who: string, { reader, machine }: SourceState): void {
     const stored = Array.from(reader.range(EMPTY_BYTES, undefined), ([key]) => keyText(key));
     for (const key of new Set([...stored, ...this.#versions.keys()])) {
-      if (!machine.holdings.serves(textBytes(key))) continue;
+      if (!machine.ownedShards.serves(textBytes(key))) continue;
       const store = this.#stores.get(familyOf(key));
       const [found, wanted] = [reader.get(textBytes(key)), store?.records.get(key)];
       demand(
@@ -113,7 +113,7 @@ export class Reference {
   }
 
   /** Goes on from the keys that a group has taken from a lost one. Each must be absent, or as it once was. */
-  acceptLoss(scope: Scope, { reader, machine }: Giver): void {
+  acceptLoss(scope: Scope, { reader, machine }: SourceState): void {
     for (const [key, versions] of this.#versions) {
       if (!isInScope(textBytes(key), scope)) continue;
       const record = reader.get(textBytes(key));

@@ -1,6 +1,6 @@
 import type { GroupId } from "../../base/ids.ts";
 import { textBytes } from "../../kv/key-text.ts";
-import type { MovePart } from "../../kv/shards/holdings.ts";
+import type { MovePart } from "../../kv/shards/owned-shards.ts";
 import { PAGE_ROWS_MAX } from "../../kv/shards/page.ts";
 import { isInScope } from "../../kv/shards/shard.ts";
 import { History } from "../oracles/history/history.ts";

@@ -3,10 +3,10 @@ import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../../base/ids.ts";
 import { HEARTBEAT_MS, HOME_AGE_MS_MAX } from "../../base/limits.ts";
 import { encodeShape } from "../../base/shape.ts";
-import { movedAway } from "../../kv/shards/holdings.ts";
 import { groupOf, type ShardGroup, type ShardMap } from "../../kv/shards/map.ts";
 import { leftoverOf } from "../../kv/shards/move-progress.ts";
 import { MOVE_STEP } from "../../kv/shards/move-step.ts";
+import { movedAway } from "../../kv/shards/owned-shards.ts";
 import type { CopyCursor, CopyPage } from "../../kv/shards/page.ts";
 import { emptyLastPage, PageMaker } from "../../kv/shards/page-maker.ts";
 import { preferredLeaders } from "../../kv/shards/placement.ts";
@@ -85,7 +85,7 @@ export class Groups {
 
   /** As of the last slot of home that this node has applied. */
   get map(): ShardMap {
-    return this.home.state.machine.holdings.map;
+    return this.home.state.machine.ownedShards.map;
   }
 
   /** Home first. */
@@ -212,7 +212,7 @@ export class Groups {
   /** At a group's leader, deletes the next page of the rows that a cancelled move has left there. */
   #discardLeftover(hosted: HostedGroup): void {
     const { state, time, writes } = hosted.group;
-    const move = time.canStamp ? leftoverOf(state.machine.holdings, this.map) : undefined;
+    const move = time.canStamp ? leftoverOf(state.machine.ownedShards, this.map) : undefined;
     if (move === undefined) return;
     hosted.wake();
     const step = encodeShape(MOVE_STEP, { kind: "cancel", move });
@@ -299,7 +299,7 @@ export class Groups {
   #close(hosted: HostedGroup): void {
     const { group } = hosted;
     group.writes.stopLeading();
-    group.queries.refuseAll(movedAway(group.state.machine.holdings));
+    group.queries.refuseAll(movedAway(group.state.machine.ownedShards));
     this.#hosted.delete(group.id);
     this.#touched.delete(hosted);
     this.#awake.delete(hosted);
@@ -349,7 +349,7 @@ function statusOf({
   stateBytes,
 }: Pick<HostedGroup, "group" | "isResting" | "stateBytes">): GroupStatus {
   const { id, requests, state, consensus, replies } = group;
-  const { keyCount, holdings } = state.machine;
+  const { keyCount, ownedShards } = state.machine;
   return {
     id,
     leader: replies.head.leader?.name ?? "",
@@ -359,6 +359,6 @@ function statusOf({
     keys: keyCount,
     stateBytes,
     requests,
-    copiedKeys: holdings.part?.kind === "copying" ? holdings.part.cursor.keys : 0,
+    copiedKeys: ownedShards.part?.kind === "copying" ? ownedShards.part.cursor.keys : 0,
   };
 }

@@ -1,4 +1,4 @@
-import type { Transfer } from "../../kv/shards/holdings.ts";
+import type { Transfer } from "../../kv/shards/owned-shards.ts";
 
 /** How long changes are kept: until they are older than `ageMs`, or more than `revisions` newer ones exist. */
 export interface HistoryWindow {

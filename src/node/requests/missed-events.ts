@@ -1,7 +1,7 @@
-import type { Effort } from "../../kv/history/effort.ts";
-import type { EventReader, KeyEvent } from "../../kv/history/event.ts";
+import type { ChangeRecord, EventReader } from "../../kv/history/change-record.ts";
+import type { WorkBudget } from "../../kv/history/work-budget.ts";
 import { keyText } from "../../kv/key-text.ts";
-import type { Holdings } from "../../kv/shards/holdings.ts";
+import type { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import { IntervalIndex, type TextInterval } from "./interval-index.ts";
 import type { WatchPage } from "./watch-page.ts";
 
@@ -80,15 +80,15 @@ function nearFirst(watches: Iterable<LateWatch>, compacted: number): Set<LateWat
 export function missedChanges(
   { key, page }: LateWatch,
   reader: EventReader,
-  { transfers }: Holdings,
-  effort: Effort,
-): readonly KeyEvent[] | undefined {
+  { transfers }: OwnedShards,
+  budget: WorkBudget,
+): readonly ChangeRecord[] | undefined {
   // A key's history breaks off where its shard has moved.
   if (key === undefined || transfers.some(({ revision }) => revision >= page.revision)) return undefined;
-  const changes: KeyEvent[] = [];
+  const changes: ChangeRecord[] = [];
   for (let revision = reader.newest(key); revision >= page.revision; ) {
-    if (effort.isSpent) return undefined;
-    const change = reader.at(key, revision, effort);
+    if (budget.isSpent) return undefined;
+    const change = reader.at(key, revision, budget);
     changes.push(change);
     revision = change.previousRevision;
   }

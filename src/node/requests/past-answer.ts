@@ -7,11 +7,11 @@ import {
   RANGE_PAGE_KEYS_MAX,
 } from "../../base/limits.ts";
 import { badRequest } from "../../kv/arguments/invalid-key-reason.ts";
-import type { Effort } from "../../kv/history/effort.ts";
-import type { EventReader, KeyEvent } from "../../kv/history/event.ts";
+import type { ChangeRecord, EventReader } from "../../kv/history/change-record.ts";
 import { PastChanges } from "../../kv/history/past-changes.ts";
 import { type KnownKeys, PastRange } from "../../kv/history/past-range.ts";
 import { PastRecord, type PastSource } from "../../kv/history/past-record.ts";
+import type { WorkBudget } from "../../kv/history/work-budget.ts";
 import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Consistency } from "../../wire/request-messages.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
@@ -19,8 +19,8 @@ import { eventBytes } from "./watch-page.ts";
 
 /** The answer to a read of the past, found over several turns: the past does not change meanwhile. */
 export interface PastAnswer {
-  /** The answer; undefined when the effort was spent before it was found. */
-  run(effort: Effort): ReplyBody | undefined;
+  /** The answer; undefined when the budget was spent before it was found. */
+  run(budget: WorkBudget): ReplyBody | undefined;
 }
 
 /** The rows from which reads of the past are answered. */
@@ -55,10 +55,10 @@ export function pastAnswer(request: PastRequest, source: PastAnswerSource): Past
 function recordAnswer({ key, revision, consistency }: GetRequest, source: PastAnswerSource): PastAnswer {
   const search = new PastRecord(source, key, revision);
   return {
-    run: (effort) => {
+    run: (budget) => {
       const refused = outsideReason(revision, source.events, consistency);
       if (refused !== undefined) return failed(refused);
-      const found = search.run(effort);
+      const found = search.run(budget);
       if (found === undefined) return undefined;
       if (found.kind === "forgotten") return failed(compacted(revision, found.since));
       return { kind: "record", record: found.record };
@@ -72,10 +72,10 @@ function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswe
   const { revision, consistency } = request;
   const search = new PastRange(source, { ...request, limit, bytesMax });
   return {
-    run: (effort) => {
+    run: (budget) => {
       const refused = outsideReason(revision, source.events, consistency);
       if (refused !== undefined) return failed(refused);
-      const found = search.run(effort);
+      const found = search.run(budget);
       if (found === undefined) return undefined;
       if (found.kind === "forgotten") return failed(compacted(revision, found.since));
       return { kind: "range", items: found.items, more: found.more };
@@ -89,9 +89,9 @@ function historyAnswer(request: HistoryRequest, events: EventReader): PastAnswer
   const search = new PastChanges(events, request.key, upTo);
   const page = new HistoryPage(request);
   return {
-    run: (effort) => {
+    run: (budget) => {
       if (upTo < events.compacted) return failed(compacted(upTo, events.compacted + 1));
-      return search.run(effort, (event) => page.offer(event)) ? page.answer() : undefined;
+      return search.run(budget, (event) => page.offer(event)) ? page.answer() : undefined;
     },
   };
 }
@@ -109,7 +109,7 @@ class HistoryPage {
   }
 
   /** Adds the next change; false when the page is full. A first change of any size fits. */
-  offer({ key, revision, record, previousRevision }: KeyEvent): boolean {
+  offer({ key, revision, record, previousRevision }: ChangeRecord): boolean {
     this.#bytes += eventBytes(key, record);
     const isFull = this.#events.length >= this.#limit || this.#bytes > this.#bytesMax;
     this.#more = isFull && this.#events.length > 0;

@@ -1,14 +1,14 @@
 import { type Failure, failure } from "../../base/errors.ts";
-import { Effort } from "../../kv/history/effort.ts";
+import { WorkBudget } from "../../kv/history/work-budget.ts";
 import type { LinkId } from "../../transport/service.ts";
 import type { Freshness } from "../../wire/reply-messages.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { PastAnswer, PastRequest } from "./past-answer.ts";
 
 /** Changes that all reads together may look at in one turn: a few ms. */
-export const EFFORT_PER_TURN = 4_000;
+export const WORK_PER_TURN = 4_000;
 /** The same for one read, so that the others get their turn. */
-const EFFORT_PER_READ = 1_000;
+const WORK_PER_READ = 1_000;
 /** The cost of a read that is answered at once. */
 const READ_COST = 8;
 /** At most this many reads take turns, each filling a page. The others wait until one of them ends. */
@@ -49,13 +49,13 @@ export class PastReads {
   /** At the end of a turn: whether there is more to do. */
   run(): boolean {
     if (this.#reads.length === 0) return false;
-    const turn = new Effort(EFFORT_PER_TURN);
+    const turn = new WorkBudget(WORK_PER_TURN);
     while (!turn.isSpent) {
       const read = this.#reads.shift();
       if (read === undefined) return false;
-      const effort = new Effort(EFFORT_PER_READ);
-      const body = read.past.run(effort);
-      turn.spend(READ_COST + effort.spent);
+      const budget = new WorkBudget(WORK_PER_READ);
+      const body = read.past.run(budget);
+      turn.spend(READ_COST + budget.spent);
       if (body === undefined) this.#reads.splice(UNDER_WAY_MAX - 1, 0, read);
       else this.#replies.answer(read.origin, body, read.freshness);
     }

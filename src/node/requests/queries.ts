@@ -1,7 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import { type Holdings, movedAway } from "../../kv/shards/holdings.ts";
+import { movedAway, type OwnedShards } from "../../kv/shards/owned-shards.ts";
 import type { LinkId } from "../../transport/service.ts";
 import type { Request, WatchRequest } from "../../wire/request-messages.ts";
 import type { LinkRights } from "../access/link-rights.ts";
@@ -36,7 +36,7 @@ export class Queries {
   /** The count of changes of the principals when rights were checked last. */
   #principalChanges = 0;
   /** The shards of the group when the waiting requests were checked last. */
-  #held: Holdings["held"] | undefined;
+  #held: OwnedShards["held"] | undefined;
 
   constructor(deps: QueriesDeps) {
     const { clock, consensus, state, time, replies } = deps;
@@ -96,9 +96,9 @@ export class Queries {
 
   /** Call after each applied slot. Refuses the waiting requests that have lost their rights or their shard. */
   onApplied(): void {
-    const { principals, holdings } = this.#deps.state.machine;
+    const { principals, ownedShards } = this.#deps.state.machine;
     if (principals.changes !== this.#principalChanges) this.refuseForbidden();
-    if (holdings.held !== this.#held) this.#refuseMoved(holdings);
+    if (ownedShards.held !== this.#held) this.#refuseMoved(ownedShards);
   }
 
   /** A state from a snapshot has taken the place of the one that was read until now. */
@@ -106,7 +106,7 @@ export class Queries {
     this.#watches.fallBehind();
     this.#pastReads.refuseAll();
     this.refuseForbidden();
-    this.#refuseMoved(this.#deps.state.machine.holdings);
+    this.#refuseMoved(this.#deps.state.machine.ownedShards);
   }
 
   /** At the end of a turn: answers what can be answered; true when there is more to do. */
@@ -136,14 +136,14 @@ export class Queries {
     this.#refuseWhere(({ origin, request }) => rights.refusal(origin.link, request));
   }
 
-  #refuseMoved(holdings: Holdings): void {
-    this.#held = holdings.held;
+  #refuseMoved(ownedShards: OwnedShards): void {
+    this.#held = ownedShards.held;
     // A read may wait for a revision that only the next owner reaches.
-    this.#reads.refuseWhere(({ request }) => readRefusal(holdings, request));
-    this.#pastReads.refuseWhere(({ request }) => readRefusal(holdings, request));
+    this.#reads.refuseWhere(({ request }) => readRefusal(ownedShards, request));
+    this.#pastReads.refuseWhere(({ request }) => readRefusal(ownedShards, request));
     // The client asks again from where it stood, and is then told the changes up to the release.
     this.#watches.refuseWhere(({ request, until }) =>
-      watchEnd(holdings, request) === until ? undefined : movedAway(holdings),
+      watchEnd(ownedShards, request) === until ? undefined : movedAway(ownedShards),
     );
   }
 

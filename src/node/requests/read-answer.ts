@@ -16,7 +16,7 @@ import type { Machine } from "../../kv/machine.ts";
 import { readRange } from "../../kv/read-range.ts";
 import type { Move, ShardMap } from "../../kv/shards/map.ts";
 import { COPY_PAGE } from "../../kv/shards/page.ts";
-import { type Giver, PageMaker } from "../../kv/shards/page-maker.ts";
+import { PageMaker, type SourceState } from "../../kv/shards/page-maker.ts";
 import { hasPrefix } from "../../kv/shards/shard.ts";
 import type { AppliedState, Expiry } from "../../kv/state.ts";
 import { SHARD_VIEW } from "../../wire/clients/shard-codec.ts";
@@ -28,7 +28,7 @@ export interface ReadSource {
   readonly state: AppliedState;
   /** The store's revision. */
   readonly revision: number;
-  readonly machine: Giver["machine"] & Pick<Machine, "principals">;
+  readonly machine: SourceState["machine"] & Pick<Machine, "principals">;
   /** Cluster time. It is read only for what expires. */
   readonly time: { readonly timeMs: number };
 }
@@ -67,7 +67,7 @@ export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBo
     case "principals":
       return principalsAnswer(source);
     case "map":
-      return { kind: "shards", content: mapContent(request, source.machine.holdings.map) };
+      return { kind: "shards", content: mapContent(request, source.machine.ownedShards.map) };
     case "copy-page": {
       const page = new PageMaker({ reader: source.state, machine: source.machine }).make(
         request.epoch,

@@ -56,7 +56,7 @@ export class Reads {
     };
     const { consistency } = request;
     // A session's token is a slot of home, and says nothing in other groups.
-    const needsIndex = consistency.level === "sequential" && state.machine.holdings.group !== GROUP_ZERO;
+    const needsIndex = consistency.level === "sequential" && state.machine.ownedShards.group !== GROUP_ZERO;
     if (consistency.level === "linearizable" || needsIndex) return this.#waiting.arrive(read);
     const applied = consistency.level === "sequential" ? consistency.token : (0 as Slot);
     this.#await({ applied, revision: consistency.minRevision ?? 0, isConfirmed: false }, read);
@@ -130,7 +130,7 @@ export class Reads {
     const { applied, machine } = this.#deps.state;
     // A revision from the next owner may never be reached here.
     const refusal =
-      floor.revision > machine.revision ? readRefusal(machine.holdings, read.request) : undefined;
+      floor.revision > machine.revision ? readRefusal(machine.ownedShards, read.request) : undefined;
     if (refusal !== undefined) return this.#deps.replies.refuse(read.origin, refusal);
     if (floor.applied > applied || floor.revision > machine.revision)
       return this.#waiting.waitFor(floor, [read]);
@@ -154,12 +154,12 @@ export class Reads {
   #tell({ origin, request, deadlineMs }: WaitingRead, freshness: Freshness): void {
     const { state, time, replies, pastReads } = this.#deps;
     const { reader, events, machine } = state;
-    const refusal = readRefusal(machine.holdings, request);
+    const refusal = readRefusal(machine.ownedShards, request);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     if (isPast(request)) {
       const past = pastAnswer(request, {
         state: reader,
-        events: changesSinceArrival(machine.holdings, request, events),
+        events: changesSinceArrival(machine.ownedShards, request, events),
       });
       return pastReads.add({ origin, request, deadlineMs, freshness, past });
     }

@@ -3,10 +3,10 @@ import type { Failure } from "../../base/errors.ts";
 import { compacted } from "../../base/errors.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import { keyAccess } from "../../kv/access/key-access.ts";
-import type { EventReader } from "../../kv/history/event.ts";
+import type { EventReader } from "../../kv/history/change-record.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
-import { type Holdings, movedAway } from "../../kv/shards/holdings.ts";
 import { crossShard, locate } from "../../kv/shards/location.ts";
+import { movedAway, type OwnedShards } from "../../kv/shards/owned-shards.ts";
 import { ALL_SHARDS, entryFor, shardBit } from "../../kv/shards/shard.ts";
 import type { WatchRequest } from "../../wire/request-messages.ts";
 import type { ReadRequest } from "./waiting-reads.ts";
@@ -14,13 +14,13 @@ import type { ReadRequest } from "./waiting-reads.ts";
 /** Which reads a group may answer, given its shards. Ask right before the state is read. */
 
 /** Why this group does not answer a read. */
-export function readRefusal(holdings: Holdings, request: ReadRequest): Failure | undefined {
-  const interval = holdings.isWhole && request.scope === undefined ? undefined : keysRead(request);
+export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Failure | undefined {
+  const interval = ownedShards.isWhole && request.scope === undefined ? undefined : keysRead(request);
   if (interval === undefined) return undefined;
   const { scope } = request;
   const named = scope && locate([scope], interval);
   // Only the group's own prefixes can show that the keys have one tag.
-  const location = named?.kind === "spread" ? named : locate(holdings.held, interval);
+  const location = named?.kind === "spread" ? named : locate(ownedShards.held, interval);
   if (location.kind === "spread" && ("revision" in request || request.consistency.minRevision !== undefined))
     return crossShard(
       "a range that names a revision spans several tags (only braces fix the tag of a range)",
@@ -28,19 +28,19 @@ export function readRefusal(holdings: Holdings, request: ReadRequest): Failure |
     );
   const isServed =
     scope !== undefined && location.kind === "spread"
-      ? holdings.servesAll(scope)
-      : location.kind !== "spread" && holdings.serves(interval.start);
-  return isServed ? undefined : movedAway(holdings);
+      ? ownedShards.servesAll(scope)
+      : location.kind !== "spread" && ownedShards.serves(interval.start);
+  return isServed ? undefined : movedAway(ownedShards);
 }
 
 /** The changes as a read of the past sees them: those from before its keys came here count as compacted. */
 export function changesSinceArrival(
-  holdings: Holdings,
+  ownedShards: OwnedShards,
   request: ReadRequest,
   events: EventReader,
 ): EventReader {
   const interval = keysRead(request);
-  const arrival = interval && holdings.transfersOf(interval).findLast(({ isArrival }) => isArrival);
+  const arrival = interval && ownedShards.transfersOf(interval).findLast(({ isArrival }) => isArrival);
   if (arrival === undefined) return events;
   return {
     get revision() {
@@ -50,7 +50,7 @@ export function changesSinceArrival(
       return Math.max(events.compacted, arrival.revision - 1);
     },
     events: (from) => events.events(from),
-    at: (key, revision, effort) => events.at(key, revision, effort),
+    at: (key, revision, budget) => events.at(key, revision, budget),
     newest: (key) => events.newest(key),
   };
 }
@@ -59,25 +59,28 @@ export function changesSinceArrival(
  * The revision below which this group has all changes that a watch asks for: that at which the first of its shards
  * leaves, or infinity. A refusal when it did not have all of them at the first revision.
  */
-export function watchEnd(holdings: Holdings, request: WatchRequest): number | Failure {
-  const later = holdings
+export function watchEnd(ownedShards: OwnedShards, request: WatchRequest): number | Failure {
+  const later = ownedShards
     .transfersOf(request, request.scope)
     .filter(({ revision, isArrival }) => revision >= request.from + (isArrival ? 1 : 0));
   const [first] = later;
-  if (first === undefined) return readRefusal(holdings, request) ?? Number.POSITIVE_INFINITY;
+  if (first === undefined) return readRefusal(ownedShards, request) ?? Number.POSITIVE_INFINITY;
   const { prefix } = request.scope ?? first;
   // Shards of different prefixes cannot be compared. Both occur here when a merged prefix overlaps a later one.
   const foreign = later.findLast((one) => !equalBytes(one.prefix, prefix));
   const location = locate([{ prefix }], request);
   const wanted = location.kind === "tag" ? shardBit(location.shard) : request.scope?.shards;
-  if (wanted === undefined) return movedAway(holdings);
+  if (wanted === undefined) return movedAway(ownedShards);
   if (foreign !== undefined) return compacted(request.from, foreign.revision + 1);
-  const now = entryFor(holdings.held, prefix)?.shards ?? (holdings.group === GROUP_ZERO ? ALL_SHARDS : 0n);
+  const now =
+    entryFor(ownedShards.held, prefix)?.shards ?? (ownedShards.group === GROUP_ZERO ? ALL_SHARDS : 0n);
   const then = later.reduceRight(
     (held, { isArrival, shards }) => (isArrival ? held & ~shards : held | shards),
     now,
   );
-  return (then & wanted) === wanted && first.revision > request.from ? first.revision : movedAway(holdings);
+  return (then & wanted) === wanted && first.revision > request.from
+    ? first.revision
+    : movedAway(ownedShards);
 }
 
 function keysRead(request: ReadRequest): KeyInterval | undefined {

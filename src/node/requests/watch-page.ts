@@ -1,4 +1,4 @@
-import type { KeyEvent } from "../../kv/history/event.ts";
+import type { ChangeRecord } from "../../kv/history/change-record.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
 import type { WatchRequest } from "../../wire/request-messages.ts";
@@ -49,7 +49,10 @@ export class WatchPage {
    * Offers the next event of the interval. `previousOf` gives the record before the event, and is absent when the watch
    * does not want it. False when the page is full: then no later event may be offered either.
    */
-  offer(event: KeyEvent, previousOf: ((event: KeyEvent) => KeyRecord | undefined) | undefined): boolean {
+  offer(
+    event: ChangeRecord,
+    previousOf: ((event: ChangeRecord) => KeyRecord | undefined) | undefined,
+  ): boolean {
     if (event.revision < this.#revision) return true;
     if (event.revision > this.#revision) this.passed(event.revision - 1);
     if (this.#offered < this.#skip) {

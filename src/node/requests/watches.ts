@@ -2,8 +2,8 @@ import { compareBytes } from "../../base/bytes.ts";
 import { compacted, type Failure, failure } from "../../base/errors.ts";
 import { NOBODY } from "../../base/ids.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../base/limits.ts";
-import { Effort } from "../../kv/history/effort.ts";
-import type { KeyEvent } from "../../kv/history/event.ts";
+import type { ChangeRecord } from "../../kv/history/change-record.ts";
+import { WorkBudget } from "../../kv/history/work-budget.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Machine } from "../../kv/machine.ts";
@@ -28,7 +28,7 @@ const EVENTS_PER_WATCH_MAX = 500;
 const PREVIOUS_COST = 4;
 
 export interface WatchesDeps {
-  readonly state: Pick<State, "events"> & { readonly machine: Pick<Machine, "holdings"> };
+  readonly state: Pick<State, "events"> & { readonly machine: Pick<Machine, "ownedShards"> };
   readonly replies: Pick<Replies, "answer" | "refuse">;
   readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
   /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
@@ -74,7 +74,7 @@ export class Watches {
     if (this.count >= WATCHES_MAX)
       return failure("overloaded", "not_applied", "too many watches wait at this node; try another node");
     const { events, machine } = this.#deps.state;
-    const until = watchEnd(machine.holdings, request);
+    const until = watchEnd(machine.ownedShards, request);
     if (typeof until !== "number") return until;
     if (request.from <= events.compacted) return compacted(request.from, events.compacted + 1);
     const { start, end } = request;
@@ -224,8 +224,8 @@ export class Watches {
       this.#answer(watch);
       return 1;
     }
-    const effort = new Effort(EVENTS_PER_WATCH_MAX / 2);
-    const changes = missedChanges(watch, events, this.#deps.state.machine.holdings, effort);
+    const budget = new WorkBudget(EVENTS_PER_WATCH_MAX / 2);
+    const changes = missedChanges(watch, events, this.#deps.state.machine.ownedShards, budget);
     if (changes === undefined) watch.key = undefined;
     watch.isTouched = false;
     const { end, cost } = this.#scan(watch, changes ?? events.events(page.revision));
@@ -234,20 +234,20 @@ export class Watches {
     else if (watch.deadlineMs <= nowMs) this.#answer(watch);
     else if (end === "budget") unfinished.push(watch);
     else this.#goLive(watch);
-    return cost + effort.spent;
+    return cost + budget.spent;
   }
 
   /** Stops only between two revisions, or where the page is full, since only there it can go on later. */
   #scan(
     { page, request, until }: Watch,
-    missed: Iterable<KeyEvent>,
+    missed: Iterable<ChangeRecord>,
   ): {
     readonly end: "all-seen" | "full" | "budget";
     readonly cost: number;
   } {
     let cost = 1;
     const previousOf = request.previous
-      ? (event: KeyEvent): KeyRecord | undefined => {
+      ? (event: ChangeRecord): KeyRecord | undefined => {
           cost += PREVIOUS_COST;
           return this.#previousOf(event);
         }
@@ -270,11 +270,11 @@ export class Watches {
     return { end: "all-seen", cost };
   }
 
-  #previousOf({ key, revision, previousRevision }: KeyEvent): KeyRecord | undefined {
+  #previousOf({ key, revision, previousRevision }: ChangeRecord): KeyRecord | undefined {
     const { events, machine } = this.#deps.state;
     if (
       previousRevision <= events.compacted ||
-      machine.holdings.isBeforeArrival(key, previousRevision, revision)
+      machine.ownedShards.isBeforeArrival(key, previousRevision, revision)
     )
       return undefined;
     return events.at(key, previousRevision).record;
@@ -325,6 +325,6 @@ export class Watches {
   }
 }
 
-function isWanted({ scope }: WatchRequest, { key }: KeyEvent): boolean {
+function isWanted({ scope }: WatchRequest, { key }: ChangeRecord): boolean {
   return scope === undefined || isInScope(key, scope);
 }

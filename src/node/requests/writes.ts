@@ -169,9 +169,9 @@ export class Writes {
   /** Queues a compaction of the changes that are older than the retained window. */
   #compact(): void {
     const { clock, state, time } = this.#deps;
-    const { revision, compacted, holdings } = state.machine;
+    const { revision, compacted, ownedShards } = state.machine;
     const { timeMs } = time;
-    const upTo = this.#compaction.due(clock.nowMs(), { timeMs, revision }, compacted, holdings.transfers);
+    const upTo = this.#compaction.due(clock.nowMs(), { timeMs, revision }, compacted, ownedShards.transfers);
     if (upTo === undefined || this.#proposals.isFull) return;
     this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision: upTo }));
   }
@@ -180,8 +180,8 @@ export class Writes {
   #isTimeDue(): boolean {
     const { clock, state, time } = this.#deps;
     if (!this.#duePace.isTime(clock.nowMs(), state.applied)) return false;
-    const { holdings, timeMs: stampedMs, dueMs } = state.machine;
-    if (holdings.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
+    const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
+    if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
     // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
     return stampedMs === 0 || time.timeMs >= dueMs;
   }

@@ -4,7 +4,7 @@ import type { GroupId, Slot } from "../../base/ids.ts";
 import { OVERLAY_BYTES_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Batch } from "../../kv/command.ts";
-import type { EventReader } from "../../kv/history/event.ts";
+import type { EventReader } from "../../kv/history/change-record.ts";
 import { EventHistory } from "../../kv/history/event-history.ts";
 import { type AppliedSlot, Machine } from "../../kv/machine.ts";
 import { Overlay } from "../../kv/memtable/overlay.ts";
@@ -249,7 +249,7 @@ export class State {
     // Even for a batch that is decoded already: its objects have left the processor's cache since it was proposed.
     const puts = scanPlainPuts(value.bytes);
     return (
-      (puts && machine.applyPlain(slot, puts, overlay)) ?? machine.apply(slot, batch ?? decodeChosen(value))
+      (puts && machine.applyFast(slot, puts, overlay)) ?? machine.apply(slot, batch ?? decodeChosen(value))
     );
   }
 

@@ -1,6 +1,6 @@
 import { broken } from "../../base/assert.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
-import type { KeyEvent } from "../../kv/history/event.ts";
+import type { ChangeRecord } from "../../kv/history/change-record.ts";
 import { eventCount, placedEvents } from "../../kv/history/event-layout.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { ChangePlace } from "../../kv/memtable/packed-rows.ts";
@@ -119,14 +119,14 @@ export class EventTrim {
     }
   }
 
-  #rescue({ key, record }: KeyEvent, place: ChangePlace): void {
+  #rescue({ key, record }: ChangeRecord, place: ChangePlace): void {
     // If the same commit overwrote the rescued value, LMDB would keep its pages.
     if (this.#slice.writes(key)) return;
     if (this.#stored.references.refers(userKey(GROUP_ZERO, key), place))
       this.operations.push(unsealedOperation(GROUP_ZERO, { table: "keys", key, record }));
   }
 
-  #removeTombstone({ key, revision }: KeyEvent): void {
+  #removeTombstone({ key, revision }: ChangeRecord): void {
     // If the key was made and deleted again since, its tombstone is younger and stays.
     if (this.#stored.tombstone(key) !== revision) return;
     this.operations.push({ table: "tombstones", key: userKey(GROUP_ZERO, key), value: undefined });

@@ -1,7 +1,7 @@
 import { concatBytes } from "../../base/bytes.ts";
 import { BALLOT_ZERO, GROUP_ZERO, type NodeId, slot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { Holdings } from "../../kv/shards/holdings.ts";
+import { OwnedShards } from "../../kv/shards/owned-shards.ts";
 import { ALL_SHARDS } from "../../kv/shards/shard.ts";
 import { FRESH_META } from "../../kv/state.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
@@ -69,7 +69,7 @@ export function restoredState(source: SnapshotSource, membership: Membership): F
 
 /** Throws SnapshotFileError unless the snapshot has every key of its cluster. */
 export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machine">): void {
-  const { map, held } = new Holdings(GROUP_ZERO, sharding);
+  const { map, held } = new OwnedShards(GROUP_ZERO, sharding);
   // Only home has a map.
   if (sharding === undefined || (map.epoch > 0 && held.every(({ shards }) => shards === ALL_SHARDS))) return;
   const message =

@@ -5,10 +5,10 @@ import {
   type Batch,
   CLIENT_BYTES,
   type Command,
-  isPlainPut,
+  type FastBatch,
+  type FastCommand,
+  isFastPut,
   type Operation,
-  type PlainBatch,
-  type PlainCommand,
   type RequestIdentity,
 } from "../../kv/command.ts";
 import { put } from "../../kv/operations/put.ts";
@@ -27,7 +27,7 @@ export function writePlainPut(
   { client, sequence, acknowledged, deadlineMs }: RequestIdentity,
   operation: Operation,
 ): Uint8Array | undefined {
-  if (operation.kind !== "put" || operation.previous || !isPlainPut(operation)) return undefined;
+  if (operation.kind !== "put" || operation.previous || !isFastPut(operation)) return undefined;
   const { key, value } = operation;
   return PLAIN_WRITER.begin(client.length + key.length + value.length)
     .bytes(COMMAND.client, client)
@@ -69,11 +69,11 @@ function readBindings(reader: PlainReader): Pick<Batch, "bindings" | "binds"> {
 }
 
 /** A batch of plain puts as offsets, without a view or a command for each. */
-export function scanPlainPuts(bytes: Uint8Array): PlainBatch | undefined {
+export function scanPlainPuts(bytes: Uint8Array): FastBatch | undefined {
   const reader = new PlainReader(bytes);
   const stampMs = reader.count(BATCH.stampMs);
   reader.amount(BATCH.wallMs);
-  const puts: PlainCommand[] = [];
+  const puts: FastCommand[] = [];
   for (let end = reader.enter(BATCH.command); end > 0; end = reader.enter(BATCH.command)) {
     const scanned = scanPlainPut(reader, end);
     if (scanned === undefined || puts.push(scanned) > BATCH_COMMANDS_MAX) return undefined;
@@ -105,7 +105,7 @@ export function readPlainPut(reader: PlainReader, end: number): Command | undefi
   };
 }
 
-function scanPlainPut(reader: PlainReader, end: number): PlainCommand | undefined {
+function scanPlainPut(reader: PlainReader, end: number): FastCommand | undefined {
   const identity = readIdentity(reader);
   if (identity === undefined || reader.enter(COMMAND.payload) !== end || end > MESSAGE_BYTES_MAX)
     return undefined;

@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { Effort } from "../../../src/kv/history/effort.ts";
+import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
 import { changesOf, Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 import { delRange, putAll, text } from "../test-state.ts";
@@ -38,11 +38,11 @@ t.test("a revision of many changes is gone through twice, and not once for each 
   for (let part = 0; part < keys.length; part += 100)
     recorded.apply([putAll(Object.fromEntries(keys.slice(part, part + 100).map((key) => [key, "x"])))]);
   recorded.apply([delRange("", undefined, { kind: "exactly", keys: 1000 })]);
-  const effort = new Effort(Number.POSITIVE_INFINITY);
+  const budget = new WorkBudget(Number.POSITIVE_INFINITY);
   for (const key of keys) {
-    const deleted = recorded.events.at(text(key), 11, effort);
-    const before = recorded.events.at(text(key), deleted.previousRevision, effort);
+    const deleted = recorded.events.at(text(key), 11, budget);
+    const before = recorded.events.at(text(key), deleted.previousRevision, budget);
     t.equal(Buffer.from(before.key).toString(), key);
   }
-  t.ok(effort.spent < 25_000, `${effort.spent} changes for 2,000 lookups`);
+  t.ok(budget.spent < 25_000, `${budget.spent} changes for 2,000 lookups`);
 });

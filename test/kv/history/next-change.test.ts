@@ -1,9 +1,9 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { Effort } from "../../../src/kv/history/effort.ts";
-import type { KeyEvent } from "../../../src/kv/history/event.ts";
+import type { ChangeRecord } from "../../../src/kv/history/change-record.ts";
 import { NextChange } from "../../../src/kv/history/next-change.ts";
+import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 import { put, text } from "../test-state.ts";
@@ -23,9 +23,9 @@ t.test("a key's next change is found however often its search is interrupted by 
         const key = text("a");
         const expected = all.find((event) => Buffer.from(event.key).equals(key) && event.revision > revision);
         const search = new NextChange(events, key, revision);
-        let found: KeyEvent | "none" | undefined;
+        let found: ChangeRecord | "none" | undefined;
         for (let run = 0; found === undefined; run++) {
-          found = search.run(new Effort(1));
+          found = search.run(new WorkBudget(1));
           const next = later.shift();
           if (next !== undefined) recorded.apply(next.operations);
           if (run > 1000) throw new Error("it never ends");
@@ -42,9 +42,9 @@ t.test("the past of a key is found without a walk over all of it", async (t) => 
   for (let slot = 1; slot <= 1000; slot++)
     recorded.apply([put(slot === 200 || slot === 900 ? "cold" : "hot", "x")]);
   const next = (key: string, revision: number) => {
-    const effort = new Effort(Number.POSITIVE_INFINITY);
-    const found = new NextChange(recorded.events, text(key), revision).run(effort);
-    return { found: typeof found === "object" ? found.revision : found, spent: effort.spent };
+    const budget = new WorkBudget(Number.POSITIVE_INFINITY);
+    const found = new NextChange(recorded.events, text(key), revision).run(budget);
+    return { found: typeof found === "object" ? found.revision : found, spent: budget.spent };
   };
   t.match(next("hot", 500), { found: 501 });
   t.ok(next("hot", 500).spent < 30, "one that changes often is met on the way up");

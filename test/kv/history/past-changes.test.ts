@@ -1,8 +1,8 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { Effort } from "../../../src/kv/history/effort.ts";
 import { PastChanges } from "../../../src/kv/history/past-changes.ts";
+import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
 import { text } from "../test-state.ts";
@@ -21,7 +21,7 @@ t.test("a key's changes come newest first, each once, however little is done in 
         const changes = new PastChanges(events, text("b"), upTo);
         const found: number[] = [];
         const take = ({ revision }: { readonly revision: number }): boolean => found.push(revision) < most;
-        for (let turn = 0; !changes.run(new Effort(1), take); turn++) {
+        for (let turn = 0; !changes.run(new WorkBudget(1), take); turn++) {
           recorded.apply(slots[turn % slots.length]?.operations ?? []);
           if (turn > 1000) throw new Error("it never ends");
         }

@@ -1,8 +1,8 @@
 import { deepStrictEqual, equal } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import { Effort } from "../../../src/kv/history/effort.ts";
 import { PastRange } from "../../../src/kv/history/past-range.ts";
+import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
 import { Recorded } from "../recorded.ts";
 import { someSlot } from "../some-slots.ts";
@@ -11,10 +11,13 @@ import { del, delRange, put, putAll, text } from "../test-state.ts";
 const NO_VALUE = new Uint8Array(0);
 const ALL = { start: text(""), end: undefined, limit: 100, bytesMax: 1_000_000, keysOnly: false };
 
-/** Runs something over turns of little effort; `between` is what happens meanwhile. */
-function overTurns<Found>(search: { run(effort: Effort): Found | undefined }, between: () => void): Found {
+/** Runs something over turns of little budget; `between` is what happens meanwhile. */
+function overTurns<Found>(
+  search: { run(budget: WorkBudget): Found | undefined },
+  between: () => void,
+): Found {
   for (let turn = 0; turn < 10_000; turn++) {
-    const found = search.run(new Effort(1));
+    const found = search.run(new WorkBudget(1));
     if (found !== undefined) return found;
     between();
   }
@@ -98,7 +101,7 @@ t.test("a page ends where it is full, and says whether anything follows that was
   recorded.apply([putAll({ a: "1", b: "22", c: "3" })]);
   recorded.apply([del("b"), del("c"), put("bb", "later"), put("d", "later")]);
   const page = (revision: number, limits: { readonly limit?: number; readonly bytesMax?: number }) => {
-    const found = new PastRange(recorded, { ...ALL, ...limits, revision }).run(new Effort(1000));
+    const found = new PastRange(recorded, { ...ALL, ...limits, revision }).run(new WorkBudget(1000));
     if (found?.kind !== "page") return found?.kind;
     return found.items.map(({ key }) => keyText(key)).join(" ") + (found.more ? " ..." : "");
   };
@@ -112,7 +115,7 @@ t.test("a page ends where it is full, and says whether anything follows that was
 });
 
 t.test(
-  "ten thousand keys that were deleted at once cost some effort for each, and a turn's at most in a turn",
+  "ten thousand keys that were deleted at once cost some budget for each, and a turn's at most in a turn",
   async (t) => {
     const recorded = new Recorded();
     const keys = Array.from({ length: 10_000 }, (_, index) => `k${10_000 + index}`);
@@ -124,10 +127,10 @@ t.test(
     let most = 0;
     let found: ReturnType<PastRange["run"]>;
     while (found === undefined) {
-      const effort = new Effort(1000);
-      found = search.run(effort);
-      total += effort.spent;
-      most = Math.max(most, effort.spent);
+      const budget = new WorkBudget(1000);
+      found = search.run(budget);
+      total += budget.spent;
+      most = Math.max(most, budget.spent);
     }
     t.equal(found.kind === "page" && found.items.length, 10_000);
     t.ok(total < 150_000, `${total} in all`);

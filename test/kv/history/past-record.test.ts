@@ -1,6 +1,6 @@
 import t from "tap";
-import { Effort } from "../../../src/kv/history/effort.ts";
 import { PastRecord } from "../../../src/kv/history/past-record.ts";
+import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
 import { Recorded } from "../recorded.ts";
 import { del, put, text } from "../test-state.ts";
 
@@ -25,7 +25,7 @@ function past(): Recorded {
 t.test("a record is as it was after any revision that is kept, or since when it is known", async (t) => {
   const recorded = past();
   const at = (key: string, revision: number): string => {
-    const found = new PastRecord(recorded, text(key), revision).run(new Effort(1000));
+    const found = new PastRecord(recorded, text(key), revision).run(new WorkBudget(1000));
     if (found?.kind !== "known") return `since ${found?.since}`;
     return found.record === undefined ? "absent" : Buffer.from(found.record.value).toString();
   };

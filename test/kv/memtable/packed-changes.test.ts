@@ -1,7 +1,7 @@
 import { deepStrictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import t from "tap";
-import type { KeyEvent } from "../../../src/kv/history/event.ts";
+import type { ChangeRecord } from "../../../src/kv/history/change-record.ts";
 import { encodeEvents } from "../../../src/kv/history/event-layout.ts";
 import { cutEvents } from "../../../src/kv/history/event-rows.ts";
 import { PackedChanges } from "../../../src/kv/memtable/packed-changes.ts";
@@ -10,13 +10,13 @@ import { record } from "../test-rows.ts";
 import { text } from "../test-state.ts";
 
 /** Without a length: a delete. */
-function change(key: string, revision: number, valueBytes?: number | null): KeyEvent {
+function change(key: string, revision: number, valueBytes?: number | null): ChangeRecord {
   const made = typeof valueBytes === "number" ? record(revision, valueBytes) : undefined;
   made?.value.fill(revision);
   return { key: text(key), revision, record: made, previousRevision: revision - 1 };
 }
 
-function packed(events: readonly KeyEvent[]) {
+function packed(events: readonly ChangeRecord[]) {
   const changes = new PackedChanges();
   for (const row of cutEvents(events)) changes.add(row);
   return changes;

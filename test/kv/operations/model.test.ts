@@ -11,7 +11,7 @@ import type {
   TxnStep,
 } from "../../../src/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../src/kv/command.ts";
-import type { EventReader, KeyEvent } from "../../../src/kv/history/event.ts";
+import type { ChangeRecord, EventReader } from "../../../src/kv/history/change-record.ts";
 import { EventHistory } from "../../../src/kv/history/event-history.ts";
 import { invalidReason } from "../../../src/kv/invalid-reason.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
@@ -236,7 +236,7 @@ function changesOfModel(model: Model) {
   return { all: ofKeys.flat().sort(), ofKeys };
 }
 
-function changeText({ key, revision, record, previousRevision }: KeyEvent): string {
+function changeText({ key, revision, record, previousRevision }: ChangeRecord): string {
   return JSON.stringify([keyText(key), revision, record, previousRevision]);
 }
 

@@ -22,12 +22,12 @@ class Table {
     this.#endSlot(timeMs);
   }
 
-  inherit(giver: Table, timeMs = 0): void {
-    const records = [...giver.#table.rowsFrom(0)]
+  inherit(source: Table, timeMs = 0): void {
+    const records = [...source.#table.rowsFrom(0)]
       .flatMap((row) => row.records)
-      .filter((record) => giver.#table.holds(record));
+      .filter((record) => source.#table.holds(record));
     for (const record of records) this.#table.inherit(this.#slot, record, timeMs);
-    for (const identity of giver.#known) this.#known.add(identity);
+    for (const identity of source.#known) this.#known.add(identity);
     this.#endSlot(timeMs);
   }
 
@@ -52,18 +52,18 @@ function request(sequence: number, acknowledged: number): RequestIdentity {
 }
 
 t.test("a row stays when its second record replaces its first", async (t) => {
-  const [giver, taker] = [new Table(), new Table()];
-  giver.execute(request(1, 0));
-  giver.execute(request(2, 0));
-  taker.execute(request(3, 2));
-  taker.inherit(giver);
-  t.ok(taker.isSound());
+  const [source, target] = [new Table(), new Table()];
+  source.execute(request(1, 0));
+  source.execute(request(2, 0));
+  target.execute(request(3, 2));
+  target.inherit(source);
+  t.ok(target.isSound());
 });
 
 t.test("no request is forgotten, however three groups pass their tables around", async () => {
   const event = fc.record({
     group: fc.nat(2),
-    giver: fc.nat(5),
+    source: fc.nat(5),
     client: fc.nat(1),
     unacknowledged: fc.nat(4),
     pauseMs: fc.constantFrom(0, 0, 0, 0, 20_000),
@@ -73,8 +73,8 @@ t.test("no request is forgotten, however three groups pass their tables around",
     fc.property(fc.array(event, { minLength: 10, maxLength: 40 }), (events) => {
       const tables = [new Table(), new Table(), new Table()];
       let timeMs = 0;
-      return events.every(({ group, giver, client, unacknowledged, pauseMs, lastsMs }, index) => {
-        const [table, other] = [present(tables[group], "there are three groups"), tables[giver]];
+      return events.every(({ group, source, client, unacknowledged, pauseMs, lastsMs }, index) => {
+        const [table, other] = [present(tables[group], "there are three groups"), tables[source]];
         timeMs += pauseMs;
         const identity = {
           ...request(index + 1, Math.max(0, index - unacknowledged)),

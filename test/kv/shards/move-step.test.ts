@@ -21,12 +21,12 @@ import { batch, del, put, putAll, text } from "../test-state.ts";
 import { nodesUpTo } from "./maps.ts";
 
 const crypto = new SystemCrypto();
-const TAKER = 1 as GroupId;
+const TARGET = 1 as GroupId;
 
 /** Home, which has begun to move all of `p/` to another group. */
 class Moving {
   readonly home = new LoneReplica(GROUP_ZERO, crypto);
-  readonly taker = new LoneReplica(TAKER, crypto);
+  readonly target = new LoneReplica(TARGET, crypto);
   readonly move: Move;
   /** Changes the bytes of steps and of changes of the map. */
   garble = (bytes: Uint8Array): Uint8Array => bytes;
@@ -38,10 +38,10 @@ class Moving {
     this.ask(this.home, put("p/a", "2", true));
     this.change(
       { kind: "add-group", members: nodesUpTo(3), isPinned: false },
-      { kind: "assign", prefix: text("p/"), targets: ALL_HOME.map(() => TAKER) },
+      { kind: "assign", prefix: text("p/"), targets: ALL_HOME.map(() => TARGET) },
       { kind: "begin-move" },
     );
-    this.move = present(this.home.machine.holdings.map.move, "the move has begun");
+    this.move = present(this.home.machine.ownedShards.map.move, "the move has begun");
     this.#progress = new MoveProgress(this.move);
   }
 
@@ -59,7 +59,7 @@ class Moving {
   }
 
   change(...changes: readonly MapChange[]): CommandOutcome {
-    const { epoch } = this.home.machine.holdings.map;
+    const { epoch } = this.home.machine.ownedShards.map;
     return this.ask(this.home, {
       kind: "change-map",
       epoch,
@@ -70,22 +70,22 @@ class Moving {
   /** Returns the kind of the group's part afterwards. */
   step(replica: LoneReplica, step: MoveStep): string | undefined {
     this.ask(replica, { kind: "move-step", step: this.garble(encodeShape(MOVE_STEP, step)) });
-    return replica.machine.holdings.part?.kind;
+    return replica.machine.ownedShards.part?.kind;
   }
 
   /** Makes the mover's next requests, until the move has ended. */
   advance(count: number): void {
-    const { holdings } = this.home.machine;
-    for (let done = 0; done < count && holdings.map.move !== undefined; done++) {
-      const errand = this.#progress.next(stageOf(holdings.map, this.#progress.move));
+    const { ownedShards } = this.home.machine;
+    for (let done = 0; done < count && ownedShards.map.move !== undefined; done++) {
+      const errand = this.#progress.next(stageOf(ownedShards.map, this.#progress.move));
       if (errand.kind === "change-map") this.change(...errand.changes);
       else if (errand.kind === "read-page") {
         const page = new PageMaker(this.home).make(errand.epoch, errand.cursor);
         if (page !== undefined) this.#progress.onPage(page);
       } else {
-        const replica = errand.group === TAKER ? this.taker : this.home;
+        const replica = errand.group === TARGET ? this.target : this.home;
         this.step(replica, errand.step);
-        const { part } = replica.machine.holdings;
+        const { part } = replica.machine.ownedShards;
         if (part !== undefined) this.#progress.onPart(errand.group, part);
       }
     }
@@ -94,7 +94,7 @@ class Moving {
 
 t.test("a copy is exact when keys, changes and results each fill several pages", async (t) => {
   const moving = new Moving();
-  const { home, taker } = moving;
+  const { home, target } = moving;
   const fill = (tag: string, value: string): void => {
     const entries = Array.from({ length: 0.7 * PAGE_ROWS_MAX }, (_, index) => [`p/${tag}/${index}`, value]);
     moving.ask(home, putAll(Object.fromEntries(entries)));
@@ -107,9 +107,9 @@ t.test("a copy is exact when keys, changes and results each fill several pages",
   moving.ask(home, del("p/b/1"));
   const [keys, results] = [[...home.rows.keys], home.machine.tableSize];
   moving.advance(100);
-  t.ok(equalData(taker.rows.keys, keys));
-  t.match(taker.machine, { keyCount: 2100, tableSize: results });
-  t.same([home.machine.keyCount, home.machine.holdings.map.move], [0, undefined]);
+  t.ok(equalData(target.rows.keys, keys));
+  t.match(target.machine, { keyCount: 2100, tableSize: results });
+  t.same([home.machine.keyCount, home.machine.ownedShards.map.move], [0, undefined]);
 });
 
 t.test("a garbled step or change ends no node, now or at its next start", async () => {
@@ -129,8 +129,8 @@ t.test("a garbled step or change ends no node, now or at its next start", async 
                   : bytes.map((byte, index) => (index === at % bytes.length ? byte ^ (1 << bit) : byte));
         moving.advance(1);
       }
-      for (const { machine, rows } of [moving.home, moving.taker]) {
-        moving.ask(new LoneReplica(machine.holdings.group, crypto, rows), put("p/a", "3"));
+      for (const { machine, rows } of [moving.home, moving.target]) {
+        moving.ask(new LoneReplica(machine.ownedShards.group, crypto, rows), put("p/a", "3"));
         assert(machine.keyCount === rows.keys.length, "the keys are counted right");
       }
     }),
@@ -140,26 +140,26 @@ t.test("a garbled step or change ends no node, now or at its next start", async 
 
 t.test("a group adopts no key from its own future, whose history it would look for in vain", async (t) => {
   const moving = new Moving();
-  const { home, taker, move } = moving;
+  const { home, target, move } = moving;
   moving.advance(5);
   const page = present(
     new PageMaker(home).make(move.epoch, { ...firstCursor(move.prefix), pages: 1 }),
     "home gives",
   );
   t.equal(
-    moving.step(taker, {
+    moving.step(target, {
       kind: "copy",
       move,
       page: { ...page, rows: [], release: { revision: 1, timeMs: 0 } },
     }),
     "copying",
   );
-  t.equal(moving.step(taker, { kind: "copy", move, page }), "adopted");
+  t.equal(moving.step(target, { kind: "copy", move, page }), "adopted");
 });
 
 t.test("a group expects no rows for keys that it serves under another prefix", async (t) => {
   const moving = new Moving();
-  const { home, taker, move } = moving;
+  const { home, target, move } = moving;
   t.equal(
     moving.step(home, { kind: "expect", move: { ...move, prefix: text("locks/"), to: GROUP_ZERO } }),
     undefined,
@@ -167,7 +167,7 @@ t.test("a group expects no rows for keys that it serves under another prefix", a
   moving.advance(100);
   for (const prefix of ["p", "p/a"])
     t.equal(
-      moving.step(taker, { kind: "expect", move: { ...move, epoch: 9, prefix: text(prefix) } }),
+      moving.step(target, { kind: "expect", move: { ...move, epoch: 9, prefix: text(prefix) } }),
       "adopted",
     );
 });

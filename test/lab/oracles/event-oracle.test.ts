@@ -1,6 +1,6 @@
 import t from "tap";
 import { slot } from "../../../src/base/ids.ts";
-import type { KeyEvent } from "../../../src/kv/history/event.ts";
+import type { ChangeRecord } from "../../../src/kv/history/change-record.ts";
 import { NO_CHANGES } from "../../../src/kv/memtable/packed-rows.ts";
 import type { Row } from "../../../src/kv/slot-effects.ts";
 import { checkEvents } from "../../../src/lab/oracles/event-oracle.ts";
@@ -17,7 +17,7 @@ function world() {
   apply(model, 10, { sequence: 1, value: "a" }, { sequence: 2, key: "l", value: "b" });
   apply(model, 20, { sequence: 3, key: "l" }, { sequence: 4, value: "c" });
   apply(model, 30, { sequence: 5, value: "d" });
-  const changed = (key: string, revision: number, previousRevision: number): KeyEvent => ({
+  const changed = (key: string, revision: number, previousRevision: number): ChangeRecord => ({
     key: bytes(key),
     revision,
     record: model.recordAtRevision(key, revision),
@@ -53,7 +53,7 @@ function world() {
 
 const without = (rows: readonly Row[], revision: number): Row[] =>
   rows.filter((row) => row.table !== "events" || row.revision !== revision);
-const withEvents = (rows: readonly Row[], revision: number, events: readonly KeyEvent[]): Row[] =>
+const withEvents = (rows: readonly Row[], revision: number, events: readonly ChangeRecord[]): Row[] =>
   rows.map((row) => (row.table === "events" && row.revision === revision ? { ...row, events } : row));
 
 t.test("stored changes match the slots, and compacted ones may be missing", async (t) => {
@@ -65,7 +65,7 @@ t.test("stored changes match the slots, and compacted ones may be missing", asyn
 
 t.test("a change that is missing, twice there, of another order or of another past is noticed", async (t) => {
   const { rows, first, second, check } = world();
-  const [kept, gone] = second as [KeyEvent, KeyEvent];
+  const [kept, gone] = second as [ChangeRecord, ChangeRecord];
   t.throws(() => check(without(rows, 4)), /^I18.*has 3 changes, not 5/);
   t.throws(() => check(without(rows, 4), 3), /^I18.*has 1 changes, not 2/);
   t.throws(() => check(withEvents(rows, 2, [...first, ...first])), /^I18.*after/);

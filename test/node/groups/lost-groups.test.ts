@@ -3,8 +3,8 @@ import { present } from "../../../src/base/assert.ts";
 import { GROUP_ZERO, type GroupId, nodeId } from "../../../src/base/ids.ts";
 import { Client } from "../../../src/client/client.ts";
 import { keyText, textBytes } from "../../../src/kv/key-text.ts";
-import type { MovePart } from "../../../src/kv/shards/holdings.ts";
 import { ALL_HOME, groupOf } from "../../../src/kv/shards/map.ts";
+import type { MovePart } from "../../../src/kv/shards/owned-shards.ts";
 import { lossPlan } from "../../../src/kv/shards/plans.ts";
 import { awaitMoves, awaitOrder } from "../../../src/lab/shards/recovery.ts";
 import { virtualCluster } from "../virtual-cluster.ts";
@@ -32,11 +32,11 @@ async function fiveNodes() {
     ...{ cluster, client, ended, node, change, assign, killMajority },
     /** Moves all shards to `to`, and kills n4 and n5 as soon as `group` has logged this part. */
     async failAt(to: GroupId, group: GroupId, kind: MovePart["kind"]): Promise<void> {
-      const { holdings } = cluster.ledger.replicaOf(group).machine;
-      const before = holdings.part;
+      const { ownedShards } = cluster.ledger.replicaOf(group).machine;
+      const before = ownedShards.part;
       let isHit = false;
       const look = (): void => {
-        isHit = holdings.part !== before && holdings.part?.kind === kind;
+        isHit = ownedShards.part !== before && ownedShards.part?.kind === kind;
         if (isHit) killMajority();
         else cluster.scheduler.after(0.05, look);
       };
@@ -74,7 +74,7 @@ t.test(
     await cluster.runFor(5000);
     t.match(cluster.ledger.replicaOf(ONE).machine, {
       keyCount: 0,
-      holdings: { part: { kind: "forgotten" } },
+      ownedShards: { part: { kind: "forgotten" } },
     });
     await change(() => [{ kind: "add-group", members: [3, 4, 5].map(nodeId), isPinned: true }]);
     await ended(assign(2 as GroupId));

@@ -1,10 +1,10 @@
 import { equalBytes } from "../../../src/base/bytes.ts";
-import type { EventReader, KeyEvent } from "../../../src/kv/history/event.ts";
+import type { ChangeRecord, EventReader } from "../../../src/kv/history/change-record.ts";
 import { text } from "../../kv/test-state.ts";
 
 /** An in-memory history for tests. It counts the changes that are read. */
 export class EventLog implements EventReader {
-  readonly all: KeyEvent[] = [];
+  readonly all: ChangeRecord[] = [];
   revision = 0;
   compacted = 0;
   looked = 0;
@@ -26,7 +26,7 @@ export class EventLog implements EventReader {
     return revision;
   }
 
-  *events(from: number): Iterable<KeyEvent> {
+  *events(from: number): Iterable<ChangeRecord> {
     for (const event of this.all) {
       if (event.revision < from) continue;
       this.looked++;
@@ -34,7 +34,7 @@ export class EventLog implements EventReader {
     }
   }
 
-  at(key: Uint8Array, revision: number): KeyEvent {
+  at(key: Uint8Array, revision: number): ChangeRecord {
     const found = this.all.find((event) => event.revision === revision && equalBytes(event.key, key));
     if (found === undefined) throw new Error(`no change at ${revision}`);
     return found;

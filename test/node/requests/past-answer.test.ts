@@ -1,6 +1,6 @@
 import t from "tap";
 import { present } from "../../../src/base/assert.ts";
-import { Effort } from "../../../src/kv/history/effort.ts";
+import { WorkBudget } from "../../../src/kv/history/work-budget.ts";
 import { isPast, type PastRequest, pastAnswer } from "../../../src/node/requests/past-answer.ts";
 import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
 import { TestState, text } from "../../kv/test-state.ts";
@@ -37,7 +37,7 @@ function stateOf({ all }: EventLog): TestState {
 }
 
 function answer(request: PastRequest, source: ReturnType<typeof past>): ReplyBody {
-  return present(pastAnswer(request, source).run(new Effort(10_000)), "a short past");
+  return present(pastAnswer(request, source).run(new WorkBudget(10_000)), "a short past");
 }
 
 function shown(answer: ReplyBody): string {

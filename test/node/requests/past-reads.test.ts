@@ -1,6 +1,6 @@
 import t from "tap";
-import type { Effort } from "../../../src/kv/history/effort.ts";
-import { EFFORT_PER_TURN, PAST_READS_MAX, PastReads } from "../../../src/node/requests/past-reads.ts";
+import type { WorkBudget } from "../../../src/kv/history/work-budget.ts";
+import { PAST_READS_MAX, PastReads, WORK_PER_TURN } from "../../../src/node/requests/past-reads.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import { text } from "../../kv/test-state.ts";
 
@@ -18,12 +18,12 @@ class Bench {
     this.told.set(id, `${what} in turn ${this.turn}`);
   }
 
-  /** Adds a read that needs `cost` effort. */
+  /** Adds a read that needs `cost` budget. */
   add(cost: number, { deadlineMs = 1000, link = 1 } = {}): number {
     const id = ++this.#id;
     let left = cost;
-    const run = (effort: Effort) => {
-      for (; left > 0 && !effort.isSpent; left--) effort.spend(1);
+    const run = (budget: WorkBudget) => {
+      for (; left > 0 && !budget.isSpent; left--) budget.spend(1);
       return left > 0 ? undefined : ({ kind: "record", record: undefined } as const);
     };
     const freshness = { level: "linearizable" } as const;
@@ -56,9 +56,9 @@ t.test("a short search is answered in the same turn", async (t) => {
   t.equal(bench.reads.count, 0);
 });
 
-t.test("a turn's effort is bounded, and a long search does not hold up a short one", async (t) => {
+t.test("a turn's budget is bounded, and a long search does not hold up a short one", async (t) => {
   const bench = new Bench();
-  const long = bench.add(EFFORT_PER_TURN * 3);
+  const long = bench.add(WORK_PER_TURN * 3);
   const short = bench.add(10);
   t.equal(bench.run(), true);
   t.equal(bench.told.get(short), "linearizable in turn 1");
@@ -68,7 +68,7 @@ t.test("a turn's effort is bounded, and a long search does not hold up a short o
 
 t.test("many long searches run a few at a time, and all finish", async (t) => {
   const bench = new Bench();
-  const ids = Array.from({ length: 40 }, () => bench.add(EFFORT_PER_TURN));
+  const ids = Array.from({ length: 40 }, () => bench.add(WORK_PER_TURN));
   while (bench.run());
   const turns = ids.map((id) => Number(bench.told.get(id)?.split(" ").at(-1)));
   t.ok(Math.max(...turns) < 60, "nothing is done twice");
@@ -80,8 +80,8 @@ t.test("many long searches run a few at a time, and all finish", async (t) => {
 
 t.test("an expired search is refused, and an abandoned one dropped", async (t) => {
   const bench = new Bench();
-  const late = bench.add(EFFORT_PER_TURN * 10, { deadlineMs: 50 });
-  const gone = bench.add(EFFORT_PER_TURN * 10, { link: 2 });
+  const late = bench.add(WORK_PER_TURN * 10, { deadlineMs: 50 });
+  const gone = bench.add(WORK_PER_TURN * 10, { link: 2 });
   bench.run();
   bench.reads.expire(49);
   bench.reads.dropLink(2 as LinkId);

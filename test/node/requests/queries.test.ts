@@ -3,7 +3,7 @@ import type { Failure } from "../../../src/base/errors.ts";
 import { failure } from "../../../src/base/errors.ts";
 import type { Slot } from "../../../src/base/ids.ts";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
-import { Holdings } from "../../../src/kv/shards/holdings.ts";
+import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
 import { Queries, type QueriesDeps } from "../../../src/node/requests/queries.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
@@ -18,7 +18,7 @@ function world() {
   const answers = new Map<string, ReplyBody["kind"]>();
   let refusal: Failure | undefined;
   const machine = {
-    holdings: new Holdings(GROUP_ZERO, undefined),
+    ownedShards: new OwnedShards(GROUP_ZERO, undefined),
     principals,
     revision: 1,
     expiries: { size: 0 },

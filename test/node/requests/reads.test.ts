@@ -1,7 +1,7 @@
 import t from "tap";
 import { type Failure, failure } from "../../../src/base/errors.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../src/base/ids.ts";
-import { Holdings } from "../../../src/kv/shards/holdings.ts";
+import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
 import { Reads, type ReadsDeps } from "../../../src/node/requests/reads.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import type { Freshness } from "../../../src/wire/reply-messages.ts";
@@ -40,7 +40,7 @@ class Bench {
         return bench.refusal;
       },
       machine: {
-        holdings: new Holdings(GROUP_ZERO, undefined),
+        ownedShards: new OwnedShards(GROUP_ZERO, undefined),
         get revision() {
           return bench.revision;
         },

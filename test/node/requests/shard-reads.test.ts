@@ -2,8 +2,8 @@ import t from "tap";
 import type { GroupId } from "../../../src/base/ids.ts";
 import { GROUP_ZERO } from "../../../src/base/ids.ts";
 import { keyAccess } from "../../../src/kv/access/key-access.ts";
-import { Holdings } from "../../../src/kv/shards/holdings.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../src/kv/shards/map.ts";
+import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
 import { ALL_SHARDS } from "../../../src/kv/shards/shard.ts";
 import { invalidReadReason } from "../../../src/node/requests/read-answer.ts";
 import { readRefusal, watchEnd } from "../../../src/node/requests/shard-reads.ts";
@@ -22,8 +22,8 @@ const RANGE = {
 } as const;
 
 t.test("a scope cannot hide that a range spans several tags", async (t) => {
-  const holdings = new Holdings(GROUP_ZERO, undefined);
-  holdings.setMap({
+  const ownedShards = new OwnedShards(GROUP_ZERO, undefined);
+  ownedShards.setMap({
     ...EMPTY_MAP,
     prefixes: [{ prefix: text("u/{1}/"), owners: ALL_HOME, targets: ALL_HOME }],
   });
@@ -31,17 +31,17 @@ t.test("a scope cannot hide that a range spans several tags", async (t) => {
   t.equal(invalidReadReason({ ...RANGE, start: text("a"), end: text("v"), scope })?.code, "bad_request");
   const oneTag = { ...RANGE, start: text("u/{1}"), end: text("u/{1~"), scope };
   t.equal(invalidReadReason(oneTag), undefined);
-  t.equal(readRefusal(holdings, oneTag)?.code, "moved");
-  t.equal(readRefusal(holdings, { ...oneTag, revision: 1 })?.code, "cross_shard");
+  t.equal(readRefusal(ownedShards, oneTag)?.code, "moved");
+  t.equal(readRefusal(ownedShards, { ...oneTag, revision: 1 })?.code, "cross_shard");
 });
 
 t.test("a watch reads a shard's earlier stay up to its release, with the previous records", async (t) => {
-  const holdings = new Holdings(1 as GroupId, undefined);
+  const ownedShards = new OwnedShards(1 as GroupId, undefined);
   for (const revision of [10, 20, 30])
-    holdings.transfer({ prefix, shards: ALL_SHARDS, isArrival: revision !== 20, revision, skipped: 0 }, 0);
+    ownedShards.transfer({ prefix, shards: ALL_SHARDS, isArrival: revision !== 20, revision, skipped: 0 }, 0);
   const key = text("u/1");
   const endFrom = (from: number) => {
-    const end = watchEnd(holdings, {
+    const end = watchEnd(ownedShards, {
       ...RANGE,
       ...keyAccess("read", key),
       kind: "watch",
@@ -60,6 +60,6 @@ t.test("a watch reads a shard's earlier stay up to its release, with the previou
     "moved",
     Number.POSITIVE_INFINITY,
   ]);
-  t.equal(holdings.isBeforeArrival(key, 12, 13), false);
-  t.equal(holdings.isBeforeArrival(key, 25, 31), true);
+  t.equal(ownedShards.isBeforeArrival(key, 12, 13), false);
+  t.equal(ownedShards.isBeforeArrival(key, 25, 31), true);
 });

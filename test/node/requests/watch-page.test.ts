@@ -1,9 +1,9 @@
 import t from "tap";
-import type { KeyEvent } from "../../../src/kv/history/event.ts";
+import type { ChangeRecord } from "../../../src/kv/history/change-record.ts";
 import { eventBytes, WatchPage } from "../../../src/node/requests/watch-page.ts";
 import { text } from "../../kv/test-state.ts";
 
-function event(key: string, revision: number): KeyEvent {
+function event(key: string, revision: number): ChangeRecord {
   return { key: text(key), revision, record: undefined, previousRevision: 0 };
 }
 
@@ -39,7 +39,7 @@ t.test("a page that is full where a revision ends stands at the next one", async
   t.equal(shown(page), "a1 >5+0");
 });
 
-t.test("the previous record is looked up only if the event lacks it, and counts as effort", async (t) => {
+t.test("the previous record is looked up only if the event lacks it, and counts as budget", async (t) => {
   let asked = 0;
   const before = { value: text("x".repeat(500)), createRevision: 1, modRevision: 1, version: 1, leaseId: 0 };
   const previousOf = () => {

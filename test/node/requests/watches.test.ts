@@ -1,8 +1,8 @@
 import t from "tap";
 import { prefixEnd } from "../../../src/base/bytes.ts";
 import { GROUP_ZERO, NOBODY, nodeId } from "../../../src/base/ids.ts";
-import type { Effort } from "../../../src/kv/history/effort.ts";
-import { Holdings } from "../../../src/kv/shards/holdings.ts";
+import type { WorkBudget } from "../../../src/kv/history/work-budget.ts";
+import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
 import { EVENTS_PER_TURN_MAX, WATCHES_MAX, Watches } from "../../../src/node/requests/watches.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
@@ -26,7 +26,7 @@ class Bench {
   constructor(log?: (log: EventLog) => void) {
     log?.(this.log);
     this.hub = new Watches({
-      state: { machine: { holdings: new Holdings(GROUP_ZERO, undefined) }, events: this.log },
+      state: { machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) }, events: this.log },
       replies: {
         answer: ({ id }, body) => void this.answers.set(id, body),
         refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
@@ -398,8 +398,8 @@ t.test("a history that is too costly to follow is tried once, and does not slow 
     for (let index = 1; index <= 2002; index++) log.change(index > 2000 ? "a" : "x");
   });
   const at = bench.log.at.bind(bench.log);
-  const lookups = t.capture(bench.log, "at", (key: Uint8Array, revision: number, effort?: Effort) => {
-    effort?.spend(5000);
+  const lookups = t.capture(bench.log, "at", (key: Uint8Array, revision: number, budget?: WorkBudget) => {
+    budget?.spend(5000);
     return at(key, revision);
   });
   const { id } = bench.watch({ ...one("a"), from: 1 });

@@ -38,14 +38,14 @@ export async function fetchParts(first: SnapshotStream, scratch: string, fetchin
     const members = await surveyMembers(client, timeoutOf(run));
     const { map, groups } = groupSurvey(await viewOf(client), members);
     const wanted = ownersOf(map, parts.cover.gaps);
-    // Only the taker knows whether released shards have changed since.
+    // Only the target group knows whether released shards have changed since.
     if (round > 0 && map.move !== undefined && wanted.has(map.move.from)) wanted.add(map.move.to);
     const recent = round === 0 ? fetching : { ...fetching, maxAgeMs: 0 };
     const fetched = await inBatches(
       groups.filter(({ id }) => wanted.has(id)),
       async (group) => keep(group.id, await fetchSnapshot(await askGroup(client, group, members), recent)),
     );
-    const home = fetched.find(({ holdings }) => holdings.group === GROUP_ZERO) ?? parts.home;
+    const home = fetched.find(({ ownedShards }) => ownedShards.group === GROUP_ZERO) ?? parts.home;
     parts = partsOf(home, [...fetched.filter((part) => part !== home), ...parts.others], "backup");
   }
   return parts;

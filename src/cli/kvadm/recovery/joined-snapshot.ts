@@ -5,8 +5,8 @@ import { present } from "../../../base/assert.ts";
 import { toHex } from "../../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
-import { Holdings } from "../../../kv/shards/holdings.ts";
 import { ALL_HOME, groupOf } from "../../../kv/shards/map.ts";
+import { OwnedShards } from "../../../kv/shards/owned-shards.ts";
 import { targetGroups } from "../../../kv/shards/plans.ts";
 import type { MachineMeta } from "../../../kv/state.ts";
 import { readUserKey } from "../../../storage/format/schema.ts";
@@ -25,7 +25,7 @@ import { type Job, type Sink, writeSnapshot } from "./snapshot-job.ts";
 export interface Part {
   readonly file: string;
   readonly manifest: SnapshotManifest;
-  readonly holdings: Holdings;
+  readonly ownedShards: OwnedShards;
 }
 
 /** The snapshots of a cluster's groups, and which keys each contributes. */
@@ -36,12 +36,12 @@ export interface Parts {
 }
 
 export function partOf(group: GroupId, file: string, manifest: SnapshotManifest): Part {
-  return { file, manifest, holdings: new Holdings(group, manifest.machine.sharding) };
+  return { file, manifest, ownedShards: new OwnedShards(group, manifest.machine.sharding) };
 }
 
 export function partsOf(home: Part, others: readonly Part[], purpose: "backup" | "salvage"): Parts {
-  const holdings = others.map((part) => part.holdings);
-  return { home, others, cover: new ShardCover(home.holdings, holdings, purpose) };
+  const ownedShards = others.map((part) => part.ownedShards);
+  return { home, others, cover: new ShardCover(home.ownedShards, ownedShards, purpose) };
 }
 
 /** Writes one snapshot in which home has every key, without history. Deletes the files of the parts. */
@@ -54,15 +54,15 @@ export async function writeJoined(
   const crypto = new SystemCrypto();
   const joined = await local(scratch, async () => new JoinedRows(join(scratch, "joined"), crypto));
   try {
-    for (const [index, { file, holdings }] of [home, ...others].entries()) {
-      const takes = cover.filterOf(holdings);
+    for (const [index, { file, ownedShards }] of [home, ...others].entries()) {
+      const takes = cover.filterOf(ownedShards);
       const isTaken = ({ table, key }: StoredRow): boolean =>
         table === "keys" || table === "expiries"
           ? takes(readUserKey(key))
-          : holdings.group === GROUP_ZERO && (table === "leases" || table === "principals");
+          : ownedShards.group === GROUP_ZERO && (table === "leases" || table === "principals");
       for await (const rows of (await openSnapshotSource(crypto, filePieces(file))).rows()) {
         job.signal.throwIfAborted();
-        job.onProgress(index / (others.length + 1), `joining the keys of ${groupName(holdings.group)}`);
+        job.onProgress(index / (others.length + 1), `joining the keys of ${groupName(ownedShards.group)}`);
         await local(scratch, () => joined.add(rows.filter(isTaken)));
       }
       await rm(file);
@@ -81,17 +81,17 @@ function joinedMeta({ home, others }: Parts): MachineMeta {
   const machines = [home, ...others].map(({ manifest }) => manifest.machine);
   const revision = Math.max(...machines.map((machine) => machine.revision));
   const timeMs = Math.max(...machines.map((machine) => machine.timeMs));
-  const { map } = home.holdings;
-  const whole = new Holdings(GROUP_ZERO, undefined);
+  const { map } = home.ownedShards;
+  const whole = new OwnedShards(GROUP_ZERO, undefined);
   const prefixes = map.prefixes.map((prefix) => ({ ...prefix, owners: ALL_HOME }));
   whole.setMap({ ...map, epoch: map.epoch + 1, prefixes, move: undefined, past: [] });
-  const sharding = present(whole.encoded, "holdings with a map are encoded");
+  const sharding = present(whole.encoded, "owned shards with a map are encoded");
   return { ...home.manifest.machine, revision, compacted: revision, timeMs, sharding };
 }
 
 /** The commands that spread a restored cluster's keys as they were. */
 export function shardCommands({ machine }: SnapshotManifest): readonly string[] {
-  const { map } = new Holdings(GROUP_ZERO, machine.sharding);
+  const { map } = new OwnedShards(GROUP_ZERO, machine.sharding);
   return map.prefixes.flatMap((sharded) => {
     const groups = targetGroups(sharded);
     const text = showKey(sharded.prefix);

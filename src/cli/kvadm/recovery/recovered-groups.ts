@@ -51,7 +51,7 @@ export async function recoverGroups(
     return { recovery, part: partOf(id, file, manifest) };
   };
   const home = await recoverOne(GROUP_ZERO, plan);
-  const { map } = home.part.holdings;
+  const { map } = home.part.ownedShards;
   const used = map.groups.map(({ id }) => id).filter((id) => isInUse(map, id));
   const ids = new Set([...used, ...replicas.map(({ log }) => log.group)]);
   const others: RecoveredGroup[] = [];
@@ -61,7 +61,7 @@ export async function recoverGroups(
     try {
       const own = survivors.length === 0 ? undefined : planRecovery(survivors);
       const found = own === undefined || own.courses.length === 0 ? undefined : await recoverOne(id, own);
-      if (used.includes(id) || (found?.part.holdings.held.length ?? 0) > 0)
+      if (used.includes(id) || (found?.part.ownedShards.held.length ?? 0) > 0)
         others.push({ id, survivors, recovery: found?.recovery });
       if (found !== undefined) parts.push(found.part);
     } catch (error) {
@@ -74,7 +74,7 @@ export async function recoverGroups(
 /** Whether each group with shards has a majority of sound directories. */
 export function haveMajorities({ others, parts }: RecoveredGroups): boolean {
   return others.every(
-    ({ id, recovery }) => recovery?.plan.majority !== undefined || !isInUse(parts.home.holdings.map, id),
+    ({ id, recovery }) => recovery?.plan.majority !== undefined || !isInUse(parts.home.ownedShards.map, id),
   );
 }
 

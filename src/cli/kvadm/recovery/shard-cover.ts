@@ -1,13 +1,13 @@
 import { present } from "../../../base/assert.ts";
 import { equalBytes } from "../../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
-import type { Holdings } from "../../../kv/shards/holdings.ts";
 import { type Move, shardsByGroup } from "../../../kv/shards/map.ts";
+import type { OwnedShards } from "../../../kv/shards/owned-shards.ts";
 import { ALL_SHARDS, hasPrefix, isInScope, type Scope, type ShardSet } from "../../../kv/shards/shard.ts";
 
 /** The shards that one state of a group holds completely. */
 interface Copy {
-  readonly holdings: Holdings;
+  readonly ownedShards: OwnedShards;
   readonly scopes: readonly Scope[];
 }
 
@@ -22,22 +22,22 @@ export interface StandIn extends Scope {
  * that moved in between are in two of them, or in none.
  */
 export class ShardCover {
-  readonly #home: Holdings;
+  readonly #home: OwnedShards;
   /** A later holder of a shard comes before an earlier one. */
   readonly #copies: readonly Copy[];
 
   /**
-   * A giver still has the shards that it has released. They count if the taker's state shows that it has not served
+   * A source group still has the shards that it has released. They count if the target group's state shows that it has not served
    * them yet, and with `salvage` always.
    */
-  constructor(home: Holdings, others: readonly Holdings[], purpose: "backup" | "salvage") {
+  constructor(home: OwnedShards, others: readonly OwnedShards[], purpose: "backup" | "salvage") {
     const all = [home, ...others].sort((left, right) => recencyOf(right) - recencyOf(left));
     this.#home = home;
-    this.#copies = all.map((holdings) => {
-      const { held, part } = holdings;
+    this.#copies = all.map((ownedShards) => {
+      const { held, part } = ownedShards;
       const counts =
         part?.kind === "released" && (purpose === "salvage" || all.some((one) => awaits(one, part.move)));
-      return { holdings, scopes: counts ? [...held, part.move] : held };
+      return { ownedShards, scopes: counts ? [...held, part.move] : held };
     });
   }
 
@@ -54,15 +54,20 @@ export class ShardCover {
       return this.#copies.flatMap((copy, rank) => {
         const taken = shardsAt([copy], prefix) & ~shardsAt(this.#copies.slice(0, rank), prefix);
         return owned
-          .map(([owner, shards]) => ({ prefix, shards: shards & taken, owner, source: copy.holdings.group }))
+          .map(([owner, shards]) => ({
+            prefix,
+            shards: shards & taken,
+            owner,
+            source: copy.ownedShards.group,
+          }))
           .filter(({ shards, owner, source }) => shards !== 0n && owner !== source);
       });
     });
   }
 
   /** Returns the test for the keys that are taken from this state. No key passes the tests of two states. */
-  filterOf(holdings: Holdings): (key: Uint8Array) => boolean {
-    const rank = this.#copies.findIndex((copy) => copy.holdings === holdings);
+  filterOf(ownedShards: OwnedShards): (key: Uint8Array) => boolean {
+    const rank = this.#copies.findIndex((copy) => copy.ownedShards === ownedShards);
     const own = present(this.#copies[rank], "the state is part of the cover");
     const later = this.#copies.slice(0, rank).filter((copy) => mayOverlap(copy, own));
     return (key) => hasKey(own, key) && !later.some((copy) => hasKey(copy, key));
@@ -71,22 +76,22 @@ export class ShardCover {
 
 /**
  * Moves happen one at a time. So of two states that have a shard, the later holder has taken part in a later move, or
- * is the taker of the same one. A source group that has reclaimed its shards comes after the lost group that adopted them.
+ * is the target group of the same one. A source group that has reclaimed its shards comes after the lost group that adopted them.
  */
-function recencyOf(holdings: Holdings): number {
-  const { part } = holdings;
+function recencyOf(ownedShards: OwnedShards): number {
+  const { part } = ownedShards;
   if (part === undefined) return 0;
-  const hasKept = part.kind === "forgotten" && holdings.servesAll(part.move);
+  const hasKept = part.kind === "forgotten" && ownedShards.servesAll(part.move);
   return 3 * part.move.epoch + (hasKept ? 2 : Number(part.kind === "adopted"));
 }
 
-/** Whether this is the move's taker before it adopts. */
-function awaits(holdings: Holdings, { to, epoch }: Move): boolean {
-  return holdings.group === to && recencyOf(holdings) <= 3 * epoch;
+/** Whether this is the move's target group before it adopts. */
+function awaits(ownedShards: OwnedShards, { to, epoch }: Move): boolean {
+  return ownedShards.group === to && recencyOf(ownedShards) <= 3 * epoch;
 }
 
-function hasKey({ holdings, scopes }: Copy, key: Uint8Array): boolean {
-  return holdings.serves(key) || scopes.some((scope) => isInScope(key, scope));
+function hasKey({ ownedShards, scopes }: Copy, key: Uint8Array): boolean {
+  return ownedShards.serves(key) || scopes.some((scope) => isInScope(key, scope));
 }
 
 function shardsAt(copies: readonly Copy[], prefix: Uint8Array): ShardSet {
@@ -100,6 +105,6 @@ function mayOverlap(left: Copy, right: Copy): boolean {
     equalBytes(one.prefix, other.prefix)
       ? (one.shards & other.shards) !== 0n
       : hasPrefix(one.prefix, other.prefix) || hasPrefix(other.prefix, one.prefix);
-  if (left.holdings.group === GROUP_ZERO || right.holdings.group === GROUP_ZERO) return true;
+  if (left.ownedShards.group === GROUP_ZERO || right.ownedShards.group === GROUP_ZERO) return true;
   return left.scopes.some((one) => right.scopes.some((other) => overlap(one, other)));
 }

@@ -36,10 +36,10 @@ type DueMove = Omit<Move, "epoch">;
 /** The moves that bring every shard to its target. */
 export function dueMoves({ prefixes }: ShardMap): readonly DueMove[] {
   return prefixes.flatMap(({ prefix, owners, targets }) => {
-    const takers = [...shardsByGroup(targets)];
+    const byTarget = [...shardsByGroup(targets)];
     return [...shardsByGroup(owners)]
       .flatMap(([from, owned]) =>
-        takers.map(([to, wanted]) => ({ prefix, shards: owned & wanted, from, to })),
+        byTarget.map(([to, wanted]) => ({ prefix, shards: owned & wanted, from, to })),
       )
       .filter(({ shards, from, to }) => shards !== 0n && from !== to);
   });

@@ -1,6 +1,6 @@
 import { toHex } from "../../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId } from "../../../base/ids.ts";
-import { Holdings } from "../../../kv/shards/holdings.ts";
+import { OwnedShards } from "../../../kv/shards/owned-shards.ts";
 import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import { WholeFile } from "../../shared/files/whole-file.ts";
 import { formatBytes } from "../../shared/monitor/status-table.ts";
@@ -63,13 +63,13 @@ async function saveTo(file: string, fetching: Fetching): Promise<Saved> {
   const sink = file === "-" ? standardOutput(run) : await WholeFile.create(file, run.args.flag("force"));
   try {
     const home = await fetchSnapshot({ id: GROUP_ZERO, operator: client.operator, members }, fetching);
-    if (new Holdings(GROUP_ZERO, home.manifest.machine.sharding).isWhole) {
+    if (new OwnedShards(GROUP_ZERO, home.manifest.machine.sharding).isWhole) {
       await writeSnapshot(home, sink, job);
       return { ...home, groups: [] };
     }
     return await withScratch(file === "-" ? undefined : file, async (scratch) => {
       const parts = await fetchParts(home, scratch, fetching);
-      const groups = [...new Set(parts.others.map(({ holdings }) => holdings.group))];
+      const groups = [...new Set(parts.others.map(({ ownedShards }) => ownedShards.group))];
       return { manifest: await writeJoined(parts, { scratch, sink }, job), node: home.node, groups };
     });
   } finally {

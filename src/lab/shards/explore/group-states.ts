@@ -62,9 +62,9 @@ export class GroupStates {
         : { stampMs: machine.timeMs, commands: [entry] };
     const batch = { ...content, wallMs: 0, stampBallot: BALLOT_ZERO };
     const log = [...before.log, batch];
-    const lasting = new LoneReplica(machine.holdings.group, this.#crypto);
+    const lasting = new LoneReplica(machine.ownedShards.group, this.#crypto);
     const applied = present(log.map((one) => lasting.apply(one)).at(-1), "the log has a slot");
-    const restarted = new LoneReplica(machine.holdings.group, this.#crypto, rows);
+    const restarted = new LoneReplica(machine.ownedShards.group, this.#crypto, rows);
     demandRule(
       equalData(applied, restarted.apply(batch)),
       "I18",
@@ -77,12 +77,17 @@ export class GroupStates {
 
   #stateOf(replica: LoneReplica, log: readonly Batch[]): GroupState {
     const { rows, machine } = replica;
-    const text = JSON.stringify([machine.holdings.group, stateText(rows), rows.events, [...rows.tombstones]]);
+    const text = JSON.stringify([
+      machine.ownedShards.group,
+      stateText(rows),
+      rows.events,
+      [...rows.tombstones],
+    ]);
     const keys = rows.keys.map(([key, { value, modRevision, version }]) => {
       const end = rows.expiries.get(keyText(key));
       return `${keyText(key)}=${keyText(value)} r${modRevision} v${version}${end?.kind === "ttl" ? ` until ${end.expiresMs}` : ""}`;
     });
-    const serves = readRefusal(machine.holdings, this.#read) === undefined;
+    const serves = readRefusal(machine.ownedShards, this.#read) === undefined;
     const state = this.#byText.get(text) ?? {
       id: this.#byText.size,
       replica,

@@ -154,7 +154,7 @@ export class MoveModel implements ModelScenario<World, Event> {
     demandRule(hasEnded, "every move ends", () => "a new mover cannot end the move from here");
     demandRule(
       world.groups.every((group) => group.serves || group.content === ""),
-      "a giver forgets its rows",
+      "a source group forgets its rows",
       () => "rows are left when a new mover has ended the move",
     );
   }
@@ -245,7 +245,7 @@ export class MoveModel implements ModelScenario<World, Event> {
     demandRule(
       isFenced || state.replica.machine.revision > replica.machine.revision,
       "the revisions of a key rise",
-      () => "the taker is behind the giver",
+      () => "the target group is behind the source group",
     );
     return outcome;
   }
@@ -261,8 +261,12 @@ function moverOf({ movers }: World, index: number): MoverState {
 
 function variablesOf({ groups, stage }: World): Readonly<Record<string, Variables>> {
   const entries = groups.map(({ content, replica: { machine } }) => [
-    `group ${machine.holdings.group}`,
-    { part: machine.holdings.part?.kind ?? "none", keys: content || "none", revision: `${machine.revision}` },
+    `group ${machine.ownedShards.group}`,
+    {
+      part: machine.ownedShards.part?.kind ?? "none",
+      keys: content || "none",
+      revision: `${machine.revision}`,
+    },
   ]);
   return { home: { "changes of the map": `${stage}` }, ...Object.fromEntries(entries) };
 }

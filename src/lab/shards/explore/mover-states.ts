@@ -1,10 +1,10 @@
 import { toHex } from "../../../base/bytes.ts";
 import { encodeShape } from "../../../base/shape.ts";
 import type { Command } from "../../../kv/command.ts";
-import { MOVE_PART } from "../../../kv/shards/holdings.ts";
 import type { Move } from "../../../kv/shards/map.ts";
 import { type Errand, MoveProgress, type MoveStage } from "../../../kv/shards/move-progress.ts";
 import { MOVE_STEP, type MoveStep } from "../../../kv/shards/move-step.ts";
+import { MOVE_PART } from "../../../kv/shards/owned-shards.ts";
 import { PageMaker } from "../../../kv/shards/page-maker.ts";
 import { encodedCommand } from "../../../node/requests/encoded-command.ts";
 import type { GroupState } from "./group-states.ts";
@@ -55,7 +55,7 @@ export class MoverStates {
     for (const answer of answers) {
       const { replica } = answer.group;
       const asked = progress.next(answer.stage);
-      const { group, part } = replica.machine.holdings;
+      const { group, part } = replica.machine.ownedShards;
       if (asked.kind === "read-page") {
         const page = new PageMaker(replica).make(asked.epoch, asked.cursor);
         if (page !== undefined) progress.onPage(page);

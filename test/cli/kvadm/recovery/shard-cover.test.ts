@@ -3,9 +3,9 @@ import { present } from "../../../../src/base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../../../../src/base/ids.ts";
 import { ShardCover } from "../../../../src/cli/kvadm/recovery/shard-cover.ts";
 import { textBytes } from "../../../../src/kv/key-text.ts";
-import { Holdings, type MovePart } from "../../../../src/kv/shards/holdings.ts";
 import { ALL_HOME, EMPTY_MAP } from "../../../../src/kv/shards/map.ts";
 import { reassigned } from "../../../../src/kv/shards/map-change.ts";
+import { type MovePart, OwnedShards } from "../../../../src/kv/shards/owned-shards.ts";
 import { firstCursor } from "../../../../src/kv/shards/page.ts";
 import { shardBit, shardOf } from "../../../../src/kv/shards/shard.ts";
 
@@ -13,9 +13,9 @@ const prefix = textBytes("users/");
 const KEY = textBytes("users/42");
 const shards = shardBit(shardOf(KEY, prefix));
 
-/** A group's holdings at one moment. */
+/** A group's owned shards at one moment. */
 interface Moment {
-  readonly holdings: Holdings;
+  readonly ownedShards: OwnedShards;
   readonly time: number;
   /** The value of KEY that is whole in this state. Each owner raises it by one. */
   readonly value: number | undefined;
@@ -25,7 +25,7 @@ interface Moment {
 
 /** The moments of three groups, after each step of the moves that take one shard along `route`. */
 function journey(route: readonly number[]): readonly (readonly Moment[])[] {
-  const groups = [0, 1, 2].map((id) => new Holdings(id as GroupId, undefined));
+  const groups = [0, 1, 2].map((id) => new OwnedShards(id as GroupId, undefined));
   const moments = groups.map((): Moment[] => []);
   const values = new Map([[GROUP_ZERO, 0]]);
   const setOwner = (owner: GroupId): void => {
@@ -42,7 +42,7 @@ function journey(route: readonly number[]): readonly (readonly Moment[])[] {
     for (const { group, encoded } of groups) {
       const own = present(moments[group], "a group");
       own.push({
-        holdings: new Holdings(group, encoded),
+        ownedShards: new OwnedShards(group, encoded),
         time: own.length,
         value: values.get(group),
         acknowledged: Math.max(...values.values()),
@@ -70,9 +70,9 @@ const MIXES = HOMES.flatMap((home) => [
 ]);
 
 function taken(mix: readonly Moment[], purpose: "backup" | "salvage") {
-  const [home, ...others] = mix.map(({ holdings }) => holdings);
+  const [home, ...others] = mix.map(({ ownedShards }) => ownedShards);
   const cover = new ShardCover(present(home, "home"), others, purpose);
-  const sources = mix.filter(({ holdings }) => cover.filterOf(holdings)(KEY));
+  const sources = mix.filter(({ ownedShards }) => cover.filterOf(ownedShards)(KEY));
   return { cover, value: sources[0]?.value ?? -1, isOnceOrNamed: sources.length + cover.gaps.length === 1 };
 }
 
@@ -113,8 +113,8 @@ t.test("a salvage says when a former owner stands in for a lost one", async (t) 
 t.test(
   "a source group that has reclaimed a shard counts, not the lost group that had adopted it",
   async (t) => {
-    const home = new Holdings(GROUP_ZERO, HOMES[2]?.holdings.encoded);
-    const lost = present(ONES[3], "the moment of the adoption").holdings;
+    const home = new OwnedShards(GROUP_ZERO, HOMES[2]?.ownedShards.encoded);
+    const lost = present(ONES[3], "the moment of the adoption").ownedShards;
     home.undoRelease();
     home.setPart({ kind: "forgotten", move: present(home.part, "the release").move });
     const cover = new ShardCover(home, [lost], "salvage");

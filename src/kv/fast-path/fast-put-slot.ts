@@ -2,25 +2,25 @@ import type { Slot } from "../../base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { Binding } from "../bindings.ts";
-import type { PlainBatch, PlainCommand } from "../command.ts";
+import type { FastBatch, FastCommand } from "../command.ts";
 import type { ExactlyOnce } from "../exactly-once/exactly-once.ts";
 import type { Expiries } from "../expiries.ts";
-import { plainChangeBytes } from "../history/event-layout.ts";
-import type { PlainChange, PlainPut } from "../history/plain-puts.ts";
+import { fastChangeBytes } from "../history/event-layout.ts";
+import type { FastChange, FastPut } from "../history/fast-puts.ts";
 import { keyText } from "../key-text.ts";
 import { keyHash, NOWHERE } from "../memtable/key-index.ts";
 import type { Overlay } from "../memtable/overlay.ts";
 import type { PackedChanges } from "../memtable/packed-changes.ts";
 import type { CommandOutcome } from "../outcome.ts";
-import type { Holdings } from "../shards/holdings.ts";
+import type { OwnedShards } from "../shards/owned-shards.ts";
 import type { Row } from "../slot-effects.ts";
 import { crc32Within, joinedCrc32 } from "./crc-parts.ts";
 
 /** Up to this length a checksum in JavaScript is faster than the call of a native one. */
 const SHORT_VALUE_BYTES_MAX = 96;
 
-/** The parts of a machine that plain puts use, and its state at the start of the slot. */
-export interface PlainStart {
+/** The parts of a machine that fast puts use, and its state at the start of the slot. */
+export interface SlotStart {
   readonly slot: Slot;
   readonly timeMs: number;
   readonly revision: number;
@@ -28,36 +28,36 @@ export interface PlainStart {
   readonly crypto: Pick<Crypto, "crc32">;
   readonly executed: ExactlyOnce;
   readonly expiries: Expiries;
-  readonly holdings: Holdings;
+  readonly ownedShards: OwnedShards;
   /** One for each put; empty while bindings do not count. */
   readonly bindings: readonly Binding[];
 }
 
 /** Whether all keys and values have valid lengths, and the group serves all keys. */
-export function canSucceed({ bytes, puts }: PlainBatch, holdings: Holdings): boolean {
-  const { isWhole } = holdings;
+export function canSucceed({ bytes, puts }: FastBatch, ownedShards: OwnedShards): boolean {
+  const { isWhole } = ownedShards;
   for (const { keyStart, keyEnd, valueStart, end } of puts) {
     if (keyEnd === keyStart || keyEnd - keyStart > KEY_BYTES_MAX || end - valueStart > VALUE_BYTES_MAX)
       return false;
-    if (!isWhole && !holdings.serves(bytes.subarray(keyStart, keyEnd))) return false;
+    if (!isWhole && !ownedShards.serves(bytes.subarray(keyStart, keyEnd))) return false;
   }
   return true;
 }
 
 /**
- * Executes one slot of valid plain puts without a draft. None of them can fail, so each change goes from the bytes of
+ * Executes one slot of valid fast puts without a draft. None of them can fail, so each change goes from the bytes of
  * the batch straight into the overlay's blocks, where the next put finds it.
  *
  * This is a shortcut only: `operations/put.ts` and `Draft.put` define a put, and a property test holds both ways equal.
  */
-export class PlainSlot {
-  readonly changes: PlainChange[] = [];
+export class FastPutSlot {
+  readonly changes: FastChange[] = [];
   /** The tombstones that are removed. */
   readonly rows: Row[] = [];
   revision: number;
   addedKeys = 0;
-  readonly #start: PlainStart;
-  readonly #batch: PlainBatch;
+  readonly #start: SlotStart;
+  readonly #batch: FastBatch;
   readonly #overlay: Overlay;
   readonly #packed: PackedChanges;
   /** The length of the changes of all puts that are still to come. */
@@ -66,7 +66,7 @@ export class PlainSlot {
   #rowCount = 0;
   #rowBytes = 0;
 
-  constructor(batch: PlainBatch, overlay: Overlay, start: PlainStart) {
+  constructor(batch: FastBatch, overlay: Overlay, start: SlotStart) {
     this.#start = start;
     this.#batch = batch;
     this.#overlay = overlay;
@@ -80,19 +80,19 @@ export class PlainSlot {
     const hashes: number[] = [];
     for (const put of puts) {
       hashes.push(keyHash(bytes, put.keyStart, put.keyEnd));
-      this.#restBytes += plainChangeBytes(put);
+      this.#restBytes += fastChangeBytes(put);
     }
     this.#overlay.prefetch(hashes);
     const outcomes: CommandOutcome[] = [];
     for (const put of puts) {
       const index = outcomes.length;
       outcomes.push(this.#answer(put, hashes[index] as number, this.#start.bindings[index]));
-      this.#restBytes -= plainChangeBytes(put);
+      this.#restBytes -= fastChangeBytes(put);
     }
     return outcomes;
   }
 
-  #answer(put: PlainCommand, hash: number, binding: Binding | undefined): CommandOutcome {
+  #answer(put: FastCommand, hash: number, binding: Binding | undefined): CommandOutcome {
     const { slot, timeMs, crypto, executed } = this.#start;
     const { bytes, view } = this.#batch;
     const { identity, payloadStart, valueStart, end } = put;
@@ -112,7 +112,7 @@ export class PlainSlot {
     return outcome;
   }
 
-  #put(put: PlainPut, hash: number, value: Uint8Array, valueSum: number): PlainChange {
+  #put(put: FastPut, hash: number, value: Uint8Array, valueSum: number): FastChange {
     const { expiries } = this.#start;
     const { view } = this.#batch;
     const packed = this.#packed;
@@ -120,7 +120,7 @@ export class PlainSlot {
     const key = number === NOWHERE ? this.#keyOf(put) : undefined;
     const previous = key === undefined ? packed.headOf(number) : this.#overlay.head(key, hash);
     const revision = ++this.revision;
-    const change: PlainChange = {
+    const change: FastChange = {
       put,
       modRevision: revision,
       previousRevision: previous?.modRevision ?? this.#create(key ?? this.#keyOf(put)),
@@ -129,7 +129,7 @@ export class PlainSlot {
       valueSum,
     };
     if (expiries.keyCount > 0) expiries.set(keyText(key ?? this.#keyOf(put)), undefined);
-    this.#makeRoom(plainChangeBytes(put));
+    this.#makeRoom(fastChangeBytes(put));
     const position = packed.append(view, change, value);
     packed.point(key === undefined ? number : packed.enter(key, hash, position), position, change);
     this.changes.push(change);
@@ -138,12 +138,12 @@ export class PlainSlot {
 
   /** Counts a new key and removes its tombstone. Returns the revision of its delete, or 0 if unknown. */
   #create(key: Uint8Array): number {
-    const { compacted, holdings } = this.#start;
+    const { compacted, ownedShards } = this.#start;
     this.addedKeys++;
     const revision = this.#overlay.tombstone(key) ?? 0;
     if (revision <= compacted) return 0;
     this.rows.push({ table: "tombstones", key, revision: undefined });
-    return holdings.isBeforeArrival(key, revision) ? 0 : revision;
+    return ownedShards.isBeforeArrival(key, revision) ? 0 : revision;
   }
 
   /** Cuts the rows as `cutEvents` does. */
@@ -155,7 +155,7 @@ export class PlainSlot {
     this.#packed.beginRow(this.#rowCount++, roomBytes);
   }
 
-  #keyOf({ keyStart, keyEnd }: PlainPut): Uint8Array {
+  #keyOf({ keyStart, keyEnd }: FastPut): Uint8Array {
     return this.#batch.bytes.subarray(keyStart, keyEnd);
   }
 }

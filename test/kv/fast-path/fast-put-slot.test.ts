@@ -17,7 +17,7 @@ import { Machine } from "../../../src/kv/machine.ts";
 import { keyHash } from "../../../src/kv/memtable/key-index.ts";
 import { Overlay } from "../../../src/kv/memtable/overlay.ts";
 import { sliceRows } from "../../../src/kv/memtable/slice.ts";
-import { Holdings } from "../../../src/kv/shards/holdings.ts";
+import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
 import { ALL_SHARDS, shardBit, shardOf } from "../../../src/kv/shards/shard.ts";
 import { StateHash } from "../../../src/kv/state-hash.ts";
 import { decodeBatch, encodeBatch, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
@@ -34,8 +34,8 @@ class Replica {
   #hash = 0;
   shortcuts = 0;
 
-  constructor(holdings = new Holdings(GROUP_ZERO, undefined)) {
-    const { group, encoded: sharding } = holdings;
+  constructor(ownedShards = new OwnedShards(GROUP_ZERO, undefined)) {
+    const { group, encoded: sharding } = ownedShards;
     const recovered = this.#disk.recovered();
     const meta = { ...recovered.meta, ...(sharding && { sharding }) };
     this.#machine = new Machine(this.#overlay, { ...recovered, meta }, testCrypto, group);
@@ -44,9 +44,9 @@ class Replica {
   /** Returns all that can be seen of the slot. */
   apply(bytes: Uint8Array, takesShortcut: boolean) {
     const puts = takesShortcut ? scanPlainPuts(bytes) : undefined;
-    const plain = puts && this.#machine.applyPlain(this.#slot, puts, this.#overlay);
-    if (plain !== undefined) this.shortcuts++;
-    const { effects, outcomes } = plain ?? this.#machine.apply(this.#slot, decodeBatch(bytes) as Batch);
+    const fast = puts && this.#machine.applyFast(this.#slot, puts, this.#overlay);
+    if (fast !== undefined) this.shortcuts++;
+    const { effects, outcomes } = fast ?? this.#machine.apply(this.#slot, decodeBatch(bytes) as Batch);
     this.#overlay.add(effects);
     this.#hash = this.#hasher.extend(this.#hash, effects);
     this.#slot = offsetSlot(this.#slot, 1);
@@ -87,12 +87,12 @@ const KEYS = [
 ];
 
 /** A group to which the shards of the prefix `k` came at revision 5, but for that of the key `kk`. */
-function sharded(group: number): Holdings {
+function sharded(group: number): OwnedShards {
   const prefix = text("k");
-  const holdings = new Holdings(group as GroupId, undefined);
+  const ownedShards = new OwnedShards(group as GroupId, undefined);
   const shards = ALL_SHARDS & ~shardBit(shardOf(text("kk"), prefix));
-  holdings.transfer({ prefix, shards, isArrival: true, revision: 5, skipped: 0 }, 0);
-  return holdings;
+  ownedShards.transfer({ prefix, shards, isArrival: true, revision: 5, skipped: 0 }, 0);
+  return ownedShards;
 }
 
 const someKey = fc.constantFrom(...KEYS);
@@ -134,10 +134,10 @@ const someSlot = fc.record({
 });
 
 /** Returns how often the shortcut was taken. */
-function compareBothWays(holdings?: Holdings): number {
+function compareBothWays(ownedShards?: OwnedShards): number {
   let shortcuts = 0;
   const property = fc.property(fc.array(someSlot, { maxLength: 25, size: "max" }), (slots) => {
-    const [short, general] = [new Replica(holdings), new Replica(holdings)];
+    const [short, general] = [new Replica(ownedShards), new Replica(ownedShards)];
     const apply = (bytes: Uint8Array) =>
       deepStrictEqual(short.apply(bytes, true), general.apply(bytes, false));
     let [stampMs, last] = [1, 3];
@@ -173,7 +173,7 @@ function compareBothWays(holdings?: Holdings): number {
   return shortcuts;
 }
 
-t.test("plain puts have the same outcomes, hashes and rows with and without a draft", async (t) => {
+t.test("fast puts have the same outcomes, hashes and rows with and without a draft", async (t) => {
   t.ok(compareBothWays() > 100, "the shortcut was taken");
 });
 

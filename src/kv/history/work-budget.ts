@@ -1,5 +1,5 @@
 /** A budget of work for one turn of the loop, measured in changes looked at. */
-export class Effort {
+export class WorkBudget {
   readonly #most: number;
   #spent = 0;
 

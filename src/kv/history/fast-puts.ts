@@ -1,7 +1,7 @@
 import type { KeyHead } from "../key-record.ts";
 
 /** A put without options, as offsets in the bytes of its batch. The value is the end of the payload. */
-export interface PlainPut {
+export interface FastPut {
   readonly payloadStart: number;
   readonly keyStart: number;
   readonly keyEnd: number;
@@ -10,15 +10,15 @@ export interface PlainPut {
 }
 
 /** What an executed put has changed. Its key has no lease. */
-export interface PlainChange extends KeyHead {
-  readonly put: PlainPut;
+export interface FastChange extends KeyHead {
+  readonly put: FastPut;
   readonly previousRevision: number;
   /** The CRC-32 of the value. */
   readonly valueSum: number;
 }
 
-/** The changes that a plain batch has made, in order. */
-export interface PlainChanges {
+/** The changes that a fast batch has made, in order. */
+export interface FastChanges {
   readonly view: DataView;
-  readonly changes: readonly PlainChange[];
+  readonly changes: readonly FastChange[];
 }

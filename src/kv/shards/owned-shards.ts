@@ -17,7 +17,7 @@ import { ALL_SHARDS, entryFor, hasPrefix, isInScope, SCOPE, SCOPE_FIELDS, shardB
 
 /** A group's part in its latest move. */
 export type MovePart =
-  /** It still serves the shards, and keeps the changes above `pinned` for the taker. */
+  /** It still serves the shards, and keeps the changes above `pinned` for the target group. */
   | { readonly kind: "offered"; readonly move: Move; readonly pinned: number }
   | { readonly kind: "released"; readonly move: Move; readonly pinned: number; readonly releasedAt: number }
   | { readonly kind: "forgetting"; readonly move: Move; readonly nextKey: Uint8Array }
@@ -31,7 +31,7 @@ export type MovePart =
 export interface Transfer extends Scope {
   readonly isArrival: boolean;
   readonly revision: number;
-  /** The revisions that an arrival has left out, to get above those of the giver. */
+  /** The revisions that an arrival has left out, to get above those of the source group. */
   readonly skipped: number;
 }
 
@@ -54,7 +54,7 @@ const PART = optional(MOVE_PART);
  * The shards of one group, by its own log. Only this decides what the group serves; the map tells clients where to
  * ask. It is stored as one field of the machine's meta.
  */
-export class Holdings {
+export class OwnedShards {
   readonly group: GroupId;
   #map = EMPTY_MAP;
   #held: readonly Scope[] = [];
@@ -213,7 +213,7 @@ export class Holdings {
 }
 
 /** The answer of a group that does not serve the keys of a request. */
-export function movedAway({ group }: Pick<Holdings, "group">): Failure {
+export function movedAway({ group }: Pick<OwnedShards, "group">): Failure {
   const message = `group ${group} does not serve these keys, which have moved or are moving; try again. If it lasts, a group has lost its majority: see kvadm doctor`;
   return failure("moved", "not_applied", message);
 }

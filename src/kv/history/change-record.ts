@@ -1,9 +1,9 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { KeyRecord } from "../key-record.ts";
-import type { Effort } from "./effort.ts";
+import type { WorkBudget } from "./work-budget.ts";
 
 /** A change of one key, as watches report it and the history keeps it. */
-export interface KeyEvent {
+export interface ChangeRecord {
   readonly key: Uint8Array;
   /** Shared by all changes of one request. */
   readonly revision: number;
@@ -23,9 +23,9 @@ export interface EventReader {
   /** The greatest revision whose changes are forgotten; 0 when none are. */
   readonly compacted: number;
   /** Changes at `from` and later, in the order in which they were made; `from` is above `compacted`. */
-  events(from: number): Iterable<KeyEvent>;
+  events(from: number): Iterable<ChangeRecord>;
   /** A key's change at exactly `revision`, which is one of its own and above `compacted`. */
-  at(key: Uint8Array, revision: number, effort?: Effort): KeyEvent;
+  at(key: Uint8Array, revision: number, budget?: WorkBudget): ChangeRecord;
   /** The revision of a key's last change; 0 when none is known. */
   newest(key: Uint8Array): number;
 }
@@ -34,12 +34,12 @@ export interface EventReader {
  * A `touch` changes no record, but the copy of a shard must find it among the changes. While a key is being copied,
  * its touch therefore leaves a note: a change of the empty key, which no reader sees, with the key as its value.
  */
-export function touchNote(key: Uint8Array, revision: number): KeyEvent {
+export function touchNote(key: Uint8Array, revision: number): ChangeRecord {
   const record = { value: key, createRevision: revision, modRevision: revision, version: 1, leaseId: 0 };
   return { key: EMPTY_BYTES, revision, record, previousRevision: 0 };
 }
 
 /** The key that a note names; undefined for a real change. */
-export function touchedKey(event: KeyEvent): Uint8Array | undefined {
+export function touchedKey(event: ChangeRecord): Uint8Array | undefined {
   return event.key.length === 0 ? event.record?.value : undefined;
 }
