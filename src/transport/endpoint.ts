@@ -91,7 +91,6 @@ export class Endpoint implements TransportService {
     this.#sealing = { keyLifetime: KEY_LIFETIME, ...deps, checksum: this.#checksum };
     this.#context = {
       transmit: deps.transmit,
-      sealer: deps.sealer,
       random: deps.random,
       handler: deps.handler,
       drops: this.#drops,

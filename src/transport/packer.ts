@@ -17,7 +17,7 @@ import {
 } from "./packets/frame.ts";
 import { U48_LIMIT } from "./packets/octets.ts";
 import { DATAGRAM_BYTES_SAFE, PACKET_OFFSET, PACKET_TYPE, writeHeader } from "./packets/packet.ts";
-import type { Protection, Sealer } from "./packets/protection.ts";
+import type { Protection } from "./packets/protection.ts";
 import { chargeOf } from "./path/path.ts";
 import type { PathSize } from "./path/path-size.ts";
 import type { PathTally } from "./path/path-tally.ts";
@@ -36,7 +36,6 @@ export const CHALLENGE_BYTES = PACKET_OFFSET.payload + 1 + SIGNAL_BYTES + TAG_BY
 /** What the packers of all links of an endpoint share. */
 export interface PackerContext {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
-  readonly sealer?: Sealer | undefined;
   readonly drops: Drops;
   /** Where packets are put together, one at a time. */
   readonly buffer: Uint8Array;
@@ -130,7 +129,7 @@ export class Packer {
     record.isProbe = true;
     this.#nowMs = nowMs;
     this.#number(length, record, true);
-    this.#transmit(length, false, false);
+    this.#transmit(length, false);
   }
 
   /** Transmits the last packet. Call right after `flush`. */
@@ -177,7 +176,7 @@ export class Packer {
     // The peer's replay window drops the second copy when both arrive.
     const isDoubled = tally.isLossy && (hasDatagrams || !isEliciting);
     this.#number(room.offset, record, isEliciting);
-    this.#transmit(room.offset, isDoubled, isBackground);
+    this.#transmit(room.offset, isDoubled);
     return true;
   }
 
@@ -208,7 +207,7 @@ export class Packer {
     let offset = this.#writeAcks(record);
     while (offset < bytes - TAG_BYTES) offset = writePing(buffer, offset);
     this.#number(offset, record, true);
-    this.#transmit(offset, false, false);
+    this.#transmit(offset, false);
   }
 
   #writeAcks(record: SentPacket): number {
@@ -248,15 +247,9 @@ export class Packer {
     }
   }
 
-  #transmit(length: number, isDoubled: boolean, isBackground: boolean): void {
-    const { buffer, transmit, sealer } = this.#context;
+  #transmit(length: number, isDoubled: boolean): void {
+    const { buffer, transmit } = this.#context;
     const { address, protection } = this.#peer;
-    const unsealed = sealer?.takes(address, isBackground) ? protection.unsealed(buffer, length) : undefined;
-    if (unsealed !== undefined) {
-      sealer?.send(address, unsealed);
-      if (isDoubled) sealer?.send(address, unsealed);
-      return;
-    }
     const datagram = protection.seal(buffer, length);
     transmit(address, datagram);
     if (isDoubled) transmit(address, datagram);

@@ -2,7 +2,6 @@ import type { Address, Crypto, Probe, Random } from "../base/seams.ts";
 import type { Silence } from "./echo.ts";
 import type { Credentials, Keyring, Remote } from "./handshake/keyring.ts";
 import type { KeyLifetime } from "./packets/cipher-protection.ts";
-import type { Sealer } from "./packets/protection.ts";
 
 declare const brand: unique symbol;
 /** One connection to one remote process, numbered by this endpoint; never used again within a process. */
@@ -92,8 +91,6 @@ export interface EndpointDeps {
   readonly probe?: Probe | undefined;
   /** How many packets this machine has split into IP fragments so far. */
   readonly fragmentedPackets?: ((to: Address) => number) | undefined;
-  /** Absent, all packets are encrypted in this thread. */
-  readonly sealer?: Sealer | undefined;
   readonly handler: LinkHandler;
   /** With a keyring, only encrypted links are accepted; without, only plain ones. */
   readonly keyring?: Keyring | undefined;

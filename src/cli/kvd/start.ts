@@ -3,7 +3,7 @@ import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address, Fatal, Random } from "../../base/seams.ts";
 import { isLoopback } from "../../client/calls/links.ts";
 import { formatEndpoint } from "../../client/endpoint-text.ts";
-import { allowHeapGrowth, optimisingWhenBusy } from "../../daemon/engine-flags.ts";
+import { allowHeapGrowth } from "../../daemon/engine-flags.ts";
 import type { HttpService, HttpServiceOptions } from "../../daemon/http-service.ts";
 import { isJournalStream } from "../../daemon/journal.ts";
 import { keyLogger } from "../../daemon/key-log.ts";
@@ -12,7 +12,6 @@ import { LogOutput } from "../../daemon/log-output.ts";
 import { machineFigures } from "../../daemon/machine-figures.ts";
 import { NodeRecords } from "../../daemon/node-records.ts";
 import { principalsFile } from "../../daemon/principals-file.ts";
-import { SealingThread } from "../../daemon/sealing-thread.ts";
 import { ServiceReport } from "../../daemon/service-report.ts";
 import { sharedSettings } from "../../daemon/shared-settings.ts";
 import { openStateThread } from "../../daemon/state-thread.ts";
@@ -92,12 +91,8 @@ const PATHS: Pick<NodeDeps, "isSameHost" | "unfragmentedBytes"> = {
   unfragmentedBytes,
 };
 
-function transportOf(
-  { keyLog, datagramBytesMax }: Config,
-  log: Log,
-  sealer: SealingThread | undefined,
-): NodeDeps["openTransport"] {
-  const system = { probe: probeUdp, fragmentedPackets, onSecret: secretLogger(keyLog, log), sealer };
+function transportOf({ keyLog, datagramBytesMax }: Config, log: Log): NodeDeps["openTransport"] {
+  const system = { probe: probeUdp, fragmentedPackets, onSecret: secretLogger(keyLog, log) };
   return (options, deps) => new Endpoint({ ...options, datagramBytesMax }, { ...deps, ...system });
 }
 
@@ -133,7 +128,6 @@ async function start(run: Run): Promise<ExitCode> {
   const insider = newInsider(random);
   const key = keys && insider.key;
   const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
-  const sealer = keys && new SealingThread(network, timers);
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
     {
@@ -141,9 +135,9 @@ async function start(run: Run): Promise<ExitCode> {
       marks: openMarks(config.data_dir),
       network,
       lookup: systemLookup(network.families),
-      openTransport: transportOf(config, log, sealer),
+      openTransport: transportOf(config, log),
       clock,
-      timers: optimisingWhenBusy(loop),
+      timers: loop,
       random,
       crypto,
       ...records.open(storage.identity, { clock, crypto, log }),
@@ -168,7 +162,6 @@ async function start(run: Run): Promise<ExitCode> {
   report?.stopping();
   await http?.close();
   await node.stop();
-  sealer?.close();
   await records.close();
   log("info", "stopped", {});
   lastWords.output.handOver();

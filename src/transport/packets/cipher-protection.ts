@@ -1,6 +1,6 @@
 import { type Aead, type Cipher, type Crypto, NONCE_BYTES, TAG_BYTES } from "../../base/seams.ts";
 import { numberOf, PACKET_OFFSET, PHASE_BIT } from "./packet.ts";
-import type { Protection, Unsealed } from "./protection.ts";
+import type { Protection } from "./protection.ts";
 
 /** How long a key is used at most: new ones follow when either bound is reached. */
 export interface KeyLifetime {
@@ -16,7 +16,6 @@ export const OLD_KEYS_MS = 30_000;
 interface Keys {
   /** Used only to derive the key, the salt and the next secret. */
   readonly secret: Uint8Array;
-  readonly key: Uint8Array;
   readonly aead: Aead;
   readonly salt: Uint8Array;
 }
@@ -101,17 +100,14 @@ export class CipherProtection implements Protection {
 
   seal(buffer: Uint8Array, length: number): Uint8Array {
     const { payload } = PACKET_OFFSET;
-    this.#beginSealing(buffer);
+    buffer[PACKET_OFFSET.type] = (buffer[PACKET_OFFSET.type] as number) | this.#phaseBit;
+    this.#sealed++;
+    this.#newestSealed = numberOf(buffer);
+    this.#prepare(buffer, this.#sending.salt);
     const plaintext = buffer.subarray(payload, length);
     const sealed = buffer.subarray(payload, length + TAG_BYTES);
     this.#sending.aead.seal(this.#nonce, this.#header, plaintext, sealed);
     return buffer.subarray(0, length + TAG_BYTES);
-  }
-
-  unsealed(buffer: Uint8Array, length: number): Unsealed {
-    this.#beginSealing(buffer);
-    const packet = buffer.subarray(0, length + TAG_BYTES);
-    return { packet, cipher: this.#cipher, key: this.#sending.key, nonce: this.#nonce };
   }
 
   open(datagram: Uint8Array): Uint8Array | undefined {
@@ -128,13 +124,6 @@ export class CipherProtection implements Protection {
     if (!isCurrent) this.#change();
     this.#noteCurrent(number);
     return payload;
-  }
-
-  #beginSealing(buffer: Uint8Array): void {
-    buffer[PACKET_OFFSET.type] = (buffer[PACKET_OFFSET.type] as number) | this.#phaseBit;
-    this.#sealed++;
-    this.#newestSealed = numberOf(buffer);
-    this.#prepare(buffer, this.#sending.salt);
   }
 
   #openWith(keys: Keys, datagram: Uint8Array): Uint8Array | undefined {
@@ -170,7 +159,7 @@ export class CipherProtection implements Protection {
   #keys(secret: Uint8Array): Keys {
     const salt = this.#expand(secret, LABEL.salt).subarray(0, NONCE_BYTES);
     const key = this.#expand(secret, LABEL.key);
-    return { secret, key, aead: this.#crypto.aead(this.#cipher, key), salt };
+    return { secret, aead: this.#crypto.aead(this.#cipher, key), salt };
   }
 
   /** HKDF-Expand for up to 32 bytes. Source: RFC 5869, 2.3. */

@@ -1,21 +1,6 @@
-import { type Address, type Cipher, type Crypto, TAG_BYTES } from "../../base/seams.ts";
+import { type Crypto, TAG_BYTES } from "../../base/seams.ts";
 import { readU32, writeU32 } from "./octets.ts";
 import { PACKET_OFFSET } from "./packet.ts";
-
-/** A packet in clear with room for its tag, and what seals it. The memory of `packet` and `nonce` is reused. */
-export interface Unsealed {
-  readonly packet: Uint8Array;
-  readonly cipher: Cipher;
-  readonly key: Uint8Array;
-  readonly nonce: Uint8Array;
-}
-
-/** Encrypts packets outside this thread, and then sends them in their order. */
-export interface Sealer {
-  /** Whether to `send` this packet. It also takes those that would overtake earlier ones, which would then count as lost. */
-  takes(to: Address, isBackground: boolean): boolean;
-  send(to: Address, unsealed: Unsealed): void;
-}
 
 /** Seals and opens the packets of a link, with a cipher or a checksum. */
 export interface Protection {
@@ -24,8 +9,6 @@ export interface Protection {
    * datagram, made in the buffer: `length + TAG_BYTES` bytes.
    */
   seal(buffer: Uint8Array, length: number): Uint8Array;
-  /** Call instead of `seal`, to leave the cipher to a `Sealer`. Undefined without a cipher. */
-  unsealed(buffer: Uint8Array, length: number): Unsealed | undefined;
   /**
    * The payload in clear, without header and tag; undefined when the tag does not match. Either way the
    * datagram's payload may be overwritten.
@@ -64,8 +47,6 @@ export class ChecksumProtection implements Protection {
     buffer.fill(0, length + CHECKSUM_BYTES, length + TAG_BYTES);
     return buffer.subarray(0, length + TAG_BYTES);
   }
-
-  unsealed(): undefined {}
 
   open(datagram: Uint8Array): Uint8Array | undefined {
     const length = datagram.length - TAG_BYTES;
