@@ -26,8 +26,8 @@ import { readRouted, routedPayload } from "./clients/shard-codec.ts";
 import { chunkBody, chunkField, snapshotBody, snapshotField } from "./clients/snapshot-reply-fields.ts";
 import { statusBody, statusField } from "./clients/status-fields.ts";
 import { RESULT_REPLY, readResultReply } from "./commands/result-fields.ts";
-import { readPlainReply, writePlainReply } from "./fast-path/plain-replies.ts";
-import { readPlainRequest, writePlainRequest } from "./fast-path/plain-requests.ts";
+import { readFastReply, writeFastReply } from "./fast-path/fast-replies.ts";
+import { readFastRequest, writeFastRequest } from "./fast-path/fast-requests.ts";
 import {
   bytesField,
   countField,
@@ -49,7 +49,7 @@ const REPLY_FIELDS_MAX = 11;
 
 /** The payload of a client's request. */
 export function encodeRequest(request: Request): Uint8Array {
-  return routedPayload(writePlainRequest(request) ?? declarationOf(request).encode(request), request);
+  return routedPayload(writeFastRequest(request) ?? declarationOf(request).encode(request), request);
 }
 
 /**
@@ -57,7 +57,7 @@ export function encodeRequest(request: Request): Uint8Array {
  * the sizes of keys later, so that it can name the limit in its answer.
  */
 export function decodeRequest(payload: Uint8Array): Request | string {
-  return readPlainRequest(payload) ?? decodeAnyRequest(payload);
+  return readFastRequest(payload) ?? decodeAnyRequest(payload);
 }
 
 export function decodeAnyRequest(payload: Uint8Array): Request | string {
@@ -77,7 +77,7 @@ function readRequest(reader: protobuf.Reader): Request {
 
 /** The payload of a reply. */
 export function encodeReply(reply: Reply): Uint8Array {
-  return writePlainReply(reply) ?? encodeAnyReply(reply);
+  return writeFastReply(reply) ?? encodeAnyReply(reply);
 }
 
 /** Like `encodeReply`, always with the generated code. */
@@ -163,7 +163,7 @@ export function encodeAnyReply(reply: Reply): Uint8Array {
 
 /** Decodes a reply, whose arrays are views of `payload`, or says why it is malformed. Never throws. */
 export function decodeReply(payload: Uint8Array): Reply | string {
-  return readPlainReply(payload) ?? decodeAnyReply(payload);
+  return readFastReply(payload) ?? decodeAnyReply(payload);
 }
 
 export function decodeAnyReply(payload: Uint8Array): Reply | string {

@@ -18,7 +18,7 @@ export interface Freshness {
 }
 
 /** A voter's word that it has promised no ballot above its leader's, in a membership where two voters are a quorum. */
-export interface Standing {
+export interface ReadVote {
   readonly ballot: Ballot;
   readonly epoch: number;
   /** The leader's chosen watermark. A follower gives none. */
@@ -92,7 +92,7 @@ export type ReplyBody =
   | { readonly kind: "history"; readonly events: readonly EventItem[]; readonly more: boolean }
   | { readonly kind: "status"; readonly status: NodeStatus }
   /** `prefix`: that of the principal that asks, if it has one. */
-  | { readonly kind: "pong"; readonly standing?: Standing; readonly prefix?: Uint8Array }
+  | { readonly kind: "pong"; readonly vote?: ReadVote; readonly prefix?: Uint8Array }
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */
   | { readonly kind: "shortening"; readonly below: Slot }

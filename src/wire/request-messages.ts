@@ -102,7 +102,7 @@ type Question =
       readonly consistency: Consistency;
     }
   | { readonly kind: "status"; readonly id: number }
-  | { readonly kind: "ping"; readonly id: number; readonly wantsStanding?: true }
+  | { readonly kind: "ping"; readonly id: number; readonly wantsVote?: true }
   /** Asks the node to send some packets to each member, so that its figures of the paths are current. */
   | { readonly kind: "measure"; readonly id: number }
   /** Cancels the watch request `id`. The client expects no answer to either request. */

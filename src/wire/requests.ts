@@ -51,7 +51,7 @@ type Refusal<Asked> = Declaration<Asked>["refusal"];
 type Read = Declaration<never>["read"];
 
 /** Declares a request that has the same fields as its message. */
-function plain<Asked>(
+function direct<Asked>(
   type: number,
   body: Body<Asked>,
   read: Read,
@@ -60,8 +60,8 @@ function plain<Asked>(
   return { type, encode: (request) => encodePayload(type, body, request), read, refusal };
 }
 
-/** A request whose message is made by `toBody`. */
-function made<Asked, Properties>(
+/** Declares a request that `toBody` converts to its message. */
+function converted<Asked, Properties>(
   type: number,
   [body, toBody]: readonly [Body<Properties>, (request: Asked) => Properties],
   read: Read,
@@ -83,53 +83,53 @@ const TYPE = MESSAGE_TYPE;
 /** The codec of each request and the rights that it needs. Nodes and clients both use this table. */
 export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<RequestOf<Kind>> } = {
   // The rights depend on the operation, which is decoded later: see `forbiddenChange`.
-  mutate: plain(TYPE.mutateRequest, kvd.MutateRequest, readMutate, allowed),
-  get: made(TYPE.getRequest, [kvd.GetRequest, getBody], readGet, readsKey),
-  history: made(TYPE.historyRequest, [kvd.HistoryRequest, historyBody], readHistory, readsKey),
-  range: made(TYPE.rangeRequest, [kvd.RangeRequest, rangeBody], readRangeRequest, readsInterval),
-  watch: made(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
+  mutate: direct(TYPE.mutateRequest, kvd.MutateRequest, readMutate, allowed),
+  get: converted(TYPE.getRequest, [kvd.GetRequest, getBody], readGet, readsKey),
+  history: converted(TYPE.historyRequest, [kvd.HistoryRequest, historyBody], readHistory, readsKey),
+  range: converted(TYPE.rangeRequest, [kvd.RangeRequest, rangeBody], readRangeRequest, readsInterval),
+  watch: converted(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
-  leases: made(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),
-  status: plain(TYPE.statusRequest, kvd.StatusRequest, readAsked("status"), strangerRefusal),
-  map: plain(TYPE.mapRequest, kvd.MapRequest, readMapRequest, strangerRefusal),
-  "copy-page": made(
+  leases: converted(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),
+  status: direct(TYPE.statusRequest, kvd.StatusRequest, readAsked("status"), strangerRefusal),
+  map: direct(TYPE.mapRequest, kvd.MapRequest, readMapRequest, strangerRefusal),
+  "copy-page": converted(
     TYPE.copyPageRequest,
     [kvd.CopyPageRequest, copyPageBody],
     readCopyPageRequest,
     adminRefusal,
   ),
-  ping: plain(TYPE.pingRequest, kvd.PingRequest, readPing, allowed),
-  cancel: plain(TYPE.cancelRequest, kvd.CancelRequest, readAsked("cancel"), allowed),
-  principals: made(
+  ping: converted(TYPE.pingRequest, [kvd.PingRequest, pingBody], readPing, allowed),
+  cancel: direct(TYPE.cancelRequest, kvd.CancelRequest, readAsked("cancel"), allowed),
+  principals: converted(
     TYPE.principalsRequest,
     [kvd.PrincipalsRequest, principalsBody],
     readPrincipals,
     adminRefusal,
   ),
-  measure: plain(TYPE.measureRequest, kvd.MeasureRequest, readAsked("measure"), adminRefusal),
-  members: plain(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),
-  "change-members": made(
+  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readAsked("measure"), adminRefusal),
+  members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),
+  "change-members": converted(
     TYPE.changeMembersRequest,
     [kvd.ChangeMembersRequest, changeMembersBody],
     readChangeMembers,
     adminRefusal,
   ),
-  "hand-over": plain(TYPE.handOverRequest, kvd.HandOverRequest, readHandOver, adminRefusal),
-  stand: plain(TYPE.standRequest, kvd.StandRequest, readTimed("stand"), adminRefusal),
-  "shorten-log": plain(TYPE.shortenLogRequest, kvd.ShortenLogRequest, readShortenLog, adminRefusal),
-  age: plain(TYPE.ageRequest, kvd.AgeRequest, readAge, adminRefusal),
-  log: plain(TYPE.logRequest, kvd.LogRequest, readLogRequest, adminRefusal),
-  "state-hash": plain(TYPE.stateHashRequest, kvd.StateHashRequest, readStateHash, adminRefusal),
-  refetch: plain(TYPE.refetchRequest, kvd.RefetchRequest, readTimed("refetch"), adminRefusal),
-  "change-keys": made(
+  "hand-over": direct(TYPE.handOverRequest, kvd.HandOverRequest, readHandOver, adminRefusal),
+  stand: direct(TYPE.standRequest, kvd.StandRequest, readTimed("stand"), adminRefusal),
+  "shorten-log": direct(TYPE.shortenLogRequest, kvd.ShortenLogRequest, readShortenLog, adminRefusal),
+  age: direct(TYPE.ageRequest, kvd.AgeRequest, readAge, adminRefusal),
+  log: direct(TYPE.logRequest, kvd.LogRequest, readLogRequest, adminRefusal),
+  "state-hash": direct(TYPE.stateHashRequest, kvd.StateHashRequest, readStateHash, adminRefusal),
+  refetch: direct(TYPE.refetchRequest, kvd.RefetchRequest, readTimed("refetch"), adminRefusal),
+  "change-keys": converted(
     TYPE.changeKeysRequest,
     [kvd.ChangeKeysRequest, changeKeysBody],
     readChangeKeys,
     adminRefusal,
   ),
-  recording: plain(TYPE.recordingRequest, kvd.RecordingRequest, readRecording, adminRefusal),
-  snapshot: plain(TYPE.snapshotRequest, kvd.SnapshotRequest, readSnapshotRequest, adminRefusal),
-  chunk: plain(TYPE.chunkRequest, kvd.ChunkRequest, readChunkRequest, adminRefusal),
+  recording: direct(TYPE.recordingRequest, kvd.RecordingRequest, readRecording, adminRefusal),
+  snapshot: direct(TYPE.snapshotRequest, kvd.SnapshotRequest, readSnapshotRequest, adminRefusal),
+  chunk: direct(TYPE.chunkRequest, kvd.ChunkRequest, readChunkRequest, adminRefusal),
 };
 
 /** The declaration of a request's kind. */
@@ -142,6 +142,10 @@ function getBody(request: RequestOf<"get">): kvd.GetRequest.$Properties {
   const { id, timeoutMs, key, revision = 0 } = request;
   const { level, token, minRevision, staleBounded, maxStalenessMs } = consistencyBody(request.consistency);
   return { id, timeoutMs, key, revision, level, token, minRevision, staleBounded, maxStalenessMs };
+}
+
+function pingBody({ id, wantsVote }: RequestOf<"ping">): kvd.PingRequest.$Properties {
+  return wantsVote ? { id, wantsStanding: true } : { id };
 }
 
 function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Properties {

@@ -214,7 +214,7 @@ export const request: fc.Arbitrary<Request> = fc.oneof(
   shape({ kind: fc.constant("status" as const), id: count }),
   shape({ kind: fc.constant("measure" as const), id: count }),
   shape({ kind: fc.constantFrom("ping" as const, "cancel" as const), id: count }),
-  shape({ kind: fc.constant("ping" as const), id: count, wantsStanding: fc.constant(true as const) }),
+  shape({ kind: fc.constant("ping" as const), id: count, wantsVote: fc.constant(true as const) }),
   shape({ kind: fc.constant("hand-over" as const), id: count, timeoutMs: amount, to: name }),
   shape({ kind: fc.constantFrom("stand" as const, "members" as const), id: count, timeoutMs: amount }),
   shape({
@@ -454,7 +454,7 @@ const body: fc.Arbitrary<ReplyBody> = fc.oneof(
   fc.constant<ReplyBody>({ kind: "pong" }),
   shape({
     kind: fc.constant("pong" as const),
-    standing: shape({
+    vote: shape({
       ballot: usedBallot,
       epoch: count,
       index: fc.option(

@@ -1,6 +1,6 @@
 import type { Slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
-import type { Standing } from "../../wire/reply-messages.ts";
+import type { ReadVote } from "../../wire/reply-messages.ts";
 import type { CallOptions } from "./call.ts";
 import type { Directory } from "./directory.ts";
 import type { Target } from "./target.ts";
@@ -116,14 +116,14 @@ export class QuorumReads {
     if (round === undefined) return;
     this.#open = undefined;
     if (follower === undefined) return this.#end(round, undefined);
-    const answers: { leader?: Standing; follower?: Standing } = {};
-    const note = (role: keyof typeof answers, standing: Standing | undefined): void => {
-      if (standing === undefined) return this.#end(round, undefined);
-      answers[role] = standing;
+    const answers: { leader?: ReadVote; follower?: ReadVote } = {};
+    const note = (role: keyof typeof answers, vote: ReadVote | undefined): void => {
+      if (vote === undefined) return this.#end(round, undefined);
+      answers[role] = vote;
       if (answers.leader && answers.follower) this.#end(round, indexOf(answers.leader, answers.follower));
     };
-    this.#ping(LEADER, (standing) => note("leader", standing));
-    this.#ping(follower, (standing) => note("follower", standing));
+    this.#ping(LEADER, (vote) => note("leader", vote));
+    this.#ping(follower, (vote) => note("follower", vote));
   }
 
   tick(nowMs: number): void {
@@ -172,21 +172,21 @@ export class QuorumReads {
     });
   }
 
-  #ping(target: Target, done: (standing: Standing | undefined) => void): void {
+  #ping(target: Target, done: (vote: ReadVote | undefined) => void): void {
     this.#deps.start({
       target,
       changes: false,
       timeoutMs: PING_MS,
       giveUpMs: this.#deps.clock.nowMs() + PING_MS,
-      request: (id) => ({ kind: "ping", id, wantsStanding: true }),
-      settle: ({ body }) => done(body.kind === "pong" ? body.standing : undefined),
+      request: (id) => ({ kind: "ping", id, wantsVote: true }),
+      settle: ({ body }) => done(body.kind === "pong" ? body.vote : undefined),
       fail: () => done(undefined),
     });
   }
 }
 
 /** The leader's index, if the other one follows it in the same membership (I28). */
-function indexOf(leader: Standing, follower: Standing): Slot | undefined {
+function indexOf(leader: ReadVote, follower: ReadVote): Slot | undefined {
   const isQuorum =
     follower.index === undefined && follower.ballot === leader.ballot && follower.epoch === leader.epoch;
   return isQuorum ? leader.index : undefined;

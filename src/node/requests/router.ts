@@ -142,13 +142,13 @@ export class Router {
 
   #pong(
     { link }: Origin,
-    { wantsStanding }: Extract<Request, { kind: "ping" }>,
+    { wantsVote }: Extract<Request, { kind: "ping" }>,
     rights: Rights | undefined,
   ): ReplyBody {
     // A standing says that this node has promised nothing higher, which an old copy cannot know.
-    const isGiven = wantsStanding && this.#deps.members.vouching.mayVote;
+    const isGiven = wantsVote && this.#deps.members.vouching.mayVote;
     const standing = isGiven && this.#standings.askedAt(link, this.#deps.clock.nowMs());
-    if (standing) return { kind: "pong", standing };
+    if (standing) return { kind: "pong", vote: standing };
     return rights?.prefix.length ? { kind: "pong", prefix: rights.prefix } : { kind: "pong" };
   }
 

@@ -1,6 +1,6 @@
 import { NOBODY, type NodeId } from "../../base/ids.ts";
 import type { LinkId } from "../../transport/service.ts";
-import type { Standing } from "../../wire/reply-messages.ts";
+import type { ReadVote } from "../../wire/reply-messages.ts";
 import type { Consensus } from "../consensus.ts";
 
 /** More clients than this gain more from sharing the leader's heartbeat rounds than from asking a follower each. */
@@ -21,7 +21,7 @@ export class Standings {
   }
 
   /** Undefined when the client has to leave its reads to the leader. */
-  askedAt(link: LinkId, nowMs: number): Standing | undefined {
+  askedAt(link: LinkId, nowMs: number): ReadVote | undefined {
     const { role, serving, leader, ballot, promised, epoch, chosen, leaseUntilMs } = this.#consensus.view;
     if (leader === NOBODY || promised > ballot || !this.#isHalfOfQuorum()) return undefined;
     if (role === "follower") return { ballot, epoch, index: undefined };

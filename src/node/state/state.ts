@@ -16,7 +16,7 @@ import type { LogReader } from "../../paxos/log/log-reader.ts";
 import type { Value } from "../../paxos/value.ts";
 import type { Scrub, StateStorage, Storage } from "../../storage/storage.ts";
 import { decodeBatch } from "../../wire/commands/command-codec.ts";
-import { scanPlainPuts } from "../../wire/fast-path/plain-commands.ts";
+import { scanFastPuts } from "../../wire/fast-path/fast-commands.ts";
 import type { GroupSpace } from "../health/space.ts";
 import { Backlog } from "./backlog.ts";
 import { Flusher } from "./flusher.ts";
@@ -247,7 +247,7 @@ export class State {
     if (value.kind !== "batch") return machine.applyNoop(slot);
     this.prefetch(() => keysOf(batch ?? decodeChosen(value)));
     // Even for a batch that is decoded already: its objects have left the processor's cache since it was proposed.
-    const puts = scanPlainPuts(value.bytes);
+    const puts = scanFastPuts(value.bytes);
     return (
       (puts && machine.applyFast(slot, puts, overlay)) ?? machine.apply(slot, batch ?? decodeChosen(value))
     );

@@ -93,10 +93,10 @@ export function recordAnswerField(body: kvd.RecordReply): RecordAnswer {
   return { kind: "record", record, timeLeftMs: countField(body.timeLeftMs, "time left") };
 }
 
-export function pongBody(head: ReplyHead, { standing, prefix }: Pong): kvd.PongReply.$Properties {
-  if (standing === undefined) return prefix === undefined ? head : { ...head, prefix };
+export function pongBody(head: ReplyHead, { vote, prefix }: Pong): kvd.PongReply.$Properties {
+  if (vote === undefined) return prefix === undefined ? head : { ...head, prefix };
   const { id, applied, revision, servedBy, leader } = head;
-  const { ballot, epoch, index = 0 } = standing;
+  const { ballot, epoch, index = 0 } = vote;
   return { id, applied, revision, servedBy, leader, ballot, epoch, index };
 }
 
@@ -105,7 +105,7 @@ export function pongField(body: kvd.PongReply): Pong {
     return { kind: "pong", ...(body.prefix.length > 0 && { prefix: bytesField(body.prefix) }) };
   const ballot = usedBallotField(body.ballot, "ballot");
   const index = body.index === 0 ? undefined : slotField(body.index, "index");
-  return { kind: "pong", standing: { ballot, epoch: countField(body.epoch, "epoch"), index } };
+  return { kind: "pong", vote: { ballot, epoch: countField(body.epoch, "epoch"), index } };
 }
 
 export function itemField(body: kvd.RangeItem.$Properties): RangeItem {

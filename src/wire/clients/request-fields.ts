@@ -39,7 +39,7 @@ export function readAsked<Kind extends "status" | "cancel" | "measure">(
 export function readPing(reader: protobuf.Reader): Request {
   const body = kvd.PingRequest.decode(reader);
   const id = countField(body.id, "id");
-  return body.wantsStanding ? { kind: "ping", id, wantsStanding: true } : { kind: "ping", id };
+  return body.wantsStanding ? { kind: "ping", id, wantsVote: true } : { kind: "ping", id };
 }
 
 /** Reads a request that has only an id and a time-out. */

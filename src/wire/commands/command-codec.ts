@@ -7,8 +7,8 @@ import {
   type Operation,
   type RequestIdentity,
 } from "../../kv/command.ts";
-import { readPlainBatch, readPlainPut, writePlainPut } from "../fast-path/plain-commands.ts";
-import { PlainReader } from "../fast-path/plain-reader.ts";
+import { readFastBatch, readFastPut, writeFastPut } from "../fast-path/fast-commands.ts";
+import { FastReader } from "../fast-path/fast-reader.ts";
 import { amountField, ballotField, countField, malformed, positiveField, sizedField } from "../fields.ts";
 import { decodeBytes, encodeBody } from "../payload.ts";
 import { kvd } from "../schema.generated.js";
@@ -16,7 +16,7 @@ import { encodeOperation, readOperation } from "./operation-codec.ts";
 
 /** Encodes a command as it is sent and stored. A retry must send the same bytes, because their hash identifies it. */
 export function encodeCommand(identity: RequestIdentity, operation: Operation): Uint8Array {
-  return writePlainPut(identity, operation) ?? encodeAnyCommand(identity, operation);
+  return writeFastPut(identity, operation) ?? encodeAnyCommand(identity, operation);
 }
 
 export function encodeAnyCommand(identity: RequestIdentity, operation: Operation): Uint8Array {
@@ -30,7 +30,7 @@ export function encodeAnyCommand(identity: RequestIdentity, operation: Operation
  * and values.
  */
 export function decodeCommand(bytes: Uint8Array): Command | string {
-  return readPlainPut(new PlainReader(bytes), bytes.length) ?? decodeAnyCommand(bytes);
+  return readFastPut(new FastReader(bytes), bytes.length) ?? decodeAnyCommand(bytes);
 }
 
 function decodeAnyCommand(bytes: Uint8Array): Command | string {
@@ -51,7 +51,7 @@ export function encodeBatch(
  * whole batch malformed.
  */
 export function decodeBatch(bytes: Uint8Array): Batch | string {
-  return readPlainBatch(bytes, decodeAnyCommand) ?? decodeBytes(bytes, readBatch);
+  return readFastBatch(bytes, decodeAnyCommand) ?? decodeBytes(bytes, readBatch);
 }
 
 function readBatch(reader: protobuf.Reader): Batch {

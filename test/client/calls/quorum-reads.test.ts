@@ -15,7 +15,7 @@ import type { ClientOptions } from "../../../src/client/options.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../../src/lab/world/simulated-network.ts";
 import { PLACE_MS, READERS_MAX } from "../../../src/node/requests/standings.ts";
-import type { Reply, Standing } from "../../../src/wire/reply-messages.ts";
+import type { ReadVote, Reply } from "../../../src/wire/reply-messages.ts";
 import { bal } from "../../contract/storage-fixture.ts";
 import { virtualCluster } from "../../node/virtual-cluster.ts";
 
@@ -30,8 +30,8 @@ function tried() {
   const pings: CallOptions[] = [];
   const clock = { ms: 0, nowMs: () => clock.ms };
   const reads = new QuorumReads({ clock, directory, start: (ping) => pings.push(ping) });
-  const answer = (standing: Standing | undefined) =>
-    present(pings.shift(), "a ping waits").settle({ body: { kind: "pong", standing } } as Reply);
+  const answer = (vote: ReadVote | undefined) =>
+    present(pings.shift(), "a ping waits").settle({ body: { kind: "pong", vote } } as Reply);
   for (let gets = 0; gets < 2 * GETS_MIN; gets++) reads.join();
   answer(LEADER);
   answer(FOLLOWER);

@@ -21,7 +21,7 @@ import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
 import { ALL_SHARDS, shardBit, shardOf } from "../../../src/kv/shards/shard.ts";
 import { StateHash } from "../../../src/kv/state-hash.ts";
 import { decodeBatch, encodeBatch, encodeCommand } from "../../../src/wire/commands/command-codec.ts";
-import { scanPlainPuts } from "../../../src/wire/fast-path/plain-commands.ts";
+import { scanFastPuts } from "../../../src/wire/fast-path/fast-commands.ts";
 import { TestState, testCrypto, text } from "../test-state.ts";
 
 /** A machine with its overlay and its hash, which takes the shortcut or not. */
@@ -43,7 +43,7 @@ class Replica {
 
   /** Returns all that can be seen of the slot. */
   apply(bytes: Uint8Array, takesShortcut: boolean) {
-    const puts = takesShortcut ? scanPlainPuts(bytes) : undefined;
+    const puts = takesShortcut ? scanFastPuts(bytes) : undefined;
     const fast = puts && this.#machine.applyFast(this.#slot, puts, this.#overlay);
     if (fast !== undefined) this.shortcuts++;
     const { effects, outcomes } = fast ?? this.#machine.apply(this.#slot, decodeBatch(bytes) as Batch);

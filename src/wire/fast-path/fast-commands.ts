@@ -12,8 +12,8 @@ import {
   type RequestIdentity,
 } from "../../kv/command.ts";
 import { put } from "../../kv/operations/put.ts";
-import { PlainReader } from "./plain-reader.ts";
-import { fieldBytes, PLAIN_WRITER } from "./plain-writer.ts";
+import { FastReader } from "./fast-reader.ts";
+import { FAST_WRITER, fieldBytes } from "./fast-writer.ts";
 
 // Batches and puts without options, each in one pass. Readers return undefined for all other bytes.
 
@@ -23,13 +23,13 @@ const COMMAND = { client: 10, sequence: 17, acknowledged: 25, deadlineMs: 33, pa
 const PUT = { key: 10, value: 18 } as const;
 
 /** Undefined for any other operation. */
-export function writePlainPut(
+export function writeFastPut(
   { client, sequence, acknowledged, deadlineMs }: RequestIdentity,
   operation: Operation,
 ): Uint8Array | undefined {
   if (operation.kind !== "put" || operation.previous || !isFastPut(operation)) return undefined;
   const { key, value } = operation;
-  return PLAIN_WRITER.begin(client.length + key.length + value.length)
+  return FAST_WRITER.begin(client.length + key.length + value.length)
     .bytes(COMMAND.client, client)
     .double(COMMAND.sequence, sequence)
     .double(COMMAND.acknowledged, acknowledged)
@@ -42,17 +42,17 @@ export function writePlainPut(
 }
 
 /** `decodeOther` reads the commands that are no plain puts. */
-export function readPlainBatch(
+export function readFastBatch(
   bytes: Uint8Array,
   decodeOther: (bytes: Uint8Array) => Command | string,
 ): Batch | undefined {
-  const reader = new PlainReader(bytes);
+  const reader = new FastReader(bytes);
   const stampMs = reader.count(BATCH.stampMs);
   const wallMs = reader.amount(BATCH.wallMs);
   const commands: Command[] = [];
   for (let end = reader.enter(BATCH.command); end > 0; end = reader.enter(BATCH.command)) {
     const start = reader.at;
-    const command = readPlainPut(reader, end) ?? decodeOther(bytes.subarray(start, end));
+    const command = readFastPut(reader, end) ?? decodeOther(bytes.subarray(start, end));
     if (typeof command === "string" || commands.push(command) > BATCH_COMMANDS_MAX) return undefined;
     reader.at = end;
   }
@@ -62,20 +62,20 @@ export function readPlainBatch(
   return { stampMs, wallMs, stampBallot, commands, ...bound };
 }
 
-function readBindings(reader: PlainReader): Pick<Batch, "bindings" | "binds"> {
+function readBindings(reader: FastReader): Pick<Batch, "bindings" | "binds"> {
   const bindings = reader.view(BATCH.bindings);
   const bound = bindings.length > 0 ? { bindings } : {};
   return reader.has(BATCH.binds, 1) ? { ...bound, binds: true } : bound;
 }
 
 /** A batch of plain puts as offsets, without a view or a command for each. */
-export function scanPlainPuts(bytes: Uint8Array): FastBatch | undefined {
-  const reader = new PlainReader(bytes);
+export function scanFastPuts(bytes: Uint8Array): FastBatch | undefined {
+  const reader = new FastReader(bytes);
   const stampMs = reader.count(BATCH.stampMs);
   reader.amount(BATCH.wallMs);
   const puts: FastCommand[] = [];
   for (let end = reader.enter(BATCH.command); end > 0; end = reader.enter(BATCH.command)) {
-    const scanned = scanPlainPut(reader, end);
+    const scanned = scanFastPut(reader, end);
     if (scanned === undefined || puts.push(scanned) > BATCH_COMMANDS_MAX) return undefined;
   }
   const stampBallot = reader.count(BATCH.stampBallot);
@@ -92,8 +92,8 @@ export function scanPlainPuts(bytes: Uint8Array): FastBatch | undefined {
 }
 
 /** The command from the reader's place to `end`. */
-export function readPlainPut(reader: PlainReader, end: number): Command | undefined {
-  const scanned = scanPlainPut(reader, end);
+export function readFastPut(reader: FastReader, end: number): Command | undefined {
+  const scanned = scanFastPut(reader, end);
   if (scanned === undefined) return undefined;
   const { bytes } = reader;
   const { identity, payloadStart, keyStart, keyEnd, valueStart } = scanned;
@@ -105,7 +105,7 @@ export function readPlainPut(reader: PlainReader, end: number): Command | undefi
   };
 }
 
-function scanPlainPut(reader: PlainReader, end: number): FastCommand | undefined {
+function scanFastPut(reader: FastReader, end: number): FastCommand | undefined {
   const identity = readIdentity(reader);
   if (identity === undefined || reader.enter(COMMAND.payload) !== end || end > MESSAGE_BYTES_MAX)
     return undefined;
@@ -118,7 +118,7 @@ function scanPlainPut(reader: PlainReader, end: number): FastCommand | undefined
 }
 
 /** Moves past a field with a length, and returns where its content starts. An absent field is empty. */
-function skipField(reader: PlainReader, tag: number): number {
+function skipField(reader: FastReader, tag: number): number {
   const end = reader.enter(tag);
   const start = reader.at;
   if (end > start) reader.at = end;
@@ -133,7 +133,7 @@ function viewOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
 /** Consecutive commands of one client share this copy. */
 let lastClient: Uint8Array = new Uint8Array(CLIENT_BYTES);
 
-function readIdentity(reader: PlainReader): RequestIdentity | undefined {
+function readIdentity(reader: FastReader): RequestIdentity | undefined {
   const end = reader.enter(COMMAND.client);
   const { bytes, at } = reader;
   if (end !== at + CLIENT_BYTES) return undefined;

@@ -6,8 +6,8 @@ import { withHead } from "../clients/reply-fields.ts";
 import { decodeBytes, encodeBody, MESSAGE_TYPE } from "../payload.ts";
 import type { Freshness, Reply, ReplyBody } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";
-import { PlainReader } from "./plain-reader.ts";
-import { PLAIN_WRITER } from "./plain-writer.ts";
+import { FastReader } from "./fast-reader.ts";
+import { FAST_WRITER } from "./fast-writer.ts";
 
 // The usual answers to a put and to a linearizable or stale get. Both directions return undefined for anything else.
 
@@ -36,7 +36,7 @@ let written: Names = { servedBy: "", leader: undefined, encoded: EMPTY_BYTES };
 let read = written;
 
 /** Writes the same bytes as `encodeAnyReply`. */
-export function writePlainReply(reply: Reply): Uint8Array | undefined {
+export function writeFastReply(reply: Reply): Uint8Array | undefined {
   const { body, freshness } = reply;
   if (body.kind === "result") {
     const { result } = body;
@@ -72,10 +72,10 @@ function writeHead(
   type: number,
   { id, applied, revision, servedBy, leader }: Reply,
   valueBytes: number,
-): typeof PLAIN_WRITER {
+): typeof FAST_WRITER {
   if (servedBy !== written.servedBy || leader !== written.leader)
     written = { servedBy, leader, encoded: encodeBody(kvd.PongReply, { servedBy, leader: leader ?? null }) };
-  return PLAIN_WRITER.begin(written.encoded.length + valueBytes)
+  return FAST_WRITER.begin(written.encoded.length + valueBytes)
     .byte(type)
     .double(HEAD.id, id)
     .double(HEAD.applied, applied)
@@ -83,10 +83,10 @@ function writeHead(
     .raw(written.encoded);
 }
 
-export function readPlainReply(payload: Uint8Array): Reply | undefined {
+export function readFastReply(payload: Uint8Array): Reply | undefined {
   const isResult = payload[0] === MESSAGE_TYPE.resultReply;
   if (!isResult && payload[0] !== MESSAGE_TYPE.recordReply) return undefined;
-  const reader = new PlainReader(payload, 1);
+  const reader = new FastReader(payload, 1);
   const id = reader.count(HEAD.id);
   const applied = reader.count(HEAD.applied) as Slot;
   const revision = reader.count(HEAD.revision);
@@ -99,7 +99,7 @@ export function readPlainReply(payload: Uint8Array): Reply | undefined {
   return freshness && { id, body, applied, revision, leader, servedBy, freshness };
 }
 
-function readNames(reader: PlainReader): Names | undefined {
+function readNames(reader: FastReader): Names | undefined {
   const { bytes, at: start } = reader;
   reader.at = Math.max(reader.enter(HEAD.servedBy), reader.at);
   reader.at = Math.max(reader.enter(HEAD.leader), reader.at);
@@ -111,7 +111,7 @@ function readNames(reader: PlainReader): Names | undefined {
   return read;
 }
 
-function readPutResult(reader: PlainReader): ReplyBody | undefined {
+function readPutResult(reader: FastReader): ReplyBody | undefined {
   if (!reader.has(RESULT.kind, put.resultType)) return undefined;
   const revision = reader.count(RESULT.revision);
   const createRevision = reader.count(RESULT.createRevision);
@@ -120,7 +120,7 @@ function readPutResult(reader: PlainReader): ReplyBody | undefined {
   return { kind: "result", result: { kind: "put", revision, createRevision, version, previous: undefined } };
 }
 
-function readRecord(reader: PlainReader): ReplyBody | undefined {
+function readRecord(reader: FastReader): ReplyBody | undefined {
   if (!reader.has(RECORD.found, 1)) return undefined;
   const createRevision = reader.count(RECORD.createRevision);
   const modRevision = reader.count(RECORD.modRevision);
@@ -132,7 +132,7 @@ function readRecord(reader: PlainReader): ReplyBody | undefined {
   return { kind: "record", record: { value, createRevision, modRevision, version, leaseId } };
 }
 
-function readFreshness(reader: PlainReader): Freshness | undefined {
+function readFreshness(reader: FastReader): Freshness | undefined {
   const isStale = reader.has(RECORD.level, STALE_LEVEL);
   if (!isStale && !reader.has(RECORD.level, LINEARIZABLE_LEVEL)) return undefined;
   const level = isStale ? "stale" : "linearizable";

@@ -7,7 +7,7 @@ const FIXED_BYTES_MAX = 96;
  * Writes the same bytes as the generated encoders, for the messages of every put and get. Messages are written one
  * behind the other into a block, where they stay: the general writer copies each one out.
  */
-class PlainWriter {
+class FastWriter {
   #buffer = new ArrayBuffer(0);
   #bytes = new Uint8Array(this.#buffer);
   #view = new DataView(this.#buffer);
@@ -63,7 +63,7 @@ class PlainWriter {
   }
 }
 
-export const PLAIN_WRITER = new PlainWriter();
+export const FAST_WRITER = new FastWriter();
 
 /** The length of what `bytes` writes. */
 export function fieldBytes({ length }: Uint8Array): number {

@@ -2,15 +2,15 @@ import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/freshness-fields.ts"
 import { LINEARIZABLE, STALE } from "../clients/shard-codec.ts";
 import { MESSAGE_TYPE } from "../payload.ts";
 import type { Request } from "../request-messages.ts";
-import { PlainReader } from "./plain-reader.ts";
-import { PLAIN_WRITER } from "./plain-writer.ts";
+import { FastReader } from "./fast-reader.ts";
+import { FAST_WRITER } from "./fast-writer.ts";
 
 // A client's own change, and a linearizable or stale get without options. Both functions return undefined for anything else.
 
 /** Numbers and wire types of the fields in kvd.proto. */
 const FIELD = { id: 9, timeoutMs: 17, level: 24, command: 34, key: 42 } as const;
 
-export function writePlainRequest(request: Request): Uint8Array | undefined {
+export function writeFastRequest(request: Request): Uint8Array | undefined {
   if (request.kind === "mutate" && !request.forwarded && request.principal === undefined)
     return begin(MESSAGE_TYPE.mutateRequest, request, request.command.length)
       .bytes(FIELD.command, request.command)
@@ -31,12 +31,12 @@ function begin(
   type: number,
   { id, timeoutMs }: { id: number; timeoutMs: number },
   arrayBytes: number,
-): typeof PLAIN_WRITER {
-  return PLAIN_WRITER.begin(arrayBytes).byte(type).double(FIELD.id, id).double(FIELD.timeoutMs, timeoutMs);
+): typeof FAST_WRITER {
+  return FAST_WRITER.begin(arrayBytes).byte(type).double(FIELD.id, id).double(FIELD.timeoutMs, timeoutMs);
 }
 
-export function readPlainRequest(payload: Uint8Array): Request | undefined {
-  const reader = new PlainReader(payload, 1);
+export function readFastRequest(payload: Uint8Array): Request | undefined {
+  const reader = new FastReader(payload, 1);
   const id = reader.count(FIELD.id);
   const timeoutMs = reader.count(FIELD.timeoutMs);
   if (payload[0] === MESSAGE_TYPE.mutateRequest) {

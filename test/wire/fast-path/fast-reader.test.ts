@@ -18,9 +18,9 @@ import {
   encodeBatch,
   encodeCommand,
 } from "../../../src/wire/commands/command-codec.ts";
-import { readPlainBatch } from "../../../src/wire/fast-path/plain-commands.ts";
-import { readPlainReply, writePlainReply } from "../../../src/wire/fast-path/plain-replies.ts";
-import { readPlainRequest, writePlainRequest } from "../../../src/wire/fast-path/plain-requests.ts";
+import { readFastBatch } from "../../../src/wire/fast-path/fast-commands.ts";
+import { readFastReply, writeFastReply } from "../../../src/wire/fast-path/fast-replies.ts";
+import { readFastRequest, writeFastRequest } from "../../../src/wire/fast-path/fast-requests.ts";
 import type { Reply } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";
 import { declarationOf } from "../../../src/wire/requests.ts";
@@ -55,7 +55,7 @@ const BATCH = encodeBatch(
 
 t.test("only commands that are no plain puts go to the general decoder", async (t) => {
   let others = 0;
-  const batch = readPlainBatch(BATCH, (bytes) => {
+  const batch = readFastBatch(BATCH, (bytes) => {
     others++;
     return decodeCommand(bytes);
   });
@@ -125,7 +125,7 @@ t.test(
 
 t.test("whatever it reads of a changed or cut batch, the general decoder reads the same", async () => {
   for (const bytes of variantsOf(BATCH)) {
-    const batch = readPlainBatch(bytes, decodeCommand);
+    const batch = readFastBatch(bytes, decodeCommand);
     if (batch !== undefined) deepStrictEqual(batch, decodeBatch(concatBytes([UNKNOWN, bytes])));
   }
 });
@@ -134,8 +134,8 @@ t.test(
   "usual requests and replies are plain, and changed ones are read as the general decoder reads them",
   async () => {
     for (const [messages, readPlain, readAny] of [
-      [fc.sample(usualRequest, 20).map(writePlainRequest), readPlainRequest, decodeAnyRequest],
-      [fc.sample(usualReply, 20).map(writePlainReply), readPlainReply, decodeAnyReply],
+      [fc.sample(usualRequest, 20).map(writeFastRequest), readFastRequest, decodeAnyRequest],
+      [fc.sample(usualReply, 20).map(writeFastReply), readFastReply, decodeAnyReply],
     ] as const) {
       for (const message of messages) {
         const whole = present(message, "it is plain");

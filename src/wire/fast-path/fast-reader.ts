@@ -9,7 +9,7 @@ const DOUBLE = new DataView(new ArrayBuffer(8));
  * a tag of one byte, and stays in place if the next field has another. So a message in any other form is not read to
  * its end, and the caller leaves it to the general decoder. Arrays are views.
  */
-export class PlainReader {
+export class FastReader {
   readonly bytes: Uint8Array;
   at: number;
 
