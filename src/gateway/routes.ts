@@ -1,9 +1,9 @@
 import type { Method, Route } from "./http/route.ts";
 import { healthRoutes } from "./monitoring/health-routes.ts";
 import { type MetricsOptions, metricsRoute } from "./monitoring/metrics-route.ts";
-import { SEED_MODIFY } from "./simple/seed-modify.ts";
-import { SEED_READS } from "./simple/seed-reads.ts";
-import { SEED_WRITES } from "./simple/seed-writes.ts";
+import { SEED_MODIFY } from "./simple/simple-modify.ts";
+import { SEED_READS } from "./simple/simple-reads.ts";
+import { SEED_WRITES } from "./simple/simple-writes.ts";
 import { ITEM_PATCH } from "./v1/item-patch.ts";
 import { ITEM_READ } from "./v1/item-reads.ts";
 import { ITEM_WRITES } from "./v1/item-writes.ts";

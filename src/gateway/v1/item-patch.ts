@@ -9,8 +9,8 @@ import { newTtlField, touchKey } from "../http/keys.ts";
 import { octetsField, showOctets } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { ANYTHING, COUNT, FLAG, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
-import { askedInJson, type Modify, modificationOf, modify, OPS } from "../simple/seed-modify.ts";
-import { ENVELOPE_BYTES } from "../simple/seed-writes.ts";
+import { askedInJson, type Modify, modificationOf, modify, OPS } from "../simple/simple-modify.ts";
+import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
 
 const MERGE_PATCH = "application/merge-patch+json";
 

@@ -23,7 +23,7 @@ import {
   octets,
   orNull,
 } from "../http/schemas.ts";
-import { ENVELOPE_BYTES, namesValue } from "../simple/seed-writes.ts";
+import { ENVELOPE_BYTES, namesValue } from "../simple/simple-writes.ts";
 
 const PREVIOUS: Parameter = {
   name: "prev",

@@ -20,7 +20,7 @@ import { octetsField } from "../http/octets.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
-import { ENVELOPE_BYTES } from "../simple/seed-writes.ts";
+import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
 import { claim, type Standing } from "./lock-claim.ts";
 import { endOnOutage } from "./watch-routes.ts";
 

@@ -21,7 +21,7 @@ import {
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, LEASE_ENDED, list, object, octets, TEXT } from "../http/schemas.ts";
-import { askedInJson, modificationOf, OPS } from "../simple/seed-modify.ts";
+import { askedInJson, modificationOf, OPS } from "../simple/simple-modify.ts";
 
 const RELATIONS = ["=", "!=", "<", ">"] as const;
 const STEPS = ["put", "delete", "delete-range", "get", ...OPS] as const;

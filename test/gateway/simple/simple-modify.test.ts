@@ -1,6 +1,6 @@
 import t from "tap";
 import { Parameters } from "../../../src/gateway/http/parameters.ts";
-import { modificationOf, OPS } from "../../../src/gateway/simple/seed-modify.ts";
+import { modificationOf, OPS } from "../../../src/gateway/simple/simple-modify.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const JSON_TYPE = { "content-type": "application/json" };

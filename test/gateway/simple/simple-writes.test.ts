@@ -1,5 +1,5 @@
 import t from "tap";
-import { SEED_WRITES } from "../../../src/gateway/simple/seed-writes.ts";
+import { SEED_WRITES } from "../../../src/gateway/simple/simple-writes.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const MIB = 1024 * 1024;

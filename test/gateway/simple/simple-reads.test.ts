@@ -1,5 +1,5 @@
 import t from "tap";
-import { SEED_READS } from "../../../src/gateway/simple/seed-reads.ts";
+import { SEED_READS } from "../../../src/gateway/simple/simple-reads.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 t.test("a key is read by its name, with all that is known of it", async (t) => {

@@ -13,7 +13,7 @@ import { octetsField, utf8Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
-import { ENVELOPE_BYTES } from "./seed-writes.ts";
+import { ENVELOPE_BYTES } from "./simple-writes.ts";
 
 export const OPS = ["incr", "append", "prepend", "max", "min", "set-if-absent", "cas", "json-merge"] as const;
 type Op = (typeof OPS)[number];
