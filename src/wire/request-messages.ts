@@ -13,6 +13,9 @@ export type Consistency = (
   | { readonly level: "stale"; readonly maxStalenessMs?: number }
 ) & { readonly minRevision?: number };
 
+export const LINEARIZABLE = { level: "linearizable" } as const;
+export const STALE = { level: "stale" } as const;
+
 export type ReadLevel = Consistency["level"];
 
 /** The client chooses `id`, unique for each link, and the reply repeats it. `timeoutMs` is how long it will wait. */

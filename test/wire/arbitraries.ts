@@ -9,7 +9,6 @@ import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { OPERATIONS } from "../../src/kv/operations/all.ts";
 import { firstCursor } from "../../src/kv/shards/page.ts";
 import type { Value } from "../../src/paxos/value.ts";
-import { LINEARIZABLE } from "../../src/wire/clients/shard-codec.ts";
 import type { MemberStep } from "../../src/wire/member-messages.ts";
 import type {
   EventItem,
@@ -20,6 +19,7 @@ import type {
   SlotItem,
 } from "../../src/wire/reply-messages.ts";
 import type { Consistency, KeyChange, Request } from "../../src/wire/request-messages.ts";
+import { LINEARIZABLE } from "../../src/wire/request-messages.ts";
 import { membershipOf } from "../paxos/fixtures.ts";
 
 const COUNT_MAX = Number.MAX_SAFE_INTEGER;

@@ -1,8 +1,8 @@
 import { type ErrorCode, type Failure, failure, KvdError } from "../../base/errors.ts";
 import type { Result } from "../../kv/command.ts";
-import { LINEARIZABLE, STALE } from "../../wire/clients/shard-codec.ts";
 import type { Reply, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
+import { LINEARIZABLE, STALE } from "../../wire/request-messages.ts";
 import type { RequestOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";

@@ -18,7 +18,7 @@ import {
 } from "../fields.ts";
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import { decodeBytes, encodePayload, MESSAGE_TYPE } from "../payload.ts";
-import type { Request, Routing } from "../request-messages.ts";
+import { LINEARIZABLE, type Request, type Routing } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
 import type { GroupStatus, LeaderHint } from "../status-messages.ts";
 
@@ -49,9 +49,6 @@ export interface RestMessage {
   readonly ballot: Ballot;
   readonly chosen: Slot;
 }
-
-export const LINEARIZABLE = { level: "linearizable" } as const;
-export const STALE = { level: "stale" } as const;
 
 export function encodeRest(message: RestMessage): Uint8Array {
   return encodePayload(MESSAGE_TYPE.rest, kvd.Rest, message);

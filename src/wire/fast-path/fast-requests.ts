@@ -1,7 +1,7 @@
 import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/freshness-fields.ts";
-import { LINEARIZABLE, STALE } from "../clients/shard-codec.ts";
 import { MESSAGE_TYPE } from "../payload.ts";
 import type { Request } from "../request-messages.ts";
+import { LINEARIZABLE, STALE } from "../request-messages.ts";
 import { FastReader } from "./fast-reader.ts";
 import { FAST_WRITER } from "./fast-writer.ts";
 

@@ -7,7 +7,7 @@ import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
 import { ALL_SHARDS } from "../../../src/kv/shards/shard.ts";
 import { invalidReadReason } from "../../../src/node/requests/read-answer.ts";
 import { readRefusal, watchEnd } from "../../../src/node/requests/shard-reads.ts";
-import { LINEARIZABLE } from "../../../src/wire/clients/shard-codec.ts";
+import { LINEARIZABLE } from "../../../src/wire/request-messages.ts";
 import { text } from "../../kv/test-state.ts";
 
 const prefix = text("u/");

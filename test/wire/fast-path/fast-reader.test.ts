@@ -10,7 +10,7 @@ import {
   encodeReply,
   encodeRequest,
 } from "../../../src/wire/client-codec.ts";
-import { LINEARIZABLE, routedPayload, STALE } from "../../../src/wire/clients/shard-codec.ts";
+import { routedPayload } from "../../../src/wire/clients/shard-codec.ts";
 import {
   decodeBatch,
   decodeCommand,
@@ -23,6 +23,7 @@ import { readFastReply, writeFastReply } from "../../../src/wire/fast-path/fast-
 import { readFastRequest, writeFastRequest } from "../../../src/wire/fast-path/fast-requests.ts";
 import type { Reply } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";
+import { LINEARIZABLE, STALE } from "../../../src/wire/request-messages.ts";
 import { declarationOf } from "../../../src/wire/requests.ts";
 import { bal } from "../../contract/storage-fixture.ts";
 import { del, put } from "../../kv/test-state.ts";

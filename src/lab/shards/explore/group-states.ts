@@ -6,7 +6,7 @@ import { keyText } from "../../../kv/key-text.ts";
 import type { CommandOutcome } from "../../../kv/outcome.ts";
 import { readRefusal } from "../../../node/requests/shard-reads.ts";
 import type { ReadRequest } from "../../../node/requests/waiting-reads.ts";
-import { LINEARIZABLE } from "../../../wire/clients/shard-codec.ts";
+import { LINEARIZABLE } from "../../../wire/request-messages.ts";
 import { demandRule } from "../../explore/broken-rule.ts";
 import { equalData } from "../../oracles/equal-data.ts";
 import { stateText } from "../../swarm/state-text.ts";
