@@ -8,9 +8,9 @@ export class PlanError extends Error {
 }
 
 /** A parser with the options that all benches have. It throws PlanErrors; `--help` ends the process. */
-export function commandLine(script: string, usage: string, argv: readonly string[] = process.argv.slice(2)) {
+export function commandLine(name: string, usage: string, argv: readonly string[] = process.argv.slice(2)) {
   return yargs([...argv])
-    .scriptName(`npm run ${script} --`)
+    .scriptName(`npm run bench -- ${name}`)
     .usage(usage)
     .parserConfiguration({ "duplicate-arguments-array": false, "parse-positional-numbers": false })
     .option("json", { type: "boolean", default: false, describe: "print a JSON line for each row" })

@@ -5,7 +5,7 @@ import { SUITES } from "./micro/suites.ts";
 
 const USAGE = `Measures the parts of kvd one by one, in this process.
 
-  npm run bench:micro -- [--suite NAME]... [--seconds S] [--json]
+  npm run bench -- micro [--suite NAME]... [--seconds S] [--json]
 
   --suite NAME   ${Object.keys(SUITES).join(", ")}; all when absent
   --seconds S    sampling time of each case (default 1)

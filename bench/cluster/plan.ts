@@ -26,7 +26,7 @@ export interface AttachPlan {
 /** Parses the command line of `npm run bench`. Throws a PlanError. */
 export function parsePlan(argv: readonly string[]): ClusterPlan | AttachPlan {
   const options = commandLine(
-    "bench",
+    "[cluster]",
     "Throughput, latency and cost of kvd, for every combination of the listed values.",
     argv,
   )

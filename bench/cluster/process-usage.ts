@@ -46,16 +46,6 @@ export function memoryOf(pid: number): { readonly residentMiB: number; readonly 
   return { residentMiB: mib("VmRSS"), anonymousMiB: mib("RssAnon") };
 }
 
-/** The numbers of the processors that this process may run on. */
-export function allowedCpus(): readonly number[] {
-  return statusField(process.pid, "Cpus_allowed_list")
-    .split(",")
-    .flatMap((range) => {
-      const [first = 0, last = first] = range.split("-").map(Number);
-      return Array.from({ length: last - first + 1 }, (_, index) => first + index);
-    });
-}
-
 function statusField(id: number, field: string): string {
   return (
     new RegExp(`^${field}:\\s+(\\S+)`, "m").exec(readFileSync(`/proc/${id}/status`, "latin1"))?.[1] ?? ""

@@ -16,11 +16,11 @@ import { builtCheckout } from "../systems/checkout.ts";
 import { limitDisks } from "../systems/disk-limit.ts";
 import { startKvd } from "../systems/kvd.ts";
 
-const TWO_SIDES = "name two commits or directories, such as: npm run bench:compare HEAD~1 .";
+const TWO_SIDES = "name two commits or directories, such as: npm run bench -- compare HEAD~1 .";
 
 await runCommand(async () => {
   const options = commandLine(
-    "bench:compare",
+    "compare",
     "Two versions of kvd in turns. Each is a commit or a built checkout.\n\n$0 A B [options]",
   )
     .options({ ...LOAD_OPTIONS, ...SCHEDULE_OPTIONS, ...DISK_OPTIONS })

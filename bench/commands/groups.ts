@@ -16,7 +16,7 @@ const IDLE_KEYS = 1_000;
 
 await runCommand(async () => {
   const options = commandLine(
-    "bench:groups",
+    "groups",
     "The cost of groups besides home in three encrypted nodes: idle, and under puts.",
   )
     .options(SCHEDULE_OPTIONS)

@@ -10,7 +10,7 @@ const DIMENSIONS = [...Object.keys(CURVES), ...EVENTS];
 
 await runCommand(async () => {
   const options = commandLine(
-    "bench:growth",
+    "growth",
     "Puts, memory and restart time of an encrypted cluster as one dimension grows.",
   )
     .options(SCHEDULE_OPTIONS)

@@ -14,10 +14,7 @@ import { type Kvd, startKvd } from "../systems/kvd.ts";
 import { outputOf } from "../systems/processes.ts";
 
 await runCommand(async () => {
-  const options = commandLine(
-    "bench:idle",
-    "The cost of three idle, encrypted nodes, and the time of kvcli get.",
-  )
+  const options = commandLine("idle", "The cost of three idle, encrypted nodes, and the time of kvcli get.")
     .option("seconds", { type: "number", default: 30, describe: "how long the idle nodes are measured" })
     .option("settle", {
       type: "number",

@@ -37,7 +37,7 @@ const PARTS = [...OPS, "failover"];
 
 await runCommand(async () => {
   const options = commandLine(
-    "bench:peers",
+    "peers",
     "An encrypted kvd beside etcd and ZooKeeper, three servers each, in turns.",
   )
     .options({ ...SCHEDULE_OPTIONS, ...DISK_OPTIONS })

@@ -28,7 +28,7 @@ interface Profile {
 
 await runCommand(async () => {
   const options = commandLine(
-    "bench:stages",
+    "stages",
     "Where the processor time of a request goes in three encrypted nodes and their client.",
   )
     .options(LOAD_OPTIONS)

@@ -62,7 +62,8 @@ export class Cluster<S extends System = System> {
     return [...this.#servers.keys()].map((server) => this.pid(server));
   }
 
-  startServer(server: number, command = this.system.servers[server] as CommandLine): void {
+  startServer(server: number): void {
+    const command = this.system.servers[server] as CommandLine;
     const log = openSync(this.#logOf(server), "a");
     this.#servers.set(
       server,

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Builds the image, and does with the compose file what its user does: up, requests by HTTP, a node killed, an upgrade one
-# node at a time, down and up again. As root, by `npm run containers`; ten minutes on two busy cores.
+# node at a time, down and up again. As root, by `npm run check -- containers`; ten minutes on two busy cores.
 #
 #   KVD_CONTAINERS_NODE   an image of a Debian with Node and npm; by default one is made of test/systemd/base.sh
 #   KVD_CONTAINERS_STORE  where images are kept between runs; by default ~/.cache/kvd-containers

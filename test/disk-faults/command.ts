@@ -1,8 +1,6 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { type Faults, FLAG, inScratchDirectory, runCheck, TEXT, whole } from "../long-check.ts";
 import { Bench } from "./bench.ts";
 import { DAMAGE_FAULTS } from "./damage-faults.ts";
 import { FAILING_FAULTS } from "./failing-faults.ts";
@@ -12,48 +10,15 @@ import { LOST_FAULTS } from "./lost-faults.ts";
 
 const FAULTS: readonly Fault[] = [...LOST_FAULTS, ...DAMAGE_FAULTS, ...FAILING_FAULTS, ...FULL_FAULTS];
 
-const USAGE = `npm run disk-faults -- [--seed S] [--only WORDS] [--keep] [--list]
+const USAGE = `npm run check -- disk-faults [--seed S] [--only WORDS] [--keep] [--list]
 
-Three real daemons under writes; one after another, each fault of storage is caused at one of them, which is
-started with it, and what it does is held against what is promised. Prints a table of them. --only: the faults
-whose names hold these words. The seed decides keys, members and places; timing is real.
+Three real daemons run under writes. The check causes one fault of storage after another at one of them, starts
+that node, and compares what it does with what kvd promises. --only selects the faults whose names contain the
+words. The seed decides keys, members and places; timing is real.`;
 
-Exit codes: 0 all as promised, 1 a deviation, 2 usage.`;
-
-const EXIT = { clean: 0, deviation: 1, usage: 2 } as const;
-
-interface Settings {
-  readonly seed: number;
-  readonly only: string;
-  readonly keep: boolean;
-  readonly list: boolean;
-}
-
-function parseSettings(args: readonly string[]): Settings | string {
-  try {
-    const { values } = parseArgs({
-      args: [...args],
-      options: {
-        seed: { type: "string", default: String(process.pid) },
-        only: { type: "string", default: "" },
-        keep: { type: "boolean", default: false },
-        list: { type: "boolean", default: false },
-        help: { type: "boolean", default: false },
-      },
-    });
-    if (values.help) return USAGE;
-    const seed = Number(values.seed);
-    if (!Number.isSafeInteger(seed) || seed < 0) return "--seed must be a whole number from 0 on";
-    return { seed, only: values.only, keep: values.keep, list: values.list };
-  } catch (thrown) {
-    return thrown instanceof Error ? thrown.message : String(thrown);
-  }
-}
-
-async function runAll(faults: readonly Fault[], { seed, keep }: Settings): Promise<number> {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-disk-faults-"));
+async function runAll(faults: readonly Fault[], seed: number, directory: string): Promise<Faults> {
   const random = new SeededRandom(seed);
-  let deviations = 0;
+  const deviations: string[] = [];
   let bench = await Bench.open(join(directory, "0"), random);
   console.log(`seed ${seed}, ${faults.length} faults, three nodes in ${directory}`);
   try {
@@ -72,26 +37,22 @@ async function runAll(faults: readonly Fault[], { seed, keep }: Settings): Promi
         `${isRight ? "ok   " : "WRONG"} ${name}\n      promised: ${promised}\n      seen:     ${seen} (${seconds} s)`,
       );
       if (isRight) continue;
-      deviations++;
+      deviations.push(`${name} (seed ${seed})`);
       await bench.close();
-      bench = await Bench.open(join(directory, String(deviations)), random);
+      bench = await Bench.open(join(directory, String(deviations.length)), random);
     }
   } finally {
     await bench.close();
-    if (deviations === 0 && !keep) rmSync(directory, { recursive: true, force: true });
   }
-  console.log(
-    deviations === 0 ? "all as promised" : `${deviations} DEVIATIONS; seed ${seed}, left in ${directory}`,
-  );
-  return deviations === 0 ? EXIT.clean : EXIT.deviation;
+  if (deviations.length === 0) console.log("all as promised");
+  return deviations;
 }
 
-const settings = parseSettings(process.argv.slice(2));
-if (typeof settings === "string") {
-  (settings === USAGE ? console.log : console.error)(settings);
-  process.exitCode = settings === USAGE ? EXIT.clean : EXIT.usage;
-} else {
-  const faults = FAULTS.filter(({ name }) => name.includes(settings.only));
-  if (settings.list) for (const { name, promised } of faults) console.log(`${name}: ${promised}`);
-  else process.exitCode = await runAll(faults, settings);
-}
+const options = { seed: whole(process.pid, 0), only: TEXT, keep: FLAG, list: FLAG };
+await runCheck({ usage: USAGE, options }, ({ seed, only = "", keep, list }) => {
+  const faults = FAULTS.filter(({ name }) => name.includes(only));
+  if (!list)
+    return inScratchDirectory({ name: "disk-faults", keep }, (directory) => runAll(faults, seed, directory));
+  for (const { name, promised } of faults) console.log(`${name}: ${promised}`);
+  return [];
+});

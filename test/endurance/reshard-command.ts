@@ -1,28 +1,24 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { cpus, loadavg, tmpdir } from "node:os";
-import { join } from "node:path";
+import { cpus, loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { memoryOf, usageOf } from "../../bench/cluster/process-usage.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { onScratchCluster, runCheck, whole } from "../long-check.ts";
 import { quantile } from "./load-report.ts";
 import { faultOfCheck } from "./replicas.ts";
 import { ReshardLoad, WRITERS } from "./reshard-load.ts";
 import { FILLED_PREFIX, fill, NAME_BYTES } from "./transfer.ts";
-import { wholeSettings } from "./whole-settings.ts";
 
-const USAGE = `npm run reshard -- [--keys 1000000] [--bytes 256] [--rate 1000] [--nodes 3] [--seed 1]
+const USAGE = `npm run check -- reshard [--keys 1000000] [--bytes 256] [--rate 1000] [--nodes 3] [--seed 1]
 
 Stores KEYS keys (at least ${WRITERS}) with values of BYTES bytes (at least ${NAME_BYTES})
 under one prefix. Under a load of RATE requests a second, it spreads the prefix over four groups,
 then over six, and merges it back into home.
 kvadm check runs after each step. At the end every key is compared with what its writer was told.
+No request may fail or wait a second.`;
 
-Exit codes: 0 clean; 1 a request failed or waited a second, or a key or replica is wrong; 2 usage.`;
-
-const DEFAULTS = { keys: 1_000_000, bytes: 256, rate: 1_000, nodes: 3, seed: 1 };
 const WAIT_MS_MAX = 1_000;
 const BEFORE_MS = 5_000;
 const STEP_MS_MAX = 1_800_000;
@@ -57,7 +53,7 @@ async function measure(
 async function reshard(
   cluster: DevCluster,
   client: Client,
-  settings: typeof DEFAULTS,
+  settings: { readonly keys: number; readonly bytes: number; readonly rate: number; readonly seed: number },
 ): Promise<readonly string[]> {
   const { keys, bytes, seed } = settings;
   let startMs = performance.now();
@@ -94,23 +90,21 @@ function secondsSince(startMs: number): string {
   return ((performance.now() - startMs) / 1_000).toFixed(1);
 }
 
-async function run(settings: typeof DEFAULTS): Promise<number> {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-reshard-"));
-  console.log(
-    `${cpus().length} cores, load ${loadavg()[0]}, Node ${process.version}; ${settings.nodes} nodes in ${directory}`,
-  );
-  const cluster = await DevCluster.up({ dir: join(directory, "nodes"), nodes: settings.nodes });
-  for (const signal of ["SIGINT", "SIGTERM"])
-    process.once(signal, () => cluster.down().then(() => process.exit(1)));
-  const client = await openClient({ ...cluster.access, timeoutMs: 30_000 });
-  const faults = await reshard(cluster, client, settings).catch((error: unknown) => [String(error)]);
-  client.close();
-  await cluster.down();
-  for (const fault of faults) console.log(`FAULT ${fault}`);
-  if (faults.length === 0) rmSync(directory, { recursive: true });
-  else console.log(`the nodes' directories and logs are left in ${directory}`);
-  return faults.length === 0 ? 0 : 1;
-}
-
-const settings = wholeSettings(USAGE, DEFAULTS, { keys: WRITERS, bytes: NAME_BYTES });
-if (settings !== undefined) process.exitCode = await run(settings);
+const options = {
+  keys: whole(1_000_000, WRITERS),
+  bytes: whole(256, NAME_BYTES),
+  rate: whole(1_000),
+  nodes: whole(3),
+  seed: whole(1, 0),
+};
+await runCheck({ usage: USAGE, options }, (settings) =>
+  onScratchCluster({ name: "reshard", nodes: settings.nodes }, async (cluster, directory) => {
+    console.log(
+      `${cpus().length} cores, load ${loadavg()[0]}, Node ${process.version}; ${settings.nodes} nodes in ${directory}`,
+    );
+    const client = await openClient({ ...cluster.access, timeoutMs: 30_000 });
+    const faults = await reshard(cluster, client, settings).catch((error: unknown) => [String(error)]);
+    client.close();
+    return faults;
+  }),
+);

@@ -1,29 +1,29 @@
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
+import { existsSync } from "node:fs";
+import { cpus } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { DevCluster } from "../../src/dev/cluster.ts";
+import { type Faults, inScratchDirectory, runCheck, TEXT, whole } from "../long-check.ts";
 import { clusterOf, copyBuild } from "./copies.ts";
 import { Load } from "./load.ts";
 import { differenceOfReplicas } from "./replicas.ts";
 import { type Round, type RoundPlan, restartAll } from "./rolling.ts";
 import { upgradeFrom } from "./upgrade.ts";
 
-const USAGE = `npm run rolling -- [--rounds 10] [--rate 200] [--seed S]
-npm run rolling -- --from DIR [--rate 200]
+const USAGE = `npm run check -- rolling [--rounds 10] [--rate 200] [--seed S]
+npm run check -- rolling --from DIR [--rate 200]
 
-Three real nodes under a mixed load of retrying clients, RATE turns a second. ROUNDS times every node is
-restarted, one after the other, the leader last, after an operator's hand-over. Then ROUNDS times every node
-is upgraded: stopped as a service manager does, which lets a leader hand over by itself, and started with the
-programs of another directory, two copies of this build that call themselves different versions, by turns.
-A lock takes some requests, one after the other: it is shown by itself, and must not fail.
+Three real nodes run under a mixed load of RATE turns a second, from clients that retry. First every node is
+restarted ROUNDS times, one after the other; the leader comes last, after an operator has moved the leadership.
+Then every node is upgraded ROUNDS times: it gets SIGTERM, so that a leader hands over by itself, and starts from
+another copy of this build that reports a different version.
 
-Exit codes: 0 no request failed, none took longer than two seconds, no write was lost; 1 otherwise; 2 usage.
+No request may fail or take longer than two seconds, and no write may be lost. A lock needs several requests,
+so its time is shown apart and has no limit.
 
 With --from, DIR is a built checkout of an earlier release. An encrypted, sharded cluster of that release is
 upgraded to this build, one node after the other, while shards move. Clients of both versions, and HTTP,
 repeat every write under its id on every mix of versions.
-Exit code 0: each ran exactly once, and the replicas are equal.`;
+Each write must run exactly once, and the replicas must be equal.`;
 
 const SLOWEST_MS_MAX = 2_000;
 const VERSIONS = ["0.1.0-old", "0.1.0-new"] as const;
@@ -60,13 +60,11 @@ function line(index: number, { handsOver }: RoundPlan, round: Round): string {
   return `| ${[index, kind, nodes.join(" "), ...figures].join(" | ")} |`;
 }
 
-async function run({ rounds, rate, seed }: Settings): Promise<number> {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-rolling-"));
+async function restartAndUpgrade(directory: string, { rounds, rate, seed }: Settings): Promise<Faults> {
   const nodes = join(directory, "nodes");
   for (const version of VERSIONS) copyBuild(join(directory, version), version);
   const cluster = await DevCluster.up({ dir: nodes, nodes: 3 });
   let load: Load | undefined;
-  let isClean = false;
   try {
     load = await Load.start(cluster, { seed, processes: 2, workersPerProcess: 8, turnsPerSecond: rate });
     console.log(
@@ -93,46 +91,25 @@ async function run({ rounds, rate, seed }: Settings): Promise<number> {
       `\nslowest request ${Math.round(slowestMs)} ms; ${end.keysChecked} keys compared, ${end.changes} changes acknowledged, ` +
         `${end.changesWatched} told by watches`,
     );
-    for (const fault of faults) console.log(`FAULT ${fault}`);
-    isClean = faults.length === 0;
-    if (!isClean) console.log(`the nodes' directories and logs are left in ${directory}`);
-    return isClean ? 0 : 1;
+    return faults;
   } finally {
     load?.kill();
     await DevCluster.open({ dir: nodes }).down();
-    if (isClean) rmSync(directory, { recursive: true, force: true });
   }
 }
 
-async function runUpgrade(from: string, rate: number): Promise<number> {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-rolling-"));
+async function upgradeRelease(directory: string, from: string, rate: number): Promise<Faults> {
   const nodes = join(directory, "nodes");
   const faults = await upgradeFrom(from, nodes, rate).catch((error: unknown) => [String(error)]);
   if (existsSync(nodes)) await DevCluster.open({ dir: nodes }).down();
-  for (const fault of faults) console.log(`FAULT ${fault}`);
-  if (faults.length === 0) rmSync(directory, { recursive: true });
-  else console.log(`the nodes' directories and logs are left in ${directory}`);
-  return faults.length === 0 ? 0 : 1;
+  return faults;
 }
 
-const { values } = parseArgs({
-  options: {
-    rounds: { type: "string", default: "10" },
-    rate: { type: "string", default: "200" },
-    seed: { type: "string", default: "1" },
-    from: { type: "string" },
-    help: { type: "boolean", default: false },
-  },
-});
-const [rounds, rate, seed] = [values.rounds, values.rate, values.seed].map(Number) as [
-  number,
-  number,
-  number,
-];
-const areWhole = [rounds, rate].every((value) => Number.isSafeInteger(value) && value > 0);
-if (values.help) console.log(USAGE);
-else if (!areWhole || !Number.isSafeInteger(seed)) {
-  console.error(USAGE);
-  process.exitCode = 2;
-} else if (values.from !== undefined) process.exitCode = await runUpgrade(values.from, rate);
-else process.exitCode = await run({ rounds, rate, seed });
+const options = { rounds: whole(10), rate: whole(200), seed: whole(1, 0), from: TEXT };
+await runCheck({ usage: USAGE, options }, ({ from, ...settings }) =>
+  inScratchDirectory({ name: "rolling" }, (directory) =>
+    from === undefined
+      ? restartAndUpgrade(directory, settings)
+      : upgradeRelease(directory, from, settings.rate),
+  ),
+);

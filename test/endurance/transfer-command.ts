@@ -1,9 +1,8 @@
-import { mkdtempSync, rmSync } from "node:fs";
-import { cpus, tmpdir } from "node:os";
-import { join } from "node:path";
+import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import { DevCluster } from "../../src/dev/cluster.ts";
+import type { DevCluster } from "../../src/dev/cluster.ts";
 import { SeededRandom } from "../../src/lab/world/seeded-random.ts";
+import { type Faults, onScratchCluster, runCheck, whole } from "../long-check.ts";
 import { Load } from "./load.ts";
 import { differenceOfReplicas, statusOf } from "./replicas.ts";
 import {
@@ -17,16 +16,12 @@ import {
   type Transfer,
   type Writes,
 } from "./transfer.ts";
-import { wholeSettings } from "./whole-settings.ts";
 
-const USAGE = `npm run transfer -- [--keys 1000000] [--bytes 256] [--kills 20] [--rate 150] [--seed S]
+const USAGE = `npm run check -- transfer [--keys 1000000] [--bytes 256] [--kills 20] [--rate 150] [--seed S]
 
-Three real nodes; one is killed while the others are given KEYS keys and cut their logs. Then, under a mixed
-load of RATE turns a second, it is started and gets a snapshot of everything; once without trouble, for the
-figures, and once more while it and those who send are killed KILLS times. At the end every record of every
-replica is compared.
-
-Exit codes: 0 alike and nothing lost, 1 otherwise, 2 usage.`;
+One of three real nodes is killed. The others store KEYS keys and trim their logs. Then, under a mixed load of
+RATE turns a second, the node starts and receives a snapshot: once undisturbed, for the figures, and once while
+it and the senders are killed KILLS times. At the end all replicas must hold the same records.`;
 
 const START_ARGUMENTS = [
   ["--history-age", "60s"],
@@ -61,17 +56,10 @@ async function fillWithout(transfer: Transfer, { keys, bytes }: Settings): Promi
   );
 }
 
-async function run(settings: Settings): Promise<number> {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-transfer-"));
-  const cluster = await DevCluster.up({
-    dir: join(directory, "nodes"),
-    nodes: 3,
-    startArguments: START_ARGUMENTS,
-  });
+async function run(cluster: DevCluster, settings: Settings): Promise<Faults> {
   const transfer = await chooseReceiver(cluster);
   const { receiver, client } = transfer;
   let load: Load | undefined;
-  let isClean = false;
   try {
     console.log(
       `${cpus().length} cores of ${cpus()[0]?.model ?? "unknown"}, Node ${process.version}; seed ${settings.seed}`,
@@ -122,17 +110,22 @@ async function run(settings: Settings): Promise<number> {
     console.log(
       `${end.keysChecked} keys compared with what was acknowledged; replicas ${difference === undefined ? "equal" : "DIFFER"}`,
     );
-    for (const fault of faults) console.log(`FAULT ${fault}`);
-    isClean = faults.length === 0;
-    if (!isClean) console.log(`the nodes' directories and logs are left in ${directory}`);
-    return isClean ? 0 : 1;
+    return faults;
   } finally {
     load?.kill();
     client.close();
-    await cluster.down();
-    if (isClean) rmSync(directory, { recursive: true, force: true });
   }
 }
 
-const settings = wholeSettings(USAGE, { keys: 1_000_000, bytes: 256, kills: 20, rate: 150, seed: 1 });
-if (settings !== undefined) process.exitCode = await run(settings);
+const options = {
+  keys: whole(1_000_000),
+  bytes: whole(256),
+  kills: whole(20),
+  rate: whole(150),
+  seed: whole(1, 0),
+};
+await runCheck({ usage: USAGE, options }, (settings) =>
+  onScratchCluster({ name: "transfer", nodes: 3, startArguments: START_ARGUMENTS }, (cluster) =>
+    run(cluster, settings),
+  ),
+);

@@ -1,12 +1,13 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { CannotRunError, type Faults, runCheck } from "../long-check.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { NO_CAPTURE } from "./capture.ts";
 import { HostNetwork, IS_ROOT, noHostNetworkReason } from "./host-network.ts";
 import { Story } from "./story.ts";
 
-const USAGE = `npm run hosts
+const USAGE = `npm run check -- hosts
 
 As root: boots Debian systems with a systemd each, on a bridge of their own, installs the package there
 and does what operators of three machines do. What crosses the bridge is captured, and must hold no key,
@@ -24,12 +25,9 @@ function noBootReason(): string | false {
   return isMissing && "systemd-nspawn is missing: apt-get install systemd-container";
 }
 
-async function main(): Promise<number> {
-  const reason = IS_ROOT ? noHostNetworkReason() || NO_CAPTURE || noBootReason() : "it takes root";
-  if (reason !== false) {
-    console.error(`npm run hosts: ${reason}`);
-    return 2;
-  }
+async function main(): Promise<Faults> {
+  const reason = IS_ROOT ? noHostNetworkReason() || NO_CAPTURE || noBootReason() : "this check needs root";
+  if (reason !== false) throw new CannotRunError(reason);
   const startedMs = performance.now();
   const printed = (program: string, ...args: readonly string[]): string =>
     execFileSync(program, args, { cwd: REPOSITORY, encoding: "utf8" }).trim();
@@ -37,19 +35,17 @@ async function main(): Promise<number> {
   const deb = join(REPOSITORY, printed("node", "scripts/deb/make.mjs", "--compression", "none"));
   const directory = mkdtempSync(join(dirname(base), "hosts."));
   const network = await HostNetwork.open();
-  let end: (status: number) => void = () => undefined;
-  const interrupted = new Promise<number>((resolve) => {
-    end = resolve;
+  const interrupted = new Promise<Faults>((resolve) => {
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"])
+      process.on(signal, () => resolve([`interrupted by ${signal}`]));
   });
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => end(130));
   try {
     return await Promise.race([
-      new Story(network, { directory, base, deb }).tell().then(() => 0),
+      new Story(network, { directory, base, deb }).tell().then(() => []),
       interrupted,
     ]);
   } catch (error) {
-    console.error(error instanceof Error ? error.message : error);
-    return 1;
+    return [error instanceof Error ? error.message : String(error)];
   } finally {
     await network.close();
     for (const tree of ["/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified", "/sys/fs/cgroup"]) {
@@ -62,5 +58,6 @@ async function main(): Promise<number> {
   }
 }
 
-if (process.argv.length > 2) console.log(USAGE);
-else process.exit(await main());
+await runCheck({ usage: USAGE, options: {} }, main);
+// After an interruption the story is still waiting for its machines.
+process.exit();

@@ -1,46 +1,14 @@
 import { availableParallelism } from "node:os";
-import { parseArgs } from "node:util";
+import { FLAG, runCheck, TEXTS, UsageError, whole } from "../long-check.ts";
 import { MUTANTS } from "./catalogue.ts";
 import { type Hunt, hunt } from "./hunt.ts";
 import { CONTROL, type Detector, type Mutant } from "./mutant.ts";
 import { type Case, isAsItShouldBe, lineOf, tableOf } from "./report.ts";
 
-const USAGE = `npm run mutants -- [--only NAME]... [--jobs N] [--list]
+const USAGE = `npm run check -- mutants [--only NAME]... [--jobs N] [--list]
 
 Breaks kvd on purpose, one rule at a time. Every detector that a mutant names has to notice it.
-Without --only, the unchanged code also has to pass all detectors.
-
-Exit codes: 0 all noticed, 1 a mutant was missed, 2 usage.`;
-
-interface Settings {
-  readonly mutants: readonly Mutant[];
-  readonly jobs: number;
-  readonly isList: boolean;
-}
-
-function parseSettings(args: readonly string[]): Settings | string {
-  try {
-    const { values } = parseArgs({
-      args: [...args],
-      options: {
-        only: { type: "string", multiple: true, default: [] },
-        jobs: { type: "string", default: String(availableParallelism()) },
-        list: { type: "boolean", default: false },
-        help: { type: "boolean", default: false },
-      },
-    });
-    if (values.help) return USAGE;
-    const { only } = values;
-    const stranger = only.find((wanted) => MUTANTS.every(({ name }) => name !== wanted));
-    if (stranger !== undefined) return `no mutant is named ${stranger}: see --list`;
-    const mutants = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
-    const jobs = Number(values.jobs);
-    if (!Number.isSafeInteger(jobs) || jobs < 1) return "--jobs must be a whole number from 1 on";
-    return { mutants, jobs, isList: values.list };
-  } catch (thrown) {
-    return thrown instanceof Error ? thrown.message : String(thrown);
-  }
-}
+Without --only, the unchanged code also has to pass all detectors.`;
 
 /** All detectors of these mutants, each with its largest bound, for the unchanged build. */
 function control(mutants: readonly Mutant[]): Mutant {
@@ -69,7 +37,7 @@ async function examine(mutant: Mutant): Promise<Case> {
   return { mutant, hunts };
 }
 
-async function examineAll({ mutants, jobs }: Settings): Promise<readonly Case[]> {
+async function examineAll(mutants: readonly Mutant[], jobs: number): Promise<readonly Case[]> {
   // The control takes longest, so it comes first, and everything else runs beside it.
   const builds = [...(mutants.length === MUTANTS.length ? [control(mutants)] : []), ...mutants];
   const waiting = [...builds];
@@ -85,24 +53,20 @@ async function examineAll({ mutants, jobs }: Settings): Promise<readonly Case[]>
   return cases.sort((left, right) => builds.indexOf(left.mutant) - builds.indexOf(right.mutant));
 }
 
-async function main(): Promise<number> {
-  const settings = parseSettings(process.argv.slice(2));
-  if (typeof settings === "string") {
-    (settings === USAGE ? console.log : console.error)(settings);
-    return settings === USAGE ? 0 : 2;
-  }
-  if (settings.isList) {
-    for (const { name, breaks } of settings.mutants) console.log(`${name.padEnd(36)} ${breaks}`);
-    return 0;
+const options = { only: TEXTS, jobs: whole(availableParallelism()), list: FLAG };
+await runCheck({ usage: USAGE, options }, async ({ only, jobs, list }) => {
+  const unknown = only.find((wanted) => MUTANTS.every(({ name }) => name !== wanted));
+  if (unknown !== undefined) throw new UsageError(`no mutant is named ${unknown}: see --list`);
+  const mutants = MUTANTS.filter(({ name }) => only.length === 0 || only.includes(name));
+  if (list) {
+    for (const { name, breaks } of mutants) console.log(`${name.padEnd(36)} ${breaks}`);
+    return [];
   }
   const startMs = performance.now();
-  const cases = await examineAll(settings);
+  const cases = await examineAll(mutants, jobs);
   console.log(`\n${tableOf(cases)}`);
   const bad = cases.filter((one) => !isAsItShouldBe(one));
   const seconds = ((performance.now() - startMs) / 1000).toFixed(0);
   console.log(`\n${cases.length} builds in ${seconds} s; ${bad.length} not as they should be`);
-  for (const { mutant } of bad) console.log(`  ${mutant.name}`);
-  return bad.length === 0 ? 0 : 1;
-}
-
-process.exitCode = await main();
+  return bad.map(({ mutant }) => mutant.name);
+});

@@ -5,6 +5,7 @@ register("./replaceable-exports.js", import.meta.url);
 const { MUTANTS } = await import("./catalogue.ts");
 for (const name of process.env["MUTANT"]?.split(",") ?? []) {
   const mutant = MUTANTS.find((one) => one.name === name);
-  if (mutant === undefined) throw new Error(`no mutant is named ${name}: see npm run mutants -- --list`);
+  if (mutant === undefined)
+    throw new Error(`no mutant is named ${name}: see npm run check -- mutants --list`);
   mutant.apply();
 }

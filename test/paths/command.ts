@@ -1,8 +1,8 @@
-import { parseArgs } from "node:util";
 import { noHostNetworkReason } from "../hosts/host-network.ts";
+import { CannotRunError, type Faults, numeric, runCheck, TEXT, UsageError } from "../long-check.ts";
 import { type Figures, type Path, PathCluster } from "./cell.ts";
 
-const USAGE = `npm run paths -- [--seconds 4] [--only TEXT] [--mtu 1280,1500]
+const USAGE = `npm run check -- paths [--seconds 4] [--only TEXT] [--mtu 1280,1500]
 
 Three nodes with disks in memory and a client, each in a network namespace of its own, and a relay of IP
 packets between the nodes that loses, delays, doubles and reorders them, or cuts one direction. The client's
@@ -11,8 +11,7 @@ and while a snapshot of 8 MiB is sent to the third node. Beside that the same ov
 without a cluster: requests and answers as large as a put's between a leader and one follower, and 8 MiB to a
 third host. Twelve minutes. With TEXT, only paths whose name has it.
 
-Needs a C compiler, iproute2 and /dev/net/tun.
-Exit codes: 0 measured, 1 a request failed, or a packet was cut into fragments, 2 usage, 3 not possible here.`;
+Needs a C compiler, iproute2 and /dev/net/tun. The check fails if a request fails or an IP packet is fragmented.`;
 
 /** Delays are one way: a round trip takes twice as long. */
 const PATHS: readonly Path[] = [
@@ -44,7 +43,7 @@ function cellsOf(figures: Partial<Figures> | undefined): readonly string[] {
   ];
 }
 
-async function main(seconds: number, only: string, mtus: readonly number[]): Promise<number> {
+async function main(seconds: number, only: string, mtus: readonly number[]): Promise<Faults> {
   let fragments = 0;
   console.log(row(["path", "MTU", "over", ...HEADINGS]));
   console.log(row(["---", "---:", "---", ...HEADINGS.map(() => "---:")]));
@@ -63,26 +62,19 @@ async function main(seconds: number, only: string, mtus: readonly number[]): Pro
     }
   }
   console.error(`${fragments} IP fragments`);
-  return fragments === 0 ? 0 : 1;
+  return fragments === 0 ? [] : ["packets were fragmented"];
 }
 
-const { values } = parseArgs({
-  options: {
-    seconds: { type: "string", default: "4" },
-    only: { type: "string", default: "" },
-    mtu: { type: "string", default: "1280,1500" },
-    help: { type: "boolean", default: false },
-  },
+const options = {
+  seconds: numeric(4, "above 0 and at most 60", (seconds) => seconds > 0 && seconds <= 60),
+  only: TEXT,
+  mtu: TEXT,
+};
+await runCheck({ usage: USAGE, options }, ({ seconds, only = "", mtu = "1280,1500" }) => {
+  const mtus = mtu.split(",").map(Number);
+  if (!mtus.every((bytes) => Number.isInteger(bytes) && bytes >= 1280 && bytes <= 1500))
+    throw new UsageError("--mtu must list whole numbers from 1280 to 1500");
+  const reason = noHostNetworkReason();
+  if (reason !== false) throw new CannotRunError(reason);
+  return main(seconds, only, mtus);
 });
-const seconds = Number(values.seconds);
-const mtus = values.mtu.split(",").map(Number);
-const areSound = mtus.every((mtu) => Number.isInteger(mtu) && mtu >= 1280 && mtu <= 1500);
-const impossible = noHostNetworkReason();
-if (values.help) console.log(USAGE);
-else if (!(seconds > 0 && seconds <= 60 && areSound)) {
-  console.error(USAGE);
-  process.exitCode = 2;
-} else if (impossible !== false) {
-  console.error(impossible);
-  process.exitCode = 3;
-} else process.exitCode = await main(seconds, values.only, mtus);

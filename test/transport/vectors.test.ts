@@ -6,6 +6,6 @@ t.test("the published vectors are what the protocol sends", async (t) => {
   t.equal(
     readFileSync("docs/internals/vectors.json", "utf8"),
     protocolVectors(),
-    "else run: npm run vectors",
+    "else run: node scripts/make-vectors.mjs",
   );
 });

@@ -72,7 +72,8 @@ function exchange(credentials: Credentials, knowsChaCha: boolean) {
 /** The exact bytes that two ends with these keys exchange, as published in docs/internals/vectors.json. */
 export function protocolVectors(): string {
   const vectors = {
-    "read me": "made by npm run vectors; docs/internals/PROTOCOL.md, Datagrams, says what stands where",
+    "read me":
+      "made by scripts/make-vectors.mjs; docs/internals/PROTOCOL.md, Datagrams, says what stands where",
     keys: {
       "initiator, private": toHex(INITIATOR.privateKey),
       "responder, private": toHex(RESPONDER.privateKey),

@@ -1,0 +1,85 @@
+// Builds kvd, then runs one long check or one benchmark:
+//
+//   npm run check -- NAME [flags]
+//   npm run bench -- [NAME] [flags]
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+
+const ROOT = join(import.meta.dirname, "..");
+
+/** For each name: the program, and its line in the list. */
+const PROGRAMS = {
+  check: {
+    torture: ["test/torture/command.ts", "kills and pauses nodes under load, and checks every answer"],
+    failover: ["test/torture/failover-command.ts", "measures how long writes stop when the leader dies"],
+    hardship: [
+      "test/torture/hardship-command.ts",
+      "a long catch-up, hostile datagrams, or many clients at once",
+    ],
+    "disk-faults": ["test/disk-faults/command.ts", "fills, damages and removes the storage of one node"],
+    soak: ["test/endurance/soak-command.ts", "an hour of mixed load, during which no resource may grow"],
+    rolling: ["test/endurance/rolling-command.ts", "restarts and upgrades one node at a time under load"],
+    transfer: ["test/endurance/transfer-command.ts", "sends a large snapshot while both sides are killed"],
+    reshard: ["test/endurance/reshard-command.ts", "moves a million keys between groups under load"],
+    mutants: ["test/mutants/command.ts", "breaks each rule on purpose, to see that a test notices"],
+    fuzz: ["test/fuzz/command.ts", "gives damaged input to every decoder"],
+    paths: ["test/paths/command.ts", "measures kvd and TCP on networks that lose and delay packets"],
+    hosts: ["test/hosts/command.ts", "operates the Debian package on several booted systems (as root)"],
+    systemd: ["test/systemd/run.sh", "installs, upgrades and purges the Debian package (as root)"],
+    containers: ["test/containers/run.sh", "runs the compose file with podman (as root)"],
+  },
+  bench: {
+    cluster: ["bench/cluster/main.ts", "throughput, latency and cost of a cluster (the default)"],
+    compare: ["bench/commands/compare.ts", "two commits or checkouts, side by side"],
+    peers: ["bench/commands/peers.ts", "kvd beside etcd and ZooKeeper"],
+    stages: ["bench/commands/stages.ts", "the processor time of a put, by stage"],
+    idle: ["bench/commands/idle.ts", "the cost of idle nodes, and the time of `kvcli get`"],
+    recorder: ["bench/commands/recorder.ts", "puts with the recorder and without it"],
+    groups: ["bench/commands/groups.ts", "the cost of many groups, idle and under load"],
+    growth: ["bench/commands/growth.ts", "puts, memory and restart time as keys, nodes and clients grow"],
+    micro: ["bench/micro.ts", "single parts of kvd, in one process"],
+  },
+};
+
+/** Benchmarks that the manual of an earlier release names. */
+const REMOVED_BENCHES = {
+  alone: "use `npm run bench -- --nodes 1 --encrypted` to measure a single node",
+  scale: "use `npm run bench -- groups` and `npm run bench -- growth` to measure many groups and nodes",
+};
+
+const [kind, ...words] = process.argv.slice(2);
+const isNamed = words.length > 0 && !words[0].startsWith("-");
+const [name, ...args] = isNamed ? words : [kind === "bench" ? "cluster" : undefined, ...words];
+
+if (kind === "bench" && Object.hasOwn(REMOVED_BENCHES, name)) {
+  console.error(`The benchmark "${name}" was removed: ${REMOVED_BENCHES[name]}.`);
+  process.exit(2);
+}
+if (!Object.hasOwn(PROGRAMS[kind], name)) {
+  const lines = Object.entries(PROGRAMS[kind]).map(([known, [, job]]) => `  ${known.padEnd(13)}${job}`);
+  const list = `npm run ${kind} -- NAME [flags]\n\n${lines.join("\n")}`;
+  if (isNamed) console.error(`No ${kind} is named "${name}".\n\n${list}`);
+  else console.log(list);
+  process.exit(isNamed || args.some((flag) => flag !== "--help") ? 2 : 0);
+}
+
+const [program] = PROGRAMS[kind][name];
+// The image of the containers builds kvd itself.
+if (name !== "containers") runOrExit("npm", ["run", "build", "--silent"]);
+if (program.endsWith(".sh")) {
+  // Ctrl-C also reaches the script. Wait until it has cleaned up.
+  process.on("SIGINT", () => undefined);
+  runOrExit("sh", [program, ...args]);
+} else {
+  // The program runs in this process, so that signals reach its handlers.
+  const built = join(ROOT, "build", program.replace(/\.ts$/, ".js"));
+  process.argv = [process.execPath, built, ...args];
+  await import(pathToFileURL(built).href);
+}
+
+function runOrExit(command, commandArgs) {
+  const { status, error } = spawnSync(command, commandArgs, { cwd: ROOT, stdio: "inherit" });
+  if (error !== undefined) throw error;
+  if (status !== 0) process.exit(status ?? 1);
+}
