@@ -71,7 +71,7 @@ export interface NewCluster {
 
 /**
  * A cluster of real `kvd` processes on this host. They outlive this process: a later command finds them again
- * through the file `dev.json` in the cluster's directory. Errors are plain `Error`s with one line for people;
+ * through the file `dev.json` in the cluster's directory. Each error has a message of one line;
  * mistakes of the caller are `MisuseError`s.
  */
 export class DevCluster {
@@ -230,6 +230,11 @@ export class DevCluster {
     const process = startDaemon(args, entry.log);
     this.#entries = this.#entries.map((other) => (other.id === id ? { ...entry, process } : other));
     writeState(this.dir, this.#entries);
+  }
+
+  /** Stops the node as a service manager does, and returns when the process is gone. */
+  async stop(id: string): Promise<void> {
+    await this.#stop([id]);
   }
 
   /**

@@ -5,10 +5,10 @@ import { present } from "../../src/base/assert.ts";
 import { KvdError } from "../../src/base/errors.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
 import { markFenced } from "../../src/storage/directory-contents.ts";
 import { until } from "../until.ts";
-import { EncryptedCluster } from "./encrypted-cluster.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
 
@@ -18,19 +18,45 @@ const codeOf = (promise: Promise<unknown>): Promise<string> =>
     (error: unknown) => (error instanceof KvdError ? error.failure.code : String(error)),
   );
 
+const adminKeyOf = (cluster: DevCluster) => present(cluster.keyFile, "the key of the admin");
+const atFirstNode = (cluster: DevCluster) => [
+  "-E",
+  present(cluster.endpoints()[0], "n1"),
+  "--timeout",
+  "30s",
+];
+
+function asAdmin(cluster: DevCluster, ...args: readonly string[]) {
+  return runProgram("kvadm", [...args, ...atFirstNode(cluster), "--key-file", adminKeyOf(cluster)], {
+    timeoutMs: 60_000,
+  });
+}
+
 /** What the programs do for a principal with a prefix, for an old key, and for root without an admin's key. */
-async function administer(t: Test, cluster: EncryptedCluster, directory: string): Promise<void> {
-  const at = ["-E", `127.0.0.1:${cluster.endpoints[0]?.port}`, "--timeout", "30s"];
+async function administer(t: Test, cluster: DevCluster, directory: string): Promise<void> {
+  const at = atFirstNode(cluster);
   const run = (program: "kvcli" | "kvadm", ...args: readonly string[]) =>
     runProgram(program, [...args, ...at], { timeoutMs: 60_000 });
   const keyFile = join(directory, "app.key");
-  await cluster.kvadm("key", "create", "--id", "app", "--prefix", "app/", "--format", "1", "--out", keyFile);
-  t.match(await cluster.kvadm("key", "rotate", "app", "--out", keyFile), { stderr: /has format 1/ });
+  await asAdmin(
+    cluster,
+    "key",
+    "create",
+    "--id",
+    "app",
+    "--prefix",
+    "app/",
+    "--format",
+    "1",
+    "--out",
+    keyFile,
+  );
+  t.match(await asAdmin(cluster, "key", "rotate", "app", "--out", keyFile), { stderr: /has format 1/ });
   t.match(await run("kvcli", "ls", "--key-file", keyFile), { status: 0, stdout: /^app\/a\n$/ });
   t.match(await run("kvcli", "ls"), { status: 5, stderr: /--context/ });
   const asRoot = [
     "--data-dir",
-    cluster.dataOf("n1"),
+    join(directory, "n1"),
     "--id",
     "root",
     "--role",
@@ -46,17 +72,17 @@ async function administer(t: Test, cluster: EncryptedCluster, directory: string)
 
 t.test("an encrypted cluster does for each key what its principal may, and rotates its own", async (t) => {
   await withDirectory(async (directory) => {
-    const cluster = await EncryptedCluster.up(directory);
+    const cluster = await DevCluster.up({ dir: directory, isEncrypted: true });
     const clients: Client[] = [];
     const clientOf = async (
       key: { readonly key: string } | { readonly keyFile: string },
     ): Promise<Client> => {
-      const client = await openClient({ endpoints: cluster.endpoints, timeoutMs: 30_000, ...key });
+      const client = await openClient({ endpoints: cluster.addresses(), timeoutMs: 30_000, ...key });
       clients.push(client);
       return client;
     };
     try {
-      const admin = await clientOf({ keyFile: cluster.keyFile });
+      const admin = await clientOf({ keyFile: adminKeyOf(cluster) });
       await admin.put("other", "1");
       const token = newToken("web");
       await admin.createPrincipal("web", { role: "read-write", prefix: "app/", verifier: verifierOf(token) });
@@ -67,8 +93,8 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
       t.equal(await codeOf(web.range({})), "forbidden");
       t.equal(await codeOf(web.operator.members()), "forbidden");
       t.equal(await codeOf(web.operator.recording(web.members[0]!, 0)), "forbidden");
-      t.match(await cluster.kvadm("cluster", "rotate-key"), { status: 0 });
-      t.match(await cluster.kvadm("member", "rotate-key", "n1"), { status: 0 });
+      t.match(await asAdmin(cluster, "cluster", "rotate-key"), { status: 0 });
+      t.match(await asAdmin(cluster, "member", "rotate-key", "n1"), { status: 0 });
       await administer(t, cluster, directory);
       const watching = codeOf(web.watch({ prefix: "app/", from: 1_000 })[Symbol.asyncIterator]().next());
       await admin.revokePrincipal("web");
@@ -84,16 +110,15 @@ t.test("an encrypted cluster does for each key what its principal may, and rotat
 
 t.test("a fenced node still admits the admin, who can make it refetch the state", async (t) => {
   await withDirectory(async (directory) => {
-    const cluster = await EncryptedCluster.up(directory);
-    const { keyFile, endpoints } = cluster;
-    const admin = await openClient({ endpoints, timeoutMs: 30_000, keyFile });
+    const cluster = await DevCluster.up({ dir: directory, isEncrypted: true });
+    const admin = await openClient({ ...cluster.access, timeoutMs: 30_000 });
     try {
       await admin.put("a", "1");
-      const endpoint = present(endpoints[2], "n3 has an address");
+      const endpoint = present(cluster.addresses()[2], "n3 has an address");
       const reads = () => codeOf(admin.principals({ endpoint, timeoutMs: 3_000 }));
-      await until("n3 knows the admin", async () => existsSync(join(cluster.dataOf("n3"), "principals")));
+      await until("n3 knows the admin", async () => existsSync(join(join(directory, "n3"), "principals")));
       await cluster.stop("n3");
-      markFenced(cluster.dataOf("n3"), "a test");
+      markFenced(join(directory, "n3"), "a test");
       cluster.start("n3");
       await until("n3 lets the admin in", () =>
         admin.status(endpoint, { timeoutMs: 3_000 }).then(
@@ -101,7 +126,7 @@ t.test("a fenced node still admits the admin, who can make it refetch the state"
           () => false,
         ),
       );
-      t.match(await cluster.kvadm("refetch", "n3"), {
+      t.match(await asAdmin(cluster, "refetch", "n3"), {
         status: 0,
         stdout: "n3 has the state of the others\n",
       });

@@ -8,8 +8,8 @@ import { GROUP_ZERO, type GroupId, nodeId } from "../../src/base/ids.ts";
 import { writeSnapshot } from "../../src/cli/kvadm/recovery/snapshot-job.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { WholeFile } from "../../src/cli/shared/files/whole-file.ts";
-import { formatEndpoint } from "../../src/client/endpoint-text.ts";
 import { openClient } from "../../src/client/open.ts";
+import { DevCluster } from "../../src/dev/cluster.ts";
 import { freePorts } from "../../src/dev/ports.ts";
 import { startDaemon } from "../../src/dev/programs.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
@@ -21,28 +21,22 @@ import { decodeManifest } from "../../src/storage/format/snapshot-manifest.ts";
 import { groupPath } from "../../src/storage/group-directory.ts";
 import { runAt } from "../cli/run-at.ts";
 import { until } from "../until.ts";
-import { EncryptedCluster } from "./encrypted-cluster.ts";
 
 const USERS = Array.from({ length: 200 }, (_, index) => `users/${index}/name`);
 
 t.test("the verbs of a sharded, encrypted cluster", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "kvd-shard-verbs-"));
-  const cluster = await EncryptedCluster.up(directory);
-  const admin = await openClient({
-    endpoints: cluster.endpoints,
-    keyFile: cluster.keyFile,
-    timeoutMs: 60_000,
-  });
+  const cluster = await DevCluster.up({ dir: directory, isEncrypted: true });
+  const admin = await openClient({ ...cluster.access, timeoutMs: 60_000 });
   t.teardown(async () => {
     admin.close();
     await cluster.down();
     rmSync(directory, { recursive: true, force: true });
   });
-  const at = { endpoints: () => cluster.endpoints.map(formatEndpoint) };
   /** `@` stands for the test's directory. */
-  const kvadm = (line: string, keyFile = cluster.keyFile) =>
+  const kvadm = (line: string, keyFile = present(cluster.keyFile, "the key of the admin")) =>
     runAt(
-      at,
+      cluster,
       KVADM,
       [...line.split(" ").map((word) => word.replace("@", directory)), "--key-file", keyFile],
       "60s",
@@ -158,7 +152,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
   });
 
   await t.test("the snapshot of one group is not restored", async (t) => {
-    const address = present(cluster.endpoints[0], "n1");
+    const address = present(cluster.addresses()[0], "n1");
     const refusals = [GROUP_ZERO, 1 as GroupId].map(async (group) => {
       const operator = admin.shards.operator(group);
       const raw = await operator.snapshot(address, { least: await operator.watermarkAt(address) });
@@ -194,7 +188,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
   await t.test("a member that is fenced in one group fetches that state again", async (t) => {
     await cluster.stop("n3");
     t.match(await kvadm("group add"), { status: 8, stderr: /needs 3 members that answer/ });
-    markFenced(groupPath(cluster.dataOf("n3"), 1 as GroupId), "a test says so");
+    markFenced(groupPath(join(directory, "n3"), 1 as GroupId), "a test says so");
     t.match(await kvadm("inspect @/n3"), { status: 7, stdout: /^group 1 .*unusable: fenced/m });
     t.match(await kvadm("inspect @/n3 --group 2"), { status: 0, stdout: /^member +n1 +127/m });
     cluster.start("n3");
@@ -264,7 +258,7 @@ t.test("the verbs of a sharded, encrypted cluster", async (t) => {
     });
     t.match(await json("snapshot restore @/left.snap --single --data-dir @/left"), { keys: keys + 1 });
     for (const node of ["n1", "n2"])
-      rmSync(groupPath(cluster.dataOf(node), 2 as GroupId), { recursive: true });
+      rmSync(groupPath(join(directory, node), 2 as GroupId), { recursive: true });
     t.match(await kvadm("recover @/n1 --dry-run"), {
       status: 0,
       stdout: /^lost +all keys in 512 shards of users/m,

@@ -1,8 +1,6 @@
-import { KvdError } from "../../src/base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
 import type { RequestId } from "../../src/client/arguments/request-id.ts";
-import { Dispatcher } from "../../src/client/calls/dispatcher.ts";
 import type { Target } from "../../src/client/calls/target.ts";
 import { SystemClock } from "../../src/io/system-clock.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
@@ -10,8 +8,8 @@ import { SystemRandom } from "../../src/io/system-random.ts";
 import { SystemTimers } from "../../src/io/system-timers.ts";
 import { openUdpNetwork } from "../../src/io/udp-network.ts";
 import type { Operation } from "../../src/kv/command.ts";
-import type { KeyRecord } from "../../src/kv/key-record.ts";
 import { ownerOf } from "../../src/kv/shards/map.ts";
+import { linearizableGet, NodeClient, type NodeRead } from "../../src/lab/node-client.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
 import { encodeCommand } from "../../src/wire/commands/command-codec.ts";
 import type { RangeItem, Reply } from "../../src/wire/reply-messages.ts";
@@ -19,25 +17,20 @@ import type { Consistency, Request } from "../../src/wire/request-messages.ts";
 
 const PAGE_BYTES = 1024 * 1024;
 
-/**
- * Asks one node and no other, which a client never does by itself. Tests use it to compare what each node
- * says.
- */
+/** Asks one real node and no other, so that a test can compare what each node says. */
 export class NodeCaller {
-  readonly #dispatcher: Dispatcher;
+  readonly #client: NodeClient;
   readonly #clock: SystemClock;
-  readonly #address: Address;
 
-  private constructor(address: Address, dispatcher: Dispatcher, clock: SystemClock) {
-    this.#address = address;
-    this.#dispatcher = dispatcher;
+  private constructor(client: NodeClient, clock: SystemClock) {
+    this.#client = client;
     this.#clock = clock;
   }
 
   static async open(address: Address): Promise<NodeCaller> {
     const network = await openUdpNetwork({ host: "127.0.0.1", port: 0 });
     const clock = new SystemClock();
-    const dispatcher = new Dispatcher([address], {
+    const client = new NodeClient(address, {
       network,
       openTransport: (options, deps) => new Endpoint(options, deps),
       clock,
@@ -45,7 +38,7 @@ export class NodeCaller {
       random: new SystemRandom(),
       crypto: new SystemCrypto(),
     });
-    return new NodeCaller(address, dispatcher, clock);
+    return new NodeCaller(client, clock);
   }
 
   /** The node's answer. A final refusal rejects with a KvdError. */
@@ -55,22 +48,12 @@ export class NodeCaller {
     changes = false,
     group: Target["group"] = GROUP_ZERO,
   ): Promise<Reply> {
-    return new Promise((resolve, reject) => {
-      this.#dispatcher.start({
-        target: { kind: "node", address: this.#address, group },
-        changes,
-        timeoutMs,
-        giveUpMs: this.#clock.nowMs() + timeoutMs,
-        request,
-        settle: resolve,
-        fail: (failure) => reject(new KvdError(failure)),
-      });
-    });
+    return this.#client.ask({ request, timeoutMs, changes, group });
   }
 
   /** Cluster time according to the node's greeting. A ping must have been answered before. */
   clusterTimeMs(): number {
-    return this.#dispatcher.time.at(this.#clock.nowMs());
+    return this.#client.time.at(this.#clock.nowMs());
   }
 
   mutate(identity: RequestId, operation: Operation, timeoutMs: number): Promise<Reply> {
@@ -83,20 +66,11 @@ export class NodeCaller {
   }
 
   /** A linearizable read that this node answers. Unless it leads, it asks the leader for the index first. */
-  async get(
-    key: string,
-    timeoutMs: number,
-  ): Promise<{ readonly record: KeyRecord | undefined; readonly revision: number }> {
+  async get(key: string, timeoutMs: number): Promise<NodeRead> {
     const bytes = new TextEncoder().encode(key);
-    const consistency: Consistency = { level: "linearizable" };
-    const request = (id: number, leftMs: number): Request => ({
-      kind: "get",
-      id,
-      timeoutMs: leftMs,
-      key: bytes,
-      consistency,
-    });
-    const { body, revision } = await this.ask(request, timeoutMs, false, (map) => ownerOf(map, bytes));
+    const { body, revision } = await this.ask(linearizableGet(bytes), timeoutMs, false, (map) =>
+      ownerOf(map, bytes),
+    );
     if (body.kind !== "record") throw new Error(`a get was answered by ${body.kind}`);
     return { record: body.record, revision };
   }
@@ -133,6 +107,6 @@ export class NodeCaller {
   }
 
   close(): void {
-    this.#dispatcher.close();
+    this.#client.close();
   }
 }

@@ -1,7 +1,6 @@
 import { unreachable } from "../../base/assert.ts";
 import { KvdError } from "../../base/errors.ts";
 import type { Address } from "../../base/seams.ts";
-import { Dispatcher } from "../../client/calls/dispatcher.ts";
 import type { LinksDeps } from "../../client/calls/links.ts";
 import { Writer } from "../../client/calls/writer.ts";
 import type { Operation } from "../../kv/command.ts";
@@ -9,6 +8,7 @@ import { invalidReason } from "../../kv/invalid-reason.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
+import { linearizableGet, type NodeCall, NodeClient } from "../node-client.ts";
 import type { Answer } from "./chi-world.ts";
 import type { Question } from "./script.ts";
 
@@ -18,31 +18,21 @@ const REPEATABLE_BEYOND_MS = 10_000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-interface Asking {
-  readonly changes: boolean;
-  readonly request: (id: number, timeoutMs: number) => Request;
-  readonly timeoutMs: number;
-}
-
-/** A client that contacts only one node. The node forwards requests that it cannot answer. */
+/** Sends a script's requests to one node. The node forwards those that it cannot answer itself. */
 export class NodeCaller {
-  readonly #address: Address;
-  readonly #deps: LinksDeps;
-  readonly #dispatcher: Dispatcher;
+  readonly #client: NodeClient;
   readonly #writer: Writer;
 
   /** Takes ownership of `deps.network`. */
   constructor(address: Address, deps: LinksDeps) {
-    this.#address = address;
-    this.#deps = deps;
-    this.#dispatcher = new Dispatcher([address], deps);
-    this.#writer = new Writer(deps.random.bytes(16), this.#dispatcher.time, deps.clock);
+    this.#client = new NodeClient(address, deps);
+    this.#writer = new Writer(deps.random.bytes(16), this.#client.time, deps.clock);
   }
 
   /** Does not reject when the node refuses or does not answer. */
   async ask(question: Question, timeoutMs: number): Promise<Answer> {
     try {
-      const { body, revision } = await this.#call(this.#asking(question, timeoutMs));
+      const { body, revision } = await this.#client.ask(this.#callFor(question, timeoutMs));
       return answerOf(body, revision);
     } catch (thrown) {
       if (!(thrown instanceof KvdError)) throw thrown;
@@ -55,7 +45,7 @@ export class NodeCaller {
   async status(timeoutMs: number): Promise<NodeStatus | undefined> {
     const request = (id: number): Request => ({ kind: "status", id });
     try {
-      const { body } = await this.#call({ changes: false, request, timeoutMs });
+      const { body } = await this.#client.ask({ request, timeoutMs });
       return body.kind === "status" ? body.status : undefined;
     } catch (thrown) {
       if (!(thrown instanceof KvdError)) throw thrown;
@@ -65,49 +55,40 @@ export class NodeCaller {
 
   /** Resolves when this node has handed over to the named one, or when it will not. */
   async handOver(to: string, timeoutMs: number): Promise<void> {
-    const request: Asking["request"] = (id, remainingMs) => ({
+    const request: NodeCall["request"] = (id, remainingMs) => ({
       kind: "hand-over",
       id,
       timeoutMs: remainingMs,
       to,
     });
     try {
-      await this.#call({ changes: false, request, timeoutMs });
+      await this.#client.ask({ request, timeoutMs });
     } catch (thrown) {
       if (!(thrown instanceof KvdError)) throw thrown;
     }
   }
 
   close(): void {
-    this.#dispatcher.close();
+    this.#client.close();
   }
 
-  #asking(question: Question, timeoutMs: number): Asking {
+  #callFor(question: Question, timeoutMs: number): NodeCall {
     const key = encoder.encode(question.key);
     switch (question.kind) {
-      case "get": {
-        const consistency = { level: "linearizable" } as const;
-        const request: Asking["request"] = (id, remainingMs) => ({
-          kind: "get",
-          id,
-          timeoutMs: remainingMs,
-          key,
-          consistency,
-        });
-        return { changes: false, request, timeoutMs };
-      }
+      case "get":
+        return { request: linearizableGet(key), timeoutMs };
       case "set": {
         const value = encoder.encode(question.value);
-        return this.#changing({ kind: "put", key, value, previous: false }, timeoutMs);
+        return this.#changeCall({ kind: "put", key, value, previous: false }, timeoutMs);
       }
       case "delete":
-        return this.#changing({ kind: "delete", key, previous: false }, timeoutMs);
+        return this.#changeCall({ kind: "delete", key, previous: false }, timeoutMs);
       default:
         return unreachable(question);
     }
   }
 
-  #changing(operation: Operation, timeoutMs: number): Asking {
+  #changeCall(operation: Operation, timeoutMs: number): NodeCall {
     const refusal = invalidReason(operation);
     if (refusal !== undefined) throw new KvdError(refusal);
     const mutation = this.#writer.begin(operation, timeoutMs + REPEATABLE_BEYOND_MS, {});
@@ -116,21 +97,6 @@ export class NodeCaller {
       request: (id, remainingMs) => this.#writer.request(mutation, id, remainingMs),
       timeoutMs,
     };
-  }
-
-  #call(asking: Asking): Promise<{ readonly body: ReplyBody; readonly revision: number }> {
-    const { changes, request, timeoutMs } = asking;
-    return new Promise((settle, reject) => {
-      this.#dispatcher.start({
-        target: { kind: "node", address: this.#address },
-        changes,
-        timeoutMs,
-        giveUpMs: this.#deps.clock.nowMs() + timeoutMs,
-        request,
-        settle,
-        fail: (failure) => reject(new KvdError(failure)),
-      });
-    });
   }
 }
 

@@ -1,8 +1,8 @@
 import { GETS_MIN } from "../../client/calls/quorum-reads.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
+import { readAtNode } from "../node-client.ts";
 import type { SeenRecord } from "../oracles/history/history.ts";
 import { TIMEOUT_MS } from "./insistence.ts";
-import { readAtNode } from "./node-read.ts";
 import { PastReads } from "./past-reads.ts";
 import type { Program } from "./program.ts";
 import { decodeTagged } from "./stored-value.ts";

@@ -1,10 +1,10 @@
 import type { Address } from "../../base/seams.ts";
 import { bytesOf } from "../../client/arguments/key-bytes.ts";
+import { readAtNode } from "../node-client.ts";
 import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
 import { asRefusal } from "./insistence.ts";
-import { readAtNode } from "./node-read.ts";
 import { Program, type ProgramDeps } from "./program.ts";
 import { Reads } from "./reads.ts";
 import { Watcher } from "./watcher.ts";

@@ -1,0 +1,90 @@
+import { KvdError } from "../base/errors.ts";
+import type { Address } from "../base/seams.ts";
+import { Dispatcher } from "../client/calls/dispatcher.ts";
+import type { LinksDeps } from "../client/calls/links.ts";
+import type { Target } from "../client/calls/target.ts";
+import type { KeyRecord } from "../kv/key-record.ts";
+import type { Reply } from "../wire/reply-messages.ts";
+import type { Request } from "../wire/request-messages.ts";
+
+export interface NodeCall {
+  /** Builds the request for one attempt. */
+  readonly request: (id: number, remainingMs: number) => Request;
+  readonly timeoutMs: number;
+  /** Whether the request may change the store; false by default. */
+  readonly changes?: boolean;
+  readonly group?: Target["group"];
+}
+
+export interface NodeRead {
+  readonly record: KeyRecord | undefined;
+  readonly revision: number;
+}
+
+/** A client that sends every request to one node. The library's client would turn to another node after a failure. */
+export class NodeClient {
+  readonly #address: Address;
+  readonly #clock: LinksDeps["clock"];
+  readonly #dispatcher: Dispatcher;
+
+  /** Takes ownership of `deps.network`. */
+  constructor(address: Address, deps: LinksDeps) {
+    this.#address = address;
+    this.#clock = deps.clock;
+    this.#dispatcher = new Dispatcher([address], deps);
+  }
+
+  /** The cluster's time, as the node has reported it. */
+  get time(): Dispatcher["time"] {
+    return this.#dispatcher.time;
+  }
+
+  /** Rejects with a KvdError when the node refuses for good, or the time is up. */
+  ask(call: NodeCall): Promise<Reply> {
+    return new Promise((resolve, reject) => this.start(call, resolve, reject));
+  }
+
+  start(call: NodeCall, settle: (reply: Reply) => void, fail: (error: KvdError) => void): void {
+    const { request, timeoutMs, changes = false, group } = call;
+    this.#dispatcher.start({
+      target: { kind: "node", address: this.#address, ...(group !== undefined && { group }) },
+      changes,
+      timeoutMs,
+      giveUpMs: this.#clock.nowMs() + timeoutMs,
+      request,
+      settle,
+      fail: (failure) => fail(new KvdError(failure)),
+    });
+  }
+
+  close(): void {
+    this.#dispatcher.close();
+  }
+}
+
+export function linearizableGet(key: Uint8Array): NodeCall["request"] {
+  return (id, timeoutMs) => ({ kind: "get", id, timeoutMs, key, consistency: { level: "linearizable" } });
+}
+
+/** One linearizable read at one node, over a new connection. A follower answers it in another way than the leader. */
+export function readAtNode(
+  address: Address,
+  { key, timeoutMs }: { readonly key: Uint8Array; readonly timeoutMs: number },
+  deps: LinksDeps,
+): Promise<NodeRead> {
+  const client = new NodeClient(address, deps);
+  return new Promise((resolve, reject) => {
+    client.start(
+      { request: linearizableGet(key), timeoutMs },
+      ({ body, revision }) => {
+        client.close();
+        if (body.kind === "record") resolve({ record: body.record, revision });
+        else reject(new Error(body.kind));
+      },
+      (error) => {
+        client.close();
+        reject(error);
+      },
+    );
+  });
+}
