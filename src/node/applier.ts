@@ -5,9 +5,9 @@ import type { CommandOutcome } from "../kv/outcome.ts";
 import type { ChosenEntry } from "../paxos/effects.ts";
 import type { GroupClock } from "./cluster-clock.ts";
 import type { Replies } from "./replies.ts";
-import type { Compaction } from "./requests/compaction.ts";
-import type { Proposals, SettledBatch } from "./requests/proposals.ts";
 import type { Queries } from "./requests/queries.ts";
+import type { Compaction } from "./requests/writes/compaction.ts";
+import type { Proposals, SettledBatch } from "./requests/writes/proposals.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
 

@@ -14,15 +14,15 @@ import type { HomeRest } from "./groups/home-rest.ts";
 import type { Health } from "./health/health.ts";
 import { Notices } from "./health/notices.ts";
 import { Agreement } from "./members/agreement.ts";
-import { Mail } from "./members/mail.ts";
 import type { Members } from "./members/members.ts";
+import { PeerSender } from "./members/peer-sender.ts";
 import type { Roster } from "./members/roster.ts";
 import type { NodeDeps, NodeOptions } from "./node-deps.ts";
 import { Replies, type RepliesDeps, type ReplyHead } from "./replies.ts";
-import { Compaction } from "./requests/compaction.ts";
-import { Proposals } from "./requests/proposals.ts";
 import { Queries } from "./requests/queries.ts";
-import { Writes } from "./requests/writes.ts";
+import { Compaction } from "./requests/writes/compaction.ts";
+import { Proposals } from "./requests/writes/proposals.ts";
+import { Writes } from "./requests/writes/writes.ts";
 import { flushTurn } from "./state/flusher.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
@@ -63,7 +63,7 @@ export class Group {
   readonly writes: Writes;
   readonly queries: Queries;
   readonly snapshots: Snapshots;
-  readonly mail: Mail;
+  readonly peerSender: PeerSender;
   /** The reads and writes that this node has taken for the group. */
   requests = 0;
   readonly #self: NodeId;
@@ -103,7 +103,7 @@ export class Group {
       alarms,
       fence,
     });
-    const mail = new Mail(group, {
+    const peerSender = new PeerSender(group, {
       clock,
       transport,
       roster: members,
@@ -121,7 +121,7 @@ export class Group {
     this.state = state;
     this.time = time;
     this.replies = replies;
-    this.mail = mail;
+    this.peerSender = peerSender;
     this.#self = self;
     this.#clock = clock;
     this.#commits = commits;
@@ -137,7 +137,7 @@ export class Group {
       snapshots: storage.snapshots(group),
       period: options.snapshotPeriod,
       notices: this.#notices,
-      mail,
+      peerSender,
       alarms,
     });
     this.#applier = new Applier({ ...parts, queries: this.queries, snapshots: this.snapshots });
@@ -175,7 +175,7 @@ export class Group {
   /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
   receive(from: NodeId, { message, state, timeMs }: Received): void {
     // Other groups have no spare followers: they tick too seldom, and share their packets anyway.
-    if (this.id === GROUP_ZERO) this.mail.spare.onReceived(from, message, this.consensus.view.chosen);
+    if (this.id === GROUP_ZERO) this.peerSender.spare.onReceived(from, message, this.consensus.view.chosen);
     if (message.kind === "heartbeat-ack") this.#ackedMs.set(from, this.consensus.clock.nowMs());
     // A leader of an earlier ballot may be ahead of its successor's time.
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
@@ -196,7 +196,8 @@ export class Group {
   onDurable(writeSequence: number, writes: readonly Write[]): void {
     let installed: Slot | undefined;
     for (const write of writes) {
-      if (write.kind === "entry") this.mail.durableEnd = Math.max(this.mail.durableEnd, write.entry.slot + 1);
+      if (write.kind === "entry")
+        this.peerSender.durableEnd = Math.max(this.peerSender.durableEnd, write.entry.slot + 1);
       if (write.kind === "install") installed = write.watermark;
       if (write.kind === "learned" || write.kind === "install") this.state.onLearned(write.watermark);
     }
@@ -269,8 +270,8 @@ export class Group {
       if (notice.kind === "disagreement") this.#agreement.onDisagreement(notice);
       this.#notices.add(notice);
     }
-    for (const broadcast of effects.messages) this.mail.broadcast(broadcast);
-    if (!this.#commits.add(this.id, effects)) this.mail.send(effects.messagesAfterWrites);
+    for (const broadcast of effects.messages) this.peerSender.broadcast(broadcast);
+    if (!this.#commits.add(this.id, effects)) this.peerSender.send(effects.messagesAfterWrites);
     if (effects.chosen.length > 0) this.#applier.add(effects.chosen);
     for (const { id, index } of effects.reads) this.queries.onOutcome(id, index);
   }

@@ -16,7 +16,7 @@ import type { Arrival, Router } from "./requests/router.ts";
  * A message of home that ends a round trip, or nearly so: no later datagram would share the work that it causes. The first
  * two are the only payloads that leave a node at rest.
  */
-export type Prompt = "heartbeat" | "heartbeat-ack" | "accepted";
+export type UrgentMessage = "heartbeat" | "heartbeat-ack" | "accepted";
 
 /** Sorts the payloads that arrive: requests and replies go to the router, messages of members to their group. */
 export class Inbox {
@@ -38,7 +38,7 @@ export class Inbox {
     this.#clock = node.clock;
   }
 
-  take(link: LinkId, payload: Uint8Array): Prompt | undefined {
+  take(link: LinkId, payload: Uint8Array): UrgentMessage | undefined {
     const kind = payloadKind(payload);
     if (kind === "request" && this.#arrival?.link === link)
       return void this.#router.onRequest(this.#arrival, payload);
@@ -67,7 +67,7 @@ export class Inbox {
     return hasRequest;
   }
 
-  #onPeerMessage(from: NodeId, payload: Uint8Array): Prompt | undefined {
+  #onPeerMessage(from: NodeId, payload: Uint8Array): UrgentMessage | undefined {
     const decoded = decodePeer(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     const { peers, founding, disks } = this.#members;

@@ -41,7 +41,7 @@ export class LogWriter {
     for (const [group, { writeSequence, writes }] of commit.groups)
       this.#groups.get(group)?.onDurable(writeSequence, writes);
     for (const peer of commit.peers) members.disks.onRemembered(peer);
-    for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.mail.send(envelopes);
+    for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.peerSender.send(envelopes);
     // The answers leave before the next commit is encoded.
     transport.flush(node.clock.nowMs());
     this.begin();

@@ -4,14 +4,12 @@ import type { LogTailBounds } from "../paxos/log/log-tail.ts";
 import type { DirectoryMarks, Storage } from "../storage/storage.ts";
 import type { TransportFactory } from "../transport/service.ts";
 import type { PrincipalsFile } from "./access/known-principals.ts";
-import type { Insider } from "./access/node-keyring.ts";
-import type { NodeKeys } from "./access/node-keys.ts";
+import type { LocalPrincipal, NodeKeys } from "./access/node-keys.ts";
 import type { SpaceLimits } from "./health/space.ts";
 import type { Log } from "./log.ts";
 import type { MovedMember } from "./members/roster.ts";
 import type { NodeRecorder } from "./node-recorder.ts";
-import type { HistoryWindow } from "./requests/compaction.ts";
-import type { SnapshotPeriod } from "./state/snapshots/snapshot-maker.ts";
+import type { HistoryWindow } from "./requests/writes/compaction.ts";
 import type { StepObserver } from "./step.ts";
 
 /** Ends the process permanently: the node has lost promises or was removed, and a restart repairs neither. */
@@ -49,7 +47,7 @@ export interface NodeDeps {
   /** A copy of the principals, used while the node has no state; absent: none is kept. */
   readonly principalsFile?: PrincipalsFile | undefined;
   /** The principal by which other parts of this process use the node, when its links are encrypted. */
-  readonly insider?: Insider | undefined;
+  readonly localPrincipal?: LocalPrincipal | undefined;
   /** Keeps the last minutes for `kvadm trace capture`; absent when it is turned off. */
   readonly recorder?: NodeRecorder | undefined;
   /** Sees every step of the protocol after it was taken. */
@@ -71,4 +69,11 @@ export interface NodeOptions {
   readonly moved?: readonly MovedMember[];
   /** The settings that should be the same at all members, as `status` reports them. */
   readonly settings?: ReadonlyMap<string, string>;
+}
+
+/** How much is applied before a snapshot is replaced: until either is reached. */
+export interface SnapshotPeriod {
+  readonly slots: number;
+  /** Bytes of the values that were applied. */
+  readonly bytes: number;
 }

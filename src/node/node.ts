@@ -16,14 +16,14 @@ import { Refusals } from "./access/refusals.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { CommitQueue } from "./commit-queue.ts";
 import { Consensus } from "./consensus.ts";
+import { DatagramQueue, type Deferrable } from "./datagram-queue.ts";
 import { Group } from "./group.ts";
 import { Groups } from "./groups/groups.ts";
 import { HomeRest } from "./groups/home-rest.ts";
 import { Mover } from "./groups/mover.ts";
 import { Health } from "./health/health.ts";
 import { Status } from "./health/status.ts";
-import { Inbox, type Prompt } from "./inbox.ts";
-import { type Deferrable, Intake } from "./intake.ts";
+import { Inbox, type UrgentMessage } from "./inbox.ts";
 import { LogWriter } from "./log-writer.ts";
 import { Members } from "./members/members.ts";
 import { ownMember, Roster } from "./members/roster.ts";
@@ -69,12 +69,12 @@ export class KvdNode {
   readonly #turns: TurnSchedule;
   readonly #rest: HomeRest;
   /** What the datagram that is being received has held: its last prompt message, or "work" after any other payload. */
-  #prompt: Prompt | "work" | undefined;
+  #prompt: UrgentMessage | "work" | undefined;
   #isStopped = false;
 
   /** Built from the bottom up: each part is given those that it uses. */
   constructor(options: NodeOptions, deps: NodeDeps) {
-    const { storage, clock, crypto, log, keys, insider, principalsFile } = deps;
+    const { storage, clock, crypto, log, keys, localPrincipal, principalsFile } = deps;
     const { identity } = storage;
     const { name } = ownMember(identity);
     this.#deps = deps;
@@ -107,7 +107,7 @@ export class KvdNode {
       peers,
       principals,
       keyring,
-      insider,
+      localPrincipal,
     });
     const shared = { ...base, members, rights, replying };
     const groups = new Groups(new Group(core, shared), time, shared);
@@ -142,13 +142,13 @@ export class KvdNode {
 
   /** Starts listening and ticking. Chosen slots that the state lacks are applied meanwhile, in short turns. */
   start(): void {
-    const intake = new Intake({
+    const queue = new DatagramQueue({
       timers: this.#deps.timers,
       kindOf: (datagram) => this.#kindOf(datagram),
       handle: (datagram, from) => this.#onDatagram(datagram, from),
       onDropped: (kind) => this.#health.counters.add(`dropped_${kind}_overload`),
     });
-    this.#deps.network.onDatagram((datagram, from) => intake.take(datagram, from));
+    this.#deps.network.onDatagram((datagram, from) => queue.take(datagram, from));
     this.#ticker.start();
     this.#turns.schedule();
   }
@@ -279,7 +279,7 @@ export class KvdNode {
   /** Ends a rest, also at the other members, so that they can replace a leader that has died meanwhile. */
   #wake(): void {
     this.#ticker.wake();
-    if (this.#rest.end()) this.#groups.home.mail.sendWake();
+    if (this.#rest.end()) this.#groups.home.peerSender.sendWake();
   }
 
   #onTimer(lateMs: number): void {
@@ -299,11 +299,11 @@ export class KvdNode {
     this.#members.peers.tick(nowMs);
     this.#members.vouching.tick(nowMs);
     this.#members.disks.save(nowMs);
-    group.mail.withdraw(group.consensus.view);
+    group.peerSender.withdraw(group.consensus.view);
     const hasBeaten = group.tick();
     this.#change(this.#members.founding.tick());
     // This must follow `withdraw`, which would otherwise drop the held Accepts because their slots are chosen.
-    group.mail.spare.release();
+    group.peerSender.spare.release();
     this.#groups.tick(nowMs);
     this.#router.tick();
     this.#change(this.#members.upkeep.tick());
@@ -317,7 +317,7 @@ export class KvdNode {
     const { home, mayRest, isAwake } = this.#groups;
     if (mayRest) this.#rest.onQuiet();
     else if (this.#rest.end()) {
-      home.mail.sendWake();
+      home.peerSender.sendWake();
       this.#ticker.wake();
     }
     const { leftMs } = this.#rest;
@@ -374,11 +374,21 @@ export class KvdNode {
 
 /** Undefined when links are plain. */
 function openKeyring(
-  { keys, saveKeys, crypto, random, insider, storage }: NodeDeps,
+  { keys, saveKeys, crypto, random, localPrincipal, storage }: NodeDeps,
   roster: Roster,
   principals: KnownPrincipals,
 ): NodeKeyring | undefined {
   if (keys === undefined) return undefined;
   const { node: self, clusterId } = storage.identity;
-  return new NodeKeyring({ keys, saveKeys, crypto, random, insider, self, clusterId, roster, principals });
+  return new NodeKeyring({
+    keys,
+    saveKeys,
+    crypto,
+    random,
+    localPrincipal,
+    self,
+    clusterId,
+    roster,
+    principals,
+  });
 }

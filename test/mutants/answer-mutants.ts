@@ -4,9 +4,9 @@ import { Round } from "../../src/client/calls/quorum-reads.ts";
 import * as bindings from "../../src/kv/bindings.ts";
 import { PastRecord } from "../../src/kv/history/past-record.ts";
 import { Replies } from "../../src/node/replies.ts";
-import { Reads } from "../../src/node/requests/reads.ts";
-import { Staleness } from "../../src/node/requests/staleness.ts";
-import { WatchPage } from "../../src/node/requests/watch-page.ts";
+import { Reads } from "../../src/node/requests/reads/reads.ts";
+import { Staleness } from "../../src/node/requests/reads/staleness.ts";
+import { WatchPage } from "../../src/node/requests/watches/watch-page.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override } from "./override.ts";
 
@@ -16,7 +16,7 @@ export const ANSWER_MUTANTS: readonly Mutant[] = [
     name: "follower-reads-too-early",
     breaks: "a node answers a linearizable read before it has applied up to the index",
     invariants: [21],
-    detectors: [SWARM, testFile("node/requests/reads")],
+    detectors: [SWARM, testFile("node/requests/reads/reads")],
     apply() {
       override(Reads.prototype, "onOutcome", (onOutcome) => (id, index) => onOutcome(id, index && slot(1)));
     },

@@ -19,7 +19,7 @@ import * as refusals from "../../src/kv/shards/write-refusal.ts";
 import { ClusterClock } from "../../src/node/cluster-clock.ts";
 import { Group } from "../../src/node/group.ts";
 import { Groups } from "../../src/node/groups/groups.ts";
-import * as shardReads from "../../src/node/requests/shard-reads.ts";
+import * as shardReads from "../../src/node/requests/reads/shard-reads.ts";
 import { explorer, type Mutant, SHARD_SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";
 

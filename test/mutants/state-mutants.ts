@@ -7,7 +7,7 @@ import { WorkBudget } from "../../src/kv/history/work-budget.ts";
 import { Machine } from "../../src/kv/machine.ts";
 import { Generation } from "../../src/kv/memtable/generation.ts";
 import * as condition from "../../src/kv/operations/condition.ts";
-import { Compaction } from "../../src/node/requests/compaction.ts";
+import { Compaction } from "../../src/node/requests/writes/compaction.ts";
 import * as memoryRows from "../../src/storage/memory/memory-rows.ts";
 import { type Mutant, SWARM, testFile } from "./mutant.ts";
 import { override, overrideGetter } from "./override.ts";

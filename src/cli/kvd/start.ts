@@ -27,7 +27,7 @@ import { SystemRandom } from "../../io/system-random.ts";
 import { SystemTimers } from "../../io/system-timers.ts";
 import { BindError, EVERYWHERE, openUdpNetwork, probeUdp, type UdpNetwork } from "../../io/udp-network.ts";
 import { fragmentedPackets, unfragmentedBytes } from "../../io/unfragmented-bytes.ts";
-import type { Insider } from "../../node/access/node-keyring.ts";
+import type { LocalPrincipal } from "../../node/access/node-keys.ts";
 import type { Log } from "../../node/log.ts";
 import { type MovedMember, ownMember, placeOf } from "../../node/members/roster.ts";
 import { KvdNode } from "../../node/node.ts";
@@ -125,8 +125,8 @@ async function start(run: Run): Promise<ExitCode> {
   const network = await bind(config, { storage, member: memberNow(storage, moved), keys, log });
   // Only requests and timers call these, and none comes before the node is created in this turn.
   const ofNode = askingLater(() => node);
-  const insider = newInsider(random);
-  const key = keys && insider.key;
+  const localPrincipal = newLocalPrincipal(random);
+  const key = keys && localPrincipal.key;
   const http = await openHttp(httpConfig, { storage, network, log, ...ofNode, key, loop });
   const node = new KvdNode(
     { ...config, version: VERSION, moved, settings: sharedSettings(config, { keys, http: httpConfig }) },
@@ -144,7 +144,7 @@ async function start(run: Run): Promise<ExitCode> {
       ...PATHS,
       ...gauges(config.data_dir, machineFigures(network, loop), log),
       keys,
-      insider,
+      localPrincipal,
       saveKeys: (changed) => writeSecrets(config.data_dir, formatNodeKeys(changed)),
       principalsFile: keys && principalsFile(config.data_dir, log),
       retire: retirement(lastWords, config.data_dir),
@@ -223,7 +223,7 @@ function tellStart(log: Log, { name: node }: Member, local: Address): void {
 }
 
 /** The identity of the HTTP interface towards its node. The key never leaves this process. */
-function newInsider(random: Random): Insider & { readonly key: string } {
+function newLocalPrincipal(random: Random): LocalPrincipal & { readonly key: string } {
   const token = newToken(`http-${toHex(random.bytes(8))}`);
   return { id: token.id, verifier: verifierOf(token), key: formatToken(token) };
 }

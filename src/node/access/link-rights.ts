@@ -8,7 +8,7 @@ import { forbiddenRequest } from "../../wire/request-rights.ts";
 import type { PeerLinks } from "../members/peer-links.ts";
 import { OWN_LINK } from "../replies.ts";
 import type { KnownPrincipals } from "./known-principals.ts";
-import type { Insider } from "./node-keyring.ts";
+import type { LocalPrincipal } from "./node-keys.ts";
 
 export interface LinkRightsDeps {
   /** Whether links prove who is at their other end; where they do not, everyone may do everything. */
@@ -18,7 +18,7 @@ export interface LinkRightsDeps {
   readonly principals: Pick<KnownPrincipals, "get" | "keysOf">;
   readonly keyring?: Pick<Keyring, "pairs"> | undefined;
   /** Other parts of this process may do everything: they check the rights of those they work for. */
-  readonly insider?: Pick<Insider, "id"> | undefined;
+  readonly localPrincipal?: Pick<LocalPrincipal, "id"> | undefined;
 }
 
 /** The rights of each link, as of the last applied slot. Undefined rights are all rights. */
@@ -31,11 +31,11 @@ export class LinkRights {
 
   /** The rights of the principal or member at the other end. */
   of(link: LinkId): Rights | undefined {
-    const { isEncrypted, transport, principals, insider } = this.#deps;
+    const { isEncrypted, transport, principals, localPrincipal } = this.#deps;
     if (!isEncrypted || link === OWN_LINK) return undefined;
     const remote = transport.remoteOf(link);
     if (remote?.kind === "principal") {
-      if (remote.id === insider?.id) return undefined;
+      if (remote.id === localPrincipal?.id) return undefined;
       // The link may be older than a rotation of the secret.
       const isKnown = principals.keysOf(remote.id)?.some((key) => equalBytes(key, remote.secret));
       return isKnown ? this.named(remote.id) : { id: remote.id, role: undefined, prefix: EMPTY_BYTES };

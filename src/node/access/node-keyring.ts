@@ -6,14 +6,7 @@ import type { KeyPair, Keyring } from "../../transport/handshake/keyring.ts";
 import type { KeyChange } from "../../wire/request-messages.ts";
 import type { Roster } from "../members/roster.ts";
 import type { KnownPrincipals } from "./known-principals.ts";
-import type { NodeKeys } from "./node-keys.ts";
-
-/** The principal by which other parts of this process use the node. It may do everything. */
-export interface Insider {
-  readonly id: string;
-  /** 32 bytes that never leave the process. */
-  readonly verifier: Uint8Array;
-}
+import type { LocalPrincipal, NodeKeys } from "./node-keys.ts";
 
 export interface NodeKeyringDeps {
   /** The keys at the start. */
@@ -23,7 +16,7 @@ export interface NodeKeyringDeps {
   readonly crypto: Pick<Crypto, "keyPair">;
   readonly random: Pick<Random, "bytes">;
   readonly principals: KnownPrincipals;
-  readonly insider?: Insider | undefined;
+  readonly localPrincipal?: LocalPrincipal | undefined;
   readonly self: NodeId;
   readonly clusterId?: Uint8Array;
   /** Has the key by which the other members know this node. */
@@ -75,8 +68,8 @@ export class NodeKeyring implements Keyring {
   }
 
   principalKeys(id: string): readonly Uint8Array[] | undefined {
-    const { insider, principals } = this.#deps;
-    return insider?.id === id ? [insider.verifier] : principals.keysOf(id);
+    const { localPrincipal, principals } = this.#deps;
+    return localPrincipal?.id === id ? [localPrincipal.verifier] : principals.keysOf(id);
   }
 }
 

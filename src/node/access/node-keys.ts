@@ -18,3 +18,10 @@ export interface NodeKeys {
    */
   readonly memberKeys?: ReadonlyMap<NodeId, Uint8Array> | undefined;
 }
+
+/** The principal by which other parts of this process use the node. It may do everything. */
+export interface LocalPrincipal {
+  readonly id: string;
+  /** 32 bytes that never leave the process. */
+  readonly verifier: Uint8Array;
+}

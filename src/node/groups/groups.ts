@@ -15,7 +15,7 @@ import type { GroupStatus } from "../../wire/status-messages.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import type { Group, SharedParts } from "../group.ts";
 import { OWN_LINK } from "../replies.ts";
-import { OwnRequests } from "../requests/encoded-command.ts";
+import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import { RESTING_HEARTBEAT_MS } from "./home-rest.ts";
 import { HostedGroup } from "./hosted-group.ts";
 
@@ -119,7 +119,7 @@ export class Groups {
 
   /** This node, and the members that have a link to it. */
   get alive(): readonly NodeId[] {
-    return [this.#shared.node.storage.identity.node, ...this.home.mail.linked];
+    return [this.#shared.node.storage.identity.node, ...this.home.peerSender.linked];
   }
 
   /** This node, and the members that have answered recent heartbeats. Meaningful only at home's leader. */

@@ -66,7 +66,7 @@ export class HostedGroup {
 
   /** Wakes the group at all of its members, and keeps it awake for a while. */
   wake(): void {
-    if (this.isResting) this.group.mail.sendWake();
+    if (this.isResting) this.group.peerSender.sendWake();
     this.#wakeHere();
   }
 
@@ -86,17 +86,17 @@ export class HostedGroup {
       return this.group.consensus.clock.pause();
     // This member is behind, and needs the leader.
     this.#wakeHere();
-    this.group.mail.sendWake();
+    this.group.peerSender.sendWake();
   }
 
   /** A tick while the group is awake. */
   tick(nowMs: number): void {
     const { group } = this;
     const { view } = group.consensus;
-    group.mail.withdraw(view);
+    group.peerSender.withdraw(view);
     // No heartbeat follows the rest message, or it would wake the others again.
     if (view.serving && nowMs - this.#activeMs >= QUIET_MS && this.group.isSettled) {
-      group.mail.sendRest(view.ballot, view.chosen);
+      group.peerSender.sendRest(view.ballot, view.chosen);
       return this.group.consensus.clock.pause();
     }
     group.tick();

@@ -18,8 +18,8 @@ import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { LINEARIZABLE } from "../../wire/request-messages.ts";
 import type { SharedParts } from "../group.ts";
-import { OwnRequests } from "../requests/encoded-command.ts";
 import type { Router } from "../requests/router.ts";
+import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import type { Groups } from "./groups.ts";
 
 /** The first time-out of a request. It is short because clients may wait for the move, and doubles for slow paths. */

@@ -9,7 +9,7 @@ const BUSY_MS = TICK_MS / 2;
 const HELD_BYTES_MAX = 128 * 1024;
 
 /** A message with its encoding. */
-export interface Letter {
+export interface EncodedMessage {
   readonly message: Message;
   readonly payload: Uint8Array;
 }
@@ -19,10 +19,10 @@ class Follower {
   isSpareForWrites = false;
   /** Whether its last answer to a heartbeat came after those of a quorum. */
   isSpareForReads = false;
-  readonly accepts: Letter[] = [];
+  readonly accepts: EncodedMessage[] = [];
   acceptBytes = 0;
   /** Only the last one is kept, because it says all that earlier ones do. */
-  heartbeat: Letter | undefined;
+  heartbeat: EncodedMessage | undefined;
   busyUntilMs = Number.NEGATIVE_INFINITY;
 }
 
@@ -33,31 +33,31 @@ class Follower {
  */
 export class SpareFollowers {
   readonly #roster: Pick<Roster, "members">;
-  readonly #post: (to: NodeId, letter: Letter) => void;
+  readonly #post: (to: NodeId, encoded: EncodedMessage) => void;
   readonly #followers = new Map<NodeId, Follower>();
   /** The last heartbeat round, and the number of voters that have answered it. */
   #round = 0;
   #answers = 0;
 
-  constructor(roster: Pick<Roster, "members">, post: (to: NodeId, letter: Letter) => void) {
+  constructor(roster: Pick<Roster, "members">, post: (to: NodeId, encoded: EncodedMessage) => void) {
     this.#roster = roster;
     this.#post = post;
   }
 
-  /** Holds the letter, or posts it behind those that were held. */
-  send(to: NodeId, letter: Letter, nowMs: number): void {
-    if (letter.message.kind === "heartbeat") {
-      this.#round = letter.message.round;
+  /** Holds the encoded, or posts it behind those that were held. */
+  send(to: NodeId, encoded: EncodedMessage, nowMs: number): void {
+    if (encoded.message.kind === "heartbeat") {
+      this.#round = encoded.message.round;
       this.#answers = 0;
     }
     const follower = this.#followers.get(to);
     if (follower !== undefined) {
       const isBusy = nowMs < follower.busyUntilMs;
       follower.busyUntilMs = nowMs + BUSY_MS;
-      if (isBusy && hold(follower, letter)) return;
+      if (isBusy && hold(follower, encoded)) return;
       this.#release(to, follower);
     }
-    this.#post(to, letter);
+    this.#post(to, encoded);
   }
 
   /** Notes whether the quorum needed this message. `chosen` is the watermark before the protocol gets it. */
@@ -93,23 +93,23 @@ export class SpareFollowers {
   }
 
   #release(to: NodeId, follower: Follower): void {
-    if (follower.acceptBytes > 0) for (const letter of follower.accepts.splice(0)) this.#post(to, letter);
+    if (follower.acceptBytes > 0) for (const encoded of follower.accepts.splice(0)) this.#post(to, encoded);
     if (follower.heartbeat !== undefined) this.#post(to, follower.heartbeat);
     follower.acceptBytes = 0;
     follower.heartbeat = undefined;
   }
 }
 
-/** False when the letter must leave now. */
-function hold(follower: Follower, letter: Letter): boolean {
-  const { message, payload } = letter;
+/** False when the encoded must leave now. */
+function hold(follower: Follower, encoded: EncodedMessage): boolean {
+  const { message, payload } = encoded;
   if (message.kind === "heartbeat" && follower.isSpareForReads) {
-    follower.heartbeat = letter;
+    follower.heartbeat = encoded;
     return true;
   }
   const bytes = follower.acceptBytes + payload.length;
   if (message.kind !== "accept" || !follower.isSpareForWrites || bytes > HELD_BYTES_MAX) return false;
-  follower.accepts.push(letter);
+  follower.accepts.push(encoded);
   follower.acceptBytes = bytes;
   return true;
 }

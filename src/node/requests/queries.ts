@@ -10,12 +10,12 @@ import type { Consensus } from "../consensus.ts";
 import type { Space } from "../health/space.ts";
 import type { Origin, Replies } from "../replies.ts";
 import type { State } from "../state/state.ts";
-import { PastReads } from "./past-reads.ts";
-import { invalidReadReason } from "./read-answer.ts";
-import { Reads } from "./reads.ts";
-import { readRefusal, watchEnd } from "./shard-reads.ts";
-import type { ReadRequest } from "./waiting-reads.ts";
-import { Watches } from "./watches.ts";
+import { PastReads } from "./reads/past-reads.ts";
+import { invalidReadReason } from "./reads/read-answer.ts";
+import { Reads } from "./reads/reads.ts";
+import { readRefusal, watchEnd } from "./reads/shard-reads.ts";
+import type { ReadRequest } from "./reads/waiting-reads.ts";
+import { Watches } from "./watches/watches.ts";
 
 export interface QueriesDeps {
   readonly clock: Clock;

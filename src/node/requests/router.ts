@@ -17,11 +17,11 @@ import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
 import type { Counters } from "../health/counters.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import { type Origin, OWN_LINK } from "../replies.ts";
-import { type EncodedCommand, encodedCommand } from "./encoded-command.ts";
 import { Forwards, type MutateRequest } from "./forwards.ts";
-import { OperatorRequests, type OperatorRequestsDeps } from "./operator-requests.ts";
+import { OperatorRequests, type OperatorRequestsDeps } from "./operator/operator-requests.ts";
+import { ReadVotes } from "./reads/read-votes.ts";
 import type { Relay } from "./relay.ts";
-import { Standings } from "./standings.ts";
+import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
 
 export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
   readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
@@ -45,7 +45,7 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 export class Router {
   readonly #deps: RouterDeps;
   readonly #forwards: Forwards;
-  readonly #standings: Standings;
+  readonly #readVotes: ReadVotes;
   readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
@@ -55,7 +55,7 @@ export class Router {
     const { consensus, replies } = groups.home;
     this.#deps = deps;
     this.#forwards = new Forwards({ clock, transport, peers, consensus, replies });
-    this.#standings = new Standings(deps.identity.node, consensus);
+    this.#readVotes = new ReadVotes(deps.identity.node, consensus);
   }
 
   arrivalAt(link: LinkId): Arrival {
@@ -147,8 +147,8 @@ export class Router {
   ): ReplyBody {
     // A standing says that this node has promised nothing higher, which an old copy cannot know.
     const isGiven = wantsVote && this.#deps.members.vouching.mayVote;
-    const standing = isGiven && this.#standings.askedAt(link, this.#deps.clock.nowMs());
-    if (standing) return { kind: "pong", vote: standing };
+    const vote = isGiven && this.#readVotes.askedAt(link, this.#deps.clock.nowMs());
+    if (vote) return { kind: "pong", vote };
     return rights?.prefix.length ? { kind: "pong", prefix: rights.prefix } : { kind: "pong" };
   }
 

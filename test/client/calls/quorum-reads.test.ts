@@ -14,7 +14,7 @@ import { Client } from "../../../src/client/client.ts";
 import type { ClientOptions } from "../../../src/client/options.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
 import { CALM } from "../../../src/lab/world/simulated-network.ts";
-import { PLACE_MS, READERS_MAX } from "../../../src/node/requests/standings.ts";
+import { PLACE_MS, READERS_MAX } from "../../../src/node/requests/reads/read-votes.ts";
 import type { ReadVote, Reply } from "../../../src/wire/reply-messages.ts";
 import { bal } from "../../contract/storage-fixture.ts";
 import { virtualCluster } from "../../node/virtual-cluster.ts";

@@ -14,7 +14,7 @@ import { firstCursor, PAGE_ROWS_MAX } from "../../../src/kv/shards/page.ts";
 import { PageMaker } from "../../../src/kv/shards/page-maker.ts";
 import { equalData } from "../../../src/lab/oracles/equal-data.ts";
 import { LoneReplica } from "../../../src/lab/shards/lone-replica.ts";
-import { encodedCommand } from "../../../src/node/requests/encoded-command.ts";
+import { encodedCommand } from "../../../src/node/requests/writes/encoded-command.ts";
 import { stateOperation } from "../../../src/storage/format/state-operation.ts";
 import { code } from "../test-bench.ts";
 import { batch, del, put, putAll, text } from "../test-state.ts";

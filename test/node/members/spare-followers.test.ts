@@ -14,11 +14,11 @@ function leader(members = 3) {
   const taken = () => posted.splice(0).join(" ");
   return {
     send(kind: Message["kind"], number: number, nowMs = 0, bytes = 1) {
-      const letter = {
+      const encoded = {
         message: { kind, round: number } as Message,
         payload: new Uint8Array(bytes).fill(number),
       };
-      for (let id = 2; id <= members; id++) spare.send(nodeId(id), letter, nowMs);
+      for (let id = 2; id <= members; id++) spare.send(nodeId(id), encoded, nowMs);
       return taken();
     },
     release() {

@@ -10,8 +10,8 @@ import type { Group } from "../../../src/node/group.ts";
 import { Counters } from "../../../src/node/health/counters.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
 import { Replies } from "../../../src/node/replies.ts";
-import type { EncodedCommand } from "../../../src/node/requests/encoded-command.ts";
 import { Router } from "../../../src/node/requests/router.ts";
+import type { EncodedCommand } from "../../../src/node/requests/writes/encoded-command.ts";
 import type { Remote } from "../../../src/transport/handshake/keyring.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import { decodeReply, decodeRequest, encodeRequest } from "../../../src/wire/client-codec.ts";
@@ -127,7 +127,7 @@ class Bench {
         get: (id) => this.principals.get(id),
         keysOf: (id) => (this.principals.has(id) ? [VERIFIER] : []),
       },
-      insider: { id: ".http" },
+      localPrincipal: { id: ".http" },
     });
     const { rights } = this;
     this.router = new Router({

@@ -6,7 +6,7 @@ import { type Errand, MoveProgress, type MoveStage } from "../../../kv/shards/mo
 import { MOVE_STEP, type MoveStep } from "../../../kv/shards/move-step.ts";
 import { MOVE_PART } from "../../../kv/shards/owned-shards.ts";
 import { PageMaker } from "../../../kv/shards/page-maker.ts";
-import { encodedCommand } from "../../../node/requests/encoded-command.ts";
+import { encodedCommand } from "../../../node/requests/writes/encoded-command.ts";
 import type { GroupState } from "./group-states.ts";
 
 /** The map as a mover sees it. */

@@ -7,7 +7,7 @@ import { textBytes } from "../../../kv/key-text.ts";
 import type { Move } from "../../../kv/shards/map.ts";
 import { firstCursor } from "../../../kv/shards/page.ts";
 import { shardBit, shardOf } from "../../../kv/shards/shard.ts";
-import { encodedCommand } from "../../../node/requests/encoded-command.ts";
+import { encodedCommand } from "../../../node/requests/writes/encoded-command.ts";
 import { stepCommand } from "./mover-states.ts";
 
 /** The bounds of one search of a move. */

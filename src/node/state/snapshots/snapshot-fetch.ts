@@ -6,7 +6,7 @@ import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "../../
 import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { Consensus } from "../../consensus.ts";
 import type { Space } from "../../health/space.ts";
-import type { Mail } from "../../members/mail.ts";
+import type { PeerSender } from "../../members/peer-sender.ts";
 
 /** A member that has not answered the question for a snapshot after this long is passed over. */
 const ANSWER_MS = 1000;
@@ -47,7 +47,7 @@ export type FetchNotice =
 export interface SnapshotFetchDeps {
   readonly notices: { add(notice: FetchNotice): void };
   readonly snapshots: SnapshotStorage;
-  readonly mail: Pick<Mail, "sendSnapshot" | "linked">;
+  readonly peerSender: Pick<PeerSender, "sendSnapshot" | "linked">;
   readonly space: Pick<Space, "hasRoomFor">;
   readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
 }
@@ -207,7 +207,7 @@ export class SnapshotFetch {
     } else if (++state.wrong >= WRONG_CHUNKS_MAX) {
       state.receiver.abandon();
       this.#askNext(nowMs);
-    } else this.#deps.mail.sendSnapshot(from, { kind: "chunk-ask", hash, index });
+    } else this.#deps.peerSender.sendSnapshot(from, { kind: "chunk-ask", hash, index });
   }
 
   /** The state that was ready is in use now. */
@@ -275,9 +275,9 @@ export class SnapshotFetch {
 
   /** The members that can be asked. The leader has the most to do and comes last. */
   #sources(): readonly NodeId[] {
-    const { mail, consensus } = this.#deps;
+    const { peerSender, consensus } = this.#deps;
     const { leader } = consensus.view;
-    const { linked } = mail;
+    const { linked } = peerSender;
     const others = linked.filter((node) => node !== leader);
     return others.length === linked.length ? others : [...others, leader];
   }
@@ -293,7 +293,7 @@ export class SnapshotFetch {
 
   #sendAsk(to: NodeId, hash: Uint8Array | undefined): void {
     if (this.#least !== undefined)
-      this.#deps.mail.sendSnapshot(to, { kind: "snapshot-ask", least: this.#least, hash });
+      this.#deps.peerSender.sendSnapshot(to, { kind: "snapshot-ask", least: this.#least, hash });
   }
 
   #askChunks(state: Receiving, nowMs: number): void {
@@ -313,7 +313,7 @@ export class SnapshotFetch {
       const startMs = Math.max(state.askMs, nowMs - TICKS_BEHIND_MS);
       state.askMs = startMs + (bytes / chunks / SNAPSHOT_BYTES_PER_SECOND) * 1000;
       state.underWay.set(index, "asked");
-      this.#deps.mail.sendSnapshot(state.source, { kind: "chunk-ask", hash, index });
+      this.#deps.peerSender.sendSnapshot(state.source, { kind: "chunk-ask", hash, index });
     }
     this.#buildIfWhole(state);
   }

@@ -2,14 +2,8 @@ import type { Slot } from "../../../base/ids.ts";
 import { SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
 import type { SnapshotStorage } from "../../../storage/snapshot.ts";
 import type { Space } from "../../health/space.ts";
+import type { SnapshotPeriod } from "../../node-deps.ts";
 import type { State } from "../state.ts";
-
-/** How much is applied before a snapshot is replaced: until either is reached. */
-export interface SnapshotPeriod {
-  readonly slots: number;
-  /** Bytes of the values that were applied. */
-  readonly bytes: number;
-}
 
 export const SNAPSHOT_PERIOD: SnapshotPeriod = {
   slots: SNAPSHOT_PERIOD_SLOTS,

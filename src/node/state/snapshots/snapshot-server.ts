@@ -3,7 +3,7 @@ import type { NodeId, Slot } from "../../../base/ids.ts";
 import type { SnapshotStorage } from "../../../storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { Consensus } from "../../consensus.ts";
-import type { Mail } from "../../members/mail.ts";
+import type { PeerSender } from "../../members/peer-sender.ts";
 import type { State } from "../state.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
 
@@ -17,7 +17,7 @@ export interface SnapshotServerDeps {
   readonly maker: Pick<SnapshotMaker, "want">;
   readonly state: Pick<State, "durable">;
   readonly consensus: { readonly view: Pick<Consensus["view"], "firstKept" | "chosen" | "needed"> };
-  readonly mail: Pick<Mail, "sendSnapshot">;
+  readonly peerSender: Pick<PeerSender, "sendSnapshot">;
 }
 
 /** A member's claim on the snapshot and the log. */
@@ -39,33 +39,33 @@ export class SnapshotServer {
   }
 
   onAsk(from: NodeId, ask: Extract<SnapshotMessage, { kind: "snapshot-ask" }>, nowMs: number): void {
-    const { snapshots, maker, state, consensus, mail } = this.#deps;
+    const { snapshots, maker, state, consensus, peerSender } = this.#deps;
     const { latest } = snapshots;
     const { firstKept, chosen, needed } = consensus.view;
     const least = ask.least > firstKept ? ask.least : firstKept;
     const isSame = ask.hash === undefined || (latest !== undefined && equalBytes(latest.hash, ask.hash));
     if (latest !== undefined && isSame && latest.watermark >= least) {
       this.#pins.set(from, { from: latest.watermark, askedMs: nowMs, isOffered: true });
-      mail.sendSnapshot(from, { kind: "snapshot-offer", answer: "offered", manifest: latest.encoded });
+      peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "offered", manifest: latest.encoded });
       // A node that needs one itself has no state from which to make one that helps.
     } else if (ask.hash !== undefined || chosen < ask.least || needed !== undefined) {
-      mail.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
+      peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "none" });
     } else {
       // The snapshot that is made will reach at least as far as the state does now.
       this.#pins.set(from, { from: state.durable, askedMs: nowMs, isOffered: false });
       maker.want(least);
-      mail.sendSnapshot(from, { kind: "snapshot-offer", answer: "making" });
+      peerSender.sendSnapshot(from, { kind: "snapshot-offer", answer: "making" });
     }
   }
 
   onChunkAsk(from: NodeId, ask: Extract<SnapshotMessage, { kind: "chunk-ask" }>, nowMs: number): void {
-    const { snapshots, mail } = this.#deps;
+    const { snapshots, peerSender } = this.#deps;
     const { hash, index } = ask;
     const { latest } = snapshots;
     const isThere = latest !== undefined && equalBytes(latest.hash, hash) && index < latest.chunks;
     if (isThere) this.#pins.set(from, { from: latest.watermark, askedMs: nowMs, isOffered: true });
     const content = isThere ? snapshots.readChunk(index) : undefined;
-    mail.sendSnapshot(from, { kind: "chunk", hash, index, content });
+    peerSender.sendSnapshot(from, { kind: "chunk", hash, index, content });
   }
 
   /** Whether a member is fetching the snapshot, which must not be replaced meanwhile. */

@@ -5,10 +5,11 @@ import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
 import type { Consensus } from "../../consensus.ts";
 import type { Alarms } from "../../health/alarms.ts";
 import type { Space } from "../../health/space.ts";
-import type { Mail } from "../../members/mail.ts";
+import type { PeerSender } from "../../members/peer-sender.ts";
+import type { SnapshotPeriod } from "../../node-deps.ts";
 import type { State } from "../state.ts";
 import { type ReadyState, SnapshotFetch, type SnapshotFetchDeps } from "./snapshot-fetch.ts";
-import { SnapshotMaker, type SnapshotPeriod } from "./snapshot-maker.ts";
+import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
 
@@ -18,7 +19,7 @@ export interface SnapshotsDeps extends Pick<SnapshotFetchDeps, "notices"> {
   readonly period: SnapshotPeriod;
   readonly consensus: Consensus;
   readonly state: State;
-  readonly mail: Mail;
+  readonly peerSender: PeerSender;
   readonly alarms: Pick<Alarms, "raise" | "clear">;
   readonly space: Pick<Space, "hasRoomFor" | "isLogShort" | "isLogInTheWay">;
 }
@@ -37,11 +38,11 @@ export class Snapshots {
   #isRefetching = false;
 
   constructor(deps: SnapshotsDeps) {
-    const { snapshots, period, consensus, state, mail, space } = deps;
+    const { snapshots, period, consensus, state, peerSender, space } = deps;
     const maker = new SnapshotMaker({ snapshots, state, space }, period);
     this.#deps = deps;
     this.#maker = maker;
-    this.#server = new SnapshotServer({ snapshots, maker, state, consensus, mail });
+    this.#server = new SnapshotServer({ snapshots, maker, state, consensus, peerSender });
     this.savers = new SnapshotSavers({ snapshots, maker, state, consensus });
     this.#fetch = new SnapshotFetch(deps);
   }

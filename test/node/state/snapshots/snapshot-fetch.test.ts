@@ -24,7 +24,7 @@ class Bench {
     this.fetch = new SnapshotFetch({
       notices: { add: (notice) => this.notices.push(notice) },
       snapshots,
-      mail: { linked: sources, sendSnapshot: (to, message) => this.sent.push({ to, message }) },
+      peerSender: { linked: sources, sendSnapshot: (to, message) => this.sent.push({ to, message }) },
       consensus: { view: { leader: NOBODY } },
       space: { hasRoomFor: (bytes) => bytes <= this.roomBytes },
     });

@@ -1,6 +1,7 @@
 import t from "tap";
 import type { Slot } from "../../../../src/base/ids.ts";
-import { SnapshotMaker, type SnapshotPeriod } from "../../../../src/node/state/snapshots/snapshot-maker.ts";
+import type { SnapshotPeriod } from "../../../../src/node/node-deps.ts";
+import { SnapshotMaker } from "../../../../src/node/state/snapshots/snapshot-maker.ts";
 import { FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;

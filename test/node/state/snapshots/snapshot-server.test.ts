@@ -16,7 +16,7 @@ function setUp(firstKept: number, needed?: Slot) {
     maker: { want: (least) => wanted.push(least) },
     state: { durable: at(90) },
     consensus: { view: { firstKept: at(firstKept), chosen: at(100), needed } },
-    mail: { sendSnapshot: (_, message) => sent.push(message) },
+    peerSender: { sendSnapshot: (_, message) => sent.push(message) },
   });
   const ask = (least: number, nowMs = 0, hash?: Uint8Array): SnapshotMessage | undefined => {
     server.onAsk(N2, { kind: "snapshot-ask", least: at(least), hash }, nowMs);

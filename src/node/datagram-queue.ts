@@ -1,0 +1,107 @@
+import type { Address, DatagramHandler, Timers } from "../base/seams.ts";
+import { Fifo } from "../transport/fifo.ts";
+
+/** Node reads at most this many datagrams in one pass of its event loop. After a full pass, more are probably waiting. */
+export const PASS_DATAGRAMS = 32;
+
+/** What may wait: a packet on a client's link, and a client's hello, which costs as much as dozens of packets. */
+export type Deferrable = "packet" | "hello";
+
+/** The datagrams that are served in a pass that has emptied the socket, and the most that may wait. */
+export const SHARES = {
+  packet: { served: 64, waitingMax: 8192, bytesMax: 8 * 1024 * 1024 },
+  // A long queue of hellos would be answered after their senders have given up.
+  hello: { served: 2, waitingMax: 256, bytesMax: Number.POSITIVE_INFINITY },
+} as const satisfies Record<Deferrable, unknown>;
+
+/** A full pass serves only this part of the shares, so that reading catches up. */
+export const FULL_PASS_PART = 1 / 8;
+
+export interface IntakeDeps {
+  readonly timers: Pick<Timers, "soon">;
+  /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
+  readonly kindOf: (datagram: Uint8Array) => Deferrable | undefined;
+  readonly handle: DatagramHandler;
+  readonly onDropped: (kind: Deferrable) => void;
+}
+
+/**
+ * Keeps a crowd of clients from holding up the members. All share one socket, where a heartbeat would wait until everything
+ * before it is handled. So while the socket has a backlog, the datagrams of clients are only read, and wait here.
+ */
+export class DatagramQueue {
+  readonly #deps: IntakeDeps;
+  readonly #queues = { packet: new Queue(SHARES.packet), hello: new Queue(SHARES.hello) };
+  /** The datagrams read since `#onPassEnded` last ran. To save callbacks, it runs only after PASS_DATAGRAMS or while any wait. */
+  #read = 0;
+  #isWatching = false;
+  #isCongested = false;
+
+  constructor(deps: IntakeDeps) {
+    this.#deps = deps;
+  }
+
+  take(datagram: Uint8Array, from: Address): void {
+    const { kindOf, handle, onDropped } = this.#deps;
+    const kind = kindOf(datagram);
+    // Even the hellos of one pass could take longer than a heartbeat may wait.
+    const waits = kind === "hello" || (kind === "packet" && this.#isCongested);
+    if (++this.#read === PASS_DATAGRAMS || waits) this.#watch();
+    if (!waits) handle(datagram, from);
+    else if (!this.#queues[kind].add(datagram, from)) onDropped(kind);
+  }
+
+  #watch(): void {
+    if (this.#isWatching) return;
+    this.#isWatching = true;
+    this.#deps.timers.soon(this.#onPassEnded);
+  }
+
+  readonly #onPassEnded = (): void => {
+    const { packet, hello } = this.#queues;
+    const isFull = this.#read >= PASS_DATAGRAMS;
+    this.#read = 0;
+    packet.serve(isFull ? FULL_PASS_PART : 1, this.#deps.handle);
+    hello.serve(isFull ? FULL_PASS_PART : 1, this.#deps.handle);
+    this.#isCongested = isFull || !packet.isEmpty || !hello.isEmpty;
+    this.#isWatching = false;
+    if (this.#isCongested) this.#watch();
+  };
+}
+
+/** The waiting datagrams of one kind. */
+class Queue {
+  readonly #share: (typeof SHARES)[Deferrable];
+  readonly #waiting = new Fifo<{ readonly datagram: Uint8Array; readonly from: Address }>();
+  #bytes = 0;
+  /** The fraction of a datagram that earlier passes have left over. */
+  #credit = 0;
+
+  constructor(share: (typeof SHARES)[Deferrable]) {
+    this.#share = share;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0;
+  }
+
+  /** False when there is no room. */
+  add(datagram: Uint8Array, from: Address): boolean {
+    const { waitingMax, bytesMax } = this.#share;
+    if (this.#waiting.length >= waitingMax || this.#bytes >= bytesMax) return false;
+    this.#waiting.push({ datagram, from });
+    this.#bytes += datagram.length;
+    return true;
+  }
+
+  serve(part: number, handle: DatagramHandler): void {
+    const credit = this.#credit + part * this.#share.served;
+    this.#credit = credit % 1;
+    for (let left = Math.floor(credit); left > 0; left--) {
+      const next = this.#waiting.shift();
+      if (next === undefined) return;
+      this.#bytes -= next.datagram.length;
+      handle(next.datagram, next.from);
+    }
+  }
+}

@@ -1,0 +1,189 @@
+import { failure } from "../../../base/errors.ts";
+import { GROUP_ZERO, type Slot, slot } from "../../../base/ids.ts";
+import type { Clock } from "../../../base/seams.ts";
+import type { Identity, Storage } from "../../../storage/storage.ts";
+import type { TransportService } from "../../../transport/service.ts";
+import type { KeyChange, Request } from "../../../wire/request-messages.ts";
+import type { LinkRights } from "../../access/link-rights.ts";
+import type { NodeKeyring } from "../../access/node-keyring.ts";
+import type { Group } from "../../group.ts";
+import type { Groups } from "../../groups/groups.ts";
+import type { Status } from "../../health/status.ts";
+import type { PeerLinks } from "../../members/peer-links.ts";
+import type { Roster } from "../../members/roster.ts";
+import type { NodeRecorder } from "../../node-recorder.ts";
+import type { Origin } from "../../replies.ts";
+import { HandOvers } from "./hand-overs.ts";
+import { logPage } from "./log-page.ts";
+import { MemberChanges } from "./member-changes.ts";
+
+/** Packets that are sent to each member to measure the paths. */
+const MEASURING_PACKETS = 32;
+
+type DataKind =
+  | "mutate"
+  | "get"
+  | "range"
+  | "principals"
+  | "history"
+  | "leases"
+  | "watch"
+  | "map"
+  | "copy-page"
+  | "cancel"
+  | "ping";
+
+/** Administrative requests. */
+export type OperatorRequest = Exclude<Request, { kind: DataKind }>;
+
+export interface OperatorRequestsDeps {
+  readonly identity: Identity;
+  /** The name of this node. */
+  readonly name: string;
+  readonly clock: Clock;
+  readonly transport: Pick<TransportService, "measure">;
+  readonly roster: Roster;
+  readonly peers: Pick<PeerLinks, "linkTo">;
+  readonly rights: LinkRights;
+  readonly group: Group;
+  readonly groups: Pick<Groups, "map" | "answering">;
+  readonly storage: Pick<Storage, "logReader">;
+  readonly status: Pick<Status, "measured">;
+  /** Absent, the node's links are plain. */
+  readonly keyring: NodeKeyring | undefined;
+  readonly recorder?: NodeRecorder | undefined;
+}
+
+/** Answers the requests of operators. */
+export class OperatorRequests {
+  readonly #deps: OperatorRequestsDeps;
+  readonly #handOvers: HandOvers;
+  readonly #memberChanges: MemberChanges;
+
+  constructor(deps: OperatorRequestsDeps) {
+    const { identity, name, clock, roster, group, groups, rights, keyring } = deps;
+    const { replies } = group;
+    this.#deps = deps;
+    this.#handOvers = new HandOvers({ name, clock, roster, group, replies });
+    this.#memberChanges = new MemberChanges({
+      identity,
+      clock,
+      roster,
+      groups,
+      group,
+      replies,
+      rights,
+      keyring,
+    });
+  }
+
+  begin(origin: Origin, request: OperatorRequest): void {
+    const { group, status, storage } = this.#deps;
+    const { writes, consensus, replies } = group;
+    if (group.id !== GROUP_ZERO && (request.kind === "members" || request.kind === "change-members"))
+      return this.#refuse(origin, "only home changes its members; see kvadm group members");
+    switch (request.kind) {
+      case "status":
+        return replies.answer(origin, { kind: "status", status: status.measured(group) });
+      case "members":
+        return this.#memberChanges.tell(origin);
+      case "change-members":
+        return this.#memberChanges.ask(origin, request);
+      case "hand-over":
+        return this.#handOvers.begin(origin, request);
+      case "stand":
+        return this.#handOvers.stand(origin, request.timeoutMs);
+      case "measure":
+        return this.#measurePaths(origin);
+      case "shorten-log":
+        return this.#shortenLog(origin, request.keep);
+      case "age":
+        return replies.answer(origin, { kind: "age", last: writes.lastRevisionAt(request.ageMs) });
+      case "log":
+        return replies.answer(origin, {
+          kind: "log",
+          ...logPage(storage.logReader(group.id), consensus.view, request),
+        });
+      case "refetch":
+        if (group.snapshots.refetch()) return replies.answer(origin, { kind: "pong" });
+        return this.#refuse(origin, "this node is not fenced");
+      case "change-keys":
+        return this.#changeKeys(origin, request.change);
+      case "state-hash":
+        if (request.scrub) group.state.scrub?.hurry();
+        return this.#tellHash(origin, request.at);
+      case "recording":
+        return this.#serveRecording(origin, request.page);
+      case "snapshot":
+      case "chunk":
+        return this.#serveSnapshot(origin, request);
+    }
+  }
+
+  /** Whether an operator waits for another leader. */
+  get isWaiting(): boolean {
+    return this.#handOvers.isWaiting;
+  }
+
+  /** Answers the requests whose change is made, or whose time is up. */
+  tick(): void {
+    this.#handOvers.tick();
+    this.#memberChanges.tick();
+  }
+
+  #measurePaths(origin: Origin): void {
+    const { roster, peers, transport, group } = this.#deps;
+    for (const { id } of roster.members) {
+      const link = peers.linkTo(id);
+      if (link !== undefined) transport.measure(link, MEASURING_PACKETS);
+    }
+    group.replies.answer(origin, { kind: "pong" });
+  }
+
+  #shortenLog(origin: Origin, keep: number): void {
+    const { group } = this.#deps;
+    const { chosen, firstKept } = group.consensus.view;
+    group.step({ kind: "shorten-log", keep });
+    group.snapshots.onShortening();
+    group.replies.answer(origin, { kind: "shortening", below: slot(Math.max(firstKept, chosen - keep)) });
+  }
+
+  #changeKeys(origin: Origin, change: KeyChange): void {
+    const { keyring, group } = this.#deps;
+    if (keyring === undefined)
+      return this.#refuse(origin, "this node has no keys to rotate: its links are plain");
+    try {
+      group.replies.answer(origin, { kind: "keys-changed", publicKey: keyring.change(change) });
+    } catch (error) {
+      // Only the errors of system calls name one. All others are faults of kvd.
+      if (!(error instanceof Error && "syscall" in error)) throw error;
+      const message = `this node cannot save its keys, and keeps the old ones: ${error.message}`;
+      this.#refuse(origin, `${message}; check its data directory, then run the command again`);
+    }
+  }
+
+  #tellHash(origin: Origin, at: Slot): void {
+    const { replies, state } = this.#deps.group;
+    const { hashes } = state;
+    const { watermark } = hashes;
+    const asked = at === 0 ? watermark : at;
+    const scrub = state.scrub?.isHurrying === true && { isScrubbing: true as const };
+    replies.answer(origin, { kind: "state-hash", watermark, at: asked, state: hashes.at(asked), ...scrub });
+  }
+
+  #serveSnapshot(origin: Origin, request: Extract<Request, { kind: "snapshot" | "chunk" }>): void {
+    const { clock, group } = this.#deps;
+    const moment = { nowMs: clock.nowMs(), timeMs: group.time.timeMs };
+    group.replies.answer(origin, group.snapshots.savers.answer(origin.link, request, moment));
+  }
+
+  #serveRecording(origin: Origin, page: number): void {
+    const { recorder, group } = this.#deps;
+    if (recorder === undefined) return this.#refuse(origin, "its recorder is turned off");
+    group.replies.answer(origin, { kind: "chunk", content: recorder.page(page) });
+  }
+
+  #refuse(origin: Origin, message: string): void {
+    this.#deps.group.replies.refuse(origin, failure("bad_request", "not_applied", message));
+  }
+}

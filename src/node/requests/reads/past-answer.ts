@@ -1,0 +1,139 @@
+import { unreachable } from "../../../base/assert.ts";
+import { compacted, type Failure, failure } from "../../../base/errors.ts";
+import {
+  EVENTS_PAGE_BYTES_MAX,
+  EVENTS_PAGE_MAX,
+  RANGE_PAGE_BYTES_MAX,
+  RANGE_PAGE_KEYS_MAX,
+} from "../../../base/limits.ts";
+import { badRequest } from "../../../kv/arguments/invalid-key-reason.ts";
+import type { ChangeRecord, EventReader } from "../../../kv/history/change-record.ts";
+import { PastChanges } from "../../../kv/history/past-changes.ts";
+import { type KnownKeys, PastRange } from "../../../kv/history/past-range.ts";
+import { PastRecord, type PastSource } from "../../../kv/history/past-record.ts";
+import type { WorkBudget } from "../../../kv/history/work-budget.ts";
+import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
+import type { Consistency } from "../../../wire/request-messages.ts";
+import { eventBytes } from "../watches/watch-page.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+/** The answer to a read of the past, found over several turns: the past does not change meanwhile. */
+export interface PastAnswer {
+  /** The answer; undefined when the budget was spent before it was found. */
+  run(budget: WorkBudget): ReplyBody | undefined;
+}
+
+/** The rows from which reads of the past are answered. */
+export type PastAnswerSource = PastSource<KnownKeys>;
+
+type GetRequest = Extract<ReadRequest, { kind: "get" }> & { readonly revision: number };
+type RangeRequest = Extract<ReadRequest, { kind: "range" }> & { readonly revision: number };
+type HistoryRequest = Extract<ReadRequest, { kind: "history" }>;
+
+export type PastRequest = GetRequest | RangeRequest | HistoryRequest;
+
+/** Whether a read asks for the past, and not for the present state. */
+export function isPast(request: ReadRequest): request is PastRequest {
+  if (request.kind === "get" || request.kind === "range") return request.revision !== undefined;
+  return request.kind === "history";
+}
+
+/** Begins to answer a read of the past. */
+export function pastAnswer(request: PastRequest, source: PastAnswerSource): PastAnswer {
+  switch (request.kind) {
+    case "get":
+      return recordAnswer(request, source);
+    case "range":
+      return rangeAnswer(request, source);
+    case "history":
+      return historyAnswer(request, source.events);
+    default:
+      return unreachable(request);
+  }
+}
+
+function recordAnswer({ key, revision, consistency }: GetRequest, source: PastAnswerSource): PastAnswer {
+  const search = new PastRecord(source, key, revision);
+  return {
+    run: (budget) => {
+      const refused = outsideReason(revision, source.events, consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = search.run(budget);
+      if (found === undefined) return undefined;
+      if (found.kind === "forgotten") return failed(compacted(revision, found.since));
+      return { kind: "record", record: found.record };
+    },
+  };
+}
+
+function rangeAnswer(request: RangeRequest, source: PastAnswerSource): PastAnswer {
+  const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
+  const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
+  const { revision, consistency } = request;
+  const search = new PastRange(source, { ...request, limit, bytesMax });
+  return {
+    run: (budget) => {
+      const refused = outsideReason(revision, source.events, consistency);
+      if (refused !== undefined) return failed(refused);
+      const found = search.run(budget);
+      if (found === undefined) return undefined;
+      if (found.kind === "forgotten") return failed(compacted(revision, found.since));
+      return { kind: "range", items: found.items, more: found.more };
+    },
+  };
+}
+
+/** A page of a key's history, newest first. */
+function historyAnswer(request: HistoryRequest, events: EventReader): PastAnswer {
+  const upTo = request.before === 0 ? events.revision : request.before - 1;
+  const search = new PastChanges(events, request.key, upTo);
+  const page = new HistoryPage(request);
+  return {
+    run: (budget) => {
+      if (upTo < events.compacted) return failed(compacted(upTo, events.compacted + 1));
+      return search.run(budget, (event) => page.offer(event)) ? page.answer() : undefined;
+    },
+  };
+}
+
+class HistoryPage {
+  readonly #limit: number;
+  readonly #bytesMax: number;
+  readonly #events: EventItem[] = [];
+  #bytes = 0;
+  #more = false;
+
+  constructor({ limit, bytesMax }: HistoryRequest) {
+    this.#limit = Math.min(limit, EVENTS_PAGE_MAX);
+    this.#bytesMax = Math.min(bytesMax, EVENTS_PAGE_BYTES_MAX);
+  }
+
+  /** Adds the next change; false when the page is full. A first change of any size fits. */
+  offer({ key, revision, record, previousRevision }: ChangeRecord): boolean {
+    this.#bytes += eventBytes(key, record);
+    const isFull = this.#events.length >= this.#limit || this.#bytes > this.#bytesMax;
+    this.#more = isFull && this.#events.length > 0;
+    if (!this.#more) this.#events.push({ key, revision, record, previousRevision, previous: undefined });
+    return !this.#more;
+  }
+
+  answer(): ReplyBody {
+    return { kind: "history", events: this.#events, more: this.#more };
+  }
+}
+
+/** Why the store at this revision cannot be read. */
+function outsideReason(revision: number, events: EventReader, consistency: Consistency): Failure | undefined {
+  if (revision > events.revision) return aheadReason(revision, events, consistency);
+  return revision <= events.compacted ? compacted(revision, events.compacted + 1) : undefined;
+}
+
+/** A replica that lags may still reach the revision. After a linearizable read no replica has it. */
+function aheadReason(revision: number, events: EventReader, { level }: Consistency): Failure {
+  const message = `revision ${revision} does not exist yet; the current revision is ${events.revision}`;
+  return level === "linearizable" ? badRequest(message) : failure("behind", "not_applied", message);
+}
+
+function failed(reason: Failure): ReplyBody {
+  return { kind: "failure", failure: reason };
+}

@@ -1,0 +1,178 @@
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import type { Failure } from "../../../base/errors.ts";
+import { LEASES_PAGE_MAX, RANGE_PAGE_BYTES_MAX, RANGE_PAGE_KEYS_MAX } from "../../../base/limits.ts";
+import { encodeShape } from "../../../base/shape.ts";
+import { formatOfVerifier } from "../../../base/verifier.ts";
+import { isWithin } from "../../../kv/access/key-access.ts";
+import { leaseOwner, mayRead, type Rights } from "../../../kv/access/rights.ts";
+import {
+  badRequest,
+  invalidIntervalReason,
+  invalidKeyReason,
+  invalidRangeReason,
+} from "../../../kv/arguments/invalid-key-reason.ts";
+import { keyText } from "../../../kv/key-text.ts";
+import type { Machine } from "../../../kv/machine.ts";
+import { readRange } from "../../../kv/read-range.ts";
+import type { Move, ShardMap } from "../../../kv/shards/map.ts";
+import { COPY_PAGE } from "../../../kv/shards/page.ts";
+import { PageMaker, type SourceState } from "../../../kv/shards/page-maker.ts";
+import { hasPrefix } from "../../../kv/shards/shard.ts";
+import type { AppliedState, Expiry } from "../../../kv/state.ts";
+import { SHARD_VIEW } from "../../../wire/clients/shard-codec.ts";
+import type { LeaseItem, PrincipalItem, ReplyBody } from "../../../wire/reply-messages.ts";
+import type { LeasesRead, ReadRequest } from "./waiting-reads.ts";
+
+/** The present state, from which reads are answered. */
+export interface ReadSource {
+  readonly state: AppliedState;
+  /** The store's revision. */
+  readonly revision: number;
+  readonly machine: SourceState["machine"] & Pick<Machine, "principals">;
+  /** Cluster time. It is read only for what expires. */
+  readonly time: { readonly timeMs: number };
+}
+
+export type PresentRequest = Exclude<ReadRequest, { kind: "history" }>;
+
+/** Why a read is invalid, whatever the store holds. */
+export function invalidReadReason(request: ReadRequest): Failure | undefined {
+  if (request.scope !== undefined && "start" in request && !isWithin(request.scope.prefix, request))
+    return badRequest("the range extends beyond the sharded prefix of the request");
+  switch (request.kind) {
+    case "get":
+    case "history":
+      return invalidKeyReason(request.key);
+    case "range":
+      return invalidIntervalReason(request.start, request.end);
+    case "watch":
+      return invalidRangeReason(request);
+    case "leases":
+    case "principals":
+    case "map":
+    case "copy-page":
+      return undefined;
+  }
+}
+
+/** Answers a read of the present state. Reads of the past are for `pastAnswer`. */
+export function readAnswer(request: PresentRequest, source: ReadSource): ReplyBody {
+  switch (request.kind) {
+    case "get":
+      return recordAnswer(request.key, source);
+    case "range":
+      return rangeAnswer(request, source);
+    case "leases":
+      return leasesAnswer(request, source);
+    case "principals":
+      return principalsAnswer(source);
+    case "map":
+      return { kind: "shards", content: mapContent(request, source.machine.ownedShards.map) };
+    case "copy-page": {
+      const page = new PageMaker({ reader: source.state, machine: source.machine }).make(
+        request.epoch,
+        request.cursor,
+      );
+      return { kind: "shards", content: page === undefined ? EMPTY_BYTES : encodeShape(COPY_PAGE, page) };
+    }
+    case "watch":
+      return { kind: "events", events: [], next: source.revision + 1, skip: 0 };
+  }
+}
+
+function recordAnswer(key: Uint8Array, source: ReadSource): ReplyBody {
+  const record = source.state.get(key);
+  const isTimeless = record === undefined || source.machine.expiries.size === 0;
+  return isTimeless ? { kind: "record", record } : { kind: "record", record, ...lifetimeOf(key, source) };
+}
+
+function rangeAnswer(request: Extract<ReadRequest, { kind: "range" }>, source: ReadSource): ReplyBody {
+  const limit = Math.min(request.limit, RANGE_PAGE_KEYS_MAX);
+  const bytesMax = Math.min(request.bytesMax, RANGE_PAGE_BYTES_MAX);
+  const { items, more, nextKey } = readRange(source.state, { ...request, limit, bytesMax });
+  const timed =
+    source.machine.expiries.size === 0
+      ? items
+      : items.map((item) => ({ ...item, ...lifetimeOf(item.key, source) }));
+  return { kind: "range", items: timed, more, ...(nextKey && { nextKey }) };
+}
+
+function mapContent(
+  { known, members, rights }: Extract<ReadRequest, { kind: "map" }>,
+  map: ShardMap,
+): Uint8Array {
+  if (known > 0 && known === map.epoch) return EMPTY_BYTES;
+  return encodeShape(SHARD_VIEW, {
+    map: rights === undefined ? map : visibleMap(rights, map),
+    nodes: members.map(({ id, name, address }) => ({ id, name, ...address })),
+  });
+}
+
+/**
+ * The map without the prefixes under which a principal has no keys. Moves under those stay, because a watch counts them,
+ * but they name a byte with which none of its keys begins.
+ */
+function visibleMap({ prefix: own }: Rights, map: ShardMap): ShardMap {
+  const isVisible = ({ prefix }: Pick<Move, "prefix">): boolean =>
+    hasPrefix(own, prefix) || hasPrefix(prefix, own);
+  const shown = <One extends Move>(move: One): One =>
+    isVisible(move) ? move : { ...move, prefix: Uint8Array.of(own[0] === 0 ? 1 : 0) };
+  return {
+    ...map,
+    prefixes: map.prefixes.filter(isVisible),
+    move: map.move && shown(map.move),
+    past: map.past.map(shown),
+  };
+}
+
+function lifetimeOf(key: Uint8Array, source: ReadSource): { readonly timeLeftMs?: number } {
+  const expiry = source.machine.expiries.of(keyText(key));
+  return expiry === undefined ? {} : { timeLeftMs: timeLeft(endOf(expiry, source), source) };
+}
+
+function endOf(expiry: Expiry, { machine }: ReadSource): number {
+  return expiry.kind === "ttl" ? expiry.expiresMs : (machine.expiries.lease(expiry.leaseId)?.expiresMs ?? 0);
+}
+
+function timeLeft(expiresMs: number, { time }: ReadSource): number {
+  return Math.max(0, Math.ceil(expiresMs - time.timeMs));
+}
+
+function leasesAnswer(request: LeasesRead, source: ReadSource): ReplyBody {
+  const { rights } = request;
+  const ownerWanted = rights && leaseOwner(rights);
+  const { expiries, timeMs } = source.machine;
+  const limit = Math.min(request.limit, LEASES_PAGE_MAX);
+  let keysLeft = Math.min(request.keysMax, LEASES_PAGE_MAX);
+  const leases: LeaseItem[] = [];
+  for (const { id, lease } of expiries.leasesFrom(request.from, timeMs)) {
+    const { ttlMs, owner } = lease;
+    if (ownerWanted !== undefined && owner !== ownerWanted) continue;
+    if (leases.length === limit) return { kind: "leases", leases, more: true };
+    const held = keysLeft === 0 ? [] : expiries.keysOf(id, keysLeft);
+    keysLeft -= held.length;
+    // Other principals may have attached keys to the lease that this one may not see.
+    const keys = rights === undefined ? held : held.filter((key) => mayRead(rights, key));
+    const timeLeftMs = timeLeft(lease.expiresMs, source);
+    const item = { id, ttlMs, timeLeftMs, keyCount: expiries.keysHeld(id), keys };
+    leases.push(owner === undefined ? item : { ...item, owner });
+  }
+  return { kind: "leases", leases, more: false };
+}
+
+/** Without the verifiers, which are derived from secrets and never leave a node. */
+function principalsAnswer(source: ReadSource): ReplyBody {
+  const principals = source.machine.principals
+    .entries()
+    .map(([id, { role, prefix, verifier, former }]): PrincipalItem => {
+      const graceLeftMs = former === undefined ? 0 : timeLeft(former.untilMs, source);
+      return {
+        id,
+        role,
+        prefix,
+        graceLeftMs: graceLeftMs === 0 ? undefined : graceLeftMs,
+        format: formatOfVerifier(verifier),
+      };
+    });
+  return { kind: "principals", principals };
+}

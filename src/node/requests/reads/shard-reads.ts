@@ -1,0 +1,89 @@
+import { equalBytes } from "../../../base/bytes.ts";
+import type { Failure } from "../../../base/errors.ts";
+import { compacted } from "../../../base/errors.ts";
+import { GROUP_ZERO } from "../../../base/ids.ts";
+import { keyAccess } from "../../../kv/access/key-access.ts";
+import type { EventReader } from "../../../kv/history/change-record.ts";
+import type { KeyInterval } from "../../../kv/key-record.ts";
+import { crossShard, locate } from "../../../kv/shards/location.ts";
+import { movedAway, type OwnedShards } from "../../../kv/shards/owned-shards.ts";
+import { ALL_SHARDS, entryFor, shardBit } from "../../../kv/shards/shard.ts";
+import type { WatchRequest } from "../../../wire/request-messages.ts";
+import type { ReadRequest } from "./waiting-reads.ts";
+
+/** Which reads a group may answer, given its shards. Ask right before the state is read. */
+
+/** Why this group does not answer a read. */
+export function readRefusal(ownedShards: OwnedShards, request: ReadRequest): Failure | undefined {
+  const interval = ownedShards.isWhole && request.scope === undefined ? undefined : keysRead(request);
+  if (interval === undefined) return undefined;
+  const { scope } = request;
+  const named = scope && locate([scope], interval);
+  // Only the group's own prefixes can show that the keys have one tag.
+  const location = named?.kind === "spread" ? named : locate(ownedShards.held, interval);
+  if (location.kind === "spread" && ("revision" in request || request.consistency.minRevision !== undefined))
+    return crossShard(
+      "a range that names a revision spans several tags (only braces fix the tag of a range)",
+      location.prefix,
+    );
+  const isServed =
+    scope !== undefined && location.kind === "spread"
+      ? ownedShards.servesAll(scope)
+      : location.kind !== "spread" && ownedShards.serves(interval.start);
+  return isServed ? undefined : movedAway(ownedShards);
+}
+
+/** The changes as a read of the past sees them: those from before its keys came here count as compacted. */
+export function changesSinceArrival(
+  ownedShards: OwnedShards,
+  request: ReadRequest,
+  events: EventReader,
+): EventReader {
+  const interval = keysRead(request);
+  const arrival = interval && ownedShards.transfersOf(interval).findLast(({ isArrival }) => isArrival);
+  if (arrival === undefined) return events;
+  return {
+    get revision() {
+      return events.revision;
+    },
+    get compacted() {
+      return Math.max(events.compacted, arrival.revision - 1);
+    },
+    events: (from) => events.events(from),
+    at: (key, revision, budget) => events.at(key, revision, budget),
+    newest: (key) => events.newest(key),
+  };
+}
+
+/**
+ * The revision below which this group has all changes that a watch asks for: that at which the first of its shards
+ * leaves, or infinity. A refusal when it did not have all of them at the first revision.
+ */
+export function watchEnd(ownedShards: OwnedShards, request: WatchRequest): number | Failure {
+  const later = ownedShards
+    .transfersOf(request, request.scope)
+    .filter(({ revision, isArrival }) => revision >= request.from + (isArrival ? 1 : 0));
+  const [first] = later;
+  if (first === undefined) return readRefusal(ownedShards, request) ?? Number.POSITIVE_INFINITY;
+  const { prefix } = request.scope ?? first;
+  // Shards of different prefixes cannot be compared. Both occur here when a merged prefix overlaps a later one.
+  const foreign = later.findLast((one) => !equalBytes(one.prefix, prefix));
+  const location = locate([{ prefix }], request);
+  const wanted = location.kind === "tag" ? shardBit(location.shard) : request.scope?.shards;
+  if (wanted === undefined) return movedAway(ownedShards);
+  if (foreign !== undefined) return compacted(request.from, foreign.revision + 1);
+  const now =
+    entryFor(ownedShards.held, prefix)?.shards ?? (ownedShards.group === GROUP_ZERO ? ALL_SHARDS : 0n);
+  const then = later.reduceRight(
+    (held, { isArrival, shards }) => (isArrival ? held & ~shards : held | shards),
+    now,
+  );
+  return (then & wanted) === wanted && first.revision > request.from
+    ? first.revision
+    : movedAway(ownedShards);
+}
+
+function keysRead(request: ReadRequest): KeyInterval | undefined {
+  if ("key" in request) return keyAccess("read", request.key);
+  return "start" in request ? request : undefined;
+}

@@ -1,0 +1,85 @@
+import type { ChangeRecord } from "../../../kv/history/change-record.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import type { EventItem, ReplyBody } from "../../../wire/reply-messages.ts";
+import type { WatchRequest } from "../../../wire/request-messages.ts";
+
+/** The bytes of an event in a reply besides its key and values, roughly. */
+const EVENT_BYTES = 64;
+
+export interface PageBounds {
+  readonly events: number;
+  readonly bytes: number;
+}
+
+/** The size of an event in a reply, roughly. */
+export function eventBytes(key: Uint8Array, record: KeyRecord | undefined, previous?: KeyRecord): number {
+  return EVENT_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
+}
+
+/**
+ * The next events of a watch's interval, in order, as many as fit. The first one fits whatever its size, so that every
+ * watch makes progress.
+ */
+export class WatchPage {
+  readonly #bounds: PageBounds;
+  readonly #events: EventItem[] = [];
+  #bytes = 0;
+  /** The page continues after all events below this revision, and the first `#skip` of it. */
+  #revision: number;
+  #skip: number;
+  /** Events of `#revision` that were offered. */
+  #offered = 0;
+
+  constructor({ from, skip }: Pick<WatchRequest, "from" | "skip">, bounds: PageBounds) {
+    this.#revision = from;
+    this.#skip = skip;
+    this.#bounds = bounds;
+  }
+
+  get isEmpty(): boolean {
+    return this.#events.length === 0;
+  }
+
+  /** The first revision of which events may be missing. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /**
+   * Offers the next event of the interval. `previousOf` gives the record before the event, and is absent when the watch
+   * does not want it. False when the page is full: then no later event may be offered either.
+   */
+  offer(
+    event: ChangeRecord,
+    previousOf: ((event: ChangeRecord) => KeyRecord | undefined) | undefined,
+  ): boolean {
+    if (event.revision < this.#revision) return true;
+    if (event.revision > this.#revision) this.passed(event.revision - 1);
+    if (this.#offered < this.#skip) {
+      this.#offered++;
+      return true;
+    }
+    const previous = previousOf?.(event);
+    const bytes = eventBytes(event.key, event.record, previous);
+    const isFull = this.#events.length >= this.#bounds.events || this.#bytes + bytes > this.#bounds.bytes;
+    if (isFull && !this.isEmpty) return false;
+    const { key, revision, record, previousRevision } = event;
+    this.#events.push({ key, revision, record, previousRevision, previous });
+    this.#bytes += bytes;
+    this.#skip++;
+    this.#offered++;
+    return true;
+  }
+
+  /** All events up to and with `revision` were offered. */
+  passed(revision: number): void {
+    if (revision < this.#revision) return;
+    this.#revision = revision + 1;
+    this.#skip = 0;
+    this.#offered = 0;
+  }
+
+  answer(): ReplyBody {
+    return { kind: "events", events: this.#events, next: this.#revision, skip: this.#skip };
+  }
+}

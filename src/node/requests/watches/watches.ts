@@ -1,0 +1,330 @@
+import { compareBytes } from "../../../base/bytes.ts";
+import { compacted, type Failure, failure } from "../../../base/errors.ts";
+import { NOBODY } from "../../../base/ids.ts";
+import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../../base/limits.ts";
+import type { ChangeRecord } from "../../../kv/history/change-record.ts";
+import { WorkBudget } from "../../../kv/history/work-budget.ts";
+import type { KeyRecord } from "../../../kv/key-record.ts";
+import { keyText } from "../../../kv/key-text.ts";
+import type { Machine } from "../../../kv/machine.ts";
+import { isInScope } from "../../../kv/shards/shard.ts";
+import type { LinkId } from "../../../transport/service.ts";
+import type { WatchRequest } from "../../../wire/request-messages.ts";
+import type { Consensus } from "../../consensus.ts";
+import type { Origin, Replies } from "../../replies.ts";
+import type { State } from "../../state/state.ts";
+import { watchEnd } from "../reads/shard-reads.ts";
+import { IntervalIndex } from "./interval-index.ts";
+import { type LateWatch, missedChanges, skipUntouched } from "./missed-events.ts";
+import { WatchPage } from "./watch-page.ts";
+
+/** Watches that wait; beyond it the node refuses with `overloaded`. Each takes about a kilobyte. */
+export const WATCHES_MAX = 65_536;
+/** Old events that all watches together may look at in one turn: a few ms. */
+export const EVENTS_PER_TURN_MAX = 1_000;
+/** The same for one watch, so that the others get their turn. */
+const EVENTS_PER_WATCH_MAX = 500;
+/** The cost of fetching the value before a change, in events. */
+const PREVIOUS_COST = 4;
+
+export interface WatchesDeps {
+  readonly state: Pick<State, "events"> & { readonly machine: Pick<Machine, "ownedShards"> };
+  readonly replies: Pick<Replies, "answer" | "refuse">;
+  readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
+  /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
+  readonly isStalled?: () => boolean;
+}
+
+interface Watch extends LateWatch {
+  readonly origin: Origin;
+  readonly request: WatchRequest;
+  readonly deadlineMs: number;
+}
+
+/**
+ * Watches that wait for an answer. Each gets one page of events as soon as there are any, and the client asks again from
+ * where the page ended. Watches that have seen everything are live: an event finds them by its key. The others catch up:
+ * they go through the old events, a few in each turn.
+ */
+export class Watches {
+  readonly #deps: WatchesDeps;
+  /** The watches that catch up, the next one to go on first. */
+  readonly #behind = new Set<Watch>();
+  /** The watches that have seen everything up to `#told`. */
+  readonly #live = new Set<Watch>();
+  readonly #index = new IntervalIndex<Watch>();
+  /** All watches, by link and then by the id of the request. */
+  readonly #byLink = new Map<LinkId, Map<number, Watch>>();
+  /** The revision up to which live watches have been told. */
+  #told: number;
+  /** No watch times out before this. */
+  #nextDeadlineMs = Number.POSITIVE_INFINITY;
+
+  constructor(deps: WatchesDeps) {
+    this.#deps = deps;
+    this.#told = deps.state.events.revision;
+  }
+
+  get count(): number {
+    return this.#behind.size + this.#live.size;
+  }
+
+  /** Adds a watch, which the next `run` may answer. Returns the reason if it is refused. */
+  add(origin: Origin, request: WatchRequest, nowMs: number): Failure | undefined {
+    if (this.count >= WATCHES_MAX)
+      return failure("overloaded", "not_applied", "too many watches wait at this node; try another node");
+    const { events, machine } = this.#deps.state;
+    const until = watchEnd(machine.ownedShards, request);
+    if (typeof until !== "number") return until;
+    if (request.from <= events.compacted) return compacted(request.from, events.compacted + 1);
+    const { start, end } = request;
+    const bounds = {
+      events: Math.min(request.limit, EVENTS_PAGE_MAX),
+      bytes: Math.min(request.bytesMax, EVENTS_PAGE_BYTES_MAX),
+    };
+    const deadlineMs = nowMs + Math.min(request.waitMs, WATCH_WAIT_MS_MAX);
+    const interval = { start: keyText(start), end: end === undefined ? undefined : keyText(end) };
+    // A request with the id of a watch that waits replaces it.
+    this.cancel(origin);
+    const key = request.scope === undefined && interval.end === `${interval.start}\0` ? start : undefined;
+    const watch = {
+      origin,
+      request,
+      interval,
+      key,
+      isTouched: false,
+      page: new WatchPage(request, bounds),
+      until,
+      deadlineMs,
+    };
+    this.#behind.add(watch);
+    this.#remember(watch);
+    this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, deadlineMs);
+    return undefined;
+  }
+
+  /** At the end of a turn: tells live watches what is new, and has others catch up. True when some are still behind. */
+  run(nowMs: number): boolean {
+    this.#tellLive();
+    if (this.#behind.size > 0) this.#catchUp(nowMs);
+    return this.#behind.size > 0;
+  }
+
+  /** Answers watches whose time is up with the revision from which to go on. */
+  expire(nowMs: number): void {
+    if (nowMs < this.#nextDeadlineMs) return;
+    this.#nextDeadlineMs = Number.POSITIVE_INFINITY;
+    for (const watch of this.#live) {
+      if (this.#isDue(watch, nowMs)) this.#answerLive(watch, this.#told);
+    }
+    for (const watch of this.#behind) {
+      if (this.#isDue(watch, nowMs)) this.#answer(watch);
+    }
+  }
+
+  /** Drops a watch. Does nothing when it was answered already, or never arrived. */
+  cancel({ link, id }: Origin): void {
+    const watch = this.#byLink.get(link)?.get(id);
+    if (watch !== undefined) this.#takeOut(watch);
+  }
+
+  /** Refuses each watch for which `refusal` returns a failure. */
+  refuseWhere(refusal: (watch: Pick<Watch, "origin" | "request" | "until">) => Failure | undefined): void {
+    for (const watch of [...this.#live, ...this.#behind]) {
+      const reason = refusal(watch);
+      if (reason === undefined) continue;
+      this.#takeOut(watch);
+      this.#deps.replies.refuse(watch.origin, reason);
+    }
+  }
+
+  /** More has changed at once than can be told in a turn: live watches have to catch up. */
+  fallBehind(): void {
+    for (const watch of this.#live) {
+      this.#index.remove(watch.interval, watch);
+      watch.page.passed(this.#told);
+      this.#behind.add(watch);
+    }
+    this.#live.clear();
+  }
+
+  /** Nothing can be answered over this link any more. */
+  dropLink(link: LinkId): void {
+    for (const watch of this.#byLink.get(link)?.values() ?? []) this.#takeOut(watch);
+  }
+
+  #isDue({ deadlineMs }: Watch, nowMs: number): boolean {
+    if (deadlineMs <= nowMs) return true;
+    this.#nextDeadlineMs = Math.min(this.#nextDeadlineMs, deadlineMs);
+    return false;
+  }
+
+  #tellLive(): void {
+    const { events } = this.#deps.state;
+    const { revision } = events;
+    if (revision === this.#told) return;
+    if (this.#live.size > 0) {
+      this.#refuseCompacted();
+      this.#offerToLive(Math.max(this.#told, events.compacted) + 1, revision);
+    }
+    this.#told = revision;
+  }
+
+  #offerToLive(from: number, upTo: number): void {
+    const reached = new Set<Watch>();
+    const full = new Set<Watch>();
+    for (const event of this.#deps.state.events.events(from)) {
+      let found: { readonly previous: KeyRecord | undefined } | undefined;
+      const previousOf = (): KeyRecord | undefined => {
+        found ??= { previous: this.#previousOf(event) };
+        return found.previous;
+      };
+      this.#index.visit(keyText(event.key), (watch) => {
+        if (full.has(watch) || !isWanted(watch.request, event)) return;
+        if (watch.page.offer(event, watch.request.previous ? previousOf : undefined)) reached.add(watch);
+        else full.add(watch);
+      });
+    }
+    for (const watch of reached) {
+      if (full.has(watch)) this.#answerLive(watch, 0);
+      else if (!watch.page.isEmpty) this.#answerLive(watch, upTo);
+    }
+  }
+
+  /** Refuses watches that miss events which were forgotten in the very turn in which they happened. */
+  #refuseCompacted(): void {
+    if (this.#deps.state.events.compacted <= this.#told) return;
+    for (const watch of this.#live) {
+      if (watch.page.revision <= this.#deps.state.events.compacted) this.#answerLive(watch, 0);
+    }
+  }
+
+  #catchUp(nowMs: number): void {
+    let budget = EVENTS_PER_TURN_MAX;
+    if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#deps.state.events);
+    const unfinished: Watch[] = [];
+    for (const watch of this.#behind) {
+      if (budget <= 0) break;
+      budget -= this.#leadOn(watch, { nowMs, unfinished });
+    }
+    for (const watch of unfinished) {
+      this.#behind.delete(watch);
+      this.#behind.add(watch);
+    }
+  }
+
+  /** Advances one watch through the old events. Returns the cost, in events. */
+  #leadOn(
+    watch: Watch,
+    { nowMs, unfinished }: { readonly nowMs: number; readonly unfinished: Watch[] },
+  ): number {
+    const { page } = watch;
+    const { events } = this.#deps.state;
+    if (page.revision <= events.compacted) {
+      this.#answer(watch);
+      return 1;
+    }
+    const budget = new WorkBudget(EVENTS_PER_WATCH_MAX / 2);
+    const changes = missedChanges(watch, events, this.#deps.state.machine.ownedShards, budget);
+    if (changes === undefined) watch.key = undefined;
+    watch.isTouched = false;
+    const { end, cost } = this.#scan(watch, changes ?? events.events(page.revision));
+    if (end === "all-seen") page.passed(Math.min(events.revision, watch.until - 1));
+    if (end === "full" || !page.isEmpty || page.revision >= watch.until) this.#answer(watch);
+    else if (watch.deadlineMs <= nowMs) this.#answer(watch);
+    else if (end === "budget") unfinished.push(watch);
+    else this.#goLive(watch);
+    return cost + budget.spent;
+  }
+
+  /** Stops only between two revisions, or where the page is full, since only there it can go on later. */
+  #scan(
+    { page, request, until }: Watch,
+    missed: Iterable<ChangeRecord>,
+  ): {
+    readonly end: "all-seen" | "full" | "budget";
+    readonly cost: number;
+  } {
+    let cost = 1;
+    const previousOf = request.previous
+      ? (event: ChangeRecord): KeyRecord | undefined => {
+          cost += PREVIOUS_COST;
+          return this.#previousOf(event);
+        }
+      : undefined;
+    let last = page.revision;
+    for (const event of missed) {
+      if (event.revision >= until) break;
+      if (event.revision !== last && cost > EVENTS_PER_WATCH_MAX) {
+        page.passed(event.revision - 1);
+        return { end: "budget", cost };
+      }
+      last = event.revision;
+      cost++;
+      const isInside =
+        compareBytes(event.key, request.start) >= 0 &&
+        (request.end === undefined || compareBytes(event.key, request.end) < 0);
+      if (isInside && isWanted(request, event) && !page.offer(event, previousOf))
+        return { end: "full", cost };
+    }
+    return { end: "all-seen", cost };
+  }
+
+  #previousOf({ key, revision, previousRevision }: ChangeRecord): KeyRecord | undefined {
+    const { events, machine } = this.#deps.state;
+    if (
+      previousRevision <= events.compacted ||
+      machine.ownedShards.isBeforeArrival(key, previousRevision, revision)
+    )
+      return undefined;
+    return events.at(key, previousRevision).record;
+  }
+
+  #goLive(watch: Watch): void {
+    this.#behind.delete(watch);
+    this.#live.add(watch);
+    this.#index.add(watch.interval, watch);
+  }
+
+  /** `upTo`: everything up to this revision was offered to it. */
+  #answerLive(watch: Watch, upTo: number): void {
+    watch.page.passed(upTo);
+    this.#answer(watch);
+  }
+
+  #remember(watch: Watch): void {
+    const { link, id } = watch.origin;
+    const ofLink = this.#byLink.get(link);
+    if (ofLink === undefined) this.#byLink.set(link, new Map([[id, watch]]));
+    else ofLink.set(id, watch);
+  }
+
+  #takeOut(watch: Watch): void {
+    if (!this.#behind.delete(watch) && this.#live.delete(watch)) this.#index.remove(watch.interval, watch);
+    const { link, id } = watch.origin;
+    const ofLink = this.#byLink.get(link);
+    ofLink?.delete(id);
+    if (ofLink?.size === 0) this.#byLink.delete(link);
+  }
+
+  #answer(watch: Watch): void {
+    this.#takeOut(watch);
+    const { origin, page } = watch;
+    const { state, replies, consensus } = this.#deps;
+    const { compacted: forgotten } = state.events;
+    if (!page.isEmpty) return replies.answer(origin, page.answer());
+    if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
+    // A node that is stalled or cut off would answer for ever that nothing has changed.
+    if (this.#deps.isStalled?.() === true) {
+      const stalled = "this node waits for disk space or a snapshot, and may miss changes; try another node";
+      return replies.refuse(origin, failure("behind", "not_applied", stalled));
+    }
+    if (consensus.view.leader !== NOBODY) return replies.answer(origin, page.answer());
+    const message = "no leader is known at this node, which may miss changes; try another node";
+    replies.refuse(origin, failure("no_leader", "not_applied", message));
+  }
+}
+
+function isWanted({ scope }: WatchRequest, { key }: ChangeRecord): boolean {
+  return scope === undefined || isInScope(key, scope);
+}

@@ -1,0 +1,310 @@
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { type Failure, failure } from "../../../base/errors.ts";
+import type { Slot } from "../../../base/ids.ts";
+import {
+  COMMAND_BYTES_MAX,
+  DEADLINE_AHEAD_MS_MAX,
+  EXPIRIES_MAX,
+  HOME_STAMP_MS,
+  PRINCIPALS_MAX,
+} from "../../../base/limits.ts";
+import type { Clock, Crypto, Random } from "../../../base/seams.ts";
+import type { Principal } from "../../../kv/access/principal.ts";
+import { tooLarge } from "../../../kv/arguments/invalid-key-reason.ts";
+import { encodeBindings } from "../../../kv/bindings.ts";
+import type { Batch, Command, Operation } from "../../../kv/command.ts";
+import { invalidReason } from "../../../kv/invalid-reason.ts";
+import { addsExpiries, needsSpace } from "../../../kv/operation-size.ts";
+import { encodeBatch } from "../../../wire/commands/command-codec.ts";
+import type { NodeKeys } from "../../access/node-keys.ts";
+import type { GroupClock } from "../../cluster-clock.ts";
+import type { Consensus } from "../../consensus.ts";
+import type { Space } from "../../health/space.ts";
+import type { PeerDisks } from "../../members/peer-disks.ts";
+import type { Origin, Replies } from "../../replies.ts";
+import type { State } from "../../state/state.ts";
+import type { Compaction } from "./compaction.ts";
+import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
+import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
+
+/** Results kept for repeats, over all clients; beyond it new mutations are refused with `overloaded`. */
+const EXECUTED_RECORDS_MAX = 2_000_000;
+
+/** The least time between two empty batches. */
+const EMPTY_BATCH_MS = 100;
+
+export interface WritesDeps {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly crypto: Pick<Crypto, "sha256Text">;
+  readonly disks: Pick<PeerDisks, "areAllUpgraded">;
+  readonly consensus: Consensus;
+  readonly state: State;
+  readonly time: GroupClock;
+  readonly replies: Replies;
+  readonly space: Pick<Space, "refusal" | "onAdmitted">;
+  /** Becomes the first admin of a new cluster. */
+  readonly founder: NodeKeys["founder"];
+  readonly proposals: Proposals;
+  readonly compaction: Compaction;
+}
+
+/**
+ * The commands that this node has admitted as the leader of a group, until they are proposed. All that arrives
+ * during a turn of the loop is proposed together at its end.
+ */
+export class Writes {
+  readonly #deps: WritesDeps;
+  readonly #proposals: Proposals;
+  readonly #emptyBatches = new EmptyBatchPacer();
+  readonly #compaction: Compaction;
+  readonly #ownRequests: OwnRequests;
+  /** This node leads, and may propose once every slot below is applied: only then can it stamp. */
+  #readyAt: Slot | undefined;
+  /** The first commands of a new cluster, until they are proposed. */
+  #founding: readonly Admitted[] | undefined;
+  /** Cluster time at the first admission of this turn, which is exact enough for all of them. */
+  #turnTimeMs: number | undefined;
+
+  constructor(deps: WritesDeps) {
+    this.#deps = deps;
+    this.#compaction = deps.compaction;
+    this.#proposals = deps.proposals;
+    this.#ownRequests = new OwnRequests(deps.random);
+  }
+
+  /** The last change that is surely this old, in cluster time; 0: none is known to be. */
+  lastRevisionAt(ageMs: number): number {
+    return this.#compaction.lastBefore(this.#deps.time.timeMs - ageMs);
+  }
+
+  /** The size of the commands that are admitted and not applied yet. */
+  get pendingBytes(): number {
+    return this.#proposals.bytes;
+  }
+
+  /** Whether commands wait for a batch. */
+  get isGathering(): boolean {
+    return this.#proposals.queued > 0;
+  }
+
+  /** Admits a command, or answers why not. */
+  admit(origin: Origin, { bytes, command, principal }: EncodedCommand): void {
+    const { state, time, space, replies } = this.#deps;
+    const { machine } = state;
+    this.#turnTimeMs ??= time.timeMs;
+    const refusal = admissionRefusal(command, {
+      commandBytes: bytes.length,
+      timeMs: this.#turnTimeMs,
+      isFull: this.#proposals.isFull || !state.hasRoom,
+      results: machine.tableSize,
+      expiries: machine.expiries.size,
+      principals: machine.principals.size,
+      noSpace: space.refusal(this.#deps.consensus.group),
+    });
+    if (refusal !== undefined) return replies.refuse(origin, refusal);
+    space.onAdmitted(bytes.length);
+    this.#proposals.enqueue({ origin, bytes, principal, command });
+  }
+
+  /** This node leads, and its own first entry, the last one below `chosen`, is chosen. */
+  onServing(chosen: Slot): void {
+    this.#readyAt = chosen;
+  }
+
+  /** Call before `next` in each turn: begins to stamp when it is time, and adds what the leader itself wants. */
+  prepare(): void {
+    this.#becomeReady();
+    this.#turnTimeMs = undefined;
+    if (this.#deps.time.isLeading) this.#compact();
+  }
+
+  /** The batch to propose now, if any. */
+  next(): ProposedBatch | undefined {
+    if (!this.#deps.time.canStamp) return undefined;
+    if (this.#founding !== undefined) {
+      const founding = this.#founding;
+      this.#founding = undefined;
+      return this.#batchOf(founding);
+    }
+    if (this.#proposals.queued > 0) return this.#batchOf(this.#proposals.takeBatch());
+    // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
+    return this.#isTimeDue() ? this.#batchOf([]) : undefined;
+  }
+
+  /** A batch that `next` gave was proposed in this slot. */
+  onProposed(slot: Slot, proposed: ProposedBatch): void {
+    this.#proposals.proposed(slot, proposed);
+    if (proposed.origins.length === 0) this.#emptyBatches.proposed(slot, this.#deps.clock.nowMs());
+  }
+
+  /** Call when this node is a follower. If it led until now, refuses all waiting commands. */
+  stopLeading(): void {
+    this.#readyAt = undefined;
+    if (!this.#deps.time.isLeading && this.#proposals.isEmpty) return;
+    this.#deps.time.stopLeading();
+    this.#emptyBatches.forget();
+    this.#founding = undefined;
+    const { queued, proposed } = this.#proposals.abandon();
+    const { replies } = this.#deps;
+    for (const origin of queued)
+      replies.refuse(
+        origin,
+        failure("not_leader", "not_applied", "this node no longer leads; ask the new leader"),
+      );
+    for (const origin of proposed)
+      replies.refuse(
+        origin,
+        failure("lost_leadership", "unknown", "this node was deposed before the request was chosen"),
+      );
+  }
+
+  #becomeReady(): void {
+    const { consensus, state, time, founder } = this.#deps;
+    const { role, ballot } = consensus.view;
+    if (this.#readyAt === undefined || state.applied < this.#readyAt || role !== "leader") return;
+    const isFounding = founder !== undefined && !state.hasBegun;
+    if (isFounding && !consensus.canPropose) return;
+    this.#readyAt = undefined;
+    time.lead(ballot);
+    if (!isFounding) return;
+    // These commands form the very first batch, so a later leader finds all of them applied, or none.
+    this.#founding = foundingOperations(founder, state.machine.principals.get(founder.id)).map((operation) =>
+      this.#ownCommand(operation),
+    );
+  }
+
+  /** A command of the node itself, which awaits no answer. */
+  #ownCommand(operation: Operation): Admitted {
+    return { origin: undefined, ...this.#ownRequests.make(operation, this.#deps.time.timeMs) };
+  }
+
+  /** Queues a compaction of the changes that are older than the retained window. */
+  #compact(): void {
+    const { clock, state, time } = this.#deps;
+    const { revision, compacted, ownedShards } = state.machine;
+    const { timeMs } = time;
+    const upTo = this.#compaction.due(clock.nowMs(), { timeMs, revision }, compacted, ownedShards.transfers);
+    if (upTo === undefined || this.#proposals.isFull) return;
+    this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision: upTo }));
+  }
+
+  /** Whether an empty batch is needed to move cluster time, because something is to end. */
+  #isTimeDue(): boolean {
+    const { clock, state, time } = this.#deps;
+    if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
+    const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
+    if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
+    // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
+    return stampedMs === 0 || time.timeMs >= dueMs;
+  }
+
+  #batchOf(admitted: readonly Admitted[]): ProposedBatch | undefined {
+    const stamp = this.#deps.time.stamp();
+    if (stamp === undefined) return undefined;
+    const origins: (Origin | undefined)[] = [];
+    const commands: Command[] = [];
+    const encoded: Uint8Array[] = [];
+    for (const { origin, command, bytes } of admitted) {
+      origins.push(origin);
+      commands.push(command);
+      encoded.push(bytes);
+    }
+    const { stampMs, wallMs, stampBallot } = stamp;
+    const batch = { stampMs, wallMs, stampBallot, commands, ...this.#bindingsOf(admitted) };
+    return { batch, origins, bytes: encodeBatch(batch, encoded) };
+  }
+
+  /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
+  #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings" | "binds"> {
+    if (admitted.length === 0) return {};
+    const { crypto, state, disks } = this.#deps;
+    const bindings = encodeBindings(
+      admitted.map(({ principal = "", command }) => ({
+        principal,
+        hash: crypto.sha256Text(command.payload),
+      })),
+    );
+    return !state.machine.binds && disks.areAllUpgraded ? { bindings, binds: true } : { bindings };
+  }
+}
+
+/** Makes an admin of the founder. A restored cluster may have one of that name, with a secret that is lost. */
+function foundingOperations(
+  { id, verifier }: NonNullable<NodeKeys["founder"]>,
+  present: Principal | undefined,
+): readonly Operation[] {
+  const create: Operation = { kind: "principal-create", id, role: "admin", prefix: EMPTY_BYTES, verifier };
+  return present === undefined ? [create] : [{ kind: "principal-revoke", id }, create];
+}
+
+/** The load of this node, which admission checks besides the command. */
+export interface Load {
+  /** The length of the command as it came, with any fields that this node does not know. */
+  readonly commandBytes: number;
+  /** Cluster time now. */
+  readonly timeMs: number;
+  /** There is no room to queue or apply more. */
+  readonly isFull: boolean;
+  readonly results: number;
+  readonly expiries: number;
+  readonly principals: number;
+  /** Why writes that need room on the disk are refused; undefined while there is room. */
+  readonly noSpace: Failure | undefined;
+}
+
+/** Why a command is not admitted, and so surely not applied; undefined: it may be proposed. */
+export function admissionRefusal({ identity, operation }: Command, load: Load): Failure | undefined {
+  const invalid = invalidReason(operation);
+  if (invalid !== undefined) return invalid;
+  // No message could carry its slot, and all later slots would wait for it.
+  if (load.commandBytes > COMMAND_BYTES_MAX)
+    return tooLarge("encoded request", load.commandBytes, COMMAND_BYTES_MAX, "txn_bytes_max");
+  if (identity.deadlineMs > load.timeMs + DEADLINE_AHEAD_MS_MAX) {
+    const message = "the request's deadline is more than 15 minutes of cluster time ahead";
+    return failure("deadline_too_far", "not_applied", message);
+  }
+  if (load.isFull || load.results >= EXECUTED_RECORDS_MAX) {
+    return overloaded("the leader has too much work waiting; try again later");
+  }
+  if (load.expiries >= EXPIRIES_MAX && addsExpiries(operation)) {
+    return overloaded(`the cluster has reached its limit of ${EXPIRIES_MAX} leases and expiring keys`);
+  }
+  if (load.noSpace !== undefined && needsSpace(operation)) return load.noSpace;
+  if (load.principals >= PRINCIPALS_MAX && operation.kind === "principal-create") {
+    return overloaded(
+      `the cluster has reached its limit of ${PRINCIPALS_MAX} principals; revoke unused ones`,
+    );
+  }
+  return undefined;
+}
+
+function overloaded(message: string): Failure {
+  return failure("overloaded", "not_applied", message);
+}
+
+/**
+ * Paces the empty batches by which a leader without commands moves cluster time, so that leases end: the next one comes
+ * when the last one is applied and some time has passed.
+ */
+export class EmptyBatchPacer {
+  #proposedAtMs = Number.NEGATIVE_INFINITY;
+  #slot: Slot | undefined;
+
+  /** `nowMs` is monotonic; every slot below `applied` is applied. */
+  isTime(nowMs: number, applied: Slot): boolean {
+    if (this.#slot !== undefined && this.#slot >= applied) return false;
+    return nowMs - this.#proposedAtMs >= EMPTY_BATCH_MS;
+  }
+
+  /** An empty batch went into `slot`. */
+  proposed(slot: Slot, nowMs: number): void {
+    this.#slot = slot;
+    this.#proposedAtMs = nowMs;
+  }
+
+  /** This node leads no more: whether its last empty batch is applied does not matter. */
+  forget(): void {
+    this.#slot = undefined;
+  }
+}

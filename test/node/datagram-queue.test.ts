@@ -1,0 +1,90 @@
+import t from "tap";
+import {
+  DatagramQueue,
+  type Deferrable,
+  FULL_PASS_PART,
+  PASS_DATAGRAMS,
+  SHARES,
+} from "../../src/node/datagram-queue.ts";
+
+const FROM = { host: "127.0.0.1", port: 1 };
+const KINDS = ["member", "packet", "hello"] as const;
+type Kind = (typeof KINDS)[number];
+
+const many = (count: number, kind: Kind): Kind[] => new Array(count).fill(kind);
+
+/** `pass` reads datagrams of these kinds, ends the pass, and returns the kinds that were handled in it. */
+function setUp(bytes = 8) {
+  const waiting: (() => void)[] = [];
+  const handled: Uint8Array[] = [];
+  const dropped: Deferrable[] = [];
+  const kindOf = (datagram: Uint8Array): Kind => KINDS[datagram[0] as number] as Kind;
+  const queue = new DatagramQueue({
+    timers: { soon: (action) => void waiting.push(action) },
+    kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
+    handle: (datagram) => handled.push(datagram),
+    onDropped: (kind) => dropped.push(kind),
+  });
+  let count = 0;
+  const pass = (kinds: readonly Kind[] = []): Kind[] => {
+    const before = handled.length;
+    for (const kind of kinds) {
+      const datagram = new Uint8Array(bytes).fill(KINDS.indexOf(kind), 0, 1);
+      new DataView(datagram.buffer).setUint32(4, count++);
+      queue.take(datagram, FROM);
+    }
+    for (const action of waiting.splice(0)) action();
+    return handled.slice(before).map(kindOf);
+  };
+  const drain = (): void => {
+    while (waiting.length > 0) pass();
+  };
+  const numbers = (): number[] => handled.map(({ buffer }) => new DataView(buffer).getUint32(4));
+  return { pass, drain, numbers, dropped, isIdle: () => waiting.length === 0 };
+}
+
+t.test("without a backlog, packets are handled as they come and need no callback", async (t) => {
+  const { pass, isIdle } = setUp();
+  t.same(pass(["packet", "member", "packet"]), ["packet", "member", "packet"]);
+  t.ok(isIdle());
+});
+
+t.test("a member's datagram overtakes a backlog, and the others follow in their order", async (t) => {
+  const { pass, drain, numbers } = setUp();
+  const full = many(PASS_DATAGRAMS, "packet");
+  t.same(pass(full), full);
+  for (let count = 0; count < 100; count++) t.equal(pass(full).length, FULL_PASS_PART * SHARES.packet.served);
+  t.same(pass(["packet", "member"]), ["member", ...many(SHARES.packet.served, "packet")]);
+  drain();
+  const member = 101 * PASS_DATAGRAMS + 1;
+  const others = numbers().filter((number) => number !== member);
+  t.same(others, [...new Array(member).keys()]);
+  t.same(pass(["packet", "member"]), ["packet", "member"], "the backlog is over");
+});
+
+t.test("hellos always wait, and a pass takes only a few", async (t) => {
+  const { pass } = setUp();
+  t.same(pass([...many(5, "hello"), "packet"]), ["packet", "hello", "hello"]);
+  t.same([pass(), pass(), pass()], [["hello", "hello"], ["hello"], []]);
+});
+
+t.test("an endless flood starves neither packets nor hellos, and its excess is dropped", async (t) => {
+  const { pass, drain, numbers, dropped } = setUp();
+  const flood = [...many(PASS_DATAGRAMS - 2, "packet"), ...many(2, "hello")];
+  for (let count = 0; count < 1000; count++) pass(flood);
+  t.same(new Set(Array.from({ length: 4 }, () => pass(flood)).flat()), new Set(["packet", "hello"]));
+  t.same(new Set(dropped), new Set(["packet", "hello"]));
+  const served = numbers().length;
+  drain();
+  t.ok(numbers().length - served <= SHARES.packet.waitingMax + SHARES.hello.waitingMax);
+  t.equal(numbers().length + dropped.length, 1004 * PASS_DATAGRAMS);
+});
+
+t.test("large packets are bounded by their bytes", async (t) => {
+  const bytes = 60_000;
+  const { pass, drain, numbers } = setUp(bytes);
+  for (let count = 0; count < 20; count++) pass(many(PASS_DATAGRAMS, "packet"));
+  const served = numbers().length;
+  drain();
+  t.ok((numbers().length - served) * bytes <= SHARES.packet.bytesMax);
+});
