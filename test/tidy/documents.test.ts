@@ -4,34 +4,55 @@ import t from "tap";
 import { REPOSITORY, type SourceFile, sourceFiles } from "./source-files.ts";
 
 const DOCUMENTS: readonly SourceFile[] = [
-  ...sourceFiles("docs", [".md"]),
+  ...["docs", "src", "test", "bench", "examples"].flatMap((folder) => sourceFiles(folder, [".md"])),
   ...["README.md", "CONTRIBUTING.md", "CHANGELOG.md"].map((path) => ({
     path,
     text: readFileSync(join(REPOSITORY, path), "utf8"),
   })),
 ];
 
-/** A path in backquotes: with a folder, and an ending that a file of this repository can have. */
-const NAMED_PATH = /`([\w.-]+(?:\/[\w.-]+)+\.(?:ts|md|mjs|yaml|service|proto))`/g;
+/** A file in backquotes. Without a folder, a script or a file of settings may be one of the reader's own. */
+const NAMED_FILE = /`(\w[\w./-]*\.(?:tsx?|md|proto)|[\w.-]+(?:\/[\w.-]+)+\.(?:mjs|yaml|service))`/g;
+/** A folder in backquotes, from the repository's root. */
+const NAMED_FOLDER = /`((?:src|test|bench)\/[\w./-]*\/)`/g;
 /** The target of a relative link. */
 const LINKED_PATH = /\]\(([\w./-]+)[#)]/g;
 
-/** Paths that the document names and the repository does not have; those below src/ may leave it out. */
+const exists = (...parts: string[]): boolean => existsSync(join(REPOSITORY, ...parts));
+
+/**
+ * Paths that the document names and the repository does not have. A name may start at the root, at src/ or at the
+ * document's folder. A link must start at the document's folder.
+ */
 function missingPaths({ path, text }: SourceFile): readonly string[] {
+  const folder = dirname(path);
   const matches = (pattern: RegExp) => [...text.matchAll(pattern)].map((match) => match[1] as string);
-  return [...matches(NAMED_PATH), ...matches(LINKED_PATH).map((link) => join(dirname(path), link))]
-    .filter((named) => !existsSync(join(REPOSITORY, named)) && !existsSync(join(REPOSITORY, "src", named)))
-    .map((named) => `${path} names ${named}`);
+  const names = [...matches(NAMED_FILE), ...matches(NAMED_FOLDER)];
+  const links = matches(LINKED_PATH).map((link) => join(folder, link));
+  return [
+    ...names.filter((name) => ![".", "src", folder].some((start) => exists(start, name))),
+    ...links.filter((link) => !exists(link)),
+  ].map((named) => `${path} names ${named}`);
 }
 
 t.test("every file that a document names exists", async (t) => {
-  t.ok(DOCUMENTS.length >= 6, "the documents were found");
+  const paths = DOCUMENTS.map(({ path }) => path);
+  for (const path of ["docs/internals/PROTOCOL.md", "src/paxos/README.md", "bench/README.md"])
+    t.ok(paths.includes(path), `${path} is checked`);
   t.strictSame(DOCUMENTS.flatMap(missingPaths), []);
 });
 
 t.test("a name that leads nowhere is found", async (t) => {
   const text = "See `paxos/acceptor.ts`, `src/paxos/acceptor.ts` and `paxos/absent.ts`.";
   t.strictSame(missingPaths({ path: "docs/X.md", text }), ["docs/X.md names paxos/absent.ts"]);
+});
+
+t.test("a README may name the files of its own folder", async (t) => {
+  const text = "See `acceptor.ts`, `log/log.ts`, `machine.ts`, `src/kv/` and `src/absent/`.";
+  t.strictSame(missingPaths({ path: "src/paxos/README.md", text }), [
+    "src/paxos/README.md names machine.ts",
+    "src/paxos/README.md names src/absent/",
+  ]);
 });
 
 t.test("a link that leads nowhere is found", async (t) => {
