@@ -1,8 +1,8 @@
 import { GROUP_ZERO, type NodeId } from "../base/ids.ts";
 import type { Clock } from "../base/seams.ts";
 import type { LinkId } from "../transport/service.ts";
-import { decodeRest } from "../wire/clients/shard-codec.ts";
 import { decodePeer } from "../wire/members/peer-codec.ts";
+import { decodeRest } from "../wire/members/rest-codec.ts";
 import { decodeSnapshotMessage } from "../wire/members/snapshot-codec.ts";
 import { payloadKind } from "../wire/payload.ts";
 import type { SharedParts } from "./group.ts";

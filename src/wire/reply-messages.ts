@@ -109,6 +109,9 @@ export type ReplyBody =
   | { readonly kind: "keys-changed"; readonly publicKey: Uint8Array }
   | { readonly kind: "failure"; readonly failure: Failure };
 
+/** The body of a reply of one kind. */
+export type AnswerOf<Kind extends ReplyBody["kind"]> = Extract<ReplyBody, { readonly kind: Kind }>;
+
 /** The hash of a node's state. */
 export interface HashAnswer {
   /** The node's applied watermark. */

@@ -21,6 +21,9 @@ export type ReadLevel = Consistency["level"];
 /** The client chooses `id`, unique for each link, and the reply repeats it. `timeoutMs` is how long it will wait. */
 export type Request = Question & Routing;
 
+/** A request of one kind. */
+export type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
+
 /** The part of the store that a request is for. */
 export interface Routing {
   /** Absent: home. */

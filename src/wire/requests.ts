@@ -2,40 +2,32 @@ import type protobuf from "protobufjs/minimal.js";
 import { keyAccess } from "../kv/access/key-access.ts";
 import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/access/rights.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
-import { changeMembersBody, readChangeMembers } from "./clients/member-fields.ts";
+import { readAsked, readTimed } from "./clients/common-fields.ts";
+import { historyBody, readAge, readHistory, readWatch, watchBody } from "./clients/history-fields.ts";
+import { getBody, rangeBody, readGet, readMutate, readRangeRequest } from "./clients/key-fields.ts";
+import { leasesBody, readLeases } from "./clients/lease-fields.ts";
+import { changeMembersBody, readChangeMembers, readHandOver } from "./clients/member-fields.ts";
 import {
   changeKeysBody,
-  consistencyBody,
-  intervalBody,
-  readAge,
-  readAsked,
+  principalsBody,
   readChangeKeys,
-  readChunkRequest,
-  readGet,
-  readHandOver,
-  readHistory,
-  readLeases,
-  readLogRequest,
-  readMutate,
-  readPing,
   readPrincipals,
-  readRangeRequest,
+} from "./clients/principal-fields.ts";
+import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
+import { pingBody, readPing } from "./clients/status-fields.ts";
+import {
+  readChunkRequest,
+  readLogRequest,
   readRecording,
   readShortenLog,
   readSnapshotRequest,
   readStateHash,
-  readTimed,
-  readWatch,
-  watchBody,
-} from "./clients/request-fields.ts";
-import { copyPageBody, readCopyPageRequest, readMapRequest } from "./clients/shard-codec.ts";
+} from "./clients/storage-fields.ts";
 import { type Body, encodePayload, MESSAGE_TYPE } from "./payload.ts";
-import type { Request } from "./request-messages.ts";
+import type { Request, RequestOf } from "./request-messages.ts";
 import { kvd } from "./schema.generated.js";
 
-type RequestOf<Kind extends Request["kind"]> = Extract<Request, { readonly kind: Kind }>;
-
-/** All that kvd knows of a kind of request, besides its type and how a node answers it. */
+/** How one kind of request is written and read, and which rights it needs. */
 interface Declaration<Asked> {
   /** Why a principal may not ask this, naming the right that is missing; undefined when it may. */
   refusal(rights: Rights, request: Asked): string | undefined;
@@ -135,39 +127,4 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
 /** The declaration of a request's kind. */
 export function declarationOf(request: Request): Declaration<Request> {
   return REQUESTS[request.kind] as Declaration<Request>;
-}
-
-/** Most reads are gets. Spelled out field by field: spread objects take longer to encode. */
-function getBody(request: RequestOf<"get">): kvd.GetRequest.$Properties {
-  const { id, timeoutMs, key, revision = 0 } = request;
-  const { level, token, minRevision, staleBounded, maxStalenessMs } = consistencyBody(request.consistency);
-  return { id, timeoutMs, key, revision, level, token, minRevision, staleBounded, maxStalenessMs };
-}
-
-function pingBody({ id, wantsVote }: RequestOf<"ping">): kvd.PingRequest.$Properties {
-  return wantsVote ? { id, wantsStanding: true } : { id };
-}
-
-function rangeBody(request: RequestOf<"range">): kvd.RangeRequest.$Properties {
-  const { id, timeoutMs, limit, bytesMax, keysOnly, revision = 0, consistency } = request;
-  const page = { ...intervalBody(request), limit, bytesMax, keysOnly, revision };
-  return { id, timeoutMs, ...page, ...consistencyBody(consistency) };
-}
-
-function leasesBody(request: RequestOf<"leases">): kvd.LeasesRequest.$Properties {
-  const { id, timeoutMs, from, limit, keysMax, consistency } = request;
-  return { id, timeoutMs, from, limit, keysMax, ...consistencyBody(consistency) };
-}
-
-function principalsBody({
-  id,
-  timeoutMs,
-  consistency,
-}: RequestOf<"principals">): kvd.PrincipalsRequest.$Properties {
-  return { id, timeoutMs, ...consistencyBody(consistency) };
-}
-
-function historyBody(request: RequestOf<"history">): kvd.HistoryRequest.$Properties {
-  const { id, timeoutMs, key, before, limit, bytesMax, consistency } = request;
-  return { id, timeoutMs, key, before, limit, bytesMax, ...consistencyBody(consistency) };
 }

@@ -2,7 +2,7 @@ import type { GroupId, NodeId } from "../../base/ids.ts";
 import { BALLOT_ZERO, NOBODY, slot } from "../../base/ids.ts";
 import type { Clock } from "../../base/seams.ts";
 import type { Message } from "../../paxos/messages.ts";
-import type { RestMessage } from "../../wire/clients/shard-codec.ts";
+import type { RestMessage } from "../../wire/members/rest-codec.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import { Consensus } from "../consensus.ts";
 import type { SharedParts } from "../group.ts";

@@ -1,7 +1,13 @@
+import type protobuf from "protobufjs/minimal.js";
 import type { Lifetime } from "../../kv/arguments/operation-parts.ts";
-import { bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
-import type { LeaseItem } from "../reply-messages.ts";
-import type { kvd } from "../schema.generated.js";
+import { amountField, bytesField, countField, malformed, positiveField, textField } from "../fields.ts";
+import type { AnswerOf, LeaseItem } from "../reply-messages.ts";
+import type { Request, RequestOf } from "../request-messages.ts";
+import { kvd } from "../schema.generated.js";
+import type { ReplyHead } from "./common-fields.ts";
+import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fields.ts";
+
+// Lists of leases, and the lifetimes of keys.
 
 interface LifetimeBody {
   readonly ttlMs: number;
@@ -10,6 +16,56 @@ interface LifetimeBody {
 
 /** Together with a time to live, this lease id means "keep the key's current lifetime". */
 const KEPT = 1;
+const STAYS = {};
+const NO_OWNER = {};
+/** More than any principal's id may have. */
+const OWNER_CHARACTERS_MAX = 256;
+
+export function leasesBody(request: RequestOf<"leases">): kvd.LeasesRequest.$Properties {
+  const { id, timeoutMs, from, limit, keysMax, consistency } = request;
+  return { id, timeoutMs, from, limit, keysMax, ...consistencyBody(consistency) };
+}
+
+export function readLeases(reader: protobuf.Reader): Request {
+  const body = kvd.LeasesRequest.decode(reader);
+  return {
+    kind: "leases",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    from: countField(body.from, "first lease"),
+    limit: positiveField(body.limit, "limit"),
+    keysMax: countField(body.keysMax, "limit of keys"),
+    consistency: consistencyField(body),
+  };
+}
+
+export function leasesReplyBody(
+  head: ReplyHead,
+  { leases, more }: AnswerOf<"leases">,
+  freshness: FreshnessBody,
+): kvd.LeasesReply.$Properties {
+  return { ...head, ...freshness, more, leases: leases.map(leaseBody) };
+}
+
+export function leasesField({ leases, more }: kvd.LeasesReply): AnswerOf<"leases"> {
+  return { kind: "leases", leases: leases.map(leaseField), more };
+}
+
+function leaseBody(item: LeaseItem): kvd.LeaseItem.$Properties {
+  const { id, ttlMs, timeLeftMs, keyCount, keys, owner = "" } = item;
+  return { id, ttlMs, timeLeftMs, keyCount, keys: [...keys], owner };
+}
+
+function leaseField(body: kvd.LeaseItem.$Properties): LeaseItem {
+  return {
+    id: positiveField(body.id ?? 0, "lease id"),
+    ttlMs: positiveField(body.ttlMs ?? 0, "time to live"),
+    timeLeftMs: countField(body.timeLeftMs ?? 0, "time left"),
+    keyCount: countField(body.keyCount ?? 0, "count of keys"),
+    keys: (body.keys ?? []).map(bytesField),
+    ...ownerField(body.owner),
+  };
+}
 
 /**
  * Both numbers are 0 for a key that never expires. Both are above 0 to keep the current lifetime: older versions refuse
@@ -22,8 +78,6 @@ export function lifetimeBody(lifetime: Lifetime | undefined): LifetimeBody {
     leaseId: lifetime?.kind === "lease" ? lifetime.leaseId : 0,
   };
 }
-
-const STAYS = {};
 
 /** Reads what `lifetimeBody` gave, as the property of an operation. */
 export function lifetimeField(
@@ -40,28 +94,8 @@ export function lifetimeField(
   return lease > 0 ? { lifetime: { kind: "lease", leaseId: lease } } : STAYS;
 }
 
-const NO_OWNER = {};
-/** More than any principal's id may have. */
-const OWNER_CHARACTERS_MAX = 256;
-
 /** The owner, if there is one, as the property of a lease or of an operation. */
 export function ownerField(owner: string | null | undefined): { readonly owner?: string } {
   if (owner === null || owner === undefined || owner === "") return NO_OWNER;
   return { owner: textField(owner, OWNER_CHARACTERS_MAX, "owner") };
-}
-
-export function leaseBody(item: LeaseItem): kvd.LeaseItem.$Properties {
-  const { id, ttlMs, timeLeftMs, keyCount, keys, owner = "" } = item;
-  return { id, ttlMs, timeLeftMs, keyCount, keys: [...keys], owner };
-}
-
-export function leaseField(body: kvd.LeaseItem.$Properties): LeaseItem {
-  return {
-    id: positiveField(body.id ?? 0, "lease id"),
-    ttlMs: positiveField(body.ttlMs ?? 0, "time to live"),
-    timeLeftMs: countField(body.timeLeftMs ?? 0, "time left"),
-    keyCount: countField(body.keyCount ?? 0, "count of keys"),
-    keys: (body.keys ?? []).map(bytesField),
-    ...ownerField(body.owner),
-  };
 }

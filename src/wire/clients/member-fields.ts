@@ -14,9 +14,12 @@ import {
 import { NAME_CHARACTERS_MAX } from "../leader-hint.ts";
 import type { ChangeMembersRequest, MemberStep } from "../member-messages.ts";
 import { keyField, membershipBody, membershipField } from "../members/membership-codec.ts";
-import type { ReplyBody } from "../reply-messages.ts";
+import type { AnswerOf } from "../reply-messages.ts";
+import type { Request } from "../request-messages.ts";
 import { kvd } from "../schema.generated.js";
-import type { ReplyHead } from "./reply-fields.ts";
+import type { ReplyHead } from "./common-fields.ts";
+
+// Lists and changes of the members, and the transfer of leadership.
 
 const STEPS: readonly MemberStep["kind"][] = ["add", "promote", "remove", "update"];
 const CLUSTER_ID_BYTES = 32;
@@ -26,8 +29,6 @@ interface Place {
   readonly address?: Address;
   readonly key?: Uint8Array;
 }
-
-type MembersBody = Extract<ReplyBody, { kind: "members" }>;
 
 export function changeMembersBody(request: ChangeMembersRequest): kvd.ChangeMembersRequest.$Properties {
   const { id, timeoutMs, epoch, step, dryRun } = request;
@@ -87,7 +88,7 @@ function placeField({ host, port, key }: kvd.ChangeMembersRequest): Place {
   };
 }
 
-export function membersBody(head: ReplyHead, { view }: MembersBody): kvd.MembersReply.$Properties {
+export function membersBody(head: ReplyHead, { view }: AnswerOf<"members">): kvd.MembersReply.$Properties {
   const { clusterId, genesis, membership, settled, clusterKeys = [] } = view;
   return {
     ...head,
@@ -99,7 +100,7 @@ export function membersBody(head: ReplyHead, { view }: MembersBody): kvd.Members
   };
 }
 
-export function membersField(body: kvd.MembersReply): MembersBody {
+export function membersField(body: kvd.MembersReply): AnswerOf<"members"> {
   const { clusterId, genesis, membership, settled, clusterKeys } = body;
   if (genesis === null || genesis === undefined || membership === null || membership === undefined) {
     return malformed("a membership is missing");
@@ -113,5 +114,15 @@ export function membersField(body: kvd.MembersReply): MembersBody {
       settled,
       ...(clusterKeys.length > 0 && { clusterKeys: clusterKeys.map(keyField) }),
     },
+  };
+}
+
+export function readHandOver(reader: protobuf.Reader): Request {
+  const body = kvd.HandOverRequest.decode(reader);
+  return {
+    kind: "hand-over",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    to: textField(body.to, NAME_CHARACTERS_MAX, "name"),
   };
 }

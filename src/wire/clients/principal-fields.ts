@@ -1,12 +1,65 @@
+import type protobuf from "protobufjs/minimal.js";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { KEY_BYTES } from "../../base/seams.ts";
 import { ROLES } from "../../kv/access/principal.ts";
-import { bytesField, countField, textField, wordField, wordNumber } from "../fields.ts";
-import type { PrincipalItem } from "../reply-messages.ts";
-import type { kvd } from "../schema.generated.js";
+import {
+  amountField,
+  bytesField,
+  countField,
+  sizedField,
+  textField,
+  wordField,
+  wordNumber,
+} from "../fields.ts";
+import type { AnswerOf, PrincipalItem } from "../reply-messages.ts";
+import type { ChangeKeysRequest, KeyChange, Request, RequestOf } from "../request-messages.ts";
+import { kvd } from "../schema.generated.js";
+import type { ReplyHead } from "./common-fields.ts";
+import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fields.ts";
+
+// Lists of principals, and changes of a node's own keys.
 
 /** Longer than any valid id, so that validation can explain the real limit later. */
 const ID_CHARACTERS_MAX = 256;
 
-export function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
+const KEY_CHANGES: readonly KeyChange["kind"][] = [
+  "new-pair",
+  "add-cluster-key",
+  "use-cluster-key",
+  "keep-cluster-key",
+];
+
+export function principalsBody({
+  id,
+  timeoutMs,
+  consistency,
+}: RequestOf<"principals">): kvd.PrincipalsRequest.$Properties {
+  return { id, timeoutMs, ...consistencyBody(consistency) };
+}
+
+export function readPrincipals(reader: protobuf.Reader): Request {
+  const body = kvd.PrincipalsRequest.decode(reader);
+  return {
+    kind: "principals",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    consistency: consistencyField(body),
+  };
+}
+
+export function principalsReplyBody(
+  head: ReplyHead,
+  { principals }: AnswerOf<"principals">,
+  freshness: FreshnessBody,
+): kvd.PrincipalsReply.$Properties {
+  return { ...head, ...freshness, principals: principals.map(principalBody) };
+}
+
+export function principalsField({ principals }: kvd.PrincipalsReply): AnswerOf<"principals"> {
+  return { kind: "principals", principals: principals.map(principalField) };
+}
+
+function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Properties {
   const { id, prefix, graceLeftMs } = item;
   const role = wordNumber(ROLES, item.role);
   return {
@@ -19,7 +72,7 @@ export function principalBody(item: PrincipalItem): kvd.PrincipalItem.$Propertie
   };
 }
 
-export function principalField(body: kvd.PrincipalItem.$Properties): PrincipalItem {
+function principalField(body: kvd.PrincipalItem.$Properties): PrincipalItem {
   return {
     id: principalIdField(body.id ?? ""),
     role: wordField(ROLES, body.role ?? 0, "role"),
@@ -31,4 +84,21 @@ export function principalField(body: kvd.PrincipalItem.$Properties): PrincipalIt
 
 export function principalIdField(id: string): string {
   return textField(id, ID_CHARACTERS_MAX, "principal's id");
+}
+
+export function changeKeysBody(request: ChangeKeysRequest): kvd.ChangeKeysRequest.$Properties {
+  const { id, timeoutMs, change } = request;
+  const key = change.kind === "new-pair" ? EMPTY_BYTES : change.key;
+  return { id, timeoutMs, change: wordNumber(KEY_CHANGES, change.kind), key };
+}
+
+export function readChangeKeys(reader: protobuf.Reader): Request {
+  const body = kvd.ChangeKeysRequest.decode(reader);
+  const kind = wordField(KEY_CHANGES, body.change, "change of keys");
+  return {
+    kind: "change-keys",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    change: kind === "new-pair" ? { kind } : { kind, key: sizedField(body.key, KEY_BYTES, "key") },
+  };
 }

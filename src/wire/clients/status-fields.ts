@@ -1,26 +1,60 @@
+import type protobuf from "protobufjs/minimal.js";
+import type { GroupId } from "../../base/ids.ts";
+import { TIME_BUCKETS } from "../../base/time-buckets.ts";
 import {
   amountField,
+  bytesField,
   countField,
   malformed,
   nodeField,
   positiveField,
   slotField,
   textField,
+  usedBallotField,
   wordField,
   wordNumber,
 } from "../fields.ts";
 import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
-import type { kvd } from "../schema.generated.js";
-import type { NodeStatus, PathStatus, PeerStatus } from "../status-messages.ts";
-import { measuresBody, measuresField } from "./measures-fields.ts";
-import { groupStatusField } from "./shard-codec.ts";
+import type { AnswerOf } from "../reply-messages.ts";
+import type { Request, RequestOf } from "../request-messages.ts";
+import { kvd } from "../schema.generated.js";
+import type { GroupStatus, NodeMeasures, NodeStatus, PathStatus, PeerStatus } from "../status-messages.ts";
+import type { ReplyHead } from "./common-fields.ts";
+
+// Pings, and a node's status with its measures.
 
 const ROLES: readonly NodeStatus["role"][] = ["follower", "candidate", "leader"];
 const CLUSTER_ID_BYTES = 32;
 const TEXT_CHARACTERS_MAX = 4096;
 const LIST_MAX = 1024;
+const MEASURES_LIST_MAX = 256;
 
 type StatusBody = Omit<kvd.StatusReply.$Properties, "id" | "applied" | "revision" | "servedBy" | "leader">;
+
+export function pingBody({ id, wantsVote }: RequestOf<"ping">): kvd.PingRequest.$Properties {
+  return wantsVote ? { id, wantsStanding: true } : { id };
+}
+
+export function readPing(reader: protobuf.Reader): Request {
+  const body = kvd.PingRequest.decode(reader);
+  const id = countField(body.id, "id");
+  return body.wantsStanding ? { kind: "ping", id, wantsVote: true } : { kind: "ping", id };
+}
+
+export function pongBody(head: ReplyHead, { vote, prefix }: AnswerOf<"pong">): kvd.PongReply.$Properties {
+  if (vote === undefined) return prefix === undefined ? head : { ...head, prefix };
+  const { id, applied, revision, servedBy, leader } = head;
+  const { ballot, epoch, index = 0 } = vote;
+  return { id, applied, revision, servedBy, leader, ballot, epoch, index };
+}
+
+export function pongField(body: kvd.PongReply): AnswerOf<"pong"> {
+  if (body.ballot === 0)
+    return { kind: "pong", ...(body.prefix.length > 0 && { prefix: bytesField(body.prefix) }) };
+  const ballot = usedBallotField(body.ballot, "ballot");
+  const index = body.index === 0 ? undefined : slotField(body.index, "index");
+  return { kind: "pong", vote: { ballot, epoch: countField(body.epoch, "epoch"), index } };
+}
 
 /** The body of a status reply without the common head. */
 export function statusBody(status: NodeStatus): StatusBody {
@@ -82,8 +116,8 @@ function logPart(body: kvd.StatusReply) {
 }
 
 function healthPart(body: kvd.StatusReply) {
-  const listed = Math.max(body.alarms.length, body.voters.length, body.peers.length, body.counters.length);
-  if (listed > LIST_MAX) malformed(`a list has too many items: ${listed}`);
+  const longest = Math.max(body.alarms.length, body.voters.length, body.peers.length, body.counters.length);
+  if (longest > LIST_MAX) malformed(`a list has too many items: ${longest}`);
   const counters = new Map<string, number>();
   for (const { name, value } of body.counters) {
     counters.set(textField(name ?? "", NAME_CHARACTERS_MAX, "counter"), amountField(value ?? 0, "counter"));
@@ -123,4 +157,65 @@ function pathField(body: kvd.PathStatus.$Properties): PathStatus {
     queuedBytes: countField(body.queuedBytes ?? 0, "queued bytes"),
     ...(body.keysAgeMs ? { keysAgeMs: amountField(body.keysAgeMs, "age of keys") } : {}),
   };
+}
+
+function groupStatusField(body: kvd.GroupStatus.$Properties): GroupStatus {
+  return {
+    id: (body.id ?? 0) as GroupId,
+    leader: textField(body.leader ?? "", NAME_CHARACTERS_MAX, "name"),
+    resting: body.resting === true,
+    chosen: countField(body.chosen ?? 0, "chosen"),
+    applied: countField(body.applied ?? 0, "applied"),
+    keys: countField(body.keys ?? 0, "keys"),
+    stateBytes: countField(body.stateBytes ?? 0, "bytes"),
+    requests: countField(body.requests ?? 0, "requests"),
+    copiedKeys: countField(body.copiedKeys ?? 0, "keys"),
+  };
+}
+
+export function measuresBody({
+  wallMs,
+  figures,
+  settings,
+  timings,
+}: NodeMeasures): kvd.NodeMeasures.$Properties {
+  return {
+    wallMs,
+    figures: [...figures].map(([name, value]) => ({ name, value })),
+    settings: [...settings].map(([name, value]) => ({ name, value })),
+    timings: [...timings].map(([name, counts]) => ({ name, counts: [...counts] })),
+  };
+}
+
+export function measuresField(body: kvd.NodeMeasures.$Properties): NodeMeasures {
+  const { wallMs, figures, settings, timings } = body;
+  return {
+    wallMs: amountField(wallMs ?? 0, "wall clock"),
+    figures: new Map(listed(figures).map(({ name, value }) => [nameField(name), figureField(value ?? 0)])),
+    settings: new Map(
+      listed(settings).map(({ name, value }) => [
+        nameField(name),
+        textField(value ?? "", NAME_CHARACTERS_MAX, "setting"),
+      ]),
+    ),
+    timings: new Map(listed(timings).map(({ name, counts }) => [nameField(name), countsField(counts ?? [])])),
+  };
+}
+
+function listed<T>(list: readonly T[] | null | undefined): readonly T[] {
+  if (list === null || list === undefined) return [];
+  return list.length <= MEASURES_LIST_MAX ? list : malformed(`a list has too many items: ${list.length}`);
+}
+
+function nameField(name: string | null | undefined): string {
+  return textField(name ?? "", NAME_CHARACTERS_MAX, "name");
+}
+
+function figureField(value: number): number {
+  return Number.isFinite(value) ? value : malformed(`figure ${value}`);
+}
+
+function countsField(counts: readonly number[]): readonly number[] {
+  if (counts.length > TIME_BUCKETS) malformed(`${counts.length} buckets`);
+  return counts.map((count) => countField(count, "count"));
 }

@@ -3,9 +3,9 @@ import { SLOT_KEYS_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
 import { ROLES } from "../../kv/access/principal.ts";
 import type { FieldTypes } from "../../kv/arguments/fields.ts";
 import type { Condition, Extent } from "../../kv/arguments/operation-parts.ts";
+import { recordField } from "../clients/key-fields.ts";
 import { lifetimeBody, lifetimeField, ownerField } from "../clients/lease-fields.ts";
 import { principalIdField } from "../clients/principal-fields.ts";
-import { recordField } from "../clients/record-fields.ts";
 import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
 import {
   BOOL,

@@ -3,13 +3,11 @@ import { assert } from "../../base/assert.ts";
 import { flag } from "../../kv/arguments/fields.ts";
 import type { Result } from "../../kv/command.ts";
 import { OPERATIONS } from "../../kv/operations/all.ts";
-import type { ReplyHead } from "../clients/reply-fields.ts";
+import type { ReplyHead } from "../clients/common-fields.ts";
 import { countField, malformed } from "../fields.ts";
-import type { ReplyBody } from "../reply-messages.ts";
+import type { AnswerOf } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";
 import { DeclaredFields } from "./declared-fields.ts";
-
-type ResultAnswer = Extract<ReplyBody, { kind: "result" }>;
 
 // A ResultReply has the fields in kvd.proto and those that the operation declares for its result.
 
@@ -34,7 +32,7 @@ const ALL_FIELDS = new DeclaredFields(
 /** A result's reply, for `encodePayload`. */
 export const RESULT_REPLY = {
   encode(
-    { head, answer }: { head: ReplyHead; answer: ResultAnswer },
+    { head, answer }: { head: ReplyHead; answer: AnswerOf<"result"> },
     writer: protobuf.Writer,
   ): protobuf.Writer {
     const { result, repeated = false } = answer;
@@ -57,7 +55,7 @@ export const RESULT_REPLY = {
 };
 
 /** Reads what `RESULT_REPLY` wrote; throws MalformedError for anything else. */
-export function readResultReply(reader: protobuf.Reader): readonly [kvd.ResultReply, ResultAnswer] {
+export function readResultReply(reader: protobuf.Reader): readonly [kvd.ResultReply, AnswerOf<"result">] {
   const start = reader.pos;
   const body = kvd.ResultReply.decode(reader);
   reader.pos = start;

@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Compare, Relation, StepAnswer, TxnStep } from "../../kv/arguments/operation-parts.ts";
+import { recordField } from "../clients/key-fields.ts";
 import { lifetimeBody, lifetimeField } from "../clients/lease-fields.ts";
-import { recordField } from "../clients/record-fields.ts";
 import { bytesField, countField, malformed, positiveField, wordField, wordNumber } from "../fields.ts";
 import type { kvd } from "../schema.generated.js";
 import { changeBody, changeField } from "./change-fields.ts";

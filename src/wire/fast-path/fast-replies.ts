@@ -1,8 +1,8 @@
 import { copyBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { put } from "../../kv/operations/put.ts";
-import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/freshness-fields.ts";
-import { withHead } from "../clients/reply-fields.ts";
+import { withHead } from "../clients/common-fields.ts";
+import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/read-fields.ts";
 import { decodeBytes, encodeBody, MESSAGE_TYPE } from "../payload.ts";
 import type { Freshness, Reply, ReplyBody } from "../reply-messages.ts";
 import { kvd } from "../schema.generated.js";

@@ -1,4 +1,4 @@
-import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/freshness-fields.ts";
+import { LINEARIZABLE_LEVEL, STALE_LEVEL } from "../clients/read-fields.ts";
 import { MESSAGE_TYPE } from "../payload.ts";
 import type { Request } from "../request-messages.ts";
 import { LINEARIZABLE, STALE } from "../request-messages.ts";

@@ -23,7 +23,7 @@ import {
   receiverOf,
 } from "../../../transport/packets/packet.ts";
 import { decodeRequest } from "../../../wire/client-codec.ts";
-import { decodeRest } from "../../../wire/clients/shard-codec.ts";
+import { decodeRest } from "../../../wire/members/rest-codec.ts";
 import { MESSAGE_TYPE } from "../../../wire/payload.ts";
 
 const TYPE_NAMES = new Map(Object.entries(PACKET_TYPE).map(([name, type]) => [type as number, name]));

@@ -11,7 +11,8 @@ import { SystemRandom } from "../../../../src/io/system-random.ts";
 import { Endpoint } from "../../../../src/transport/endpoint.ts";
 import type { LinkId } from "../../../../src/transport/service.ts";
 import { encodeRequest } from "../../../../src/wire/client-codec.ts";
-import { encodeRest, routedPayload } from "../../../../src/wire/clients/shard-codec.ts";
+import { routedPayload } from "../../../../src/wire/clients/shard-codec.ts";
+import { encodeRest } from "../../../../src/wire/members/rest-codec.ts";
 import { FakeTerminal } from "../../fake-terminal.ts";
 
 const PRINCIPAL = { id: "web", secret: new Uint8Array(32).fill(7) };

@@ -1,7 +1,6 @@
 import t from "tap";
 import { EVENTS_PAGE_MAX } from "../../../src/base/limits.ts";
 import { decodeReply } from "../../../src/wire/client-codec.ts";
-import { readEvents, readHistoryReply } from "../../../src/wire/clients/event-fields.ts";
 import { encodePayload, MESSAGE_TYPE } from "../../../src/wire/payload.ts";
 import { kvd } from "../../../src/wire/schema.generated.js";
 import { text } from "../../kv/test-state.ts";
@@ -23,7 +22,6 @@ t.test("invalid events are refused", async (t) => {
     "the revision 7 of an event is not above its previous revision 7",
   );
   t.equal(decoded([EVENT], 0), "next revision 0 is not a positive integer");
-  t.match([readEvents, readHistoryReply], [Function, Function]);
 });
 
 t.test("a page of more events than a page may hold is refused before it costs memory", async (t) => {

@@ -1,8 +1,8 @@
 import t from "tap";
-import type { Slot } from "../../../src/base/ids.ts";
-import { decodeRequest, encodeReply, encodeRequest } from "../../../src/wire/client-codec.ts";
-import type { Reply } from "../../../src/wire/reply-messages.ts";
-import type { Request } from "../../../src/wire/request-messages.ts";
+import type { Slot } from "../../src/base/ids.ts";
+import { decodeRequest, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
+import type { Reply } from "../../src/wire/reply-messages.ts";
+import type { Request } from "../../src/wire/request-messages.ts";
 
 const KEY = Uint8Array.of(1);
 const LINEARIZABLE = { level: "linearizable" } as const;

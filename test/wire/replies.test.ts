@@ -1,8 +1,8 @@
 import t from "tap";
-import type { ErrorCode } from "../../../src/base/errors.ts";
-import type { Slot } from "../../../src/base/ids.ts";
-import { decodeReply, encodeReply, encodeRequest } from "../../../src/wire/client-codec.ts";
-import type { Reply, ReplyBody } from "../../../src/wire/reply-messages.ts";
+import type { ErrorCode } from "../../src/base/errors.ts";
+import type { Slot } from "../../src/base/ids.ts";
+import { decodeReply, encodeReply, encodeRequest } from "../../src/wire/client-codec.ts";
+import type { Reply, ReplyBody } from "../../src/wire/reply-messages.ts";
 
 const KEY = Uint8Array.of(1);
 

@@ -1,0 +1,93 @@
+import type protobuf from "protobufjs/minimal.js";
+import { type Conflict, ERROR_CODES, type Failure, type Outcome } from "../../base/errors.ts";
+import {
+  amountField,
+  countField,
+  isWord,
+  malformed,
+  positiveField,
+  slotField,
+  textField,
+  wordField,
+  wordNumber,
+} from "../fields.ts";
+import { leaderHintField, NAME_CHARACTERS_MAX } from "../leader-hint.ts";
+import type { Reply, ReplyBody } from "../reply-messages.ts";
+import type { Request } from "../request-messages.ts";
+import { kvd } from "../schema.generated.js";
+import type { LeaderHint } from "../status-messages.ts";
+
+// What all requests and replies have in common, and the reply to a request that fails.
+
+const CONFLICTS: readonly Conflict["kind"][] = ["revision", "count"];
+const OUTCOMES: readonly Outcome[] = ["not_applied", "unknown"];
+const MESSAGE_CHARACTERS_MAX = 4096;
+
+/** The first five fields of every reply. `null` is not written. */
+export interface ReplyHead {
+  readonly id: number;
+  readonly applied: number;
+  readonly revision: number;
+  readonly servedBy: string;
+  readonly leader: LeaderHint | null;
+}
+
+/** The same fields, as the decoder returns them. */
+export type HeadRead = Omit<ReplyHead, "leader"> & {
+  readonly leader?: kvd.LeaderHint.$Properties | null | undefined;
+};
+
+export function withHead(head: HeadRead, body: ReplyBody): Reply {
+  return {
+    id: countField(head.id, "id"),
+    body,
+    applied: slotField(head.applied, "applied"),
+    revision: countField(head.revision, "revision"),
+    leader: leaderHintField(head.leader),
+    servedBy: textField(head.servedBy, NAME_CHARACTERS_MAX, "served by"),
+  };
+}
+
+/** Reads a request that has only an id. */
+export function readAsked<Kind extends "status" | "cancel" | "measure">(
+  kind: Kind,
+): (reader: protobuf.Reader) => Request {
+  // These requests have the same fields, so one decoder reads them all.
+  return (reader) => ({ kind, id: countField(kvd.StatusRequest.decode(reader).id, "id") });
+}
+
+/** Reads a request that has only an id and a time-out. */
+export function readTimed<Kind extends "members" | "stand" | "refetch">(
+  kind: Kind,
+): (reader: protobuf.Reader) => Request {
+  return (reader) => {
+    const body = kvd.MembersRequest.decode(reader);
+    return { kind, id: countField(body.id, "id"), timeoutMs: amountField(body.timeoutMs, "time-out") };
+  };
+}
+
+export function failureBody(head: ReplyHead, failure: Failure): kvd.FailureReply.$Properties {
+  const { code, retryable, message, conflict, oldest = 0, repeated = false } = failure;
+  const outcome = wordNumber(OUTCOMES, failure.outcome);
+  if (conflict === undefined) return { ...head, code, outcome, retryable, message, oldest, repeated };
+  const present = conflict.kind === "revision" ? conflict.revision : conflict.count;
+  const kind = wordNumber(CONFLICTS, conflict.kind);
+  return { ...head, code, outcome, retryable, message, repeated, conflict: kind, present };
+}
+
+export function failureField(body: kvd.FailureReply): Failure {
+  const { code, retryable } = body;
+  if (!isWord(ERROR_CODES, code)) return malformed("the error code is not known");
+  const outcome = wordField(OUTCOMES, body.outcome, "outcome");
+  const message = textField(body.message, MESSAGE_CHARACTERS_MAX, "message");
+  const oldest = body.oldest === 0 ? {} : { oldest: positiveField(body.oldest, "oldest revision") };
+  const known = { code, outcome, retryable, message, ...conflictField(body), ...oldest };
+  return body.repeated ? { ...known, repeated: true } : known;
+}
+
+function conflictField(body: kvd.FailureReply): { readonly conflict?: Conflict } {
+  if (body.conflict === 0) return {};
+  const kind = wordField(CONFLICTS, body.conflict, "conflict");
+  const present = countField(body.present, "present");
+  return { conflict: kind === "revision" ? { kind, revision: present } : { kind, count: present } };
+}

@@ -1,0 +1,96 @@
+import type protobuf from "protobufjs/minimal.js";
+import { amountField, bytesField, countField, malformed, positiveField } from "../fields.ts";
+import type { AnswerOf, EventItem } from "../reply-messages.ts";
+import type { Request, RequestOf, WatchRequest } from "../request-messages.ts";
+import { kvd } from "../schema.generated.js";
+import type { ReplyHead } from "./common-fields.ts";
+import { recordField } from "./key-fields.ts";
+import { consistencyBody, consistencyField, intervalBody } from "./read-fields.ts";
+
+// Watches, the history of a key, and the age of revisions.
+
+export function watchBody(request: WatchRequest): kvd.WatchRequest.$Properties {
+  const { id, timeoutMs, from, skip, previous, limit, bytesMax, waitMs, consistency } = request;
+  const page = { from, skip, previous, limit, bytesMax, waitMs };
+  return { id, timeoutMs, ...consistencyBody(consistency), ...intervalBody(request), ...page };
+}
+
+export function readWatch(reader: protobuf.Reader): Request {
+  const body = kvd.WatchRequest.decode(reader);
+  return {
+    kind: "watch",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    start: bytesField(body.start),
+    end: body.bounded ? bytesField(body.end) : undefined,
+    from: countField(body.from, "first revision"),
+    skip: countField(body.skip, "skip"),
+    previous: body.previous,
+    limit: positiveField(body.limit, "limit"),
+    bytesMax: positiveField(body.bytesMax, "limit in bytes"),
+    waitMs: amountField(body.waitMs, "wait"),
+    consistency: consistencyField(body),
+  };
+}
+
+export function eventsBody(head: ReplyHead, body: AnswerOf<"events">): kvd.EventsReply.$Properties {
+  return { ...head, next: body.next, skip: body.skip, events: body.events.map(eventBody) };
+}
+
+export function eventsField(body: kvd.EventsReply): AnswerOf<"events"> {
+  const next = positiveField(body.next, "next revision");
+  const skip = countField(body.skip, "skip");
+  return { kind: "events", events: body.events.map(eventField), next, skip };
+}
+
+export function historyBody(request: RequestOf<"history">): kvd.HistoryRequest.$Properties {
+  const { id, timeoutMs, key, before, limit, bytesMax, consistency } = request;
+  return { id, timeoutMs, key, before, limit, bytesMax, ...consistencyBody(consistency) };
+}
+
+export function readHistory(reader: protobuf.Reader): Request {
+  const body = kvd.HistoryRequest.decode(reader);
+  return {
+    kind: "history",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    key: bytesField(body.key),
+    before: countField(body.before, "upper bound"),
+    limit: positiveField(body.limit, "limit"),
+    bytesMax: positiveField(body.bytesMax, "limit in bytes"),
+    consistency: consistencyField(body),
+  };
+}
+
+export function historyReplyBody(head: ReplyHead, body: AnswerOf<"history">): kvd.HistoryReply.$Properties {
+  return { ...head, more: body.more, events: body.events.map(eventBody) };
+}
+
+export function historyField({ events, more }: kvd.HistoryReply): AnswerOf<"history"> {
+  return { kind: "history", events: events.map(eventField), more };
+}
+
+export function readAge(reader: protobuf.Reader): Request {
+  const body = kvd.AgeRequest.decode(reader);
+  return {
+    kind: "age",
+    id: countField(body.id, "id"),
+    timeoutMs: amountField(body.timeoutMs, "time-out"),
+    ageMs: amountField(body.ageMs, "age"),
+  };
+}
+
+function eventBody({ key, revision, record, previousRevision, previous }: EventItem): kvd.Event.$Properties {
+  return { key, revision, previousRevision, record: record ?? null, previous: previous ?? null };
+}
+
+function eventField(body: kvd.Event.$Properties): EventItem {
+  const key = bytesField(body.key);
+  if (key.length === 0) malformed("an event without a key");
+  const revision = positiveField(body.revision ?? 0, "revision");
+  const previousRevision = countField(body.previousRevision ?? 0, "previous revision");
+  if (previousRevision >= revision)
+    malformed(`the revision ${revision} of an event is not above its previous revision ${previousRevision}`);
+  const record = recordField(body.record);
+  return { key, revision, record, previousRevision, previous: recordField(body.previous) };
+}
