@@ -23,7 +23,7 @@ export interface ChaosOptions {
   readonly seed: number;
   /** No further fault begins once this aborts. */
   readonly signal: AbortSignal;
-  /** Gets a sentence for each thing that happens to the cluster. */
+  /** Called with one sentence for each thing that happens to the cluster. */
   readonly tell: (event: string) => void;
 }
 

@@ -1,14 +1,14 @@
 /**
- * Checks the answers about one counter that starts at 0, as they arrive. They are linearizable if no increment gives a
- * value twice, and every answer lies between the highest one before the request and the number of increments begun.
- * Once all increments are answered, the next read must therefore give their number exactly. Both methods reject
- * with a sentence that names the broken promise.
+ * Checks the answers about one counter that starts at 0, as they arrive. They are linearizable if no two increments
+ * return the same value, and if each answer lies between the highest answer before its request and the number of
+ * increments begun. So once all increments are answered, the next read must return exactly their number. Both methods
+ * reject with a sentence that names the broken promise.
  */
 export class Counter {
   readonly key: string;
   #begun = 0;
   #highest = 0;
-  /** Increments have given every value up to this one, and those in `#ahead`. */
+  /** Increments have returned every value up to this one, and the values in `#ahead`. */
   #gapless = 0;
   readonly #ahead = new Set<number>();
 

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
 /**
- * Makes a directory and its missing parents, for this user only. Throws an `Error` with one line for people.
- * Makes them one by one, because Node's own recursive form never returns where an existing directory answers
- * that it does not exist, as /proc does.
+ * Makes a directory and its missing parents, for this user only. Throws an `Error` with a message of one line. It
+ * makes them one by one, because Node's recursive mkdir loops for ever under a directory such as /proc, which exists
+ * but answers ENOENT.
  */
 export function makeDirectories(path: string): void {
   const missing: string[] = [];

@@ -18,9 +18,7 @@ export function runToEnd(program: "kvd" | "kvadm", args: readonly string[]): Pro
   });
 }
 
-/**
- * The program's words on stderr, without its name in front, because the caller's program puts its own there.
- */
+/** The program's stderr without the program's name in front, because the caller adds its own name. */
 function explanation(program: string, stderr: string): string | undefined {
   const text = stderr.trim();
   if (text === "") return undefined;

@@ -4,10 +4,10 @@ import { openUdpNetwork, type UdpNetwork } from "../io/udp-network.ts";
 
 const HOST = "127.0.0.1";
 
-/** One node with its two sides of the relay. */
+/** A node's two addresses: its port at the relay, and its real one. */
 interface RelayedNode {
   readonly name: string;
-  /** The relay's socket at which the other nodes believe this node to be. */
+  /** The relay's socket to which the other nodes send their datagrams for this node. */
   readonly outside: UdpNetwork;
   /** The address at which the node really listens. */
   inside: Address | undefined;

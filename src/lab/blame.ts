@@ -27,8 +27,8 @@ export interface Sample {
 }
 
 /**
- * Finds the millisecond in which a failure became inevitable: some branch from its beginning avoids the failure,
- * and no branch from a later sampled time does. Resolves with undefined if no branch avoids the failure at all.
+ * Finds the millisecond in which a failure became inevitable. Some branch that starts just before it avoids the
+ * failure, and no sampled branch that starts later does. Resolves with undefined if no branch avoids the failure.
  */
 export async function blame(options: BlameOptions): Promise<number | undefined> {
   let inevitableMs = Math.floor(options.failedMs) + 1;
@@ -37,7 +37,7 @@ export async function blame(options: BlameOptions): Promise<number | undefined> 
     const { same, trials } = await sampleAt(atMs, options);
     if (same < trials) avoidableMs ??= atMs;
     if (avoidableMs === undefined) inevitableMs = atMs;
-    // Samples before the first escape show what made the failure likely.
+    // The earlier samples show which events made the failure likely.
     if (same === 0) break;
   }
   return avoidableMs === undefined ? undefined : await bisect(avoidableMs, inevitableMs, options);

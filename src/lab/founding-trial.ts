@@ -6,10 +6,10 @@ import { OneFounding } from "./oracles/protocol/one-founding.ts";
 import { demand, Violation, violatedBy } from "./oracles/violation.ts";
 import { Trace } from "./trace.ts";
 import { genesisOf, Member } from "./world/member.ts";
-import { PlainTransport } from "./world/plain-transport.ts";
 import { Scheduler } from "./world/scheduler.ts";
 import { SeededRandom } from "./world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "./world/simulated-network.ts";
+import { WholeMessageTransport } from "./world/whole-message-transport.ts";
 
 /** How long members come, go and lose their disks. A cluster is founded within its first second or two. */
 const TROUBLE_MS = 5_000;
@@ -145,7 +145,7 @@ export class FoundingTrial {
           crypto,
           oracle: this.#foundings,
           random: random.fork(),
-          openTransport: (options, deps) => new PlainTransport(options, deps),
+          openTransport: (options, deps) => new WholeMessageTransport(options, deps),
           clockRate: 1,
           keeping: { tail: LOG_TAIL, snapshotPeriod: SNAPSHOT_PERIOD },
           onDown: (member) => this.#startWithin(member, DOWN_MS_MAX),

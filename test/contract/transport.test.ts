@@ -1,5 +1,5 @@
 import t from "tap";
-import { PlainTransport } from "../../src/lab/world/plain-transport.ts";
+import { WholeMessageTransport } from "../../src/lab/world/whole-message-transport.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
 import { encrypted, MEMBER, PRINCIPAL } from "../transport/encrypted-endpoint.ts";
 import { transportContract } from "./transport-contract.ts";
@@ -17,5 +17,5 @@ t.test("endpoint, encrypted by a principal's key", async (t) => {
 });
 
 t.test("plain", async (t) => {
-  transportContract(t, (options, deps) => new PlainTransport(options, deps));
+  transportContract(t, (options, deps) => new WholeMessageTransport(options, deps));
 });

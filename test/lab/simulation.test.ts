@@ -4,7 +4,7 @@ import { FAULTS } from "../../src/lab/world/swarm-plan.ts";
 import { runSeed } from "./swarm-run.ts";
 
 const SMALL = { faultsForMs: 5000 };
-const TRANSPORTS = ["packets", "encrypted", "plain"] as const;
+const TRANSPORTS = ["packets", "encrypted", "whole-message"] as const;
 
 /** The first seed of each kind, twice, and one that differs. */
 const runs = new Map<string, { first: SimulationResult; again: SimulationResult }>();
@@ -27,7 +27,7 @@ for (const transport of TRANSPORTS) {
 }
 
 t.test("another seed gives another run", async (t) => {
-  t.not(runs.get("packets")?.first.digest, runs.get("plain")?.first.digest);
+  t.not(runs.get("packets")?.first.digest, runs.get("whole-message")?.first.digest);
 });
 
 t.test(

@@ -126,10 +126,13 @@ function differenceOf(recorded: unknown, replayed: unknown, path: readonly strin
   return { path: path.join("."), recorded, replayed };
 }
 
-/** The same stand-in is used again for a while, which makes comparisons fast. */
+/** Reuses each stand-in for a while, which makes comparisons fast. */
 const STAND_INS_MAX = 256;
 
-/** The protocol only measures and compares batches, so any bytes will do that differ where the batches did. */
+/**
+ * The protocol only measures and compares batches. So a stand-in may hold any bytes, as long as different batches get
+ * different ones.
+ */
 function batchStandIns(): StandIn {
   const recent = new Map<number, Uint8Array>();
   return (length, fingerprint) => {

@@ -1,7 +1,7 @@
 import type { ErrorCode, Outcome } from "../../base/errors.ts";
 import type { NodeAction, Question } from "./script.ts";
 
-/** How long a node that was asked may take. After that the answer is an error. */
+/** How long a node may take to answer. After that the request fails. */
 export const TIMEOUT_MS = 5_000;
 /** How long a leader may try to hand over. */
 export const HAND_OVER_MS = 1_000;
@@ -18,7 +18,7 @@ export type Answer =
 export interface ChiWorld {
   /** `start` and `recover` start a process, `fail` ends it as `kill -9` does. */
   act(action: NodeAction, node: string): Promise<void>;
-  /** Cuts everything between members of different groups. Replaces the partition before. */
+  /** Drops all traffic between members of different groups. Replaces any earlier partition. */
   partition(groups: readonly (readonly string[])[]): Promise<void>;
   heal(): Promise<void>;
   wait(ms: number): Promise<void>;

@@ -38,8 +38,8 @@ export interface LabWorldOptions {
 }
 
 /**
- * A cluster of unmodified nodes in virtual time, on a calm network that always reaches the asker. When an
- * oracle finds something, the call during which that happened rejects.
+ * A cluster of unmodified nodes in virtual time. The network has no faults of its own, and the script's client can
+ * always reach every node. When an oracle finds a violation, the call under way rejects.
  */
 export class LabWorld implements ChiWorld {
   readonly #options: LabWorldOptions;

@@ -1,6 +1,6 @@
 /**
- * The directed pairs between which nothing passes: members of different groups. One that is in no group is
- * cut off from all.
+ * The directed pairs of members that cannot reach each other, because they are in different groups. A member in no
+ * group is cut off from all.
  */
 export function cutPairs(
   members: readonly string[],

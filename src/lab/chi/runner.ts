@@ -1,11 +1,15 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import type { Answer, ChiWorld } from "./chi-world.ts";
 import { answerText, contentText, expectationText } from "./command-text.ts";
-import { failOver } from "./failover.ts";
 import { isSame, Ledger } from "./ledger.ts";
 import { LineError } from "./line-error.ts";
 import type { Command, Expectation, Line, Script } from "./script.ts";
 import type { Broken, Step } from "./step.ts";
+
+/** The pause between two checks of who leads. */
+const PAUSE_MS = 100;
+/** Enough for five seconds of pauses, besides the time that the hand-overs take. */
+const LOOKS_MAX = 50;
 
 export interface RunOptions {
   /** Whether to go on after a line that did not hold. */
@@ -116,4 +120,16 @@ function isMetBy(expectation: Exclude<Expectation, { readonly kind: "leader" }>,
     default:
       return unreachable(expectation);
   }
+}
+
+/** Asks the leader to hand over to `node`. Rejects if there is no leader, or it cannot reach the node. */
+async function failOver(world: ChiWorld, node: string): Promise<void> {
+  let leader: string | undefined;
+  for (let looks = 0; looks < LOOKS_MAX; looks++) {
+    leader = await world.leader();
+    if (leader === node) return;
+    if (leader !== undefined) await world.handOver(leader, node);
+    await world.wait(PAUSE_MS);
+  }
+  throw new Error(`${node} was not made the leader: ${leader ?? "no node"} leads`);
 }

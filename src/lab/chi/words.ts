@@ -5,7 +5,7 @@ export interface Word {
   readonly text: string;
   /** The column of its first character, from 1. */
   readonly column: number;
-  /** Whether any part of it was quoted. A quoted word is plain text, never a keyword. */
+  /** Whether any part of it was quoted. A quoted word is literal text, never a keyword. */
   readonly isQuoted: boolean;
 }
 

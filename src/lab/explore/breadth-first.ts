@@ -26,7 +26,7 @@ export interface Searched<Found> extends Progress {
   readonly end: SearchEnd<Found>;
 }
 
-/** A search in slices: each `next` runs one, and `next(true)` ends the search early. */
+/** A search that runs in slices: each `next` runs one slice, and `next(true)` ends the search early. */
 export type Slices<Result> = Generator<Progress, Result, boolean>;
 
 const SLICE_STATES = 2_048;

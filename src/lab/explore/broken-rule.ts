@@ -15,8 +15,8 @@ export function demandRule(condition: boolean, rule: string, message: () => stri
 }
 
 /**
- * The rule behind an error: one of the search's own, or an assertion of the protocol, from any copy of its
- * class. Throws any other error again.
+ * Returns the broken rule that an error stands for: a rule of the search, or an assertion of the protocol, even one
+ * thrown by a modified copy of the code. Rethrows any other error.
  */
 export function brokenRuleOf(error: unknown): BrokenRule {
   if (error instanceof BrokenRule) return error;

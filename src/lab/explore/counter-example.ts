@@ -19,7 +19,7 @@ export interface CounterExample {
 
 export interface Retracing {
   readonly moves: GroupMoves;
-  /** Replaces a group by the one that is searched in its place. */
+  /** Replaces a group by the symmetric group that the search stores for it. */
   readonly normalize: (group: Group) => void;
   /** The rule that is broken by the move, or by the group that it leads to. */
   readonly brokenBy: (next: Group, move: Move) => BrokenRule | undefined;
@@ -47,7 +47,7 @@ export function retrace(trail: readonly Group[], retracing: Retracing): CounterE
   return { broken, steps };
 }
 
-/** Makes the first move that `accept` takes, and returns what `accept` returned for it. */
+/** Makes the first move for which `accept` returns a result, and returns that result. */
 function advance<Answer>(
   group: Group,
   steps: SearchStep[],

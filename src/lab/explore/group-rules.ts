@@ -20,8 +20,7 @@ interface Decision {
 type Facts = readonly (readonly Fact[])[];
 
 /**
- * Checks what must hold of a group whatever has happened. Facts are only ever added, so what is broken once
- * stays broken.
+ * Checks the rules that concern the whole group. Facts are only ever added, so a broken rule stays broken.
  * @throws BrokenRule
  */
 export function checkGroup(facts: Facts, genesis: Membership): void {

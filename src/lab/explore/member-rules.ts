@@ -11,7 +11,7 @@ import type { LogEntry } from "../../paxos/log/log-reader.ts";
 import type { Message } from "../../paxos/messages.ts";
 import { equalValues } from "../../paxos/value.ts";
 import type { MemoryLog } from "../../storage/memory/memory-disk.ts";
-import { HigherPromiseCheck } from "../oracles/protocol/overtaken.ts";
+import { HigherPromiseCheck } from "../oracles/protocol/higher-promise.ts";
 import { demandRule } from "./broken-rule.ts";
 
 export interface CheckedStep {
@@ -174,9 +174,7 @@ export class MemberRules {
     }
   }
 
-  /**
-   * Checks that a member that stands at a leader's request has promised no later ballot than that leader's.
-   */
+  /** Checks that a member that stands for election at a leader's request has promised no ballot above that leader's. */
   #checkHandOver({ messagesAfterWrites }: Effects): void {
     for (const { message } of messagesAfterWrites) {
       if (message.kind !== "prepare" || message.handOver === BALLOT_ZERO) continue;

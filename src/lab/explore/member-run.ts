@@ -29,11 +29,11 @@ import { changedBy, type MemberEvent, type Scenario, type ScenarioChange } from 
 
 /** The longest step of time that does not look like a pause of the process. */
 const STRIDE_MS = 150;
-/** Together these strides are longer than the longest election time-out after all back-offs. */
+/** Together these steps of time exceed the longest election time-out, with all its back-offs. */
 const STRIDES_MAX = 16;
 const BEAT_MS = 50;
 
-export interface MemberRunDeps {
+export interface SearchContext {
   readonly core: OpenCore;
   readonly crypto: Pick<Crypto, "crc32">;
   readonly scenario: Scenario;
@@ -49,7 +49,7 @@ interface Queued {
   readonly after: readonly Envelope[];
 }
 
-/** How often the events that a scenario bounds have happened to this member. */
+/** How often each kind of event that the scenario limits has happened to this member. */
 export interface Counts {
   stand: number;
   beat: number;
@@ -73,7 +73,7 @@ export type Note = (line: () => string) => void;
 class Died extends Error {}
 
 /**
- * One member that is led through a list of events: a real replica with a disk in memory. Its rules are
+ * Runs one member through a list of events. The member is a real replica with a disk in memory, and its rules are
  * checked at each step.
  */
 export class MemberRun {
@@ -96,7 +96,7 @@ export class MemberRun {
   commits = 0;
   /** Called after each step of the replica, before its rules are checked. */
   onStep: StepObserver | undefined;
-  readonly #deps: MemberRunDeps;
+  readonly #context: SearchContext;
   readonly #disk: MemoryLog;
   readonly #rules: MemberRules;
   readonly #note: Note;
@@ -106,11 +106,11 @@ export class MemberRun {
   #diesAt = -1;
 
   /** `note` is called for everything that happens. */
-  constructor(id: NodeId, deps: MemberRunDeps, note: Note = () => undefined) {
+  constructor(id: NodeId, context: SearchContext, note: Note = () => undefined) {
     this.id = id;
-    this.#deps = deps;
+    this.#context = context;
     this.#note = note;
-    const { disk, facts } = diskAtStart(id, deps.scenario);
+    const { disk, facts } = diskAtStart(id, context.scenario);
     this.#disk = disk;
     for (const fact of facts) this.#learnFact(fact);
     this.#rules = new MemberRules(this.#disk, () => this.#voters);
@@ -208,7 +208,7 @@ export class MemberRun {
       () => "a restarted replica has other ballots than its disk",
     );
     for (const id of this.facts) {
-      const fact = this.#deps.facts.fact(id);
+      const fact = this.#context.facts.fact(id);
       if (fact.kind === "promised") {
         demandRule(
           summary.promised >= fact.ballot,
@@ -223,7 +223,7 @@ export class MemberRun {
   }
 
   #deliver(id: number): void {
-    const { from, message } = this.#deps.messages.at(id);
+    const { from, message } = this.#context.messages.at(id);
     this.#note(() => `<- n${from} ${messageText(message)}`);
     this.#give({ kind: "received", from, message });
   }
@@ -238,7 +238,7 @@ export class MemberRun {
         if (message.kind === "pre-vote") preVote = message;
       }
     }
-    if (preVote === undefined || this.#deps.scenario.preVotes === "real") return;
+    if (preVote === undefined || this.#context.scenario.preVotes === "real") return;
     for (const id of this.#voters) {
       if (id === this.id) continue;
       const { ballot } = preVote;
@@ -259,7 +259,7 @@ export class MemberRun {
   }
 
   #change(place: number): void {
-    const change = present(this.#deps.scenario.changes?.[place], "the scenario has this change");
+    const change = present(this.#context.scenario.changes?.[place], "the scenario has this change");
     this.counts.changes.push(place);
     this.#note(() => `is asked to ${change.kind} n${change.member}`);
     this.#give({ kind: "change", membership: changedBy(this.#replica.membership, change) });
@@ -298,7 +298,7 @@ export class MemberRun {
   }
 
   #boot(): Replica {
-    const { core, crypto, membership } = this.#deps;
+    const { core, crypto, membership } = this.#context;
     const codec = MEMBERSHIP_CODEC;
     const read = (at: Slot) => (this.#disk.damaged.has(at) ? "damaged" : this.#disk.entries.get(at));
     const random = constantRandom(this.counts.crashes);
@@ -329,7 +329,7 @@ export class MemberRun {
     this.counts.ballots += effects.notices.filter(({ kind }) => kind === "became-candidate").length;
     const { writes, messagesAfterWrites: after, writeSequence: sequence, urgent } = effects;
     if (writes.length > 0 || after.length > 0) this.#queue.push({ sequence, urgent, writes, after });
-    if (this.#deps.scenario.disk === "slow") this.#releaseUnwritten();
+    if (this.#context.scenario.disk === "slow") this.#releaseUnwritten();
     else while (this.#queue.some((queued) => queued.urgent)) this.#commit(this.#queue.length);
     return effects;
   }
@@ -345,7 +345,7 @@ export class MemberRun {
     this.#releaseUnwritten();
   }
 
-  /** Writes the `count` oldest batches in one commit, and then does what waited for it. */
+  /** Writes the `count` oldest batches in one commit, and then sends the messages that waited for it. */
   #commit(count: number): void {
     const batch = this.#queue.slice(0, count);
     const writes = batch.flatMap((queued) => queued.writes);
@@ -382,18 +382,18 @@ export class MemberRun {
   }
 
   #send(to: NodeId, message: Message): void {
-    // `#stand` makes up the answers to pre-votes.
-    if (message.kind === "pre-vote" && this.#deps.scenario.preVotes !== "real") return;
+    // `#stand` fakes the answers to pre-votes.
+    if (message.kind === "pre-vote" && this.#context.scenario.preVotes !== "real") return;
     const isLost = this.#isLost(to, message);
     this.#note(() => `-> n${to} ${messageText(message)}${isLost ? " (lost)" : ""}`);
     this.#rules.onSend(message, this.#replica.view(this.#nowMs).chosen);
     for (const fact of factsSaid(message, this.id)) this.#learnFact(fact);
-    if (!isLost) this.sent.add(this.#deps.messages.idOf(this.id, to, message));
+    if (!isLost) this.sent.add(this.#context.messages.idOf(this.id, to, message));
   }
 
   /** Whether the scenario loses this message. */
   #isLost(to: NodeId, message: Message): boolean {
-    const { lost, slots, promises } = this.#deps.scenario;
+    const { lost, slots, promises } = this.#context.scenario;
     if (lost?.includes(message.kind) === true) return true;
     if (message.kind === "accept" && message.slot > slots) return true;
     return message.kind === "promise" && promises === "once" && this.#hasPromised(to, message);
@@ -401,7 +401,7 @@ export class MemberRun {
 
   #hasPromised(to: NodeId, { ballot, from }: PromiseMessage): boolean {
     for (const id of this.sent) {
-      const sent = this.#deps.messages.at(id);
+      const sent = this.#context.messages.at(id);
       if (sent.to !== to || sent.message.kind !== "promise") continue;
       if (sent.message.ballot === ballot && sent.message.from === from) return true;
     }
@@ -409,11 +409,11 @@ export class MemberRun {
   }
 
   #learnFact(fact: Fact): void {
-    this.facts.add(this.#deps.facts.idOf(fact));
+    this.facts.add(this.#context.facts.idOf(fact));
   }
 }
 
-/** The facts about its sender that a message proves for ever. */
+/** The permanent facts that a message proves about its sender. */
 function factsSaid(message: Message, self: NodeId): readonly Fact[] {
   switch (message.kind) {
     case "promise":

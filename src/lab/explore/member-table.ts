@@ -2,7 +2,7 @@ import { assert, present } from "../../base/assert.ts";
 import { type NodeId, nodeId, type Slot, slot } from "../../base/ids.ts";
 import { type BrokenRule, brokenRuleOf } from "./broken-rule.ts";
 import { digest128 } from "./digest.ts";
-import { MemberRun, type MemberRunDeps } from "./member-run.ts";
+import { MemberRun, type SearchContext } from "./member-run.ts";
 import type { MessageTable } from "./message-table.ts";
 import { countAt, faultsOf, type MemberEvent, type Scenario } from "./scenario.ts";
 
@@ -27,7 +27,7 @@ export interface MemberState {
   readonly member: NodeId;
   /** How this state was first reached: by which event, from which state; undefined at the beginning. */
   readonly before: { readonly state: number; readonly event: MemberEvent } | undefined;
-  /** The messages sent so far: by the receiver's id, the number of the set. */
+  /** The messages sent so far: for each receiver's id, the number of a set of messages. */
   readonly outboxes: readonly number[];
   readonly facts: number;
   readonly crashes: number;
@@ -40,11 +40,11 @@ export interface MemberState {
 }
 
 /**
- * The states of single members, each met once, and what each event does to them. Groups have many states, but
- * members have few: the protocol runs only for a pair of state and event that was not met before.
+ * Stores each state of a single member once, with the outcome of each event in it. A group has many states, but a
+ * member has few, and the protocol runs only for a new pair of state and event.
  */
 export class MemberTable {
-  readonly #deps: MemberRunDeps;
+  readonly #context: SearchContext;
   readonly #states: MemberState[] = [];
   readonly #ids = new Map<string, number>();
   readonly #outboxes: (readonly number[])[] = [];
@@ -64,13 +64,13 @@ export class MemberTable {
    * `isThorough`: also checks, at some cost, the disks, and that a state that is reached twice behaves alike
    * both times.
    */
-  constructor(deps: MemberRunDeps, isThorough: boolean) {
-    this.#deps = deps;
+  constructor(context: SearchContext, isThorough: boolean) {
+    this.#context = context;
     this.#isThorough = isThorough;
   }
 
   get messages(): MessageTable {
-    return this.#deps.messages;
+    return this.#context.messages;
   }
 
   get size(): number {
@@ -86,7 +86,7 @@ export class MemberTable {
   }
 
   first(member: NodeId): number {
-    return this.#intern(new MemberRun(member, this.#deps), undefined);
+    return this.#intern(new MemberRun(member, this.#context), undefined);
   }
 
   /** The moves that bounded events cause in this state, except for reads. */
@@ -119,7 +119,7 @@ export class MemberTable {
     });
   }
 
-  /** Finds out what an event leads to, once. */
+  /** Returns the outcome of an event, and computes it only the first time. */
   outcome(id: number, event: MemberEvent): Outcome {
     if (event.kind === "deliver") {
       const outcomes = present(this.#deliveries[id], "a state has outcomes");
@@ -136,7 +136,7 @@ export class MemberTable {
       events.push(before.event);
     }
     let isConclusive = false;
-    const run = new MemberRun(this.state(id).member, this.#deps, (line) => {
+    const run = new MemberRun(this.state(id).member, this.#context, (line) => {
       if (isConclusive) note?.(line());
     });
     for (const event of events.reverse()) run.perform(event);
@@ -148,7 +148,7 @@ export class MemberTable {
     const outcome = this.outcome(id, event);
     this.#addMove(id, event, moves);
     const commits = outcome.kind === "state" ? outcome.commits : 0;
-    if ((this.#deps.scenario.crashes ?? 0) === 0 || faultsOf(event).crashes > 0) return;
+    if ((this.#context.scenario.crashes ?? 0) === 0 || faultsOf(event).crashes > 0) return;
     for (let write = 0; write < commits; write++) this.#addMove(id, { kind: "torn", event, write }, moves);
   }
 
@@ -172,7 +172,7 @@ export class MemberTable {
     } catch (error) {
       return { kind: "broken", broken: brokenRuleOf(error) };
     }
-    if (run.counts.ballots > ballotsOf(this.#deps.scenario, run.id)) {
+    if (run.counts.ballots > ballotsOf(this.#context.scenario, run.id)) {
       this.beyond++;
       return { kind: "beyond" };
     }
@@ -204,7 +204,7 @@ export class MemberTable {
     this.#arrivals.push(new Map());
     this.#reads.push(new Map());
     this.#moves.push(undefined);
-    const facts = this.#deps.facts.setOf(run.facts);
+    const facts = this.#context.facts.setOf(run.facts);
     const { crashes, damages } = run.counts;
     this.#states.push({
       member: run.id,
@@ -213,18 +213,18 @@ export class MemberTable {
       facts,
       crashes,
       damages,
-      canRead: run.counts.read < countAt(this.#deps.scenario.reads, run.id - 1),
+      canRead: run.counts.read < countAt(this.#context.scenario.reads, run.id - 1),
       learned: this.#learned(facts),
-      candidates: candidates(run, this.#deps.scenario),
+      candidates: candidates(run, this.#context.scenario),
     });
     return id;
   }
 
   #sortOut(sent: Iterable<number>): readonly number[] {
     const byReceiver: number[][] = [];
-    for (const { id } of this.#deps.membership.members) byReceiver[id] = [];
+    for (const { id } of this.#context.membership.members) byReceiver[id] = [];
     for (const id of [...sent].sort((left, right) => left - right)) {
-      byReceiver[this.#deps.messages.at(id).to]?.push(id);
+      byReceiver[this.#context.messages.at(id).to]?.push(id);
     }
     return byReceiver.map((ids) => {
       const key = ids.join(",");
@@ -234,7 +234,7 @@ export class MemberTable {
 
   #learned(facts: number): Slot {
     let learned = 1;
-    for (const fact of this.#deps.facts.set(facts)) {
+    for (const fact of this.#context.facts.set(facts)) {
       if (fact.kind === "learned" && fact.slot >= learned) learned = fact.slot + 1;
     }
     return slot(learned);

@@ -5,10 +5,10 @@ import type { Group, GroupMoves } from "./group-moves.ts";
 import type { Move } from "./member-table.ts";
 import type { MemberEvent, PreludeStep } from "./scenario.ts";
 
-/** More steps than any prelude takes. One that goes on for ever is a mistake in it. */
+/** More steps than any prelude needs. A prelude that exceeds it contains a mistake. */
 const STEPS_MAX = 1000;
 
-export interface PreludeDeps {
+export interface PreludeOptions {
   readonly moves: GroupMoves;
   /** The rule that is broken by the move, or by the group that it leads to. */
   readonly brokenBy: (next: Group, move: Move) => BrokenRule | undefined;
@@ -20,14 +20,14 @@ type IsWanted = (member: number, event: MemberEvent) => boolean;
 export class Prelude {
   /** The steps on the way. */
   readonly steps: SearchStep[] = [];
-  readonly #deps: PreludeDeps;
+  readonly #options: PreludeOptions;
   readonly #group: Group;
   #broken: BrokenRule | undefined;
 
   /** Changes `group`. */
-  constructor(group: Group, deps: PreludeDeps) {
+  constructor(group: Group, options: PreludeOptions) {
     this.#group = group;
-    this.#deps = deps;
+    this.#options = options;
   }
 
   /**
@@ -51,7 +51,7 @@ export class Prelude {
   #belongsTo(part: PreludeStep & { readonly kind: "settle" }, member: number, event: MemberEvent): boolean {
     if (!part.members.includes(member)) return false;
     if (event.kind !== "deliver") return event.kind === "disk";
-    const { from, message } = this.#deps.moves.sent(event.message);
+    const { from, message } = this.#options.moves.sent(event.message);
     return part.members.includes(from) && part.only?.includes(message.kind) !== false;
   }
 
@@ -60,7 +60,7 @@ export class Prelude {
    */
   #step(isWanted: IsWanted): boolean {
     if (this.#broken !== undefined) return false;
-    const { moves, brokenBy } = this.#deps;
+    const { moves, brokenBy } = this.#options;
     return moves.each(this.#group, (index, move) => {
       if (!isWanted(index + 1, move.event)) return false;
       this.steps.push({ member: index + 1, state: this.#group[index] as number, event: move.event });

@@ -29,8 +29,8 @@ export type PreludeStep =
   /** The member loses the record of this slot, and starts again. */
   | { readonly kind: "lose"; readonly member: number; readonly slot: Slot }
   /**
-   * Messages between these members arrive, and their writes end, until nothing new comes of it. `only` names
-   * the kinds of message that do.
+   * Delivers the messages between these members and completes their writes, until nothing changes any more. `only`
+   * limits the kinds of message that are delivered.
    */
   | {
       readonly kind: "settle";
@@ -39,8 +39,8 @@ export type PreludeStep =
     };
 
 /**
- * A small group, and what may happen in it. Messages may always be lost, late, out of order and doubled
- * without a bound; everything else is bounded here.
+ * A small group, and what may happen in it. Messages may always be lost, delayed, reordered and duplicated without
+ * limit. The scenario limits every other kind of event.
  */
 export interface Scenario {
   readonly name: string;

@@ -278,7 +278,7 @@ export const SCENARIOS: readonly Scenario[] = [
       { kind: "settle", members: [1, 2] },
       { kind: "propose", member: 1 },
       { kind: "settle", members: [1, 2] },
-      // Lost, since it is above the last slot; but it brings the watermark to disk.
+      // The proposal is lost, because it lies above the last slot. Its purpose is to write the watermark to disk.
       { kind: "propose", member: 1 },
       { kind: "beat", member: 1 },
       { kind: "lose", member: 1, slot: slot(2) },
@@ -446,7 +446,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
 ];
 
-/** The same scenario with a beat for each voter that has none. */
+/** The same scenario, in which time passes at least once for every voter. */
 export function withTimers(scenario: Scenario): Scenario {
   const beats = Array.from({ length: scenario.voters }, (_, index) =>
     Math.max(1, scenario.beats?.[index] ?? 0),

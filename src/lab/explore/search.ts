@@ -6,7 +6,7 @@ import { type CounterExample, retrace, type SearchStep } from "./counter-example
 import { FactTable } from "./fact.ts";
 import { type Group, GroupMoves } from "./group-moves.ts";
 import { checkGroup } from "./group-rules.ts";
-import type { MemberRunDeps } from "./member-run.ts";
+import type { SearchContext } from "./member-run.ts";
 import { MemberTable, type Move } from "./member-table.ts";
 import { MessageTable } from "./message-table.ts";
 import { Prelude } from "./prelude.ts";
@@ -14,7 +14,7 @@ import type { Scenario } from "./scenario.ts";
 import { Symmetry } from "./symmetry.ts";
 import { TupleTable } from "./tuple-table.ts";
 
-export interface SearchOptions extends Bounds, Pick<MemberRunDeps, "core" | "crypto"> {
+export interface SearchOptions extends Bounds, Pick<SearchContext, "core" | "crypto"> {
   readonly scenario: Scenario;
   /** Whether states that differ only in the names of their members are searched once. */
   readonly isReduced: boolean;
@@ -68,8 +68,8 @@ export class Search {
     this.#next = new Int32Array(count);
     this.#factSets = new Int32Array(count);
     const [messages, facts] = [this.#messages, this.#facts];
-    const deps = { core, crypto, scenario, membership, messages, facts };
-    this.table = new MemberTable(deps, options.isThorough);
+    const context = { core, crypto, scenario, membership, messages, facts };
+    this.table = new MemberTable(context, options.isThorough);
     this.#moves = new GroupMoves(this.table, scenario);
     this.#symmetry = new Symmetry(this.table, messages, scenario);
   }

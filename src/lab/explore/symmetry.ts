@@ -80,9 +80,7 @@ export class Symmetry {
     }
   }
 
-  /**
-   * The only names inside a message are in ballots. These are of members that stand, which keep their names.
-   */
+  /** A message names members only in its ballots. Those belong to candidates, which are never renamed. */
   #message(names: Renaming, id: number): number {
     const { from, to, message } = this.#messages.at(id);
     const renamed = (member: NodeId): NodeId => present(names[member - 1], "a renaming covers every member");

@@ -1,4 +1,4 @@
-/** A message is plain data. */
+/** A message is data without methods. */
 export interface AnyMessage {
   readonly kind: string;
 }
@@ -9,8 +9,8 @@ export type Send<Message> = (to: string, message: Message) => void;
 export type Timers = Readonly<Record<string, () => void>>;
 
 /**
- * A participant of a protocol. Its public fields are its whole state. They hold plain data, which a handler
- * replaces rather than changes, because the lab makes shallow copies of a process.
+ * A participant of a protocol. Its public fields are its whole state. A handler must replace their values rather than
+ * change them, because the lab makes shallow copies of a process.
  */
 export interface Process<Message = AnyMessage> {
   receive(message: Message, send: Send<Message>, from: string): void;

@@ -7,7 +7,7 @@ import type { Story } from "./story.ts";
 export interface Model<State, Move> {
   /** Returns a new state on each call. */
   initial(): State;
-  /** The moves that are possible next. A move is plain data, because it is applied to other copies of the state. */
+  /** The moves that are possible next. A move must not refer to this state, because it is applied to copies of it. */
   moves(state: State): readonly Move[];
   /** Changes the state in place. */
   apply(state: State, move: Move): void;
@@ -15,7 +15,10 @@ export interface Model<State, Move> {
   key(state: State): string;
   /** Checks the invariants. */
   check(state: State): void;
-  /** Only saves time. Without it the search rebuilds a state from `initial`, so real state machines can serve. */
+  /**
+   * Optional, and only saves time. Without it the search rebuilds each state from `initial`, so a model may use real
+   * state machines that cannot be copied.
+   */
   copy?(state: State): State;
 }
 

@@ -34,20 +34,20 @@ export function storyText({ processes, steps }: Story, columns: number): string 
   return stepColumns(names, cells, columns);
 }
 
-const PLAIN = { effects: [], marks: [], isRoutine: false, slots: [], keys: [], causes: [] } as const;
+const EMPTY_MOMENT = { effects: [], marks: [], isRoutine: false, slots: [], keys: [], causes: [] } as const;
 
 /** The story for the debugger: a moment for the start of each process, for each step, and for the broken rule. */
 export function storyExecution(story: Story, title: string, broken: BrokenRule | undefined): Execution {
   const names = Object.keys(story.processes);
   const moments = names.map(
-    (_, lane): Moment => ({ ...PLAIN, at: 0, lane, kind: "start", title: "starts", state: lane }),
+    (_, lane): Moment => ({ ...EMPTY_MOMENT, at: 0, lane, kind: "start", title: "starts", state: lane }),
   );
   for (const step of story.steps) moments.push(momentOf(step, names, moments));
   if (broken !== undefined) {
     const causes = [{ moment: moments.length - 1, reason: "broke the rule" }];
     const place = { at: story.steps.length, lane: names.length };
     moments.push({
-      ...PLAIN,
+      ...EMPTY_MOMENT,
       ...place,
       kind: "violation",
       title: broken.message,
@@ -77,5 +77,16 @@ function momentOf(step: StoryStep, names: readonly string[], earlier: readonly M
       : { moment: arrow.from, reason: "sent the message" };
   const at = earlier.length - names.length + 1;
   const marks = arrow?.isLost === true ? (["loss"] as const) : [];
-  return { ...PLAIN, at, lane, kind, title, effects, marks, arrow, causes: [cause], state: earlier.length };
+  return {
+    ...EMPTY_MOMENT,
+    at,
+    lane,
+    kind,
+    title,
+    effects,
+    marks,
+    arrow,
+    causes: [cause],
+    state: earlier.length,
+  };
 }

@@ -27,10 +27,9 @@ type LeasesRequest = Extract<Request, { kind: "leases" }>;
 type RangeRequest = Extract<Request, { kind: "range" }>;
 
 /**
- * Checks every answer that any client was given, whether the client still waited for it or not, against the
- * model: results of changes word for word, reads of every level against the very revision that they name, and
- * no read older than its level allows (I20, I21, I22, I23). Also checks that some client has asked for
- * whatever is executed (I3).
+ * Compares every answer with the model, even if its client no longer waits for it. The result of a change must match
+ * exactly. A read must match the revision that it names, and be as fresh as its consistency level demands (I20, I21,
+ * I22, I23). Also checks that every executed command was requested by some client (I3).
  */
 export class Answers implements ClientListener {
   readonly #model: Model;
@@ -119,7 +118,7 @@ export class Answers implements ClientListener {
     }
   }
 
-  /** Checks at the end that nothing that was refused for good was executed in a later slot. */
+  /** Checks at the end that no request with a final refusal was executed in a later slot. */
   finish(): void {
     this.#changes.finish();
   }
@@ -143,8 +142,8 @@ export class Answers implements ClientListener {
   }
 
   /**
-   * The watermark that must be applied where the read was answered, by the level that was asked for and by
-   * the one that the answer claims.
+   * The lowest watermark that the answering node must have applied. It depends on the requested level, and on the
+   * level that the answer claims.
    */
   #floorOf({ watermark, clocks }: Asked, consistency: Consistency, { servedBy, freshness }: Reply): number {
     if (consistency.level === "linearizable" || freshness?.level === "linearizable") return watermark;

@@ -5,8 +5,8 @@ import type { RequestId } from "../../client/arguments/request-id.ts";
 import type { Batch, Command, Result } from "../../kv/command.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
+import { checkCompaction } from "./compaction.ts";
 import { equalData } from "./equal-data.ts";
-import { checkForgetting } from "./forgetting.ts";
 import type { Execution, Model } from "./reference/model.ts";
 import { demand } from "./violation.ts";
 
@@ -25,9 +25,9 @@ type Id = Pick<RequestId, "client" | "sequence">;
 /** What one principal has sent under a request id, and what it was told. */
 interface Sender {
   readonly payloads: Uint8Array[];
-  /** The execution whose outcome it was given. */
+  /** The execution whose outcome the principal received. */
   answeredFrom: Execution | undefined;
-  /** The code with which it was told that its request is not applied. */
+  /** The error code that told the principal that its request was not applied. */
   deniedWith: ErrorCode | undefined;
 }
 
@@ -40,8 +40,9 @@ interface Use {
 }
 
 /**
- * Holds what clients are told about their changes against the log (I3, I20, I21). Each principal that sends a request id
- * makes a request of its own. This class goes by who has sent what, not by the principal that the log names.
+ * Compares the answers to changes with the log (I3, I20, I21). When several principals send the same request id, each
+ * of them makes a request of its own. This class trusts its own record of the senders, not the principal that the log
+ * names.
  */
 export class Changes {
   readonly #model: Model;
@@ -67,7 +68,7 @@ export class Changes {
     for (const { identity, operation, payload } of batch.commands) {
       const { name, senders } = this.#useOf(identity);
       if (senders.size === 0 && operation.kind === "compact") {
-        checkForgetting(this.#model, batch.stampMs, operation.revision);
+        checkCompaction(this.#model, batch.stampMs, operation.revision);
         continue;
       }
       // The first batch of a cluster with keys makes an admin of its founder.
@@ -111,7 +112,7 @@ export class Changes {
 
   /** A call has ended with this failure. After `not_applied`, its caller must not send the request again. */
   onCallFailed(id: Id, principal: string, { code, outcome }: Failure): void {
-    // A reused sequence says nothing about the other command that has it.
+    // This failure concerns a reused sequence number, so it says nothing about the first command with that number.
     if (outcome !== "not_applied" || code === "sequence_reused") return;
     this.#senderOf(id, principal).deniedWith = code;
     this.#catchUp();

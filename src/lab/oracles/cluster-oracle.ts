@@ -4,17 +4,17 @@ import type { Value } from "../../paxos/value.ts";
 import { decodeBatch } from "../../wire/commands/command-codec.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
 import { Answers } from "./answers.ts";
+import { ClusterTimeOracle } from "./cluster-time.ts";
+import { ComparisonCache } from "./comparison-cache.ts";
+import { EarlyExpiryOracle } from "./early-expiry.ts";
 import { checkEvents } from "./event-oracle.ts";
 import { Leases } from "./leases.ts";
-import { Pace } from "./pace.ts";
 import { ProtocolOracle, type ProtocolOracleOptions } from "./protocol/protocol-oracle.ts";
 import { type Ended, Model } from "./reference/model.ts";
 import { type ClockReadings, StaleBounds } from "./stale-bounds.ts";
-import { Stamps } from "./stamps.ts";
 import { checkState } from "./state-oracle.ts";
-import { Verified } from "./verified.ts";
 import { demand, Violation } from "./violation.ts";
-import { Watching } from "./watch-log.ts";
+import { MachineWatches } from "./watch-log.ts";
 
 export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onChosen"> {
   /** For each member, how far its monotonic clock moves in one ms. */
@@ -30,18 +30,18 @@ export interface ClusterOracleOptions extends Omit<ProtocolOracleOptions, "onCho
 }
 
 /**
- * Checks a whole cluster from outside, at every step; docs/internals/PROTOCOL.md says which invariant is checked where.
- * It goes by what the members do and by what lies on their disks, not by what they believe.
+ * Checks a whole cluster from outside, at every step; docs/internals/PROTOCOL.md says which invariant is checked
+ * where. It relies on the members' actions and disks, never on their beliefs.
  */
 export class ClusterOracle {
   readonly #options: ClusterOracleOptions;
   readonly #protocol: ProtocolOracle;
   readonly #model = new Model();
-  readonly #verified = new Verified();
+  readonly #verified = new ComparisonCache();
   readonly #bounds: StaleBounds;
   readonly #answers: Answers;
-  readonly #stamps: Stamps;
-  readonly #pace: Pace;
+  readonly #stamps: ClusterTimeOracle;
+  readonly #pace: EarlyExpiryOracle;
   readonly #leases: Leases;
 
   constructor(options: ClusterOracleOptions) {
@@ -49,8 +49,8 @@ export class ClusterOracle {
     this.#bounds = new StaleBounds(options.clocks);
     this.#answers = new Answers(this.#model, this.#bounds);
     const rateMax = Math.max(...options.clockRates);
-    this.#stamps = new Stamps(rateMax);
-    this.#pace = new Pace(rateMax);
+    this.#stamps = new ClusterTimeOracle(rateMax);
+    this.#pace = new EarlyExpiryOracle(rateMax);
     this.#leases = new Leases(options);
     this.#protocol = new ProtocolOracle({
       ...options,
@@ -64,11 +64,11 @@ export class ClusterOracle {
   }
 
   /** Checks the events of one machine's watches, which cover the keys under `prefix`. */
-  watching(prefix: string): Watching {
-    return new Watching(this.#model, prefix);
+  watching(prefix: string): MachineWatches {
+    return new MachineWatches(this.#model, prefix);
   }
 
-  /** Whether the node is or was in the group, by what any member has learned. */
+  /** Whether the node is or was in the group, according to the slots that any member has learned. */
   hasJoined(node: NodeId): boolean {
     return this.#protocol.hasJoined(node);
   }

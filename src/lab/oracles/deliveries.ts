@@ -9,10 +9,7 @@ const ARRIVAL_MS_MAX = 15_000;
 interface Way {
   readonly sent: Map<number, number>;
   readonly delivered: Map<number, number>;
-  /**
-   * First bytes, which tell the type, of payloads sent as datagrams: the transport promises nothing about
-   * those.
-   */
+  /** The type bytes of payloads that are sent as datagrams. The transport promises nothing about those. */
   readonly bare: Set<number | undefined>;
 }
 
@@ -87,7 +84,7 @@ export class Deliveries {
   }
 
   /**
-   * Checks that everything has arrived, except for what was sent just now, if nothing was lost for long
+   * Checks that all but the latest messages have arrived, provided that the network has been free of losses for long
    * enough.
    */
   finish(healedMs: number): void {

@@ -1,6 +1,6 @@
 import { equalBytes } from "../../base/bytes.ts";
 
-/** Whether two pieces of plain data are equal. A field that is undefined counts as missing. */
+/** Whether two values are structurally equal. A field that is undefined counts as missing. */
 export function equalData(left: unknown, right: unknown): boolean {
   if (left === right) return true;
   if (typeof left !== "object" || typeof right !== "object" || left === null || right === null) return false;

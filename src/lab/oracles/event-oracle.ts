@@ -1,13 +1,13 @@
 import { keyText } from "../../kv/key-text.ts";
 import type { MemoryState } from "../../storage/memory/memory-disk.ts";
+import type { ComparisonCache } from "./comparison-cache.ts";
 import { equalRecords, type Model } from "./reference/model.ts";
-import type { Verified } from "./verified.ts";
 import { demand } from "./violation.ts";
 
 const RULE = "I18 a state keeps every change that is not compacted";
 
 /** Checks the changes that a member has on disk, and the tombstones that lead to them, against the model. */
-export function checkEvents(name: string, state: MemoryState, model: Model, verified: Verified): void {
+export function checkEvents(name: string, state: MemoryState, model: Model, verified: ComparisonCache): void {
   const { watermark, meta, events } = state;
   let count = 0;
   let last = 0;

@@ -17,13 +17,11 @@ interface Held {
 }
 
 /**
- * Checks that no member becomes leader while another leader relies on its lease, by true time, as long as all
- * clocks run within the bound that leases rest on (I26). So a reader never sees a value that another leader
- * has replaced.
+ * Checks in true time that no member becomes leader while another leader relies on its lease (I26), provided that all
+ * clocks drift no more than leases allow. So a reader never sees a value that another leader has replaced.
  *
- * After a pause, a member may learn late that a majority once promised it a ballot below that of the lease's
- * holder. It leads in name only and can choose nothing any more, so that is allowed; but it must not get a
- * lease of its own.
+ * One exception is allowed. After a pause, a member may learn late that a majority once promised it a ballot below
+ * that of the lease's holder. It then considers itself the leader, but can choose nothing, and must not get a lease.
  */
 export class Leases {
   readonly #options: LeasesOptions;

@@ -11,7 +11,7 @@ const FORGOTTEN_RULE = "I22 only compacted revisions are refused";
 type HistoryRequest = Extract<Request, { kind: "history" }>;
 
 /** A page of a history, and the watermark that it must not be older than. */
-export interface ToldHistory {
+export interface HistoryPage {
   readonly request: HistoryRequest;
   readonly floor: number;
   readonly events: readonly EventItem[];
@@ -19,12 +19,12 @@ export interface ToldHistory {
 }
 
 /**
- * Checks a page of a key's history: it has the model's changes, from the newest that the node must know down
- * to those that are compacted.
+ * Checks a page of a key's history against the model. It must run from the newest change that the node has to know
+ * down to the compacted ones.
  */
 export function checkHistory(
   model: Model,
-  { request, floor, events, more }: ToldHistory,
+  { request, floor, events, more }: HistoryPage,
   reply: Reply,
 ): void {
   const key = keyText(request.key);

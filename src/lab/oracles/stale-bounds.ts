@@ -5,9 +5,8 @@ const ROUNDING_MS = 0.001;
 export type ClockReadings = ReadonlyMap<string, number>;
 
 /**
- * Remembers what each member's own clock showed when a slot was first learned by any of them. A node that
- * promises a bound on staleness counts by its own clock, which may run wrong, leap, or stand still with its
- * machine.
+ * Remembers what each member's clock showed when a slot was first learned. A node measures the staleness of a read by
+ * its own clock, which may drift, leap, or stop with its machine.
  */
 export class StaleBounds {
   readonly #read: () => ClockReadings;

@@ -4,21 +4,21 @@ import { RESULT_BYTES_MAX } from "../../base/limits.ts";
 import { keyText } from "../../kv/key-text.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
 import type { MemoryState } from "../../storage/memory/memory-disk.ts";
+import type { ComparisonCache } from "./comparison-cache.ts";
 import { equalData } from "./equal-data.ts";
 import { type Execution, equalRecords, type Model } from "./reference/model.ts";
-import type { PlainOutcome } from "./reference/plain-refusal.ts";
+import type { ReferenceOutcome } from "./reference/reference-refusal.ts";
 import { valueBytesOf } from "./value-bytes.ts";
-import type { Verified } from "./verified.ts";
 import { demand } from "./violation.ts";
 
 /** Bytes that an answer takes besides the values in it. */
 const RESULT_FIXED_BYTES = 64;
 
 /**
- * Checks the state that a member has on disk against the model at the same watermark: every key, leases and expiries,
- * and the exactly-once table, which must hold nothing wrong and everything that may still be asked for (I18, I24, I25).
+ * Compares a member's state on disk with the model at the same watermark: keys, leases, expiries and the exactly-once
+ * table. That table must hold no wrong result, and every result that a client may still ask for (I18, I24, I25).
  */
-export function checkState(name: string, state: MemoryState, model: Model, verified: Verified): void {
+export function checkState(name: string, state: MemoryState, model: Model, verified: ComparisonCache): void {
   const { watermark, meta } = state;
   const expected = model.metaAt(watermark);
   demand(
@@ -31,7 +31,12 @@ export function checkState(name: string, state: MemoryState, model: Model, verif
   checkTable(name, state, model, verified);
 }
 
-function checkKeys(name: string, { keys, watermark }: MemoryState, model: Model, verified: Verified): void {
+function checkKeys(
+  name: string,
+  { keys, watermark }: MemoryState,
+  model: Model,
+  verified: ComparisonCache,
+): void {
   let expected = 0;
   for (const key of model.keys()) if (model.recordAt(key, watermark) !== undefined) expected++;
   demand(
@@ -82,7 +87,7 @@ function checkTable(
   name: string,
   { executed, watermark }: MemoryState,
   model: Model,
-  verified: Verified,
+  verified: ComparisonCache,
 ): void {
   const { timeMs } = model.metaAt(watermark);
   for (const [slot, records] of executed) {
@@ -116,7 +121,11 @@ function checkTable(
   );
 }
 
-function isRecordOf(record: ExecutedRecord, execution: Execution | undefined, verified: Verified): boolean {
+function isRecordOf(
+  record: ExecutedRecord,
+  execution: Execution | undefined,
+  verified: ComparisonCache,
+): boolean {
   if (execution === undefined) return false;
   const { identity } = execution.command;
   return (
@@ -146,7 +155,7 @@ function isOutcomeOf(stored: ExecutedRecord["outcome"], { outcome, revision }: E
 }
 
 /** Whether the answer is too large to be kept for a repeat. */
-function isTooLarge({ result }: Extract<PlainOutcome, { kind: "result" }>): boolean {
+function isTooLarge({ result }: Extract<ReferenceOutcome, { kind: "result" }>): boolean {
   const bytes = valueBytesOf(result);
   return bytes > 0 && bytes + RESULT_FIXED_BYTES > RESULT_BYTES_MAX;
 }

@@ -17,9 +17,8 @@ export function demand(condition: boolean, oracle: string, message: () => string
 }
 
 /**
- * Names what was broken, in the same way for every failure of one kind: by the rule of a Violation, else by
- * the error with its numbers left out, so that an assertion that fails at another slot is recognised. The
- * number of an invariant at the beginning stays.
+ * Gives all failures of one kind the same name. That is the rule of a Violation, or else the error's message without
+ * its numbers, so that an assertion is recognised at another slot too. A leading invariant number is kept.
  */
 export function violatedBy(failure: unknown): string {
   if (failure instanceof Violation) return failure.oracle;

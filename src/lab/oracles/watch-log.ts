@@ -139,7 +139,7 @@ function textOf(wanted: LoggedChange | undefined): string {
 }
 
 /** The watches of one machine's programs, one after the other. */
-export class Watching {
+export class MachineWatches {
   readonly prefix: string;
   readonly #model: Model;
   #track: WatchTrack | undefined;

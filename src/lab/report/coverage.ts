@@ -1,5 +1,5 @@
 import { OPERATION_KINDS, type Operation } from "../../kv/command.ts";
-import { ORDERS } from "../shards/orders.ts";
+import { ORDERS } from "../shards/random-operator.ts";
 import { REQUESTS } from "../shards/requests.ts";
 import { CRASH_POINTS } from "../world/crash-points.ts";
 import { PAYLOAD_NAMES } from "../world/payload-names.ts";
@@ -11,7 +11,7 @@ export interface Covered {
   readonly count: number;
 }
 
-/** Everything that was counted of one sort, in that sort's own order. */
+/** The counters of one kind, in the order in which the report lists them. */
 export interface CoverageGroup {
   readonly title: string;
   readonly covered: readonly Covered[];

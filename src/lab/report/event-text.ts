@@ -13,7 +13,7 @@ export const LIFE_EVENTS: ReadonlySet<string> = new Set(["down", "started"]);
 /** Events for a request, a reply or a part of a snapshot. */
 export const PAYLOAD_EVENTS: ReadonlySet<string> = new Set(["sends", "receives"]);
 
-/** The fields of an event whose detail is JSON; undefined when it is plain text. */
+/** The fields of an event whose detail is JSON; undefined for any other detail. */
 export function eventFields({ detail }: EventLine): JsonObject | undefined {
   if (!detail.startsWith("{")) return undefined;
   try {

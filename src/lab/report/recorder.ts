@@ -1,12 +1,18 @@
 import type { Crypto } from "../../base/seams.ts";
 import type { Step } from "../../node/step.ts";
-import { commandFields, commandsIn } from "../../recorder/command-fields.ts";
+import { commandFields, commandsIn, printableKey } from "../../recorder/command-fields.ts";
 import { StepTrace } from "../../recorder/step-trace.ts";
-import { type StepLine, TRACE_VERSION, type TraceLine } from "../../recorder/trace-line.ts";
+import { type JsonObject, type StepLine, TRACE_VERSION, type TraceLine } from "../../recorder/trace-line.ts";
+import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
+import { decodeCommand } from "../../wire/commands/command-codec.ts";
+import { payloadKind } from "../../wire/payload.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import type { SimulationObserver } from "../simulation.ts";
 import type { TraceEvent } from "../trace.ts";
+import { payloadName } from "../world/payload-names.ts";
 import { withLeaseLeft } from "./lease-left.ts";
-import { payloadFields } from "./payload-fields.ts";
+import { operationText, shortWord } from "./value-text.ts";
 
 export interface RecorderOptions {
   /** Absent for a counter-example. */
@@ -50,4 +56,47 @@ export function recorderOf({ crypto, onLine, group = 0, ...origin }: RecorderOpt
 function withCommands(line: StepLine, { input }: Step): StepLine {
   if (input.kind !== "propose") return line;
   return { ...line, input: { ...line.input, ...commandFields(commandsIn(input.bytes) ?? []) } };
+}
+
+/** Describes a payload for a trace. Undefined for a message of the protocol, which the steps record. */
+function payloadFields(payload: Uint8Array): JsonObject | undefined {
+  const kind = payloadKind(payload);
+  switch (kind) {
+    case "request": {
+      const request = decodeRequest(payload);
+      return typeof request === "string" ? undefined : { kind, id: request.id, ...requestFields(request) };
+    }
+    case "reply": {
+      const reply = decodeReply(payload);
+      return typeof reply === "string" ? undefined : { kind, id: reply.id, text: replyText(reply) };
+    }
+    case "snapshot":
+      return { kind, text: payloadName(payload)?.split(":")[1] ?? "" };
+    default:
+      return undefined;
+  }
+}
+
+function requestFields(request: Request): JsonObject {
+  if (request.kind === "mutate") {
+    const command = decodeCommand(request.command);
+    if (typeof command !== "string")
+      return { text: operationText(command.operation), ...commandFields([command]) };
+  }
+  if (!("key" in request || "start" in request)) return { text: request.kind };
+  const key = "key" in request ? request.key : request.start;
+  return { text: `${request.kind} ${shortWord(key)}`, keys: [printableKey(key)] };
+}
+
+function replyText({ body, revision }: Reply): string {
+  switch (body.kind) {
+    case "failure":
+      return `error ${body.failure.code} (${body.failure.outcome})`;
+    case "result":
+      return `${body.result.kind} done, rev=${body.result.revision}`;
+    case "record":
+      return `${body.record === undefined ? "absent" : `value ${shortWord(body.record.value)}`}, rev=${revision}`;
+    default:
+      return body.kind;
+  }
 }

@@ -9,7 +9,7 @@ export const CHATTER: ReadonlySet<string> = new Set(["heartbeat", "heartbeat-ack
 const WATCHED = ["role", "serving", "leader", "damaged"] as const;
 
 /** A step in words. */
-export interface StepTold {
+export interface StepDescription {
   readonly input: string;
   /** Effects and changes of state, without heartbeats. */
   readonly effects: readonly string[];
@@ -35,7 +35,7 @@ export class StepText {
     this.#awaited = undefined;
   }
 
-  tell(step: StepLine): StepTold {
+  tell(step: StepLine): StepDescription {
     const isEventful = this.#isEventful(step.input);
     const changes = this.#changes(step);
     const effects = this.#effectLines(step.effects);

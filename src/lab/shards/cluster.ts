@@ -82,7 +82,7 @@ export class ShardedCluster {
     });
   }
 
-  /** The newest that any node has. */
+  /** The newest membership that any node has. */
   get membership(): Membership {
     return this.#membership;
   }

@@ -21,7 +21,7 @@ import { LoneReplica } from "./lone-replica.ts";
 import { checkNextMap, checkOwners } from "./map-rules.ts";
 import { familyOf, type GroupTime, Reference } from "./reference.ts";
 
-export interface LedgerDeps {
+export interface LedgerOptions {
   readonly crypto: Crypto;
   /** Counts an event for the report. */
   readonly count: (name: string) => void;
@@ -30,12 +30,12 @@ export interface LedgerDeps {
 }
 
 /**
- * Follows the logs of all groups, in the order in which their slots are first known to be chosen. A replica of its own
- * says which commands each slot executes. The reference then has to give the same answers.
+ * Follows the logs of all groups, in the order in which their slots are first known to be chosen. It applies each slot
+ * to a replica of its own, to learn which commands are executed. The reference store must then give the same answers.
  */
 export class Ledger {
   readonly reference = new Reference();
-  readonly #deps: LedgerDeps;
+  readonly #options: LedgerOptions;
   readonly #replicas = new Map<GroupId, LoneReplica>();
   /** By group and slot. */
   readonly #values = new Map<string, Value>();
@@ -48,8 +48,8 @@ export class Ledger {
   readonly #lost = new Set<GroupId>();
   #epoch = 0;
 
-  constructor(deps: LedgerDeps) {
-    this.#deps = deps;
+  constructor(options: LedgerOptions) {
+    this.#options = options;
   }
 
   get map(): ShardMap {
@@ -62,7 +62,7 @@ export class Ledger {
   }
 
   replicaOf(group: GroupId): LoneReplica {
-    const replica = this.#replicas.get(group) ?? new LoneReplica(group, this.#deps.crypto);
+    const replica = this.#replicas.get(group) ?? new LoneReplica(group, this.#options.crypto);
     this.#replicas.set(group, replica);
     return replica;
   }
@@ -93,7 +93,7 @@ export class Ledger {
         ),
       );
     if (ownedShards.part === undefined || ownedShards.part === part) return;
-    this.#deps.onPart(group, ownedShards.part);
+    this.#options.onPart(group, ownedShards.part);
     if (ownedShards.part.kind !== "adopted") return;
     if (this.#lost.has(ownedShards.part.move.from)) this.reference.acceptLoss(ownedShards.part.move, replica);
     else this.#checkTarget(replica);
@@ -140,7 +140,7 @@ export class Ledger {
     const ended = this.reference.dueKeys(timeMs).filter((key) => hasRoom && mayEnd.includes(key));
     if (ended.length > 0) {
       this.reference.remove(ended, { revision: revision++, timeMs });
-      this.#deps.count("operation:ended");
+      this.#options.count("operation:ended");
     }
     const events = effects.rows.flatMap((row) => (row.table === "events" ? row.events : []));
     for (const [index, command] of batch.commands.entries()) {
@@ -156,11 +156,11 @@ export class Ledger {
     );
   }
 
-  /** False for a repeat, and for a refusal that has not looked at the keys. */
+  /** False for a repeated request, and for one that was refused before its keys were read. */
   #isExecution({ identity, operation }: Command, outcome: CommandOutcome): boolean {
     const { repeated } = outcome.kind === "result" ? outcome : outcome.failure;
     const refusal = repeated ? "repeated" : outcome.kind === "failure" ? outcome.failure.code : undefined;
-    this.#deps.count(refusal === undefined ? `operation:${operation.kind}` : `refusal:${refusal}`);
+    this.#options.count(refusal === undefined ? `operation:${operation.kind}` : `refusal:${refusal}`);
     if (refusal !== undefined && refusal !== "condition_failed") return false;
     const id = idOf(identity);
     demand(
@@ -189,7 +189,7 @@ export class Ledger {
     const [first] = keysOfOperation(operation);
     if (first === undefined) return;
     if (result?.kind === "delete-range" || result?.kind === "delete-shards") {
-      // The client that has asked checks that none is left.
+      // The requesting client checks that no key is left.
       const deleted = at.events.filter(({ revision }) => result.count > 0 && revision === result.revision);
       const keys = deleted.map(({ key }) => keyText(key));
       return this.reference.remove(keys, at);

@@ -38,7 +38,7 @@ export function checkNextMap(before: ShardMap, { epoch, move, prefixes }: ShardM
   demand(isNeeded && move.from !== move.to, "a shard goes straight to its target", () => `move ${epoch}`);
 }
 
-/** A spread gives `count` groups equal shares, and no other such spread over these groups moves fewer shards. */
+/** Checks that a spread gives `count` groups equal shares, and moves as few shards as possible. */
 export function checkSpread(sharded: ShardedPrefix, count: number): void {
   const countIn = (groups: readonly GroupId[], id: GroupId): number =>
     groups.filter((one) => one === id).length;
@@ -62,7 +62,10 @@ export function checkSpread(sharded: ShardedPrefix, count: number): void {
   );
 }
 
-/** Whether no chain of hand-overs takes a group from one node, and gives one to a node that leads two fewer. */
+/**
+ * Whether leaders are balanced: no chain of hand-overs could move a leadership from one node to a node that leads two
+ * groups fewer.
+ */
 export function areLeadersEven(
   groups: readonly ShardGroup[],
   leaders: ReadonlyMap<GroupId, NodeId>,

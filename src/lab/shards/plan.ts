@@ -13,7 +13,7 @@ const CALM_CHANCE = 0.1;
 export interface ShardPlan extends SwarmPlan {
   /** The most groups over which one prefix is spread. */
   readonly groupsMax: number;
-  /** The mean time between two orders of the operator. */
+  /** The mean time between two requests of the operator. */
   readonly orderEveryMs: number;
   /** The chance that a fault follows a step of a move at once. Moves are too short for other faults to hit them often. */
   readonly strikeChance: number;
@@ -40,7 +40,7 @@ export function drawShardPlan(
     ...plan,
     groupsMax: random.pick([2, 3, 4, 8]),
     orderEveryMs: random.pick([400, 1000, 3000]),
-    // Ciphers would double the cost of a run, and know nothing of groups.
+    // Encryption would double the cost of a run, and does not depend on groups.
     transport: plan.transport === "encrypted" ? "packets" : plan.transport,
     strikeChance: random.pick([0, 0.03, 0.1]),
     hasBallast: random.isLucky(0.15),

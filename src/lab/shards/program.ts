@@ -7,8 +7,8 @@ import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import { tapped } from "../oracles/client-tap.ts";
 import type { History } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";
-import { asRefusal } from "../workload/insistence.ts";
 import { RepeatedChanges } from "../workload/repeated-changes.ts";
+import { asRefusal } from "../workload/retries.ts";
 import type { Host } from "../world/host.ts";
 import type { ClientProgram } from "../world/nemesis.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
@@ -34,10 +34,13 @@ const OUTSTANDING_MAX = 8;
 const PAUSE_MS_MAX = 1500;
 /** Faults never explain these refusals of the workload's requests. */
 const MISUSES: readonly string[] = ["cross_shard", "bad_request", "sequence_reused", "forbidden"];
-/** These need no fault. The first requests to a new cluster take their deadlines from any wall clock. */
+/**
+ * These refusals can occur without a fault, because the first requests to a new cluster take their deadlines from any
+ * node's wall clock.
+ */
 const HARMLESS: readonly string[] = ["condition_failed", "expired"];
 
-export interface ShardProgramDeps {
+export interface ShardProgramOptions {
   readonly cluster: ShardedCluster;
   readonly random: SeededRandom;
   readonly history: History;
@@ -53,20 +56,20 @@ export class ShardProgram implements ClientProgram {
   answered = 0;
   /** The check of the present watch. */
   watched: WatchCheck | undefined;
-  readonly #deps: ShardProgramDeps;
+  readonly #options: ShardProgramOptions;
   #client: Client | undefined;
   readonly #duplicates: RepeatedChanges;
 
-  constructor(name: string, deps: ShardProgramDeps) {
-    this.#deps = deps;
-    this.host = deps.cluster.newHost(name);
-    this.requests = new Requests({ ...deps, name, reference: deps.cluster.ledger.reference });
+  constructor(name: string, options: ShardProgramOptions) {
+    this.#options = options;
+    this.host = options.cluster.newHost(name);
+    this.requests = new Requests({ ...options, name, reference: options.cluster.ledger.reference });
     this.#duplicates = this.#newListener();
   }
 
   start(): void {
     if (this.host.state !== "down") return;
-    const { cluster, isWatching } = this.#deps;
+    const { cluster, isWatching } = this.#options;
     this.host.start(() => {
       this.#client = this.#newClient();
       if (isWatching) this.#keepWatching().catch(cluster.fail);
@@ -83,7 +86,7 @@ export class ShardProgram implements ClientProgram {
   /** Begins some work, unless the process is down or paused. A refusal is only counted. */
   attempt(work: (client: Client) => Promise<unknown>): void {
     if (this.host.state !== "running") return;
-    const { trace, fail } = this.#deps.cluster;
+    const { trace, fail } = this.#options.cluster;
     this.outstanding++;
     this.host.turn(() => {
       work(present(this.#client, "a running program has a client"))
@@ -95,7 +98,7 @@ export class ShardProgram implements ClientProgram {
   /** Begins a random request on the keys of a family. */
   request(family: string): void {
     if (this.outstanding >= OUTSTANDING_MAX) return;
-    const { random } = this.#deps;
+    const { random } = this.#options;
     if (random.isLucky(CHANCE.script)) this.attempt(() => this.#runScript(family));
     else if (random.isLucky(CHANCE.duplicate)) this.attempt(() => this.#sendDuplicate(this.#duplicates));
     else this.attempt((client) => this.#make(client, random.pick(MIX), family));
@@ -108,18 +111,21 @@ export class ShardProgram implements ClientProgram {
       throw thrown;
     });
     this.answered++;
-    this.#deps.cluster.trace.count(`call:${kind}`);
+    this.#options.cluster.trace.count(`call:${kind}`);
   }
 
   #checkRefusal(what: string, thrown: unknown): void {
     const { code, message } = asRefusal(thrown).failure;
-    const isExplained = this.#deps.hasFaults ? !MISUSES.includes(code) : HARMLESS.includes(code);
+    const isExplained = this.#options.hasFaults ? !MISUSES.includes(code) : HARMLESS.includes(code);
     demand(isExplained, "a valid request is not refused", () => `${what}: ${code}: ${message}`);
   }
 
-  /** The client ends after a few requests, so that only a move can tell a later owner of its requests. */
+  /**
+   * The client closes after a few requests. So a later owner of the shard can learn of those requests only through the
+   * move.
+   */
   async #runScript(family: string): Promise<void> {
-    const { cluster, random } = this.#deps;
+    const { cluster, random } = this.#options;
     const sent = this.#newListener();
     const options = { endpoints: [random.pick(cluster.present).address], onlyEndpoints: random.isLucky(0.5) };
     const client = new Client(options, this.#seams(sent));
@@ -134,7 +140,7 @@ export class ShardProgram implements ClientProgram {
 
   /** Sends an answered write once more, to the group that has taken shards last, or to any other. */
   #sendDuplicate(sent: RepeatedChanges): Promise<void> {
-    const { cluster, random } = this.#deps;
+    const { cluster, random } = this.#options;
     const { past, groups } = cluster.ledger.map;
     const group = random.isLucky(0.5)
       ? past.at(-1)?.to
@@ -148,7 +154,7 @@ export class ShardProgram implements ClientProgram {
   }
 
   async #keepWatching(): Promise<never> {
-    const { cluster, random } = this.#deps;
+    const { cluster, random } = this.#options;
     for (;;) {
       this.watched = new WatchCheck(
         random.pick(["", ...PREFIXES, random.pick(FAMILIES)]),
@@ -165,7 +171,7 @@ export class ShardProgram implements ClientProgram {
 
   /** Now and then it ends the watch, and goes on from its cursor with a client that knows no map yet. */
   async #watch(check: WatchCheck, cursor?: string): Promise<void> {
-    const { cluster, random } = this.#deps;
+    const { cluster, random } = this.#options;
     const client = this.#newClient();
     const watch = client.watch({
       prefix: check.prefix,
@@ -196,7 +202,7 @@ export class ShardProgram implements ClientProgram {
 
   #newClient(): Client {
     return new Client(
-      { endpoints: this.#deps.cluster.present.map(({ address }) => address) },
+      { endpoints: this.#options.cluster.present.map(({ address }) => address) },
       this.#seams(this.#duplicates),
     );
   }
@@ -207,13 +213,14 @@ export class ShardProgram implements ClientProgram {
       onReply: ({ request }, { body }) => {
         if (request.kind !== "mutate" || body.kind !== "result") return;
         const command = decodeCommand(request.command);
-        if (typeof command !== "string") this.#deps.cluster.ledger.checkAnswer(command.identity, body.result);
+        if (typeof command !== "string")
+          this.#options.cluster.ledger.checkAnswer(command.identity, body.result);
       },
     });
   }
 
   #seams(listener: RepeatedChanges): LinksDeps {
-    const seams = this.#deps.cluster.seams(this.host);
+    const seams = this.#options.cluster.seams(this.host);
     return { ...seams, openTransport: tapped(seams.openTransport, listener) };
   }
 }

@@ -16,7 +16,7 @@ const STAGE_MS_MAX = 90_000;
 /** Says what is still wrong; empty when nothing is. */
 type Complaints = () => readonly string[];
 
-/** Ends all faults, and throws a Violation unless the cluster comes to order and to rest. */
+/** Ends all faults. Throws a Violation unless the cluster finishes its moves and becomes idle. */
 export async function recoverShards(world: ShardWorld): Promise<void> {
   const { cluster, programs } = world;
   const { reference } = cluster.ledger;

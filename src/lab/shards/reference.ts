@@ -5,9 +5,9 @@ import { keyText, textBytes } from "../../kv/key-text.ts";
 import type { SourceState } from "../../kv/shards/page-maker.ts";
 import { isInScope, type Scope } from "../../kv/shards/shard.ts";
 import { equalData } from "../oracles/equal-data.ts";
-import { perform } from "../oracles/reference/plain-operations.ts";
-import type { PlainOutcome } from "../oracles/reference/plain-refusal.ts";
-import { PlainStore } from "../oracles/reference/plain-store.ts";
+import { perform } from "../oracles/reference/reference-operations.ts";
+import type { ReferenceOutcome } from "../oracles/reference/reference-refusal.ts";
+import { ReferenceStore } from "../oracles/reference/reference-store.ts";
 import { demand } from "../oracles/violation.ts";
 
 /** One change of a key. */
@@ -33,7 +33,7 @@ export function familyOf(key: string): string {
 /** The keys as a store without groups would have them, with all their past versions. No move touches it. */
 export class Reference {
   /** One for each family, because a change copies its store. */
-  readonly #stores = new Map<string, PlainStore>();
+  readonly #stores = new Map<string, ReferenceStore>();
   readonly #versions = new Map<string, Version[]>();
   #moment = 0;
 
@@ -61,8 +61,8 @@ export class Reference {
   }
 
   /** Performs an operation on keys of one family. */
-  perform(family: string, operation: Operation, { revision, timeMs }: GroupTime): PlainOutcome {
-    const before = new PlainStore(this.#stores.get(family), revision);
+  perform(family: string, operation: Operation, { revision, timeMs }: GroupTime): ReferenceOutcome {
+    const before = new ReferenceStore(this.#stores.get(family), revision);
     before.timeMs = timeMs;
     const { store, outcome } = perform(before, operation);
     this.#stores.set(family, store);
@@ -112,7 +112,10 @@ export class Reference {
     }
   }
 
-  /** Goes on from the keys that a group has taken from a lost one. Each must be absent, or as it once was. */
+  /**
+   * Adopts the keys that a group has recovered from a lost group. Each must be absent, or match one of its earlier
+   * versions.
+   */
   acceptLoss(scope: Scope, { reader, machine }: SourceState): void {
     for (const [key, versions] of this.#versions) {
       if (!isInScope(textBytes(key), scope)) continue;

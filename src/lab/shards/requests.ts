@@ -4,7 +4,7 @@ import { keyText } from "../../kv/key-text.ts";
 import { equalData } from "../oracles/equal-data.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import { demand } from "../oracles/violation.ts";
-import { asRefusal } from "../workload/insistence.ts";
+import { asRefusal } from "../workload/retries.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
 import { PREFIXES } from "./plan.ts";
 import type { Reference } from "./reference.ts";
@@ -32,34 +32,34 @@ const DELETED_PREFIX = PREFIXES[1];
 /** The key checker's work grows fast with unknown outcomes, so new registers take over after this many. */
 const UNKNOWN_PER_REGISTER_MAX = 4;
 
-export interface RequestsDeps {
+export interface RequestsOptions {
   readonly name: string;
   readonly random: SeededRandom;
   readonly reference: Reference;
-  /** The calls on registers: keys that the key checker judges without a look at any log. */
+  /** The calls on registers, which are keys that the key checker verifies from the clients' answers alone. */
   readonly history: History;
 }
 
 /** Makes the requests of one client machine, and checks what it reads. The ledger checks the writes. */
 export class Requests {
-  readonly #deps: RequestsDeps;
+  readonly #options: RequestsOptions;
   readonly #open = new Set<OpenOperation>();
   #values = 0;
 
-  constructor(deps: RequestsDeps) {
-    this.#deps = deps;
+  constructor(options: RequestsOptions) {
+    this.#options = options;
   }
 
   /** Rejects with the client's error, or with a Violation. */
   make(client: Client, kind: RequestKind, family: string): Promise<unknown> {
-    const { random, name } = this.#deps;
-    const [counter, timed, plain] = [`${family}n`, `${family}t`, `${family}p`];
-    const key = random.pick([counter, timed, plain]);
+    const { random, name } = this.#options;
+    const [counter, timed, lasting] = [`${family}n`, `${family}t`, `${family}p`];
+    const key = random.pick([counter, timed, lasting]);
     const value = `${name}.${++this.#values}`;
     switch (kind) {
       case "register":
         return family.startsWith(DELETED_PREFIX)
-          ? client.put(plain, value)
+          ? client.put(lasting, value)
           : this.#useRegister(client, family, value);
       case "incr":
         return client.modify(counter, { op: "incr" });
@@ -68,9 +68,9 @@ export class Requests {
           if: [{ key: timed, exists: true }],
           do: [
             { modify: counter, op: "incr" },
-            { put: plain, value, previous: true },
+            { put: lasting, value, previous: true },
           ],
-          else: [{ delete: plain }, { get: counter }],
+          else: [{ delete: lasting }, { get: counter }],
         });
       case "put-ttl":
         return client.put(timed, value, { ttlMs: random.pick(TTLS_MS), ifAbsent: random.isLucky(0.3) });
@@ -93,7 +93,7 @@ export class Requests {
 
   /** Reads all keys of a prefix, in a few pages. */
   async scan(client: Client, prefix: string): Promise<void> {
-    const { reference, random } = this.#deps;
+    const { reference, random } = this.#options;
     const since = reference.moment;
     const limit = 1 + Math.floor(reference.keys(prefix).length / random.between(1, 4));
     const found = new Map<string, KeyRecord>();
@@ -118,7 +118,7 @@ export class Requests {
   }
 
   async #get(client: Client, key: string): Promise<void> {
-    const { reference, random } = this.#deps;
+    const { reference, random } = this.#options;
     const since = reference.moment;
     // A stale read that waits for the key's last revision is as good as a linearizable one.
     const minRevision = random.isLucky(0.5) ? reference.versionsOf(key).at(-1)?.revision : undefined;
@@ -130,7 +130,7 @@ export class Requests {
   }
 
   async #getPast(client: Client, key: string): Promise<void> {
-    const { reference, random } = this.#deps;
+    const { reference, random } = this.#options;
     const version = reference.versionsOf(key).at(-random.between(1, 3));
     if (version === undefined) return;
     const { record } = await client.get(key, { revision: version.revision });
@@ -142,7 +142,7 @@ export class Requests {
   }
 
   async #readHistory(client: Client, key: string): Promise<void> {
-    const { reference } = this.#deps;
+    const { reference } = this.#options;
     const since = reference.moment;
     let newer: number | undefined;
     for await (const change of client.history(key)) {
@@ -158,14 +158,14 @@ export class Requests {
   }
 
   async #deleteRange(client: Client, prefix: string): Promise<void> {
-    const { reference } = this.#deps;
+    const { reference } = this.#options;
     const since = reference.moment;
     await client.deleteRange({ prefix, limit: DELETED_MAX });
     for (const key of reference.keys(prefix)) reference.checkRead(key, undefined, since);
   }
 
   async #useRegister(client: Client, family: string, tag: string): Promise<void> {
-    const { name, random, history } = this.#deps;
+    const { name, random, history } = this.#options;
     const key = `${family}r${Math.floor(history.counts.unknownWrites / UNKNOWN_PER_REGISTER_MAX)}`;
     const action = random.pick<Action>([
       { kind: "put", tag },
@@ -186,7 +186,7 @@ export class Requests {
   }
 
   #finish(open: OpenOperation, outcome: Outcome): void {
-    if (this.#open.delete(open)) this.#deps.history.finish(open, outcome);
+    if (this.#open.delete(open)) this.#options.history.finish(open, outcome);
   }
 }
 

@@ -9,9 +9,9 @@ import { Nemesis } from "../world/nemesis.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM } from "../world/simulated-network.ts";
 import { ShardedCluster } from "./cluster.ts";
-import { Orders } from "./orders.ts";
 import { drawShardPlan, FAMILIES, type ShardPlan } from "./plan.ts";
 import { ShardProgram } from "./program.ts";
+import { RandomOperator } from "./random-operator.ts";
 
 /** The requests for moving keys that follow each step of a move. */
 const BURST = 3;
@@ -69,7 +69,7 @@ export class ShardWorld {
 
   begin(): void {
     const { plan, cluster } = this;
-    const orders = new Orders(cluster, plan, this.#random.fork());
+    const orders = new RandomOperator(cluster, plan, this.#random.fork());
     for (const program of this.programs) program.start();
     if (plan.faults.includes("drift")) cluster.trace.count("fault:drift");
     if (plan.hasBallast) {

@@ -9,7 +9,7 @@ import type { SwarmWorld } from "./world.ts";
 const SERVICE_MS_MAX = 12_000;
 /** How long the clients go on as before, once the faults are over. */
 const CALM_MS = 1000;
-/** How long the clients may go on in the calm until enough requests are answered. */
+/** How long the clients may go on after the faults, until enough requests are answered. */
 const CATCH_UP_MS_MAX = 120_000;
 /**
  * Once no requests come any more, everything with a time to live ends within LIFETIME_MS_MAX by the slowest
@@ -93,8 +93,8 @@ async function awaitWatchers(world: SwarmWorld, withinMs: number): Promise<void>
 }
 
 /**
- * Gives the waiting watchers other ports, and changes a key. Earlier in a run, other requests or the next fault would
- * revive a link that this has stalled.
+ * Gives the waiting watchers new ports, and changes a key. This comes last, because earlier in a run other requests or
+ * faults would revive a stalled link and hide the bug.
  */
 async function changeBehindNat(world: SwarmWorld): Promise<void> {
   const { clients, random, plan } = world;
@@ -115,8 +115,7 @@ async function changeBehindNat(world: SwarmWorld): Promise<void> {
  * equal.
  */
 async function awaitConvergence(world: SwarmWorld): Promise<void> {
-  // The leader still adds slots that compact old changes. The states need not reach that moving
-  // end at once.
+  // The leader still adds slots that compact old changes, so the states only have to reach a fixed target.
   const target = Math.max(...world.remaining.map((member) => member.status()?.chosen ?? 1));
   await world.runFor(CONVERGENCE_MS_MAX, () => isConverged(world, target));
   demand(isConverged(world, target), "I42 all members reach one state", () =>

@@ -17,11 +17,11 @@ import { Clients } from "../workload/clients.ts";
 import { keysOfNodes, openEncrypted } from "../world/encrypted-transport.ts";
 import { genesisOf, Member, withJoiners } from "../world/member.ts";
 import { Nemesis } from "../world/nemesis.ts";
-import { PlainTransport } from "../world/plain-transport.ts";
 import { Scheduler } from "../world/scheduler.ts";
 import { SeededRandom } from "../world/seeded-random.ts";
 import { CALM, SimulatedNetwork } from "../world/simulated-network.ts";
 import { drawPlan, type Fault, keepingOf, type SwarmPlan } from "../world/swarm-plan.ts";
+import { WholeMessageTransport } from "../world/whole-message-transport.ts";
 
 /** How often the status of every member is checked. */
 const INSPECT_EVERY_MS = 250;
@@ -34,11 +34,11 @@ const LEASE_STAYS_MS_MAX = 8000;
 
 /** How long the clients work between two silences. */
 const BUSY_MS = [5000, 20_000] as const;
-/** The time that a silence leaves for the requests that are under way. */
+/** How long the requests under way may take to finish once a silence begins. */
 const LAST_ANSWERS_MS = 500;
 /** A silence ends after this time even if the cluster does not rest, as when a member is away. */
 const SILENCE_MS_MAX = 10_000;
-/** The longest time from the beginning of a rest to its fault, and from there to the end of the silence. */
+/** The longest time from when the cluster goes idle until the fault, and from the fault until the silence ends. */
 const REST_MS_MAX = 2000;
 /** The longest time from the end of a silence to the fault that follows it. */
 const WAKING_MS_MAX = 500;
@@ -47,7 +47,7 @@ const WAKING_MS_MAX = 500;
 export function transportOf(kind: SwarmPlan["transport"]): TransportFactory {
   if (kind === "encrypted") return openEncrypted;
   return (options, deps) =>
-    kind === "plain" ? new PlainTransport(options, deps) : new Endpoint(options, deps);
+    kind === "whole-message" ? new WholeMessageTransport(options, deps) : new Endpoint(options, deps);
 }
 
 export interface SwarmWorldOptions {
@@ -240,8 +240,7 @@ export class SwarmWorld {
   }
 
   /**
-   * The most by which any clock may be ahead, in virtual ms. On the slowest clock a leap is worth most
-   * virtual time.
+   * The most by which any clock may be ahead, in virtual ms. A leap of the slowest clock equals the most virtual time.
    */
   #leaptMs(): number {
     const leaptMs = this.members.reduce((sum, { host }) => sum + host.leaptMs, 0);

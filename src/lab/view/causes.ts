@@ -5,7 +5,7 @@ import { fieldText, items, part, texts } from "../report/record-fields.ts";
 import type { Departure, Entry, NameOf } from "./entries.ts";
 import { type Faults, isFault, statusAfter } from "./faults.ts";
 
-/** Faults that one moment names as causes. */
+/** The most faults that one moment names as its causes. */
 const FAULTS_MAX = 3;
 
 /** The entries of one process that may cause later ones. */
@@ -30,7 +30,7 @@ interface Memory {
   readonly votes: Map<string, Entry[]>;
 }
 
-export interface CausesDeps {
+export interface CausesOptions {
   readonly nameOf: NameOf;
   readonly faults: Faults;
   /** The moment of each entry so far. */
@@ -42,12 +42,12 @@ export interface CausesDeps {
  * recorded cause, so the faults that were in effect are named as likely ones.
  */
 export class Causes {
-  readonly #deps: CausesDeps;
+  readonly #options: CausesOptions;
   readonly #memories = new Map<string, Memory>();
   #lastActive: Entry | undefined;
 
-  constructor(deps: CausesDeps) {
-    this.#deps = deps;
+  constructor(options: CausesOptions) {
+    this.#options = options;
   }
 
   /** Takes each entry in order, with the departure of the message that arrives there. */
@@ -167,7 +167,7 @@ export class Causes {
     const memory = this.#memory(entry.who);
     const { input, effects, view } = step;
     if (input["kind"] === "received" && input["from"] === view["leader"]) {
-      memory.heard = { entry, leader: this.#deps.nameOf(fieldText(input, "from")) };
+      memory.heard = { entry, leader: this.#options.nameOf(fieldText(input, "from")) };
     }
     if (hasNotice(step, "became-leader")) memory.heard = undefined;
     if (hasNotice(step, "became-candidate") || hasNotice(step, "became-leader")) memory.rose = entry;
@@ -217,7 +217,7 @@ export class Causes {
   }
 
   #faults(node: string, peer: string | undefined, since: Entry): readonly Cause[] {
-    const { faults, moments } = this.#deps;
+    const { faults, moments } = this.#options;
     // A pause ends just before the step that notices it.
     const found = faults.between(node, peer, (moments.get(since) ?? 0) - (peer === undefined ? 2 : 0));
     const reason = `likely cut ${node} off from ${peer ?? "the others"}`;
@@ -225,7 +225,7 @@ export class Causes {
   }
 
   #cause(entry: Entry | undefined, reason: string): readonly Cause[] {
-    const moment = entry && this.#deps.moments.get(entry);
+    const moment = entry && this.#options.moments.get(entry);
     return moment === undefined ? [] : [{ moment, reason }];
   }
 

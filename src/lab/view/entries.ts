@@ -53,12 +53,12 @@ export function entriesOf(lines: readonly (StepLine | EventLine)[], nameOf: Name
 }
 
 export function eventEntry(line: EventLine): Entry {
-  const plain: Entry = { at: line.at, who: line.who, line, departures: [], written: [] };
+  const bare: Entry = { at: line.at, who: line.who, line, departures: [], written: [] };
   const payload = PAYLOAD_EVENTS.has(line.kind) ? eventFields(line) : undefined;
-  if (payload === undefined) return plain;
+  if (payload === undefined) return bare;
   const signature = fieldText(payload, "crc32");
-  if (line.kind === "receives") return { ...plain, payload, arrival: signature };
-  const entry = { ...plain, payload };
+  if (line.kind === "receives") return { ...bare, payload, arrival: signature };
+  const entry = { ...bare, payload };
   entry.departures.push({ signature, to: undefined, message: payload, made: entry, left: entry });
   return entry;
 }

@@ -1,4 +1,5 @@
 import { present } from "../../base/assert.ts";
+import { append } from "../../base/lists.ts";
 import type { EventLine, JsonObject, StepLine } from "../../recorder/trace-line.ts";
 import type { Arrow, Execution, Lane, Mark, Moment } from "../../view/execution.ts";
 import { eventText, LIFE_EVENTS } from "../report/event-text.ts";
@@ -6,11 +7,20 @@ import { messageText } from "../report/message-text.ts";
 import { fieldText, part, texts } from "../report/record-fields.ts";
 import { CHATTER, StepText } from "../report/step-text.ts";
 import { Causes, hasNotice, isTimeOut } from "./causes.ts";
-import { deliveriesOf, pathOf } from "./deliveries.ts";
 import type { Departure, Entry, NameOf } from "./entries.ts";
 import { Faults, isFault } from "./faults.ts";
 import { NodeStates } from "./node-states.ts";
 import { Subjects } from "./subjects.ts";
+
+/** A message that left this close to the end of the recording may still be under way. */
+const UNDER_WAY_MS = 1000;
+
+interface Deliveries {
+  /** For each arrival, its departure if that was recorded. */
+  readonly sources: ReadonlyMap<Entry, Departure>;
+  /** The messages that never arrived. */
+  readonly lost: ReadonlySet<Departure>;
+}
 
 type Draft = { -readonly [Field in keyof Moment]: Moment[Field] };
 type Content = Omit<Moment, "at" | "lane" | "causes">;
@@ -177,4 +187,32 @@ function eventContent(event: EventLine): Content {
   const marks: Mark[] = isFault(event) ? ["fault"] : [];
   if (kind === "violation") marks.push(kind);
   return { kind, title, effects, marks, isRoutine: false, slots: [], keys: [] };
+}
+
+/**
+ * Pairs arrivals with departures. If equal messages left more often than they arrived, the earlier ones count
+ * as lost; if they arrived more often, they share a departure.
+ */
+function deliveriesOf(entries: readonly Entry[]): Deliveries {
+  const sources = new Map<Entry, Departure>();
+  const lost = new Set<Departure>();
+  const endMs = entries.at(-1)?.at ?? 0;
+  /** Arrivals without a departure of their own so far, the latest first. */
+  const waiting = new Map<string, Entry[]>();
+  const pathsUsedLater = new Set<string>();
+  for (const entry of entries.toReversed()) {
+    for (const departure of entry.departures.toReversed()) {
+      const arrivals = waiting.get(departure.signature) ?? [];
+      const path = pathOf(departure);
+      for (const arrival of arrivals) sources.set(arrival, departure);
+      if (arrivals.shift() !== undefined) pathsUsedLater.add(path);
+      else if (pathsUsedLater.has(path) || endMs - entry.at > UNDER_WAY_MS) lost.add(departure);
+    }
+    if (entry.arrival !== undefined) append(waiting, entry.arrival, entry);
+  }
+  return { sources, lost };
+}
+
+function pathOf({ left, to }: Departure): string {
+  return `${left.who}>${to}`;
 }

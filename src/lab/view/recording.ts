@@ -69,7 +69,7 @@ export class Recording {
   }
 }
 
-/** All that have recorded something, or have sent or been sent a message. */
+/** All nodes that have recorded something, or have sent or been sent a message. */
 function namesIn(entries: readonly Entry[], nameOf: NameOf): ReadonlySet<string | undefined> {
   const names = new Set<string | undefined>();
   for (const { who, line, departures } of entries) {

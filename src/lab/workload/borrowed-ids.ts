@@ -1,8 +1,11 @@
 import type { RequestId } from "../../client/arguments/request-id.ts";
-import { asRefusal, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
+import { asRefusal, TIMEOUT_MS } from "./retries.ts";
 
-/** Two principals. Their names have the same CRC-32, and so have two commands that differ only in these names. */
+/**
+ * Two principals whose names have the same CRC-32. Two commands that differ only in these names therefore have the
+ * same CRC-32 too.
+ */
 export const GUESTS = ["plumless", "buckeroo"] as const;
 const FORMS = ["same-command", "other-command", "colliding-command", "colliding-own-command"] as const;
 
@@ -21,7 +24,7 @@ export class BorrowedIds {
 
   /** Sends two puts under one id, one after the other. */
   async borrow(): Promise<void> {
-    const { random, count, listener } = this.#program.deps;
+    const { random, count, listener } = this.#program.context;
     const last = this.#program.lastRequestId;
     if (last === undefined || !listener.binds) return;
     this.#sequence = Math.max(this.#sequence + 1, last.sequence + random.between(-2, 20));

@@ -4,14 +4,11 @@ import type { Answers } from "../oracles/answers.ts";
 import type { CallLog } from "../oracles/history/call-log.ts";
 import type { History } from "../oracles/history/history.ts";
 import type { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
-import type { Watching } from "../oracles/watch-log.ts";
-import type { Trace } from "../trace.ts";
+import type { MachineWatches } from "../oracles/watch-log.ts";
 import { Host } from "../world/host.ts";
 import type { ClientProgram } from "../world/nemesis.ts";
 import { payloadName } from "../world/payload-names.ts";
-import type { Scheduler } from "../world/scheduler.ts";
-import type { SeededRandom } from "../world/seeded-random.ts";
-import type { SimulatedNetwork } from "../world/simulated-network.ts";
+import type { WorldContext } from "../world/simulated-network.ts";
 import { watchedTransport } from "../world/watched-transport.ts";
 import { HotKeys } from "./hot-keys.ts";
 import { KeyRing } from "./key-ring.ts";
@@ -22,11 +19,7 @@ import type { Workload } from "./workload.ts";
 const PORT_FIRST = 10_000;
 const PORTS_PER_CLIENT = 15_000;
 
-export interface ClientsDeps {
-  readonly scheduler: Scheduler;
-  readonly network: SimulatedNetwork;
-  readonly random: SeededRandom;
-  readonly trace: Trace;
+export interface ClientsOptions extends WorldContext {
   readonly crypto: Crypto;
   readonly openTransport: TransportFactory;
   readonly listener: Answers;
@@ -35,7 +28,7 @@ export interface ClientsDeps {
   readonly history: History;
   readonly snapshots: SnapshotOracle;
   readonly calls: CallLog;
-  readonly watching: (prefix: string) => Watching;
+  readonly watching: (prefix: string) => MachineWatches;
   readonly workload: Workload;
   readonly members: readonly Address[];
   /** The current members. A client that knows only a removed one gets no answer. */
@@ -48,7 +41,7 @@ export interface ClientsDeps {
 interface Machine extends ClientProgram {
   readonly index: number;
   readonly workers: readonly string[];
-  readonly watching: Watching;
+  readonly watching: MachineWatches;
   session: Session | undefined;
   /** Work of the present process that has not ended. */
   outstanding: number;
@@ -57,7 +50,7 @@ interface Machine extends ClientProgram {
 
 /** The client machines, each with its program. */
 export class Clients {
-  readonly #deps: ClientsDeps;
+  readonly #options: ClientsOptions;
   readonly #machines: readonly Machine[];
   readonly #keys: KeyRing;
   readonly #hot = new HotKeys();
@@ -67,9 +60,9 @@ export class Clients {
   /** While this is set, the programs begin nothing. */
   isSilent = false;
 
-  constructor(deps: ClientsDeps) {
-    const { clients, hotKeys, hotShare } = deps.workload;
-    this.#deps = { ...deps, openTransport: this.#counted(deps) };
+  constructor(options: ClientsOptions) {
+    const { clients, hotKeys, hotShare } = options.workload;
+    this.#options = { ...options, openTransport: this.#counted(options) };
     this.#machines = Array.from({ length: clients }, (_, index) => this.#makeMachine(index));
     const workers = this.#machines.flatMap((machine) => machine.workers);
     this.#keys = new KeyRing(workers, hotKeys, hotShare);
@@ -95,7 +88,7 @@ export class Clients {
 
   /** Whether every watcher has received every change so far. */
   get areWatchersCurrent(): boolean {
-    const watching = this.#machines.slice(0, this.#deps.workload.watchers);
+    const watching = this.#machines.slice(0, this.#options.workload.watchers);
     return watching.every(({ watching: { track } }) => track?.isComplete === true);
   }
 
@@ -123,12 +116,12 @@ export class Clients {
     const [machine] = this.#machines;
     const [worker] = machine?.workers ?? [];
     if (machine === undefined || worker === undefined) return;
-    const keys = [...this.#deps.history.keys()];
+    const keys = [...this.#options.history.keys()];
     this.#ask(machine, (session) => session.readAll(worker, keys));
   }
 
   changeWatched(): void {
-    this.#ask(this.#deps.random.pick(this.#machines), (session) => session.changeWatched());
+    this.#ask(this.#options.random.pick(this.#machines), (session) => session.changeWatched());
   }
 
   interruptWatches(): void {
@@ -141,39 +134,39 @@ export class Clients {
   }
 
   readAt(address: Address): void {
-    const machine = this.#deps.random.pick(this.#machines);
+    const machine = this.#options.random.pick(this.#machines);
     if (machine.host.state === "running") this.#ask(machine, (session) => session.readAt(address));
   }
 
   handOver(to: string): void {
-    const machine = this.#deps.random.pick(this.#machines);
+    const machine = this.#options.random.pick(this.#machines);
     if (machine.host.state !== "running") return;
-    this.#deps.trace.add("ops", "hand-over", to);
+    this.#options.trace.add("ops", "hand-over", to);
     this.#ask(machine, (session) => session.handOver(to));
   }
 
   setLease(leaseMs: number): void {
-    const machine = this.#deps.random.pick(this.#machines);
+    const machine = this.#options.random.pick(this.#machines);
     if (machine.host.state !== "running") return;
-    this.#deps.trace.add("ops", "lease", `${leaseMs} ms`);
+    this.#options.trace.add("ops", "lease", `${leaseMs} ms`);
     this.#ask(machine, (session) => session.setLease(leaseMs));
   }
 
   stand({ name, address }: { readonly name: string; readonly address: Address }): void {
-    const machine = this.#deps.random.pick(this.#machines);
+    const machine = this.#options.random.pick(this.#machines);
     if (machine.host.state !== "running") return;
-    this.#deps.trace.add("ops", "stand", name);
+    this.#options.trace.add("ops", "stand", name);
     this.#ask(machine, (session) => session.stand(address));
   }
 
-  #counted({ openTransport, trace }: ClientsDeps): TransportFactory {
+  #counted({ openTransport, trace }: ClientsOptions): TransportFactory {
     return watchedTransport(openTransport, {
       onPayload: (payload) => trace.count(payloadName(payload) ?? "reply:unknown"),
     });
   }
 
   #makeMachine(index: number): Machine {
-    const { scheduler, random, workload } = this.#deps;
+    const { scheduler, random, workload } = this.#options;
     const name = `c${index + 1}`;
     const host = new Host({
       name,
@@ -187,7 +180,7 @@ export class Clients {
       index,
       host,
       workers: Array.from({ length: workload.workersPerClient }, (_, at) => `${name}w${at + 1}`),
-      watching: this.#deps.watching(random.isLucky(0.5) ? this.#hot.prefix : ""),
+      watching: this.#options.watching(random.isLucky(0.5) ? this.#hot.prefix : ""),
       session: undefined,
       outstanding: 0,
       sockets: 0,
@@ -200,11 +193,11 @@ export class Clients {
   #start(machine: Machine): void {
     if (machine.host.state !== "down") return;
     machine.host.start(() => {
-      const { workload } = this.#deps;
+      const { workload } = this.#options;
       const session = this.#open(machine);
       machine.session = session;
       if (this.#isStopping) session.stop();
-      if (machine.index < workload.watchers) session.watch().catch((error) => this.#deps.fail(error));
+      if (machine.index < workload.watchers) session.watch().catch((error) => this.#options.fail(error));
       for (const worker of machine.workers) this.#await(machine, session.work(worker));
     });
   }
@@ -217,15 +210,15 @@ export class Clients {
   }
 
   #open(machine: Machine): Session {
-    const { network, openTransport, listener, members, present, crypto } = this.#deps;
-    const { random, history, snapshots, workload, isOneHost } = this.#deps;
+    const { network, openTransport, listener, members, present, crypto } = this.#options;
+    const { random, history, snapshots, workload, isOneHost } = this.#options;
     const host = isOneHost ? "127.0.0.1" : `10.0.1.${machine.index + 1}`;
     return new Session({
       host: machine.host,
       network,
-      openTransport: this.#deps.trace.observed(machine.host.name, openTransport),
+      openTransport: this.#options.trace.observed(machine.host.name, openTransport),
       listener,
-      principal: this.#deps.hasPrincipals ? machine.host.name : "",
+      principal: this.#options.hasPrincipals ? machine.host.name : "",
       principals: this.#principals,
       nextAddress: () => {
         const port = PORT_FIRST + PORTS_PER_CLIENT * machine.index + (machine.sockets % PORTS_PER_CLIENT);
@@ -239,7 +232,7 @@ export class Clients {
       history,
       snapshots,
       keys: this.#keys,
-      calls: this.#deps.calls,
+      calls: this.#options.calls,
       hot: this.#hot,
       watching: machine.watching,
       workload,
@@ -247,7 +240,7 @@ export class Clients {
       onAnswered: () => {
         this.#answered++;
       },
-      count: (name) => this.#deps.trace.count(name),
+      count: (name) => this.#options.trace.count(name),
     });
   }
 
@@ -265,7 +258,7 @@ export class Clients {
       () => {
         if (machine.session === session) machine.outstanding--;
       },
-      (error) => this.#deps.fail(error),
+      (error) => this.#options.fail(error),
     );
   }
 }

@@ -7,8 +7,8 @@ const KEY_COUNT = 6;
  */
 const LEASES_MAX = 3;
 
-/** The newest record of a key that any program was told. */
-export interface Told {
+/** The newest record of a key that any program has received. */
+export interface KnownRecord {
   readonly value: Uint8Array;
   readonly modRevision: number;
   readonly createRevision: number;
@@ -19,7 +19,7 @@ export interface Told {
 export class HotKeys {
   readonly prefix: string;
   readonly keys: readonly string[];
-  readonly #told = new Map<string, Told>();
+  readonly #told = new Map<string, KnownRecord>();
   #leases: readonly number[] = [];
 
   constructor(prefix = "m/") {
@@ -31,11 +31,11 @@ export class HotKeys {
     return this.#leases;
   }
 
-  told(key: string): Told | undefined {
+  told(key: string): KnownRecord | undefined {
     return this.#told.get(key);
   }
 
-  learn(key: string, told: Told): void {
+  learn(key: string, told: KnownRecord): void {
     const known = this.#told.get(key);
     if (known === undefined || known.modRevision < told.modRevision) this.#told.set(key, told);
   }

@@ -3,8 +3,8 @@ import { bytesOf, intervalOf } from "../../client/arguments/key-bytes.ts";
 import type { Operation } from "../../kv/command.ts";
 import type { StoreAnswer } from "../oracles/history/call-log.ts";
 import { CHANGE_KINDS, ChangeDraw, type ChangeKind, type DrawnChange, resultOf } from "./drawn-change.ts";
-import { asRefusal, insist, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
+import { asRefusal, requestWithRetries, TIMEOUT_MS } from "./retries.ts";
 
 /** Requests of every kind, on the keys that all programs share. */
 export class HotWork {
@@ -13,7 +13,7 @@ export class HotWork {
 
   constructor(program: Program) {
     this.#program = program;
-    const { random, hot } = program.deps;
+    const { random, hot } = program.context;
     this.#draw = new ChangeDraw(random, hot, () => program.nextTag());
   }
 
@@ -31,12 +31,12 @@ export class HotWork {
 
   async #ask(worker: string, drawn: DrawnChange): Promise<void> {
     const program = this.#program;
-    const { calls, count } = program.deps;
+    const { calls, count } = program.context;
     const { operation } = drawn;
     const call = calls.invoke(worker, operation);
-    const insisted = await insist(program, async (client, options) => {
+    const insisted = await requestWithRetries(program, async (client, options) => {
       const reply = await program.call(drawn.ask(client, options));
-      if (client === program.client) program.deps.snapshots.onAnswer(program.name, reply.revision);
+      if (client === program.client) program.context.snapshots.onAnswer(program.name, reply.revision);
       return resultOf(operation, reply);
     });
     switch (insisted.kind) {
@@ -44,7 +44,7 @@ export class HotWork {
         const { answer: result } = insisted;
         calls.finish(call, { kind: "result", result }, result.revision);
         count(`operation:${nameOf(operation)}`);
-        program.deps.hot.onResult(operation, result);
+        program.context.hot.onResult(operation, result);
         return;
       }
       case "refused": {
@@ -61,7 +61,7 @@ export class HotWork {
   }
 
   async read(worker: string): Promise<void> {
-    const { random } = this.#program.deps;
+    const { random } = this.#program.context;
     switch (random.below(7)) {
       case 0:
         return this.#range(worker);
@@ -82,7 +82,7 @@ export class HotWork {
   }
 
   async #get(worker: string): Promise<void> {
-    const { hot } = this.#program.deps;
+    const { hot } = this.#program.context;
     const key = this.#draw.key();
     await this.#told(worker, { kind: "get", key: bytesOf(key) }, async () => {
       const { record, revision } = await this.#program.client.get(key, { timeoutMs: TIMEOUT_MS });
@@ -92,7 +92,7 @@ export class HotWork {
   }
 
   async #range(worker: string, timeoutMs = TIMEOUT_MS): Promise<void> {
-    const { prefix } = this.#program.deps.hot;
+    const { prefix } = this.#program.context.hot;
     await this.#told(worker, { kind: "range", ...intervalOf({ prefix }) }, async () => {
       const { items, revision } = await this.#program.client.range({ prefix, timeoutMs });
       return { revision, answer: { kind: "range", items } };
@@ -103,7 +103,7 @@ export class HotWork {
   async #sequential(): Promise<void> {
     const options = { consistency: "sequential", timeoutMs: TIMEOUT_MS } as const;
     const { revision } = await this.#program.call(this.#program.client.get(this.#draw.key(), options));
-    this.#program.deps.snapshots.onAnswer(this.#program.name, revision);
+    this.#program.context.snapshots.onAnswer(this.#program.name, revision);
   }
 
   async #leases(): Promise<void> {
@@ -116,10 +116,10 @@ export class HotWork {
 
   async #told(
     worker: string,
-    operation: Parameters<Program["deps"]["calls"]["invoke"]>[1],
+    operation: Parameters<Program["context"]["calls"]["invoke"]>[1],
     read: () => Promise<{ readonly revision: number; readonly answer: StoreAnswer }>,
   ): Promise<void> {
-    const { calls } = this.#program.deps;
+    const { calls } = this.#program.context;
     const call = calls.invoke(worker, operation);
     try {
       const { revision, answer } = await this.#program.call(read());
@@ -131,7 +131,7 @@ export class HotWork {
   }
 
   #kind(): ChangeKind {
-    const { random, workload } = this.#program.deps;
+    const { random, workload } = this.#program.context;
     let at = random.fraction() * CHANGE_KINDS.reduce((sum, kind) => sum + workload.mix[kind], 0);
     return (
       CHANGE_KINDS.find((kind) => {

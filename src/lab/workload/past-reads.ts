@@ -1,6 +1,6 @@
 import type { ReadOptions } from "../../client/options.ts";
-import { asRefusal, TIMEOUT_MS } from "./insistence.ts";
 import type { Program } from "./program.ts";
+import { asRefusal, TIMEOUT_MS } from "./retries.ts";
 
 /** With the smallest bound nearly every read has to ask the leader; with the largest few do. */
 const STALENESS_MS = [1, 60, 300, 2000] as const;
@@ -23,7 +23,7 @@ export class PastReads {
 
   /** Makes one such read, of the key or of all keys with the same owner. */
   async read(key: string): Promise<void> {
-    const { random, keys } = this.#program.deps;
+    const { random, keys } = this.#program.context;
     const { client } = this.#program;
     switch (random.below(6)) {
       case 0:
@@ -45,7 +45,7 @@ export class PastReads {
   }
 
   async #told(kind: string, answer: Promise<unknown>): Promise<void> {
-    const { count } = this.#program.deps;
+    const { count } = this.#program.context;
     try {
       await this.#program.call(answer);
       count(`read:${kind}`);
@@ -58,20 +58,20 @@ export class PastReads {
   }
 
   #stale(): ReadOptions {
-    const { random } = this.#program.deps;
+    const { random } = this.#program.context;
     if (random.isLucky(0.2)) return { consistency: "stale" };
     return { consistency: "stale", maxStalenessMs: random.pick(STALENESS_MS) };
   }
 
   #level(): ReadOptions {
-    const { random } = this.#program.deps;
+    const { random } = this.#program.context;
     const level = random.pick(["linearizable", "sequential", "stale"] as const);
     return { ...(level === "stale" ? this.#stale() : { consistency: level }), timeoutMs: TIMEOUT_MS };
   }
 
   /** A revision that some client has seen, or occasionally a future one. */
   #revision(): number {
-    const { random, history, calls } = this.#program.deps;
+    const { random, history, calls } = this.#program.context;
     const last = Math.max(1, history.revisionMax, calls.revisionMax);
     if (random.isLucky(AHEAD_CHANCE)) return last + random.between(1, AHEAD_MAX);
     return Math.max(1, last - random.below(random.pick(REVISIONS_BACK)));

@@ -10,7 +10,7 @@ import { tapped } from "../oracles/client-tap.ts";
 import type { CallLog } from "../oracles/history/call-log.ts";
 import type { Action, History, OpenOperation, Outcome } from "../oracles/history/history.ts";
 import type { SnapshotOracle } from "../oracles/history/snapshot-oracle.ts";
-import type { Watching } from "../oracles/watch-log.ts";
+import type { MachineWatches } from "../oracles/watch-log.ts";
 import { credentialsOf } from "../world/encrypted-transport.ts";
 import type { Host } from "../world/host.ts";
 import type { SeededRandom } from "../world/seeded-random.ts";
@@ -23,7 +23,7 @@ import type { Workload } from "./workload.ts";
 /** How often a silent program checks whether it may go on. */
 const SILENT_POLL_MS = 250;
 
-export interface ProgramDeps {
+export interface ProgramContext {
   readonly host: Host;
   readonly network: SimulatedNetwork;
   readonly openTransport: TransportFactory;
@@ -46,7 +46,7 @@ export interface ProgramDeps {
   /** The calls that concern the keys of `hot`. */
   readonly calls: CallLog;
   readonly hot: HotKeys;
-  readonly watching: Watching;
+  readonly watching: MachineWatches;
   readonly workload: Workload;
   /** Whether the program is to begin nothing for now. */
   readonly isSilent: () => boolean;
@@ -63,7 +63,7 @@ export interface ProgramDeps {
 export class Program {
   /** The name of this process. After a restart the machine's program has another one. */
   readonly name: string;
-  readonly deps: ProgramDeps;
+  readonly context: ProgramContext;
   readonly client: Client;
   readonly #echoes: RepeatedChanges;
   readonly #open = new Set<OpenOperation>();
@@ -71,11 +71,11 @@ export class Program {
   #puts = 0;
 
   /** To be called within a turn of the host's process. */
-  constructor(deps: ProgramDeps) {
-    this.deps = deps;
-    this.#echoes = new RepeatedChanges(deps.listener);
-    this.name = `${deps.host.name}.${deps.host.life}`;
-    this.client = new Client({ endpoints: deps.members }, this.seams());
+  constructor(context: ProgramContext) {
+    this.context = context;
+    this.#echoes = new RepeatedChanges(context.listener);
+    this.name = `${context.host.name}.${context.host.life}`;
+    this.client = new Client({ endpoints: context.members }, this.seams());
   }
 
   /** Whether this process waits for an answer, so that any of its events may be one. */
@@ -95,18 +95,18 @@ export class Program {
     return `${this.name}.${this.#puts}`;
   }
 
-  /** Waits for the answer to a request. A failure is held against the log before it is thrown. */
-  async call<T>(answer: Promise<T>, principal = this.deps.principal): Promise<T> {
+  /** Waits for the answer to a request. A failure is checked against the log before it is thrown. */
+  async call<T>(answer: Promise<T>, principal = this.context.principal): Promise<T> {
     try {
       const value = await this.wait(answer);
-      this.deps.onAnswered();
+      this.context.onAnswered();
       return value;
     } catch (thrown) {
       if (!(thrown instanceof KvdError)) throw thrown;
       const id = parseRequestId(thrown.requestId ?? "");
       if (id === undefined) throw thrown;
-      if (thrown.failure.outcome === "not_applied") this.deps.count("situation:told-not-applied");
-      this.deps.listener.onCallFailed(id, principal, thrown.failure);
+      if (thrown.failure.outcome === "not_applied") this.context.count("situation:told-not-applied");
+      this.context.listener.onCallFailed(id, principal, thrown.failure);
       throw thrown;
     }
   }
@@ -122,12 +122,12 @@ export class Program {
   }
 
   async untilSilenceEnds(): Promise<void> {
-    while (this.deps.isSilent()) await this.deps.host.sleep(SILENT_POLL_MS);
+    while (this.context.isSilent()) await this.context.host.sleep(SILENT_POLL_MS);
   }
 
   /** Runs `work` with a client that knows one member, does one thing and is closed, as in a shell script. */
   async briefly<T>(work: (client: Client) => Promise<T>, principal?: string): Promise<T> {
-    const endpoint = this.deps.random.pick(this.deps.present());
+    const endpoint = this.context.random.pick(this.context.present());
     const client = new Client({ endpoints: [endpoint] }, this.seams(principal));
     try {
       return await work(client);
@@ -138,15 +138,15 @@ export class Program {
 
   /** Sends some change that was answered before to some member once more. */
   echo(): Promise<void> {
-    const { random, members } = this.deps;
+    const { random, members } = this.context;
     return this.call(this.#echoes.send(random, members, this.seams()));
   }
 
   /** Everything that a client needs from its surroundings, with a socket of its own. */
-  seams(principal = this.deps.principal): LinksDeps {
-    const { host, network, nextAddress, random, crypto, openTransport } = this.deps;
-    // The echo of another principal's change would be a new request.
-    const listener = principal === this.deps.principal ? this.#echoes : this.deps.listener;
+  seams(principal = this.context.principal): LinksDeps {
+    const { host, network, nextAddress, random, crypto, openTransport } = this.context;
+    // Repeating another principal's change would make a new request.
+    const listener = principal === this.context.principal ? this.#echoes : this.context.listener;
     return {
       network: network.open({ host, local: nextAddress() }),
       openTransport: tapped(openTransport, listener, principal),
@@ -159,17 +159,17 @@ export class Program {
   }
 
   invoke(worker: string, key: string, action: Action): OpenOperation {
-    const open = this.deps.history.invoke(worker, key, action);
+    const open = this.context.history.invoke(worker, key, action);
     this.#open.add(open);
-    if (action.kind !== "get") this.deps.keys.begin(key);
+    if (action.kind !== "get") this.context.keys.begin(key);
     return open;
   }
 
   finish(open: OpenOperation, outcome: Outcome): void {
     if (!this.#open.delete(open)) return;
-    this.deps.history.finish(open, outcome);
-    if ("revision" in outcome) this.deps.calls.onRevision(outcome.revision);
-    if (open.action.kind !== "get") this.deps.keys.used(open.key, outcome.kind === "unknown");
+    this.context.history.finish(open, outcome);
+    if ("revision" in outcome) this.context.calls.onRevision(outcome.revision);
+    if (open.action.kind !== "get") this.context.keys.used(open.key, outcome.kind === "unknown");
   }
 
   /** Called when the process was killed: the outcomes of what was under way stay unknown for ever. */

@@ -2,9 +2,9 @@ import { GETS_MIN } from "../../client/calls/quorum-reads.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
 import { readAtNode } from "../node-client.ts";
 import type { SeenRecord } from "../oracles/history/history.ts";
-import { TIMEOUT_MS } from "./insistence.ts";
 import { PastReads } from "./past-reads.ts";
 import type { Program } from "./program.ts";
+import { TIMEOUT_MS } from "./retries.ts";
 import { decodeTagged } from "./stored-value.ts";
 
 const BURST_CHANCE = 0.2;
@@ -30,7 +30,7 @@ export class Reads {
 
   /** A read of any kind. */
   read(worker: string, key: string): Promise<void> {
-    const { random, members, hot } = this.#program.deps;
+    const { random, members, hot } = this.#program.context;
     switch (random.below(6)) {
       case 0:
         return random.isLucky(BURST_CHANCE)
@@ -56,9 +56,9 @@ export class Reads {
     return this.#linearizable(worker, key, (bytes) => this.#program.client.get(bytes, { timeoutMs }));
   }
 
-  /** So many gets in a row that the client begins to ask a quorum itself. It goes on with that afterwards. */
+  /** Makes enough gets in a row that the client switches to quorum reads. It keeps using them afterwards. */
   async #burst(worker: string, key: string): Promise<void> {
-    const { host } = this.#program.deps;
+    const { host } = this.#program.context;
     const endMs = host.nowMs() + TIMEOUT_MS;
     for (let left = BURST_GETS; left > 0 && host.nowMs() < endMs; left--)
       await this.linearizable(worker, key, TIMEOUT_MS);
@@ -71,7 +71,7 @@ export class Reads {
       const { record, revision } = await program.call(get(encoder.encode(key)));
       const seen = record === undefined ? undefined : seenRecord(record);
       program.finish(open, { kind: "read", record: seen, revision });
-      program.deps.snapshots.onRead({ client: worker, key, record: seen, revision }, 0);
+      program.context.snapshots.onRead({ client: worker, key, record: seen, revision }, 0);
     } catch (thrown) {
       program.finish(open, { kind: "unknown" });
       throw thrown;
@@ -79,8 +79,8 @@ export class Reads {
   }
 
   async #sequential(key: string): Promise<void> {
-    const { name: client, deps } = this.#program;
-    const { snapshots } = deps;
+    const { name: client, context } = this.#program;
+    const { snapshots } = context;
     const floor = snapshots.floorOf(client);
     const options = { consistency: "sequential", timeoutMs: TIMEOUT_MS } as const;
     const { record, revision } = await this.#program.call(this.#program.client.get(key, options));
@@ -89,8 +89,8 @@ export class Reads {
 
   /** Reads all keys of one owner, as of one moment. */
   async #range(worker: string, key: string): Promise<void> {
-    const { name: client, deps } = this.#program;
-    const { snapshots, history, random, keys } = deps;
+    const { name: client, context } = this.#program;
+    const { snapshots, history, random, keys } = context;
     const consistency = random.isLucky(0.5) ? "sequential" : "linearizable";
     const prefix = keys.prefixOf(key);
     const floor = consistency === "sequential" ? snapshots.floorOf(client) : history.revisionMax;

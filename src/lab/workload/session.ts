@@ -4,9 +4,9 @@ import { readAtNode } from "../node-client.ts";
 import { credentialsOf, FOUNDER } from "../world/encrypted-transport.ts";
 import { BorrowedIds, GUESTS } from "./borrowed-ids.ts";
 import { HotWork } from "./hot-work.ts";
-import { asRefusal } from "./insistence.ts";
-import { Program, type ProgramDeps } from "./program.ts";
+import { Program, type ProgramContext } from "./program.ts";
 import { Reads } from "./reads.ts";
+import { asRefusal } from "./retries.ts";
 import { Watcher } from "./watcher.ts";
 import { Writes } from "./writes.ts";
 
@@ -23,7 +23,7 @@ const ECHO_CHANCE = 0.03;
 const BORROW_CHANCE = 0.02;
 const ENROLL_TIMEOUT_MS = 1000;
 const ENROLL_PAUSE_MS = 100;
-/** How often a change of the hot keys has another one beside it. */
+/** How often two changes of the hot keys are sent at the same time. */
 const PAIR_CHANCE = 0.3;
 /** More than a node may send to an address that it has not proven, and at times more than one datagram holds. */
 const WATCHED_BYTES = [300, 2000] as const;
@@ -45,14 +45,14 @@ export class Session {
   #isHurried = false;
 
   /** To be called within a turn of the host's process. */
-  constructor(deps: ProgramDeps) {
-    this.#program = new Program(deps);
+  constructor(context: ProgramContext) {
+    this.#program = new Program(context);
     this.#reads = new Reads(this.#program);
     this.#writes = new Writes(this.#program);
     this.#hotWork = new HotWork(this.#program);
     this.#watcher = new Watcher(this.#program, () => !this.#isStopping);
     this.#borrowedIds = new BorrowedIds(this.#program);
-    const principals = deps.principal === "" ? [] : [deps.principal, ...GUESTS];
+    const principals = context.principal === "" ? [] : [context.principal, ...GUESTS];
     this.#enrolled = Promise.all(principals.map((id) => this.#enroll(id)));
   }
 
@@ -78,7 +78,7 @@ export class Session {
 
   /** Makes one request after the other. After `stop` it ends with the one under way. */
   async work(worker: string): Promise<void> {
-    const { random, keys, workload, host, principal } = this.#program.deps;
+    const { random, keys, workload, host, principal } = this.#program.context;
     const { clients, workersPerClient, ratePerSecond, readShare, burstChance, mixedChance } = workload;
     const pauseMsMax = (2 * 1000 * clients * workersPerClient) / ratePerSecond / (1 - burstChance);
     await this.#enrolled;
@@ -113,7 +113,7 @@ export class Session {
 
   /** Makes a put that must succeed, and a read that must see it. */
   async confirmService(worker: string): Promise<void> {
-    const { keys, random, host } = this.#program.deps;
+    const { keys, random, host } = this.#program.context;
     const key = keys.writable(worker, random);
     for (let left = CONFIRM_ATTEMPTS; left > 0; left--) {
       try {
@@ -140,17 +140,17 @@ export class Session {
   /** Changes a key that all watches cover, through another client, so that the watching one sends nothing. */
   async changeWatched(): Promise<void> {
     const program = this.#program;
-    const { hot, random } = program.deps;
+    const { hot, random } = program.context;
     const value = new Uint8Array(random.between(...WATCHED_BYTES));
     await program
       .briefly((client) => program.call(client.put(`${hot.prefix}last`, value)))
-      .then(() => program.deps.count("situation:change-behind-new-port"), asRefusal);
+      .then(() => program.context.count("situation:change-behind-new-port"), asRefusal);
   }
 
   /** A linearizable read at one member. Its answer is checked where it arrives. */
   async readAt(address: Address): Promise<void> {
     const program = this.#program;
-    const { hot, random, count } = program.deps;
+    const { hot, random, count } = program.context;
     const read = { key: bytesOf(random.pick(hot.keys)), timeoutMs: 1000 };
     count("situation:read-at-stranded-leader");
     await program.call(readAtNode(address, read, program.seams())).catch(asRefusal);
@@ -158,8 +158,8 @@ export class Session {
 
   /** Discards the history, which the leader would otherwise do bit by bit as it ages. */
   async compactAll(): Promise<void> {
-    const { client, deps } = this.#program;
-    await this.#program.call(client.compact(deps.calls.revisionMax)).catch(asRefusal);
+    const { client, context } = this.#program;
+    await this.#program.call(client.compact(context.calls.revisionMax)).catch(asRefusal);
   }
 
   async handOver(to: string): Promise<void> {
@@ -169,11 +169,11 @@ export class Session {
   }
 
   async setLease(leaseMs: number): Promise<void> {
-    const { client, deps } = this.#program;
+    const { client, context } = this.#program;
     const refusal = await this.#program
       .call(client.operator.setLeaderLease(leaseMs))
       .then(() => undefined, asRefusal);
-    if (refusal === undefined) deps.count("operation:configure");
+    if (refusal === undefined) context.count("operation:configure");
   }
 
   async stand(at: Address): Promise<void> {
@@ -183,8 +183,8 @@ export class Session {
   /** Has the founder create a principal, unless an earlier program has done that. */
   async #enroll(id: string): Promise<void> {
     const program = this.#program;
-    const { principals, host, crypto } = program.deps;
-    const role = id === program.deps.principal ? "admin" : "read-write";
+    const { principals, host, crypto } = program.context;
+    const role = id === program.context.principal ? "admin" : "read-write";
     const options = {
       role,
       verifier: credentialsOf(id, crypto).secret,

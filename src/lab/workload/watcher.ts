@@ -25,7 +25,7 @@ export class Watcher {
   constructor(program: Program, mayBeSlow: () => boolean) {
     this.#mayBeSlow = mayBeSlow;
     this.#program = program;
-    this.#random = program.deps.random.fork();
+    this.#random = program.context.random.fork();
   }
 
   /** Does not end by itself. */
@@ -44,7 +44,7 @@ export class Watcher {
   async #watch(): Promise<void> {
     const random = this.#random;
     const program = this.#program;
-    const { watching, calls, host } = program.deps;
+    const { watching, calls, host } = program.context;
     const { prefix } = watching;
     const from = random.isLucky(CHANCE.fromNow) ? undefined : watching.track?.next;
     const track = watching.begin({ name: program.name, prefix, from, revisionFloor: calls.revisionMax });
@@ -55,7 +55,7 @@ export class Watcher {
       await this.#follow(watch, track);
     } catch (thrown) {
       if (!(thrown instanceof KvdError)) throw thrown;
-      program.deps.count(`watch:${thrown.failure.code}`);
+      program.context.count(`watch:${thrown.failure.code}`);
       track.onRefused(thrown.failure);
       if (thrown.failure.code === "compacted") watching.forget();
       await host.sleep(PAUSE_MS);
@@ -69,9 +69,9 @@ export class Watcher {
       const event = await this.#program.wait(events.next());
       if (event.done === true) return;
       track.onEvent(event.value);
-      this.#program.deps.count(`watch:${event.value.kind}`);
+      this.#program.context.count(`watch:${event.value.kind}`);
       if (this.#mayBeSlow() && random.isLucky(CHANCE.slow))
-        await this.#program.deps.host.sleep(random.below(SLOW_MS_MAX));
+        await this.#program.context.host.sleep(random.below(SLOW_MS_MAX));
       if (random.isLucky(CHANCE.again)) return watch.close();
     }
   }

@@ -1,8 +1,8 @@
 import type { Client } from "../../client/client.ts";
 import type { ChangeOptions } from "../../client/options.ts";
 import type { OpenOperation, Outcome } from "../oracles/history/history.ts";
-import { asRefusal, insist } from "./insistence.ts";
 import type { Program } from "./program.ts";
+import { asRefusal, requestWithRetries } from "./retries.ts";
 import { encodeTagged, largeTag } from "./stored-value.ts";
 
 const DELETE_CHANCE = 0.2;
@@ -16,7 +16,7 @@ export class Writes {
   }
 
   async write(worker: string, key: string): Promise<void> {
-    const { random, workload } = this.#program.deps;
+    const { random, workload } = this.#program.context;
     const isDelete = random.isLucky(DELETE_CHANCE);
     const isLarge = random.isLucky(workload.largeChance);
     const tag = isDelete ? "" : this.#program.nextTag();
@@ -25,7 +25,9 @@ export class Writes {
       key,
       isDelete ? { kind: "delete" } : { kind: "put", tag: isLarge ? largeTag(tag) : tag },
     );
-    const insisted = await insist(this.#program, (client, options) => this.#change(client, open, options));
+    const insisted = await requestWithRetries(this.#program, (client, options) =>
+      this.#change(client, open, options),
+    );
     if (insisted.kind === "answered") this.#program.finish(open, insisted.answer);
     else if (insisted.kind === "unknown") this.#program.finish(open, insisted);
     else this.#program.finish(open, { kind: "not-applied", code: insisted.failure.code });
@@ -56,8 +58,8 @@ export class Writes {
       const { deleted, revision } = await program.call(client.delete(key, options));
       outcome = { kind: "deleted", deleted, revision };
     }
-    // The session of this program's client knows nothing of what another client was told.
-    if (client === program.client) program.deps.snapshots.onAnswer(program.name, outcome.revision);
+    // An answer to another client does not advance the session of this program's client.
+    if (client === program.client) program.context.snapshots.onAnswer(program.name, outcome.revision);
     return outcome;
   }
 }

@@ -1,11 +1,8 @@
 import { unreachable } from "../../base/assert.ts";
 import { GROUP_ZERO, slot } from "../../base/ids.ts";
 import { MemoryDisk } from "../../storage/memory/memory-disk.ts";
-import type { Trace } from "../trace.ts";
 import type { Member } from "./member.ts";
-import type { Scheduler } from "./scheduler.ts";
-import type { SeededRandom } from "./seeded-random.ts";
-import type { SimulatedNetwork } from "./simulated-network.ts";
+import type { WorldContext } from "./simulated-network.ts";
 import type { DiskFault, SwarmPlan } from "./swarm-plan.ts";
 
 /** The longest that a stuck commit takes. A process with an accurate clock waits longer than this. */
@@ -18,37 +15,33 @@ const EXCHANGE_RETRY_MS = 200;
 /** Longer than an election takes. */
 const LEADER_LOST_MS_MIN = 1500;
 
-export interface DiskNemesisDeps {
-  readonly scheduler: Scheduler;
-  readonly network: SimulatedNetwork;
-  readonly trace: Trace;
-  readonly random: SeededRandom;
+export interface FaultContext extends WorldContext {
   readonly plan: SwarmPlan;
   readonly members: readonly Member[];
 }
 
 /**
- * Makes disks fail. Only one member, the cursed one, loses more than commits under way: no protocol can
- * restore a value that a majority has lost.
+ * Makes disks fail. Only one member, the faulty one, loses durable data, because no protocol can restore a value that
+ * a majority has lost.
  */
 export class DiskNemesis {
-  readonly #deps: DiskNemesisDeps;
-  readonly #cursed: Member;
+  readonly #context: FaultContext;
+  readonly #faulty: Member;
   #isHealing = false;
-  /** This member must stay up until it has told the cursed member that its disk has lost data. */
+  /** This member must stay up until it has told the faulty member that its disk has lost data. */
   #witness: Member | undefined;
 
-  constructor(deps: DiskNemesisDeps) {
-    this.#deps = deps;
-    this.#cursed = deps.random.pick(deps.members);
+  constructor(context: FaultContext) {
+    this.#context = context;
+    this.#faulty = context.random.pick(context.members);
   }
 
   /**
-   * Causes a fault, on the cursed member if the fault loses data, otherwise on `someone`. Does nothing when
+   * Causes a fault, on the faulty member if the fault loses data, otherwise on `someone`. Does nothing when
    * the fault is impossible now.
    */
   cause(fault: DiskFault, someone: Member): void {
-    const { random } = this.#deps;
+    const { random } = this.#context;
     switch (fault) {
       case "slow-disk":
         return this.#slowDown(fault, someone, [10, 20 + random.below(300)]);
@@ -79,7 +72,7 @@ export class DiskNemesis {
 
   heal(): void {
     this.#isHealing = true;
-    for (const member of this.#deps.members) member.storage.heal(this.#deps.plan.pace);
+    for (const member of this.#context.members) member.storage.heal(this.#context.plan.pace);
   }
 
   onDown(member: Member): void {
@@ -87,11 +80,11 @@ export class DiskNemesis {
   }
 
   #occurred(fault: DiskFault): void {
-    this.#deps.trace.count(`fault:${fault}`);
+    this.#context.trace.count(`fault:${fault}`);
   }
 
   #slowDown(fault: DiskFault, member: Member, pace: readonly [min: number, max: number]): void {
-    const { trace, scheduler, plan } = this.#deps;
+    const { trace, scheduler, plan } = this.#context;
     if (fault === "hanging-disk" && member.isSpared) return;
     this.#occurred(fault);
     trace.add(member.name, fault, `up to ${pace[1]} ms`);
@@ -111,7 +104,7 @@ export class DiskNemesis {
     if (member.isSpared) return;
     this.#occurred("full-disk");
     member.storage.fill();
-    this.#deps.scheduler.after(this.#drawMs(), () => member.storage.heal(this.#deps.plan.pace));
+    this.#context.scheduler.after(this.#drawMs(), () => member.storage.heal(this.#context.plan.pace));
   }
 
   /**
@@ -119,148 +112,148 @@ export class DiskNemesis {
    * may have truncated theirs.
    */
   get #mayLoseEntries(): boolean {
-    return !this.#cursed.storage.isStateDamaged && !this.#cursed.isLost;
+    return !this.#faulty.storage.isStateDamaged && !this.#faulty.isLost;
   }
 
   #damageState(): void {
-    if (this.#cursed.isLost) return;
+    if (this.#faulty.isLost) return;
     this.#occurred("damage-state");
-    this.#cursed.storage.damageState();
+    this.#faulty.storage.damageState();
   }
 
   #tear(): void {
     if (!this.#mayLoseEntries) return;
     this.#occurred("torn-rows");
-    this.#cursed.storage.tearNext();
-    this.#cursed.arm("entry-submitted", this.#deps.random.between(1, 5));
+    this.#faulty.storage.tearNext();
+    this.#faulty.arm("entry-submitted", this.#context.random.between(1, 5));
   }
 
   /** Damages a record of the log, while the member is up or down. The member does not verify a record twice. */
   #damage(): void {
-    const { random } = this.#deps;
+    const { random } = this.#context;
     if (!this.#mayLoseEntries) return;
-    if (random.isLucky(0.5)) this.#cursed.kill();
-    const group = this.#cursed.storage.someGroup();
-    const { firstKept, end } = this.#cursed.disk.log(group).summary;
+    if (random.isLucky(0.5)) this.#faulty.kill();
+    const group = this.#faulty.storage.someGroup();
+    const { firstKept, end } = this.#faulty.disk.log(group).summary;
     if (end <= firstKept) return;
     // The last slots matter most: perhaps no member knows yet that they are chosen.
     this.#occurred("damage");
     const back = random.below(random.pick([1, 3, 50]));
-    this.#cursed.storage.damage(slot(Math.max(firstKept, end - 1 - back)), group);
+    this.#faulty.storage.damage(slot(Math.max(firstKept, end - 1 - back)), group);
   }
 
   /**
-   * Lets the leader and a bare quorum, the cursed member included, go on without the others for a while. Then
-   * the cursed member loses what it has accepted but not learned, and the rest of that quorum is cut off. A
-   * candidate that is elected without them must notice that something is missing.
+   * Lets the leader and a minimal quorum that includes the faulty member go on without the others for a while. Then
+   * the faulty member loses the entries that it has accepted but not learned, and the rest of that quorum is cut off.
+   * A candidate that is elected without them must notice that entries are missing.
    */
   #isolateHolders(): void {
-    const { members, network, trace, random, scheduler } = this.#deps;
+    const { members, network, trace, random, scheduler } = this.#context;
     const leader = members.find((member) => member.isServing);
-    const cursed = this.#cursed;
-    if (leader === undefined || leader === cursed || !cursed.isUp) return;
-    const others = members.filter((member) => member !== leader && member !== cursed);
+    const faulty = this.#faulty;
+    if (leader === undefined || leader === faulty || !faulty.isUp) return;
+    const others = members.filter((member) => member !== leader && member !== faulty);
     const helpersCount = Math.floor(members.length / 2) - 1;
     const holders = [leader, ...others.slice(0, helpersCount)];
     const left = others.slice(helpersCount);
-    trace.add("net", "last-holder", `${holders.map(({ name }) => name).join(" ")} and ${cursed.name}`);
+    trace.add("net", "last-holder", `${holders.map(({ name }) => name).join(" ")} and ${faulty.name}`);
     network.heal();
-    for (const one of left) for (const other of [...holders, cursed]) this.#cut(one, other);
+    for (const one of left) for (const other of [...holders, faulty]) this.#cut(one, other);
     scheduler.after(50 + random.below(600), () => this.#loseHolders(holders));
   }
 
   #loseHolders(holders: readonly Member[]): void {
-    const { members, network, trace, random, scheduler } = this.#deps;
-    const cursed = this.#cursed;
+    const { members, network, trace, random, scheduler } = this.#context;
+    const faulty = this.#faulty;
     if (this.#isHealing || !this.#mayLoseEntries) return;
     this.#occurred("last-holder");
     network.heal();
     for (const holder of holders) {
       for (const other of members) if (!holders.includes(other)) this.#cut(holder, other);
     }
-    cursed.kill();
-    const { learned, end } = cursed.disk.log(GROUP_ZERO).summary;
+    faulty.kill();
+    const { learned, end } = faulty.disk.log(GROUP_ZERO).summary;
     const from = Math.max(learned, end - random.pick([1, 2, 64]));
-    for (let at = from; at < end; at++) cursed.damage(slot(at));
-    scheduler.after(random.below(50), () => cursed.start());
+    for (let at = from; at < end; at++) faulty.damage(slot(at));
+    scheduler.after(random.below(50), () => faulty.start());
     scheduler.after(LEADER_LOST_MS_MIN + this.#drawMs(), () => {
       trace.add("net", "healed");
       network.heal();
     });
   }
 
-  /** Takes a copy of the cursed member's disk, and later puts it back. */
+  /** Takes a copy of the faulty member's disk, and later puts it back. */
   #keepCopy(): void {
-    const copy = this.#cursed.disk.copy();
-    this.#deps.scheduler.after(200 + this.#drawMs(), () => {
+    const copy = this.#faulty.disk.copy();
+    this.#context.scheduler.after(200 + this.#drawMs(), () => {
       this.#tryToExchange(() => this.#putBack(copy), 0);
     });
   }
 
   /** A cluster that loses a founder's disk before this can never serve, by design. The founding trial covers that. */
   get #isFounded(): boolean {
-    return this.#deps.members.some(
-      (member) => member !== this.#cursed && member.disk.log(GROUP_ZERO).summary.learned > 1,
+    return this.#context.members.some(
+      (member) => member !== this.#faulty && member.disk.log(GROUP_ZERO).summary.learned > 1,
     );
   }
 
   #tryToExchange(exchange: () => boolean, tries: number): void {
-    const { scheduler } = this.#deps;
-    if (this.#isHealing || this.#cursed.isLost || this.#cursed.storage.isReplaced) return;
+    const { scheduler } = this.#context;
+    if (this.#isHealing || this.#faulty.isLost || this.#faulty.storage.isReplaced) return;
     if (tries === EXCHANGE_TRIES_MAX || (this.#isFounded && exchange())) return;
     scheduler.after(EXCHANGE_RETRY_MS, () => this.#tryToExchange(exchange, tries + 1));
   }
 
   /**
-   * Puts an old copy of the cursed member's disk in place. The protocol promises only that a witness stops
-   * such a member: one that has heard more from it than the copy holds. Members that do not know either can
-   * be misled by it. So there must be a witness, it stays up, and the cursed member meets it first.
+   * Puts an old copy of the faulty member's disk in place. The protocol can stop such a member only through a witness:
+   * a member that has received promises or votes which the copy lacks. The old copy could mislead any other member. So
+   * this fault needs a witness, keeps it running, and lets the faulty member meet it first.
    */
   #putBack(copy: MemoryDisk): boolean {
-    const { members, trace, plan } = this.#deps;
-    const cursed = this.#cursed;
+    const { members, trace, plan } = this.#context;
+    const faulty = this.#faulty;
     const witness = members.find(
       (member) =>
-        member !== cursed &&
+        member !== faulty &&
         member.status() !== undefined &&
         !member.host.awaitsPromises &&
-        member.heardDisks.contradicts(cursed.id, copy.log(GROUP_ZERO)),
+        member.heardDisks.contradicts(faulty.id, copy.log(GROUP_ZERO)),
     );
     if (witness === undefined) return false;
     this.#witness = witness;
     witness.isSpared = true;
     witness.storage.heal(plan.pace);
-    cursed.onlyPeer = witness.address;
-    cursed.kill();
-    cursed.storage.replace(copy);
+    faulty.onlyPeer = witness.address;
+    faulty.kill();
+    faulty.storage.replace(copy);
     this.#occurred("old-copy");
-    trace.add(cursed.name, "old-copy", `seen by ${witness.name}`);
+    trace.add(faulty.name, "old-copy", `seen by ${witness.name}`);
     return true;
   }
 
   /**
-   * Puts an empty disk in place. The others refuse it if they have stored whose disk was there before, so
-   * this waits until all of them have.
+   * Puts an empty disk in place. The others refuse it only if they have stored the id of the previous disk, so this
+   * waits until all of them have.
    */
   #wipe(): boolean {
-    const { members, trace, random } = this.#deps;
-    const cursed = this.#cursed;
-    const isKnown = members.every((member) => member === cursed || member.disk.peers.has(cursed.id));
+    const { members, trace, random } = this.#context;
+    const faulty = this.#faulty;
+    const isKnown = members.every((member) => member === faulty || member.disk.peers.has(faulty.id));
     if (!isKnown) return false;
-    cursed.kill();
-    const { identity } = cursed.disk;
-    cursed.storage.replace(new MemoryDisk({ ...identity, incarnation: random.bytes(16) }));
+    faulty.kill();
+    const { identity } = faulty.disk;
+    faulty.storage.replace(new MemoryDisk({ ...identity, incarnation: random.bytes(16) }));
     this.#occurred("wiped-disk");
-    trace.add(cursed.name, "wiped-disk");
+    trace.add(faulty.name, "wiped-disk");
     return true;
   }
 
   #cut(one: Member, other: Member): void {
-    this.#deps.network.cut(one.name, other.name);
-    this.#deps.network.cut(other.name, one.name);
+    this.#context.network.cut(one.name, other.name);
+    this.#context.network.cut(other.name, one.name);
   }
 
   #drawMs(): number {
-    return this.#deps.random.fraction() * this.#deps.plan.faultMsMax;
+    return this.#context.random.fraction() * this.#context.plan.faultMsMax;
   }
 }

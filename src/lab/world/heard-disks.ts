@@ -10,7 +10,7 @@ interface Heard {
   end: number;
 }
 
-/** The other members' statements about their own disks that one process has heard since it started. */
+/** The promises and votes that one process has received from other members since it started. */
 export class HeardDisks {
   readonly #heard = new Map<NodeId, Heard>();
 

@@ -41,7 +41,7 @@ class HostTimer implements Timer {
 
 export type HostState = "down" | "running" | "paused";
 
-export interface HostDeps {
+export interface HostOptions {
   readonly name: string;
   readonly scheduler: Scheduler;
   readonly random: SeededRandom;
@@ -56,7 +56,7 @@ export interface HostDeps {
 /** One machine with one process: its clocks, its timers, and the ways to kill or stop the process. */
 export class Host implements Clock, Timers {
   readonly name: string;
-  readonly #deps: HostDeps;
+  readonly #options: HostOptions;
   readonly #startMs: number;
   #state: HostState = "down";
   /** The number of the present process. Events that were meant for an earlier one are dropped. */
@@ -77,11 +77,11 @@ export class Host implements Clock, Timers {
   /** Set while a stopping process waits for promises of its own. */
   awaitsPromises = false;
 
-  constructor(deps: HostDeps) {
-    this.name = deps.name;
-    this.#deps = deps;
-    this.#startMs = deps.random.below(1_000_000);
-    this.#wallMs = 1_700_000_000_000 + deps.random.below(60_000);
+  constructor(options: HostOptions) {
+    this.name = options.name;
+    this.#options = options;
+    this.#startMs = options.random.below(1_000_000);
+    this.#wallMs = 1_700_000_000_000 + options.random.below(60_000);
   }
 
   get state(): HostState {
@@ -93,12 +93,12 @@ export class Host implements Clock, Timers {
   }
 
   nowMs(): number {
-    const virtualMs = this.#suspendedAtMs ?? this.#deps.scheduler.nowMs;
-    return this.#startMs + this.#leaptMs + (virtualMs - this.#suspendedMs) * this.#deps.clockRate;
+    const virtualMs = this.#suspendedAtMs ?? this.#options.scheduler.nowMs;
+    return this.#startMs + this.#leaptMs + (virtualMs - this.#suspendedMs) * this.#options.clockRate;
   }
 
   wallMs(): number {
-    return this.#wallMs + this.#deps.scheduler.nowMs;
+    return this.#wallMs + this.#options.scheduler.nowMs;
   }
 
   /** How far the monotonic clock has leapt ahead in all. */
@@ -141,7 +141,7 @@ export class Host implements Clock, Timers {
   suspend(): void {
     if (this.#state !== "running") return;
     this.pause();
-    this.#suspendedAtMs = this.#deps.scheduler.nowMs;
+    this.#suspendedAtMs = this.#options.scheduler.nowMs;
   }
 
   /** Continues the process as SIGCONT does: overdue timers run first, then what arrived meanwhile. */
@@ -152,7 +152,7 @@ export class Host implements Clock, Timers {
     const held = [...this.#heldTimers, ...this.#held];
     this.#heldTimers = [];
     this.#held = [];
-    const { scheduler } = this.#deps;
+    const { scheduler } = this.#options;
     for (const action of held) scheduler.after(0, this.#inThisLife(action));
   }
 
@@ -164,7 +164,7 @@ export class Host implements Clock, Timers {
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.after(ms, () => {
-        this.#deps.scheduler.notePromises();
+        this.#options.scheduler.notePromises();
         resolve();
       });
     });
@@ -179,12 +179,12 @@ export class Host implements Clock, Timers {
   }
 
   soon(action: () => void): void {
-    this.#deps.scheduler.after(0, this.#inThisLife(action));
+    this.#options.scheduler.after(0, this.#inThisLife(action));
   }
 
   /** Runs `action` as a turn of this process after `delayMs`, unless the process has ended by then. */
   deliver(delayMs: number, action: () => void): void {
-    this.#deps.scheduler.after(delayMs, this.#inThisLife(action));
+    this.#options.scheduler.after(delayMs, this.#inThisLife(action));
   }
 
   /** Runs `action` as a turn of this process now, or once it goes on. */
@@ -195,7 +195,7 @@ export class Host implements Clock, Timers {
 
   #wake(): void {
     if (this.#suspendedAtMs === undefined) return;
-    this.#suspendedMs += this.#deps.scheduler.nowMs - this.#suspendedAtMs;
+    this.#suspendedMs += this.#options.scheduler.nowMs - this.#suspendedAtMs;
     this.#suspendedAtMs = undefined;
     const due = this.#onWake;
     this.#onWake = [];
@@ -214,7 +214,7 @@ export class Host implements Clock, Timers {
   }
 
   #set(timer: HostTimer, delayMs: number): Timer {
-    const { scheduler, random, clockRate } = this.#deps;
+    const { scheduler, random, clockRate } = this.#options;
     const lateMs = random.fraction() * TIMER_LATE_MS_MAX;
     timer.life = this.#life;
     timer.suspendedMs = this.#suspendedMs;
@@ -225,7 +225,7 @@ export class Host implements Clock, Timers {
 
   #onFire(timer: HostTimer): void {
     if (timer.isCancelled) return;
-    const { scheduler } = this.#deps;
+    const { scheduler } = this.#options;
     timer.dueMs ??= scheduler.nowMs;
     const lackingMs = this.#suspendedMs - timer.suspendedMs;
     if (this.#suspendedAtMs !== undefined) this.#onWake.push(timer.fire);
@@ -240,13 +240,13 @@ export class Host implements Clock, Timers {
   }
 
   #execute(action: () => void): void {
-    if (this.#deps.usesPromises() || this.awaitsPromises) this.#deps.scheduler.notePromises();
+    if (this.#options.usesPromises() || this.awaitsPromises) this.#options.scheduler.notePromises();
     try {
       action();
     } catch (thrown) {
       if (!(thrown instanceof ProcessKilled)) throw thrown;
       this.kill();
-      this.#deps.onKilled(thrown.message);
+      this.#options.onKilled(thrown.message);
     }
   }
 }

@@ -13,7 +13,7 @@ import type { SeededRandom } from "./seeded-random.ts";
 /** How long commits take, in ms. */
 export type DiskPace = readonly [min: number, max: number];
 
-export interface MemberDiskDeps {
+export interface MemberDiskOptions {
   readonly host: Host;
   readonly trace: Trace;
   readonly random: SeededRandom;
@@ -35,7 +35,7 @@ type Session =
 
 /** One member's disk. It outlives the member's processes, takes its time, and can fail in every way. */
 export class MemberDisk {
-  readonly #deps: MemberDiskDeps;
+  readonly #options: MemberDiskOptions;
   #image: MemoryDisk;
   #session: Session = { kind: "closed" };
   /** For each commit under way, the function that ends it. */
@@ -47,9 +47,9 @@ export class MemberDisk {
   #isStateDamaged = false;
   pace: DiskPace = [0.05, 0.5];
 
-  constructor(image: MemoryDisk, deps: MemberDiskDeps) {
+  constructor(image: MemoryDisk, options: MemberDiskOptions) {
     this.#image = image;
-    this.#deps = deps;
+    this.#options = options;
   }
 
   /** The content that is durable now. An open storage writes to this very object. */
@@ -82,7 +82,7 @@ export class MemberDisk {
    * when the disk is not usable.
    */
   open(run: (storage: MemoryStorage) => void, refuse: (reason: string) => never): void {
-    const { host, pass } = this.#deps;
+    const { host, pass } = this.#options;
     const opening: Session = { kind: "opening", isRefused: false };
     this.#session = opening;
     pass("start-count-before");
@@ -107,7 +107,7 @@ export class MemberDisk {
    * opened the disk.
    */
   crash(): boolean {
-    const { random } = this.#deps;
+    const { random } = this.#options;
     const session = this.#session;
     this.#session = { kind: "closed" };
     this.#ends.clear();
@@ -133,10 +133,10 @@ export class MemberDisk {
     this.#image = image;
   }
 
-  /** One of the groups on this disk. It draws no number while there is only home. */
+  /** Picks one of the groups on this disk. If there is only home, it draws no random number. */
   someGroup(): GroupId {
     const { groups } = this.#image;
-    return groups.size === 0 ? GROUP_ZERO : this.#deps.random.pick([GROUP_ZERO, ...groups.keys()]);
+    return groups.size === 0 ? GROUP_ZERO : this.#options.random.pick([GROUP_ZERO, ...groups.keys()]);
   }
 
   /** The record of one of the log's slots fails its checks from now on. */
@@ -149,7 +149,7 @@ export class MemberDisk {
   damageState(): void {
     const state = this.#image.state(this.someGroup());
     const rows: StateRecord[] = [...state.keys.map(([, record]) => record), ...state.executed.values()];
-    const row = rows[this.#deps.random.below(rows.length + 1)];
+    const row = rows[this.#options.random.below(rows.length + 1)];
     this.#isStateDamaged = true;
     this.#note("damaged-state", row === undefined ? "its watermark" : "a row");
     if (row === undefined) state.isCondemned = true;
@@ -179,12 +179,12 @@ export class MemberDisk {
     this.#isFull = false;
     this.#failsNext = false;
     this.#tearsNext = false;
-    for (const end of this.#ends) this.#deps.host.deliver(this.#drawMs(), end);
+    for (const end of this.#ends) this.#options.host.deliver(this.#drawMs(), end);
   }
 
   #makeStorage(refuse: (reason: string) => never): MemoryStorage {
     try {
-      const { host: timers, crypto } = this.#deps;
+      const { host: timers, crypto } = this.#options;
       const schedule = this.#schedule.bind(this);
       return new MemoryStorage(this.#image, {
         schedule,
@@ -210,7 +210,7 @@ export class MemberDisk {
       finish();
     };
     this.#ends.add(end);
-    this.#deps.host.deliver(this.#drawMs(), end);
+    this.#options.host.deliver(this.#drawMs(), end);
   }
 
   #drawFailure(): "no space left" | "input/output error" | undefined {
@@ -222,7 +222,7 @@ export class MemberDisk {
 
   #drawMs(): number {
     const [min, max] = this.pace;
-    return min + this.#deps.random.fraction() * (max - min);
+    return min + this.#options.random.fraction() * (max - min);
   }
 
   #crashOpening(isRefused: boolean, random: Random): void {
@@ -238,6 +238,6 @@ export class MemberDisk {
   }
 
   #note(kind: string, detail?: string): void {
-    this.#deps.trace.add(this.#deps.host.name, kind, detail);
+    this.#options.trace.add(this.#options.host.name, kind, detail);
   }
 }

@@ -16,19 +16,16 @@ import type { MemoryStorage } from "../../storage/memory/memory-storage.ts";
 import type { Identity } from "../../storage/storage.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";
-import { LAB_WINDOW } from "../oracles/forgetting.ts";
+import { LAB_WINDOW } from "../oracles/compaction.ts";
 import type { SlotOracle } from "../oracles/protocol/slot-oracle.ts";
 import { Violation } from "../oracles/violation.ts";
-import type { Trace } from "../trace.ts";
 import { type CrashPoint, KILLED, PASSED } from "./crash-points.ts";
 import { HeardDisks } from "./heard-disks.ts";
 import { Host, ProcessKilled } from "./host.ts";
 import { MemberDisk } from "./member-disk.ts";
 import { ObservedStorage } from "./observed-storage.ts";
 import { isOfAcceptor, payloadName } from "./payload-names.ts";
-import type { Scheduler } from "./scheduler.ts";
-import type { SeededRandom } from "./seeded-random.ts";
-import { addressText, type SimulatedNetwork } from "./simulated-network.ts";
+import { addressText, type WorldContext } from "./simulated-network.ts";
 import { watchedTransport } from "./watched-transport.ts";
 
 /** Always enough space. A full disk is simulated by failing commits, a nearly full one not at all. */
@@ -37,13 +34,9 @@ const ROOMY: DiskSpace = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes
 /** So short that encrypted links are made anew within a run. */
 const LINK_AGE_MS_MAX = 20_000;
 
-export interface MemberDeps {
-  readonly scheduler: Scheduler;
-  readonly network: SimulatedNetwork;
-  readonly trace: Trace;
+export interface MemberOptions extends WorldContext {
   readonly crypto: Crypto;
   readonly oracle: Pick<SlotOracle, "onLearned">;
-  readonly random: SeededRandom;
   readonly openTransport: TransportFactory;
   /** Absent if links are plain. */
   readonly keys?: NodeKeys | undefined;
@@ -73,10 +66,11 @@ export class Member {
   readonly address: Address;
   readonly host: Host;
   readonly storage: MemberDisk;
-  readonly #deps: MemberDeps;
+  readonly #options: MemberOptions;
   readonly #memberAddresses: ReadonlySet<string>;
   /**
-   * The crash point for sending to an address, by the object that the process holds: these are few, and stay.
+   * Caches the crash point for sending to an address, by the address object. A process has few of these objects, and
+   * keeps them.
    */
   readonly #sendPoints = new WeakMap<Address, CrashPoint>();
   #node: KvdNode | undefined;
@@ -98,25 +92,25 @@ export class Member {
   isAcceptorSilent = false;
   readonly alarms = new Set<string>();
 
-  constructor(index: number, membership: Membership, clusterId: Uint8Array, deps: MemberDeps) {
+  constructor(index: number, membership: Membership, clusterId: Uint8Array, options: MemberOptions) {
     const own = membership.members[index];
     if (own === undefined) throw new AssertionError(`no member ${index}`);
     this.name = own.name;
     this.id = own.id;
     this.address = own.address;
-    this.#deps = deps;
-    const genesis = deps.genesis ?? membership;
+    this.#options = options;
+    const genesis = options.genesis ?? membership;
     this.#isInvited = memberOf(genesis, own.id) !== undefined;
     // A node that joins later knows itself and the founders. The others reach it.
     const joined = this.#isInvited ? {} : { joined: { ...genesis, members: [...genesis.members, own] } };
     this.#memberAddresses = new Set(membership.members.map(({ address }) => addressText(address)));
-    const drawn = deps.random.bytes(16);
+    const drawn = options.random.bytes(16);
     const incarnation = own.incarnation.length === 0 ? drawn : own.incarnation;
     this.host = new Host({
       name: own.name,
-      scheduler: deps.scheduler,
-      random: deps.random.fork(),
-      clockRate: deps.clockRate,
+      scheduler: options.scheduler,
+      random: options.random.fork(),
+      clockRate: options.clockRate,
       usesPromises: () => false,
       onKilled: (how) => this.#afterDeath(how),
     });
@@ -124,9 +118,9 @@ export class Member {
       new MemoryDisk({ clusterId, node: own.id, incarnation, genesis, ...joined }),
       {
         host: this.host,
-        trace: deps.trace,
-        random: deps.random,
-        crypto: deps.crypto,
+        trace: options.trace,
+        random: options.random,
+        crypto: options.crypto,
         pass: (point) => this.#pass(point),
       },
     );
@@ -141,7 +135,7 @@ export class Member {
     return this.host.state !== "down";
   }
 
-  /** Whether it has ended for good: its disk can no longer be what it was, or its machine is gone. */
+  /** Whether it has ended for good, because its disk cannot be repaired or its machine was removed. */
   get isLost(): boolean {
     return this.#lostBecause !== undefined;
   }
@@ -158,7 +152,7 @@ export class Member {
     return this.groups[0]?.consensus.clock.isPaused === true;
   }
 
-  /** The other members' statements about their disks that the present process has heard. */
+  /** The promises and votes that the present process has received from other members. */
   get heardDisks(): HeardDisks {
     return this.#heardDisks;
   }
@@ -212,10 +206,10 @@ export class Member {
     if (node === undefined || this.isSpared) return false;
     if (this.host.state !== "running" || this.host.awaitsPromises) return false;
     const { life } = this.host;
-    this.#deps.trace.add(this.name, "stopping");
+    this.#options.trace.add(this.name, "stopping");
     this.host.turn(() => {
       this.host.awaitsPromises = true;
-      this.#deps.scheduler.notePromises();
+      this.#options.scheduler.notePromises();
       const end = (how: string): void => {
         if (this.host.life !== life) return;
         this.host.kill();
@@ -226,7 +220,7 @@ export class Member {
         () => end("stopped"),
         (error) => {
           if (error instanceof ProcessKilled) end(error.message);
-          else if (this.host.life === life) this.#deps.fail(error);
+          else if (this.host.life === life) this.#options.fail(error);
         },
       );
     });
@@ -245,7 +239,8 @@ export class Member {
   }
 
   /**
-   * Says that the member was removed: its process may end for good, and does when the cluster tells it so.
+   * Marks the member as removed. Its process may now end for good, and does so when the cluster tells it of the
+   * removal.
    */
   dismiss(): void {
     this.isDismissed = true;
@@ -263,7 +258,7 @@ export class Member {
   }
 
   #boot(storage: MemoryStorage): void {
-    const { random, crypto, trace, openTransport } = this.#deps;
+    const { random, crypto, trace, openTransport } = this.#options;
     trace.add(this.name, "started", `start ${storage.identity.startCount}`);
     const host = this.host;
     const node = new KvdNode(
@@ -272,7 +267,7 @@ export class Member {
         history: LAB_WINDOW,
         linkAgeMsMax: LINK_AGE_MS_MAX,
         space: { reserveBytes: undefined, quotaBytes: undefined },
-        ...this.#deps.keeping,
+        ...this.#options.keeping,
       },
       {
         storage: this.#observed(storage),
@@ -290,11 +285,11 @@ export class Member {
           if (event === "alarm") this.alarms.add(String(fields["text"]));
           if (level === "error") throw new Violation("no error is logged", `${this.name}: ${event}`);
         },
-        keys: this.#deps.keys,
+        keys: this.#options.keys,
         isSameHost: isLoopback,
         disk: () => ROOMY,
         onStep: (step) => this.#onStep(step),
-        recorder: this.#deps.openRecorder?.(storage.identity),
+        recorder: this.#options.openRecorder?.(storage.identity),
         retire: (_why, reason) => this.#retire(reason),
         fence: (reason: string) => {
           throw new Violation("I18 all members compute the same state", `${this.name}: ${reason}`);
@@ -309,7 +304,7 @@ export class Member {
 
   #network(): Network {
     const { host, address: local } = this;
-    const network = this.#deps.network.open({ host, local, onSend: (to) => this.#onSend(to) });
+    const network = this.#options.network.open({ host, local, onSend: (to) => this.#onSend(to) });
     const isAllowed = (other: Address): boolean =>
       this.onlyPeer === undefined || addressText(other) === addressText(this.onlyPeer);
     return {
@@ -330,7 +325,7 @@ export class Member {
         this.#passApplied();
         this.#pass(point);
       },
-      onLearned: (learning) => this.#deps.oracle.onLearned({ node: this.name, ...learning }),
+      onLearned: (learning) => this.#options.oracle.onLearned({ node: this.name, ...learning }),
     });
   }
 
@@ -338,7 +333,7 @@ export class Member {
     this.#passApplied();
     // A member on an exchanged disk must end before any other member hears from it, so its steps prove
     // nothing.
-    if (!this.storage.isReplaced) this.#deps.onStep(this.name, step);
+    if (!this.storage.isReplaced) this.#options.onStep(this.name, step);
     this.#heardDisks.hear(step);
     if (step.effects.chosen.length === 0) return;
     this.#pass("apply-before");
@@ -364,14 +359,14 @@ export class Member {
   }
 
   #pass(point: CrashPoint): void {
-    this.#deps.trace.count(PASSED[point]);
+    this.#options.trace.count(PASSED[point]);
     const countdown = this.isSpared ? undefined : this.#armed.get(point);
     if (countdown === undefined) return;
     this.#armed.set(point, countdown - 1);
     if (countdown > 1) return;
     this.#armed.delete(point);
-    this.#deps.trace.add(this.name, KILLED[point]);
-    this.#deps.trace.count("fault:crash-point");
+    this.#options.trace.add(this.name, KILLED[point]);
+    this.#options.trace.count("fault:crash-point");
     throw new ProcessKilled(`killed at ${point}`);
   }
 
@@ -396,18 +391,18 @@ export class Member {
 
   #endForGood(reason: string): never {
     this.#lostBecause = reason;
-    this.#deps.trace.add(this.name, "retired", reason);
+    this.#options.trace.add(this.name, "retired", reason);
     throw new ProcessKilled("retired");
   }
 
   #afterDeath(how: string): void {
-    this.#deps.trace.add(this.name, "down", how);
+    this.#options.trace.add(this.name, "down", how);
     const wasOpen = this.storage.crash();
     this.#node = undefined;
     this.#isApplying = false;
     this.#heardDisks = new HeardDisks();
-    if (wasOpen && !this.storage.isReplaced) this.#deps.onCrash(this.name, this.disk);
-    this.#deps.onDown(this);
+    if (wasOpen && !this.storage.isReplaced) this.#options.onCrash(this.name, this.disk);
+    this.#options.onDown(this);
   }
 }
 

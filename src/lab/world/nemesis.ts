@@ -3,16 +3,13 @@ import { copyBytes, EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Timer } from "../../base/seams.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import { withLearner, without, withVote } from "../../paxos/membership/membership-step.ts";
-import type { Trace } from "../trace.ts";
 import { CRASH_POINTS, type CrashPoint } from "./crash-points.ts";
-import { DiskNemesis } from "./disk-nemesis.ts";
+import { DiskNemesis, type FaultContext } from "./disk-nemesis.ts";
 import type { Host } from "./host.ts";
 import type { Member } from "./member.ts";
 import { NetworkNemesis } from "./network-nemesis.ts";
-import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
-import type { SimulatedNetwork } from "./simulated-network.ts";
-import { FINAL, type Incident, isIncident, type SwarmPlan } from "./swarm-plan.ts";
+import { FINAL, type Incident, isIncident } from "./swarm-plan.ts";
 
 /**
  * Points that a process passes often. It is killed at one of the first 20 passes of these, and at the first or second
@@ -51,13 +48,7 @@ export interface ClientProgram {
   readonly start: () => void;
 }
 
-export interface NemesisDeps {
-  readonly scheduler: Scheduler;
-  readonly network: SimulatedNetwork;
-  readonly trace: Trace;
-  readonly random: SeededRandom;
-  readonly plan: SwarmPlan;
-  readonly members: readonly Member[];
+export interface NemesisOptions extends FaultContext {
   readonly clients: readonly ClientProgram[];
   /** Asks the cluster to let the named member lead, or the best one when `to` is empty. */
   readonly handOver: (to: string) => void;
@@ -88,7 +79,7 @@ function drawnChange(current: Membership, joining: Member | undefined, random: S
 
 /** Causes the faults that its plan names, until it is told to heal all of them. */
 export class Nemesis {
-  readonly #deps: NemesisDeps;
+  readonly #options: NemesisOptions;
   readonly #disks: DiskNemesis;
   readonly #network: NetworkNemesis;
   readonly #incidents: readonly Incident[];
@@ -100,27 +91,27 @@ export class Nemesis {
   /** While this is set, only `strike` causes incidents. */
   isHeldBack = false;
 
-  constructor(deps: NemesisDeps) {
-    this.#deps = deps;
-    const { random, plan, members, clients } = deps;
+  constructor(options: NemesisOptions) {
+    this.#options = options;
+    const { random, plan, members, clients } = options;
     this.#incidents = plan.faults.filter(isIncident).filter((incident) => !FINAL.has(incident));
     this.#first = [...this.#incidents];
-    this.#disks = new DiskNemesis({ ...deps, random: random.fork() });
+    this.#disks = new DiskNemesis({ ...options, random: random.fork() });
     this.#network = new NetworkNemesis({
-      ...deps,
+      ...options,
       random: random.fork(),
       members: members.map(({ name }) => name),
       clients: clients.map(({ host }) => host.name),
       leader: () => this.#leader().name,
       drawMs: () => this.#drawMs(),
       onStranded: (name) => {
-        for (const member of members) if (member.name === name) deps.readAt?.(member);
+        for (const member of members) if (member.name === name) options.readAt?.(member);
       },
     });
   }
 
   start(): void {
-    const { random, plan, scheduler } = this.#deps;
+    const { random, plan, scheduler } = this.#options;
     for (const fault of plan.faults.filter(isIncident).filter((incident) => FINAL.has(incident))) {
       const part = FINAL_FROM + random.fraction() * (FINAL_TO - FINAL_FROM);
       scheduler.after(part * plan.faultsForMs, () => this.#cause(fault));
@@ -139,12 +130,12 @@ export class Nemesis {
   changePorts({ host }: ClientProgram): void {
     if (host.state === "down") return;
     this.#occurred("new-port");
-    this.#deps.trace.add(host.name, "new-port");
-    this.#deps.network.changePorts(host);
+    this.#options.trace.add(host.name, "new-port");
+    this.#options.network.changePorts(host);
   }
 
   #goOn(): void {
-    const { random, plan, scheduler } = this.#deps;
+    const { random, plan, scheduler } = this.#options;
     if (this.#incidents.length === 0) return;
     this.#next = scheduler.after(this.#pauseMs(2 * random.fraction() * plan.faultEveryMs), () => {
       if (!this.isHeldBack) this.#cause(this.#pick());
@@ -157,7 +148,7 @@ export class Nemesis {
     this.#isHealing = true;
     this.#next?.cancel();
     this.#absent = undefined;
-    const { members, clients } = this.#deps;
+    const { members, clients } = this.#options;
     this.#network.heal();
     this.#disks.heal();
     for (const member of members) {
@@ -175,7 +166,7 @@ export class Nemesis {
   /** Starts a member that went down again after a while. */
   onDown(member: Member): void {
     this.#disks.onDown(member);
-    const { random, scheduler } = this.#deps;
+    const { random, scheduler } = this.#options;
     const afterMs = this.#isHealing || random.isLucky(0.3) ? random.below(50) : this.#drawMs();
     scheduler.after(afterMs, () => {
       if (member !== this.#absent) member.start();
@@ -183,18 +174,18 @@ export class Nemesis {
   }
 
   /**
-   * Returns the time until the next incident. After a spell of incidents the cluster is left in peace for a
-   * while, so that it gets something done, too.
+   * Returns the time until the next incident. After a series of incidents comes a pause, so that the cluster also
+   * makes progress.
    */
   #pauseMs(drawnMs: number): number {
-    const { scheduler, plan } = this.#deps;
+    const { scheduler, plan } = this.#options;
     const { spellMs, restMs } = plan;
     const intoMs = (scheduler.nowMs + drawnMs) % (spellMs + restMs);
     return intoMs < spellMs ? drawnMs : drawnMs + spellMs + restMs - intoMs;
   }
 
   #pick(): Incident {
-    const { random, plan } = this.#deps;
+    const { random, plan } = this.#options;
     const [first] = this.#first.splice(random.below(this.#first.length), 1);
     if (first !== undefined) return first;
     const weightOf = (incident: Incident): number => plan.weights[incident] ?? 1;
@@ -207,18 +198,18 @@ export class Nemesis {
   }
 
   #drawMs(): number {
-    const { random, plan } = this.#deps;
+    const { random, plan } = this.#options;
     return random.fraction() * plan.faultMsMax;
   }
 
   #leader(): Member {
-    const { members, random } = this.#deps;
+    const { members, random } = this.#options;
     const leading = members.filter((member) => member.status()?.role === "leader");
     return random.pick(leading.length > 0 ? leading : members);
   }
 
   #cause(incident: Incident, victim?: Member): void {
-    const { members, random, clients, handOver, stand } = this.#deps;
+    const { members, random, clients, handOver, stand } = this.#options;
     const someone = victim ?? (random.isLucky(0.4) ? this.#leader() : random.pick(members));
     switch (incident) {
       case "kill":
@@ -278,7 +269,7 @@ export class Nemesis {
   }
 
   #changeMembers(): void {
-    const { random, members, trace, scheduler, handOver } = this.#deps;
+    const { random, members, trace, scheduler, handOver } = this.#options;
     const leader = this.#leader();
     let nextId = 0;
     let drawnId = 0;
@@ -300,7 +291,7 @@ export class Nemesis {
   }
 
   #drawPoint(): CrashPoint {
-    const { random } = this.#deps;
+    const { random } = this.#options;
     return random.pick(random.isLucky(RARE_POINT_CHANCE) ? RARE_POINTS : CRASH_POINTS);
   }
 
@@ -309,14 +300,14 @@ export class Nemesis {
    * does either.
    */
   #arm(member: Member, point: CrashPoint): void {
-    const { random } = this.#deps;
+    const { random } = this.#options;
     member.arm(point, random.between(1, FREQUENT_POINT.test(point) ? 20 : 2));
     if (point.startsWith("stop")) member.stop();
     else if (point.startsWith("start")) member.kill();
   }
 
   #occurred(incident: Incident): void {
-    this.#deps.trace.count(`fault:${incident}`);
+    this.#options.trace.count(`fault:${incident}`);
   }
 
   #kill(incident: Incident, members: readonly Member[]): void {
@@ -325,14 +316,16 @@ export class Nemesis {
   }
 
   #some(count: number): readonly Member[] {
-    const rest = [...this.#deps.members];
-    return Array.from({ length: count }, () => rest.splice(this.#deps.random.below(rest.length), 1)).flat();
+    const rest = [...this.#options.members];
+    return Array.from({ length: count }, () =>
+      rest.splice(this.#options.random.below(rest.length), 1),
+    ).flat();
   }
 
   /** Sends one member away at a time, so that the others go on. */
   #sendAway(member: Member): void {
     if (this.#absent !== undefined || !member.isUp) return;
-    const { random, scheduler } = this.#deps;
+    const { random, scheduler } = this.#options;
     this.#absent = member;
     this.#kill("absence", [member]);
     scheduler.after(random.between(...ABSENCE_MS), () => {
@@ -343,7 +336,7 @@ export class Nemesis {
 
   #storm(member: Member, kills: number): void {
     if (this.#isHealing || kills === 0) return;
-    const { random, scheduler } = this.#deps;
+    const { random, scheduler } = this.#options;
     this.#kill("restart-storm", [member]);
     if (!member.isUp) member.start();
     scheduler.after(random.below(STORM_PAUSE_MS_MAX), () => this.#storm(member, kills - 1));
@@ -351,7 +344,7 @@ export class Nemesis {
 
   #halt(incident: "pause" | "pause-leader" | "pause-client" | "suspend" | "leap", host: Host): void {
     if (host.state !== "running") return;
-    const { trace, scheduler } = this.#deps;
+    const { trace, scheduler } = this.#options;
     const { life } = host;
     const forMs = this.#drawMs();
     this.#occurred(incident);
@@ -367,7 +360,7 @@ export class Nemesis {
   }
 
   #silenceAcceptor(member: Member): void {
-    const { trace, scheduler } = this.#deps;
+    const { trace, scheduler } = this.#options;
     if (!member.isUp || member.isAcceptorSilent) return;
     this.#occurred("silent-acceptor");
     trace.add(member.name, "silent-acceptor");
@@ -380,7 +373,7 @@ export class Nemesis {
 
   #killClient(client: ClientProgram): void {
     if (client.host.state === "down") return;
-    const { trace, scheduler } = this.#deps;
+    const { trace, scheduler } = this.#options;
     this.#occurred("kill-client");
     trace.add(client.host.name, "killed");
     client.kill();
@@ -388,11 +381,11 @@ export class Nemesis {
   }
 
   /**
-   * Lets a wall clock jump, but not before the first write is stamped: cluster time begins with a wall clock,
-   * whatever that says.
+   * Lets a wall clock jump, but only after the first write is stamped. Cluster time starts from a wall clock, however
+   * wrong that clock is.
    */
   #jumpWallClock(member: Member): void {
-    const { members, random } = this.#deps;
+    const { members, random } = this.#options;
     if (!members.some((one) => (one.status()?.revision ?? 0) > 0)) return;
     this.#occurred("wall-jump");
     member.host.jumpWallClock(random.pick(WALL_JUMPS_MS));

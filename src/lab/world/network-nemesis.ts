@@ -1,10 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { HEARTBEAT_MS } from "../../base/limits.ts";
 import type { Timer } from "../../base/seams.ts";
-import type { Trace } from "../trace.ts";
-import type { Scheduler } from "./scheduler.ts";
-import type { SeededRandom } from "./seeded-random.ts";
-import type { SimulatedNetwork } from "./simulated-network.ts";
+import type { WorldContext } from "./simulated-network.ts";
 import type { NetworkFault } from "./swarm-plan.ts";
 
 /**
@@ -14,18 +11,14 @@ import type { NetworkFault } from "./swarm-plan.ts";
 const FLAP_MS_MAX = 400;
 const SLOW_PATH_MS_MAX = 2000;
 /**
- * The answers to a stranded leader come this much later with each heartbeat, so that it never misses them for a whole
- * time-out. They end up so late that the others can elect a leader before the last one arrives.
+ * The answers to a stranded leader are delayed by this much more with each heartbeat, so that it never waits a whole
+ * time-out for one. In the end they are so late that the others can elect a new leader before the last one arrives.
  */
 const STRAND_STEP_MS = 100;
 const STRAND_DELAY_MS = 1500;
 const STRAND_MS = 2200;
 
-export interface NetworkNemesisDeps {
-  readonly scheduler: Scheduler;
-  readonly network: SimulatedNetwork;
-  readonly trace: Trace;
-  readonly random: SeededRandom;
+export interface NetworkNemesisOptions extends WorldContext {
   /** Names of hosts. */
   readonly members: readonly string[];
   readonly clients: readonly string[];
@@ -35,25 +28,28 @@ export interface NetworkNemesisDeps {
   readonly onStranded?: (member: string) => void;
 }
 
-/** Disturbs the network: one disturbance at a time, the next one replaces it. Only a stranded leader is waited for. */
+/**
+ * Causes one network fault at a time. Each replaces the one before, except that a stranded leader's fault runs to its
+ * end.
+ */
 export class NetworkNemesis {
-  readonly #deps: NetworkNemesisDeps;
+  readonly #options: NetworkNemesisOptions;
   readonly #everybody: readonly string[];
   #healing: Timer | undefined;
   /** The next step of a disturbance that has several. */
   #step: Timer | undefined;
   #isStranding = false;
 
-  constructor(deps: NetworkNemesisDeps) {
-    this.#deps = deps;
-    this.#everybody = [...deps.members, ...deps.clients];
+  constructor(options: NetworkNemesisOptions) {
+    this.#options = options;
+    this.#everybody = [...options.members, ...options.clients];
   }
 
   cause(fault: NetworkFault): void {
     if (this.#isStranding) return;
     this.heal();
     this.#isStranding = fault === "strand-leader";
-    const { random, members } = this.#deps;
+    const { random, members } = this.#options;
     const sides = new Map(this.#everybody.map((name) => [name, random.isLucky(0.5)]));
     const isLeft = (name: string): boolean => sides.get(name) === true;
     switch (fault) {
@@ -64,14 +60,14 @@ export class NetworkNemesis {
         this.#split(fault, isLeft, true);
         break;
       case "isolate-leader": {
-        const leader = this.#deps.leader();
+        const leader = this.#options.leader();
         const isWithLeader = (name: string): boolean =>
           name === leader || (!members.includes(name) && isLeft(name));
         this.#split(fault, isWithLeader, random.isLucky(0.3));
         break;
       }
       case "strand-leader": {
-        const leader = this.#deps.leader();
+        const leader = this.#options.leader();
         const others = members.filter((name) => name !== leader);
         this.#note(fault, `${leader} | ${others.join(" ")}`);
         this.#strand(leader, others, STRAND_STEP_MS);
@@ -82,15 +78,16 @@ export class NetworkNemesis {
         break;
       case "cut-clients":
         this.#note(fault, "");
-        for (const client of this.#deps.clients) this.#cut(client, random.pick(members), random.isLucky(0.5));
+        for (const client of this.#options.clients)
+          this.#cut(client, random.pick(members), random.isLucky(0.5));
         break;
       case "slow-path":
         this.#onPath(fault, (from, to) =>
-          this.#deps.network.slowDown(from, to, random.below(SLOW_PATH_MS_MAX)),
+          this.#options.network.slowDown(from, to, random.below(SLOW_PATH_MS_MAX)),
         );
         break;
       case "clog":
-        this.#onPath(fault, (from, to) => this.#deps.network.clog(from, to));
+        this.#onPath(fault, (from, to) => this.#options.network.clog(from, to));
         break;
       case "flap":
         this.#onPath(fault, (from, to) => this.#flap(from, to, true));
@@ -98,9 +95,9 @@ export class NetworkNemesis {
       default:
         unreachable(fault);
     }
-    const forMs = this.#isStranding ? STRAND_MS : this.#deps.drawMs();
-    this.#healing = this.#deps.scheduler.after(forMs, () => {
-      this.#deps.trace.add("net", "healed");
+    const forMs = this.#isStranding ? STRAND_MS : this.#options.drawMs();
+    this.#healing = this.#options.scheduler.after(forMs, () => {
+      this.#options.trace.add("net", "healed");
       this.heal();
     });
   }
@@ -109,11 +106,11 @@ export class NetworkNemesis {
     this.#healing?.cancel();
     this.#step?.cancel();
     this.#isStranding = false;
-    this.#deps.network.heal();
+    this.#options.network.heal();
   }
 
   #note(fault: NetworkFault, detail: string): void {
-    const { trace } = this.#deps;
+    const { trace } = this.#options;
     trace.add("net", fault, detail);
     trace.count(`fault:${fault}`);
   }
@@ -128,7 +125,7 @@ export class NetworkNemesis {
 
   /** A leader that is simply cut off steps down before another is elected, so its lease is never put to the test. */
   #strand(leader: string, others: readonly string[], delayMs: number): void {
-    const { network, scheduler, onStranded } = this.#deps;
+    const { network, scheduler, onStranded } = this.#options;
     const isCutOff = delayMs > STRAND_DELAY_MS;
     for (const other of others) {
       if (isCutOff) network.cut(leader, other);
@@ -141,7 +138,7 @@ export class NetworkNemesis {
 
   /** Splits the members into two sides, with one member that reaches both. */
   #bridge(isLeft: (name: string) => boolean): void {
-    const { random, members, network } = this.#deps;
+    const { random, members, network } = this.#options;
     const bridge = random.pick(members);
     this.#note("bridge", bridge);
     for (const one of members) {
@@ -153,7 +150,7 @@ export class NetworkNemesis {
 
   /** Disturbs one direction between a member and any other host. */
   #onPath(fault: NetworkFault, disturb: (from: string, to: string) => void): void {
-    const { random, members } = this.#deps;
+    const { random, members } = this.#options;
     const member = random.pick(members);
     const other = random.pick(this.#everybody.filter((name) => name !== member));
     const [from, to] = random.isLucky(0.5) ? [member, other] : [other, member];
@@ -162,7 +159,7 @@ export class NetworkNemesis {
   }
 
   #flap(from: string, to: string, isDown: boolean): void {
-    const { network, scheduler, random } = this.#deps;
+    const { network, scheduler, random } = this.#options;
     if (isDown) this.#cut(from, to, false);
     else {
       network.mend(from, to);
@@ -172,7 +169,7 @@ export class NetworkNemesis {
   }
 
   #cut(one: string, other: string, isOneWay: boolean): void {
-    this.#deps.network.cut(one, other);
-    if (!isOneWay) this.#deps.network.cut(other, one);
+    this.#options.network.cut(one, other);
+    if (!isOneWay) this.#options.network.cut(other, one);
   }
 }

@@ -86,11 +86,11 @@ class ObservedReceiver implements SnapshotReceiver {
 }
 
 /** Runs `submit`, and passes the crash points of `part` before it, after it, and around `done`. */
-function passing<Told extends readonly unknown[], Result>(
+function passing<KnownRecord extends readonly unknown[], Result>(
   pass: Pass,
   part: CommitPart,
-  done: (...told: Told) => void,
-  submit: (passed: (...told: Told) => void) => Result,
+  done: (...told: KnownRecord) => void,
+  submit: (passed: (...told: KnownRecord) => void) => Result,
 ): Result {
   const points = POINTS[part];
   pass(points.before);

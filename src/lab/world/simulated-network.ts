@@ -7,7 +7,7 @@ import type { Scheduler } from "./scheduler.ts";
 import type { SeededRandom } from "./seeded-random.ts";
 
 /** Lasting conditions of the network. Chances are 0..1 for each datagram, times are one way and in ms. */
-export interface Weather {
+export interface NetworkConditions {
   readonly lossChance: number;
   readonly duplicateChance: number;
   /** One bit of the datagram flips. */
@@ -18,7 +18,7 @@ export interface Weather {
   readonly straggleMsMax: number;
 }
 
-export const CALM: Weather = {
+export const CALM: NetworkConditions = {
   lossChance: 0,
   duplicateChance: 0,
   garbleChance: 0,
@@ -47,6 +47,14 @@ interface Route {
   readonly path: string;
 }
 
+/** The parts of a simulated world that its members, clients and faults all use. */
+export interface WorldContext {
+  readonly scheduler: Scheduler;
+  readonly network: SimulatedNetwork;
+  readonly trace: Trace;
+  readonly random: SeededRandom;
+}
+
 /** Carries datagrams between hosts, with everything that a network may do to them. */
 export class SimulatedNetwork {
   readonly #scheduler: Scheduler;
@@ -63,13 +71,10 @@ export class SimulatedNetwork {
   /** Additional delay in ms, by directed pair. */
   readonly #slow = new Map<string, number>();
   #natPorts = 0;
-  weather: Weather;
+  weather: NetworkConditions;
 
-  constructor(
-    deps: { readonly scheduler: Scheduler; readonly random: SeededRandom; readonly trace: Trace },
-    weather: Weather,
-  ) {
-    const { scheduler, random, trace } = deps;
+  constructor(context: Omit<WorldContext, "network">, weather: NetworkConditions) {
+    const { scheduler, random, trace } = context;
     this.#scheduler = scheduler;
     this.#random = random;
     this.#trace = trace;

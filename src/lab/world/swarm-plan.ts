@@ -3,7 +3,7 @@ import { CHANGE_KINDS, COMMONNESS } from "../workload/drawn-change.ts";
 import type { Workload } from "../workload/workload.ts";
 import type { DiskPace } from "./member-disk.ts";
 import type { SeededRandom } from "./seeded-random.ts";
-import type { Weather } from "./simulated-network.ts";
+import type { NetworkConditions } from "./simulated-network.ts";
 
 /** Faults that last for the whole run. */
 export const CONDITIONS = [
@@ -97,7 +97,7 @@ const NEED_THREE: ReadonlySet<Fault> = new Set<Fault>([
   "old-copy",
   "wiped-disk",
 ]);
-/** Faults that end a member for good. It suffers nothing else from then on, so most seeds have neither. */
+/** Faults that end a member for good. No other fault can hit that member afterwards, so most seeds have neither. */
 export const FINAL: ReadonlySet<Fault> = new Set<Fault>(["old-copy", "wiped-disk"]);
 const FINAL_CHANCE = 0.3;
 /** The share of the seeds in which the members change. */
@@ -136,9 +136,9 @@ export interface SwarmPlan {
   readonly joiners: number;
   readonly isOneHost: boolean;
   /** Whether messages travel in real packets, which may be encrypted, or each as one datagram of its own. */
-  readonly transport: "packets" | "encrypted" | "plain";
+  readonly transport: "packets" | "encrypted" | "whole-message";
   readonly workload: Workload;
-  readonly weather: Weather;
+  readonly weather: NetworkConditions;
   readonly pace: DiskPace;
   readonly faults: readonly Fault[];
   /** How often each incident is chosen, in relation to the others. */
@@ -184,12 +184,16 @@ export function drawPlan(
 ): SwarmPlan {
   const members = random.pick([3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 1, 2, 4, 6, 7]);
   const isEncrypted = random.isLucky(ENCRYPTED_CHANCE);
-  const transport = random.isLucky(PACKETS_CHANCE) ? (isEncrypted ? "encrypted" : "packets") : "plain";
+  const transport = random.isLucky(PACKETS_CHANCE)
+    ? isEncrypted
+      ? "encrypted"
+      : "packets"
+    : "whole-message";
   // Everything is drawn before any fault is left out, so that the rest of the world stays as it is.
   const drawn = drawFaults(random, members, transport);
   const faults = drawn.filter((fault) => !without.includes(fault));
   const learners = faults.includes("change-members") ? random.below(Math.min(4, members - 1)) : 0;
-  // The last is far outside of what leases allow for. Everything else must withstand it.
+  // The last drift is far beyond what leases allow. Everything except leases must withstand it.
   const driftMax = random.pick([0.0001, 0.005, 0.05, 0.4]);
   const areClocksTrue = !CLOCKS_WRONG.some((fault) => faults.includes(fault));
   const drawRates = (count: number): readonly number[] => {
@@ -237,7 +241,7 @@ function drawFaults(
 ): readonly Fault[] {
   const possible = FAULTS.filter(
     (fault) =>
-      (fault !== "garble" || transport !== "plain") &&
+      (fault !== "garble" || transport !== "whole-message") &&
       (members > 1 || !NEED_TWO.has(fault)) &&
       (members > 2 || !NEED_THREE.has(fault)),
   );
@@ -257,7 +261,8 @@ function drawFaults(
     const [fault] = rest.splice(random.below(rest.length), 1);
     if (fault !== undefined) drawn.add(fault);
   }
-  // Few worlds have leases, or links that follow an address. They all get the fault that tests these.
+  // Few worlds have leases, or links that follow a changed address. So each of those worlds gets the fault that tests
+  // its feature.
   if (members > 2 && !CLOCKS_WRONG.some((fault) => drawn.has(fault))) drawn.add("strand-leader");
   if (transport === "encrypted") drawn.add("new-port");
   return FAULTS.filter((fault) => drawn.has(fault));
@@ -287,7 +292,7 @@ function drawMix(random: SeededRandom): Workload["mix"] {
   return Object.fromEntries(drawn) as Workload["mix"];
 }
 
-function drawWeather(random: SeededRandom, faults: readonly Fault[]): Weather {
+function drawWeather(random: SeededRandom, faults: readonly Fault[]): NetworkConditions {
   const max = random.pick([0.3, 0.3, 1, 5, 20]);
   const chance = (fault: Fault, ...chances: readonly number[]): number => {
     const drawn = random.pick(chances);

@@ -1,7 +1,7 @@
 import t from "tap";
 import { declarationOf } from "../../../src/kv/command.ts";
-import { keysMaxOf, perform } from "../../../src/lab/oracles/reference/plain-operations.ts";
-import { PlainStore } from "../../../src/lab/oracles/reference/plain-store.ts";
+import { keysMaxOf, perform } from "../../../src/lab/oracles/reference/reference-operations.ts";
+import { ReferenceStore } from "../../../src/lab/oracles/reference/reference-store.ts";
 import { CHANGE_KINDS, ChangeDraw } from "../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -16,7 +16,7 @@ t.test("each operation declares what it does in the model", async (t) => {
     for (let count = 0; count < 50; count++) {
       const { operation } = draw.draw(kind);
       const declared = declarationOf(operation);
-      const { records, ends, leases } = perform(new PlainStore(), operation).store;
+      const { records, ends, leases } = perform(new ReferenceStore(), operation).store;
       if (declared.changedKeysMax(operation) !== keysMaxOf(operation)) wrong.add(`${kind}: changedKeysMax`);
       if (records.size > 0 && !declared.needsSpace(operation)) wrong.add(`${kind}: needsSpace`);
       if (ends.size + leases.size > 0 && !declared.addsExpiries(operation))

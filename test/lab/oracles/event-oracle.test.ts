@@ -3,9 +3,9 @@ import { slot } from "../../../src/base/ids.ts";
 import type { ChangeRecord } from "../../../src/kv/history/change-record.ts";
 import { NO_CHANGES } from "../../../src/kv/memtable/packed-rows.ts";
 import type { Row } from "../../../src/kv/slot-effects.ts";
+import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { checkEvents } from "../../../src/lab/oracles/event-oracle.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
-import { Verified } from "../../../src/lab/oracles/verified.ts";
 import { MemoryState } from "../../../src/storage/memory/memory-disk.ts";
 import { apply } from "./commands.ts";
 
@@ -31,7 +31,7 @@ function world() {
     { table: "events", revision: 4, part: 0, events: second },
     { table: "events", revision: 5, part: 0, events: [changed("k", 5, 4)] },
   ];
-  const verified = new Verified();
+  const verified = new ComparisonCache();
   const check = (given: readonly Row[], compacted = 0): void => {
     const state = new MemoryState();
     const meta = { ...model.metaAt(4), compacted };

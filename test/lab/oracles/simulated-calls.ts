@@ -9,8 +9,8 @@ import {
   type StoreCall,
   type StoreOperation,
 } from "../../../src/lab/oracles/history/call-log.ts";
-import { perform } from "../../../src/lab/oracles/reference/plain-operations.ts";
-import { PlainStore } from "../../../src/lab/oracles/reference/plain-store.ts";
+import { perform } from "../../../src/lab/oracles/reference/reference-operations.ts";
+import { ReferenceStore } from "../../../src/lab/oracles/reference/reference-store.ts";
 import { ChangeDraw, type ChangeKind } from "../../../src/lab/workload/drawn-change.ts";
 import { HotKeys } from "../../../src/lab/workload/hot-keys.ts";
 import type { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
@@ -40,7 +40,7 @@ const KINDS: readonly ChangeKind[] = [
 ];
 
 /** The answer is absent if the request was refused without revealing anything. */
-interface Told {
+interface KnownRecord {
   readonly answer: StoreAnswer | undefined;
   readonly revision: number | undefined;
 }
@@ -48,15 +48,15 @@ interface Told {
 interface UnderWay {
   readonly call: StoreCall;
   readonly isAnswered: boolean;
-  answer: Told | undefined;
+  answer: KnownRecord | undefined;
 }
 
 /** A single-copy store with concurrent clients, which can break each guarantee on purpose. */
 export class SimulatedCalls {
   readonly log = new CallLog();
   hasFailed = false;
-  #store = new PlainStore();
-  #past: PlainStore[] = [];
+  #store = new ReferenceStore();
+  #past: ReferenceStore[] = [];
   #fault: CallFault = "none";
   readonly #random: SeededRandom;
   readonly #hot = new HotKeys();
@@ -98,7 +98,7 @@ export class SimulatedCalls {
     return { call: this.log.invoke(client, operation), isAnswered: !random.isLucky(0.04), answer: undefined };
   }
 
-  #takeEffect(operation: StoreOperation): Told | undefined {
+  #takeEffect(operation: StoreOperation): KnownRecord | undefined {
     const { revision } = this.#store;
     if (operation.kind === "get") {
       const present = this.#store.get(operation.key);
@@ -118,12 +118,12 @@ export class SimulatedCalls {
     return this.#change(operation);
   }
 
-  #change(asked: Operation): Told {
+  #change(asked: Operation): KnownRecord {
     this.#past.push(this.#store);
     const operation = this.#withFault(asked);
     const { store, outcome } = perform(this.#store, operation);
     const isLost = operation.kind === "delete-range" && store !== this.#store && this.#isBroken("lost-range");
-    this.#store = isLost ? new PlainStore(this.#store, store.revision) : store;
+    this.#store = isLost ? new ReferenceStore(this.#store, store.revision) : store;
     if (outcome.kind === "failure") {
       const { code, conflict } = outcome;
       const answer = code === "condition_failed" ? ({ kind: "conflict", conflict } as const) : undefined;
@@ -143,7 +143,7 @@ export class SimulatedCalls {
   /** The last entry comes one revision after the others. */
   #split(entries: readonly Entry[]): void {
     const key = keyText(entries.at(-1)?.key ?? new Uint8Array(0));
-    this.#store = new PlainStore(this.#store, this.#store.revision + 1);
+    this.#store = new ReferenceStore(this.#store, this.#store.revision + 1);
     const record = this.#store.records.get(key);
     if (record !== undefined) this.#store.correct(key, { ...record, modRevision: record.modRevision + 1 });
   }
@@ -167,7 +167,7 @@ export class SimulatedCalls {
     const keys = [...this.#store.records.keys()];
     if (keys.length === 0) return;
     const key = this.#random.pick(keys);
-    const store = new PlainStore(this.#store);
+    const store = new ReferenceStore(this.#store);
     store.remove(key);
     this.log.onEnded({ slot: slot(1), revision: store.revision, keys: [key] });
     this.#store = store;

@@ -3,9 +3,9 @@ import { slot } from "../../../src/base/ids.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
 import { NO_CHANGES } from "../../../src/kv/memtable/packed-rows.ts";
 import type { ExecutedRecord, Row } from "../../../src/kv/slot-effects.ts";
+import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
 import { checkState } from "../../../src/lab/oracles/state-oracle.ts";
-import { Verified } from "../../../src/lab/oracles/verified.ts";
 import { MemoryState } from "../../../src/storage/memory/memory-disk.ts";
 import { apply } from "./commands.ts";
 
@@ -41,7 +41,7 @@ function world(): {
       rows[rows.indexOf(row)] = { ...row, records: [...(row.records ?? []), record] };
     else rows.push({ table: "executed", slot: execution.slot, records: [record] });
   }
-  const verified = new Verified();
+  const verified = new ComparisonCache();
   const check = (given: readonly Row[] = rows): void => {
     const state = new MemoryState();
     const membership = { epoch: 1, members: [], nextNodeId: 1 };

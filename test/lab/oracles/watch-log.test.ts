@@ -3,7 +3,7 @@ import { failure } from "../../../src/base/errors.ts";
 import { bytesOf } from "../../../src/client/arguments/key-bytes.ts";
 import type { WatchEvent } from "../../../src/client/replies.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
-import { Watching, type WatchTrack } from "../../../src/lab/oracles/watch-log.ts";
+import { MachineWatches, type WatchTrack } from "../../../src/lab/oracles/watch-log.ts";
 import { apply } from "./commands.ts";
 
 /** Revisions 1 to 4: `a/1` is put, `b/1` is put, `a/1` is put again and deleted. */
@@ -11,7 +11,7 @@ function world(prefix: string, from?: number): { readonly model: Model; readonly
   const model = new Model();
   apply(model, 10, { sequence: 1, key: "a/1", value: "x" }, { sequence: 2, key: "b/1", value: "y" });
   apply(model, 20, { sequence: 3, key: "a/1", value: "z" }, { sequence: 4, key: "a/1" });
-  const watching = new Watching(model, prefix);
+  const watching = new MachineWatches(model, prefix);
   return { model, track: watching.begin({ name: "c1", prefix, from, revisionFloor: 4 }) };
 }
 

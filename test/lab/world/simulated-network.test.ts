@@ -5,7 +5,7 @@ import { Trace } from "../../../src/lab/trace.ts";
 import { Host } from "../../../src/lab/world/host.ts";
 import { Scheduler } from "../../../src/lab/world/scheduler.ts";
 import { SeededRandom } from "../../../src/lab/world/seeded-random.ts";
-import { CALM, SimulatedNetwork, type Weather } from "../../../src/lab/world/simulated-network.ts";
+import { CALM, type NetworkConditions, SimulatedNetwork } from "../../../src/lab/world/simulated-network.ts";
 
 const A: Address = { host: "10.0.0.1", port: 1 };
 const B: Address = { host: "10.0.0.2", port: 2 };
@@ -22,7 +22,7 @@ class World {
   readonly received: number[] = [];
   readonly receivedMs: number[] = [];
 
-  constructor(weather: Weather = CALM) {
+  constructor(weather: NetworkConditions = CALM) {
     this.network = new SimulatedNetwork(this, weather);
     this.a = this.#host("a");
     this.b = this.#host("b");

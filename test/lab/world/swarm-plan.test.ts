@@ -15,7 +15,7 @@ t.test("every size from 1 to 7 and every fault is drawn, a quarter with real pac
     FAULTS.filter((fault) => !drawn.has(fault)),
     [],
   );
-  const packets = plans.filter(({ transport }) => transport !== "plain").length;
+  const packets = plans.filter(({ transport }) => transport !== "whole-message").length;
   t.ok(Math.abs(packets / SEEDS - 0.25) < 0.05, `${packets} of ${SEEDS}`);
   const encrypted = plans.filter(({ transport }) => transport === "encrypted").length;
   t.ok(Math.abs(encrypted / packets - 0.4) < 0.1, `${encrypted} of ${packets}`);
@@ -32,7 +32,8 @@ t.test("every seed has several kinds of incident, each with a weight", async (t)
 t.test("nothing is drawn that the world cannot stand", async (t) => {
   for (const { faults, members, transport, weather } of plans) {
     if (members < 3) t.notOk(faults.includes("damage"), "data on only one disk cannot be recovered");
-    if (transport === "plain") t.equal(weather.garbleChance, 0, "without checksums nothing is garbled");
+    if (transport === "whole-message")
+      t.equal(weather.garbleChance, 0, "without checksums nothing is garbled");
   }
 });
 

@@ -6,7 +6,7 @@ import { Client } from "../../../src/client/client.ts";
 import { keysOf, newToken, type Token, verifierOf } from "../../../src/io/principal-token.ts";
 import { settledPromises } from "../../../src/io/settled-promises.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
-import { LAB_WINDOW } from "../../../src/lab/oracles/forgetting.ts";
+import { LAB_WINDOW } from "../../../src/lab/oracles/compaction.ts";
 import { Trace } from "../../../src/lab/trace.ts";
 import { Host } from "../../../src/lab/world/host.ts";
 import { genesisOf } from "../../../src/lab/world/member.ts";

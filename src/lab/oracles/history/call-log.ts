@@ -49,10 +49,9 @@ export interface StoreCall {
 }
 
 /**
- * The calls and answers of clients that change the same few keys by every kind of operation, in the order in
- * which the lab saw them. Only the log knows when a key's time is over. An expiry is recorded as a call of the
- * log's own: it may take effect once its slot is chosen, and has taken effect before any client is told of
- * its revision.
+ * The calls and answers of clients that change the same few keys with every kind of operation, in the order in which
+ * the lab saw them. Only the log knows when a key expires, so an expiry is recorded as a call that the log makes. That
+ * call begins when its slot is chosen, and ends before any client learns of its revision.
  */
 export class CallLog {
   readonly #calls: StoreCall[] = [];
@@ -118,7 +117,7 @@ export class CallLog {
     call.revision = revision;
   }
 
-  /** Removes a call that surely had no effect, and told nothing. */
+  /** Removes a call that certainly had no effect and revealed nothing. */
   drop(call: StoreCall): void {
     const at = this.#calls.lastIndexOf(call);
     if (at >= 0) this.#calls.splice(at, 1);

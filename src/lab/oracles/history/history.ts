@@ -22,7 +22,7 @@ export type Outcome =
     }
   | { readonly kind: "deleted"; readonly deleted: boolean; readonly revision: number }
   | { readonly kind: "read"; readonly record: SeenRecord | undefined; readonly revision: number }
-  /** Refused for certain; for a read: there was no answer. */
+  /** The write was certainly not executed, or the read got no answer. */
   | { readonly kind: "not-applied"; readonly code: string }
   /** It may be executed once, at any time from its invocation on, or never. */
   | { readonly kind: "unknown" };
@@ -204,8 +204,8 @@ export class History {
   }
 
   /**
-   * Checks that revisions are one order for all keys, and that it keeps real time. Returns what is wrong, if
-   * anything.
+   * Checks that the revisions of all keys form one order, and that this order respects real time. Returns the
+   * violation, if any.
    */
   #revisionFault(done: Operation, floor: number): string | undefined {
     const { outcome } = done;

@@ -27,7 +27,7 @@ export interface KeyCheckOptions {
   /** The possibilities before the first operation. By default the key was never written. */
   readonly initial?: readonly Possibility[];
   /** Called after the answer at moment `at`, with all remaining possibilities. There is at least one. */
-  readonly onAnswer?: (at: number, ways: readonly Possibility[]) => void;
+  readonly onAnswer?: (at: number, possibilities: readonly Possibility[]) => void;
 }
 
 export const UNTOUCHED: readonly Possibility[] = [{ state: ABSENT, effective: new Set() }];
@@ -36,31 +36,34 @@ export const UNTOUCHED: readonly Possibility[] = [{ state: ABSENT, effective: ne
 const POSSIBILITIES_MAX = 50_000;
 
 /**
- * Whether there is one order of effects, each between the call and the answer of its operation, in which
- * every answer is right: no acknowledged write lost, no read older than an acknowledged write, nothing
- * executed twice. All operations must be of one key.
+ * Checks whether the operations of one key are linearizable: each must take effect between its call and its answer, in
+ * an order that makes every answer right. That excludes lost writes, stale reads and double execution.
  *
- * An effect is placed only when some answer needs it, so that few ways are open at any moment; a read
- * is placed as soon as it can be, which never shuts out another way.
+ * To keep the possibilities few, a write is placed only when some answer needs it. A read is placed as early as
+ * possible, which never rules out another order.
  * Source: Lowe, Testing for Linearizability, 2017, just-in-time linearization.
  */
 export function checkKey(operations: readonly Operation[], options: KeyCheckOptions = {}): Verdict {
-  let ways = options.initial ?? UNTOUCHED;
+  let possibilities = options.initial ?? UNTOUCHED;
   const pending = new Set<Operation>();
   for (const moment of momentsOf(operations)) {
     const { operation } = moment;
     if (moment.kind === "invoked") {
       pending.add(operation);
-      if (operation.action.kind === "get") ways = unique(ways.map((way) => withReads(way, [operation])));
+      if (operation.action.kind === "get")
+        possibilities = unique(possibilities.map((possibility) => withReads(possibility, [operation])));
       continue;
     }
-    const next = unique(ways.flatMap((way) => waysToReturn(way, operation, pending)));
-    if (next.length === 0) return { kind: "impossible", operation, states: ways.map(({ state }) => state) };
+    const next = unique(
+      possibilities.flatMap((possibility) => continuations(possibility, operation, pending)),
+    );
+    if (next.length === 0)
+      return { kind: "impossible", operation, states: possibilities.map(({ state }) => state) };
     if (next.length > POSSIBILITIES_MAX)
       throw new Error(`more than ${POSSIBILITIES_MAX} orders are possible: too many unknown outcomes`);
     pending.delete(operation);
-    ways = next;
-    options.onAnswer?.(moment.at, ways);
+    possibilities = next;
+    options.onAnswer?.(moment.at, possibilities);
   }
   return { kind: "linearizable" };
 }
@@ -76,29 +79,29 @@ function momentsOf(operations: readonly Operation[]): readonly Moment[] {
   return moments.sort((left, right) => left.at - right.at);
 }
 
-/** All continuations of `way` in which `wanted` takes effect, each with as few other effects as possible. */
-function waysToReturn(
-  way: Possibility,
+/** All continuations of `possibility` in which `wanted` takes effect, each with as few other effects as possible. */
+function continuations(
+  possibility: Possibility,
   wanted: Operation,
   pending: ReadonlySet<Operation>,
 ): readonly Possibility[] {
-  if (way.effective.has(wanted)) return [without(way, wanted)];
+  if (possibility.effective.has(wanted)) return [without(possibility, wanted)];
   const found: Possibility[] = [];
   for (const operation of pending) {
-    if (operation.action.kind === "get" || way.effective.has(operation)) continue;
-    const state = step(way.state, operation);
+    if (operation.action.kind === "get" || possibility.effective.has(operation)) continue;
+    const state = step(possibility.state, operation);
     if (state === undefined) continue;
-    const after = { state, effective: new Set(way.effective).add(operation) };
+    const after = { state, effective: new Set(possibility.effective).add(operation) };
     const reads = [...pending].filter((read) => read.action.kind === "get" && !after.effective.has(read));
-    found.push(...waysToReturn(withReads(after, reads), wanted, pending));
+    found.push(...continuations(withReads(after, reads), wanted, pending));
   }
   return found;
 }
 
 /** Linearizes each of `reads` here if the current state gives the answer that it got. */
-function withReads(way: Possibility, reads: readonly Operation[]): Possibility {
-  let { state } = way;
-  const effective = new Set(way.effective);
+function withReads(possibility: Possibility, reads: readonly Operation[]): Possibility {
+  let { state } = possibility;
+  const effective = new Set(possibility.effective);
   for (const read of reads) {
     const after = step(state, read);
     if (after === undefined) continue;
@@ -108,19 +111,19 @@ function withReads(way: Possibility, reads: readonly Operation[]): Possibility {
   return { state, effective };
 }
 
-function without(way: Possibility, operation: Operation): Possibility {
-  const effective = new Set(way.effective);
+function without(possibility: Possibility, operation: Operation): Possibility {
+  const effective = new Set(possibility.effective);
   effective.delete(operation);
-  return { state: way.state, effective };
+  return { state: possibility.state, effective };
 }
 
-function unique(ways: readonly Possibility[]): readonly Possibility[] {
-  if (ways.length < 2) return ways;
+function unique(possibilities: readonly Possibility[]): readonly Possibility[] {
+  if (possibilities.length < 2) return possibilities;
   const byText = new Map<string, Possibility>();
-  for (const way of ways) {
-    const ids = [...way.effective].map(({ invoked }) => invoked).sort((left, right) => left - right);
-    const { tag, version, createRevision, modRevision, revisionFloor } = way.state;
-    byText.set(JSON.stringify([tag, version, createRevision, modRevision, revisionFloor, ids]), way);
+  for (const possibility of possibilities) {
+    const ids = [...possibility.effective].map(({ invoked }) => invoked).sort((left, right) => left - right);
+    const { tag, version, createRevision, modRevision, revisionFloor } = possibility.state;
+    byText.set(JSON.stringify([tag, version, createRevision, modRevision, revisionFloor, ids]), possibility);
   }
   return [...byText.values()];
 }

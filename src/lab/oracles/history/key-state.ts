@@ -2,8 +2,8 @@ import { unreachable } from "../../../base/assert.ts";
 import type { Operation, SeenRecord } from "./history.ts";
 
 /**
- * One state that a key may be in. A revision is undefined as long as no answer has told it: it belongs to a
- * write of unknown outcome that took effect unseen.
+ * One state that a key may be in. A revision is undefined until an answer reveals it; this happens when a write of
+ * unknown outcome took effect.
  */
 export interface KeyState {
   /** The tag of the put whose value stands here; undefined when the key is absent. */
@@ -79,7 +79,7 @@ function stepUnknownPut(state: KeyState, tag: string): KeyState {
   return { ...state, tag, version: state.version + 1, modRevision: undefined };
 }
 
-/** A read changes nothing, but may tell revisions that were unknown so far. */
+/** A read changes nothing, but may reveal revisions that were unknown so far. */
 function stepRead(state: KeyState, record: SeenRecord | undefined): KeyState | undefined {
   if (record === undefined) return state.tag === undefined ? state : undefined;
   const { tag, version, createRevision, modRevision } = record;

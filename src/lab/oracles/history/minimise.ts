@@ -13,12 +13,12 @@ export interface MinimalHistory {
 }
 
 /**
- * A history that starts with more ways than this is hard to read, so it starts at an earlier moment instead.
+ * A history that starts with more possibilities than this is hard to read, so it starts at an earlier moment instead.
  */
-const START_WAYS_MAX = 2;
+const START_POSSIBILITIES_MAX = 2;
 
 /**
- * Reduces a key's history that is not linearizable to what is needed to see that; undefined when it is
+ * Reduces a history of one key to the operations that show that it is not linearizable. Undefined if it is
  * linearizable.
  */
 export function minimise(operations: readonly Operation[]): MinimalHistory | undefined {
@@ -96,7 +96,7 @@ function matters(operation: GroupOperation, failed: GroupOperation): boolean {
   return operation.outcome.kind !== "not-applied" && !(isLate && operation.action.kind === "get");
 }
 
-/** Cuts off everything up to the last moment at which little was uncertain about the key. */
+/** Drops the beginning of the history, up to the last moment at which the key had only a few possible states. */
 function cutOff(operations: readonly Operation[]): {
   readonly start: readonly Possibility[];
   readonly rest: readonly Operation[];
@@ -104,14 +104,14 @@ function cutOff(operations: readonly Operation[]): {
   let start = UNTOUCHED;
   let rest = operations;
   checkKey(operations, {
-    onAnswer: (at, ways) => {
-      if (ways.length > START_WAYS_MAX) return;
-      start = ways;
+    onAnswer: (at, possibilities) => {
+      if (possibilities.length > START_POSSIBILITIES_MAX) return;
+      start = possibilities;
       // An operation whose answer is still to come is kept, though its effect may be part of the start
       // already.
       rest = operations.filter((one) =>
         one.outcome.kind === "unknown"
-          ? !ways.every(({ effective }) => effective.has(one))
+          ? !possibilities.every(({ effective }) => effective.has(one))
           : one.returned > at,
       );
     },

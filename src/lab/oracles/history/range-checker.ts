@@ -2,7 +2,7 @@ import type { Operation, RangeRead, SeenRecord } from "./history.ts";
 import { ABSENT, type KeyState, step } from "./key-state.ts";
 import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
 
-/** Any operation on a group of keys that is taken for one object. */
+/** Any operation on a group of keys that the checker treats as one object. */
 export type GroupOperation = Operation | RangeRead;
 
 /** The state of each key that exists or once had a revision. */
@@ -31,7 +31,7 @@ export function isRange(operation: GroupOperation): operation is RangeRead {
   return "prefix" in operation;
 }
 
-/** Undefined for an operation that can have had no effect and told nothing. */
+/** Undefined for an operation that certainly had no effect and revealed nothing. */
 function callOf(operation: GroupOperation): Call<GroupOperation> | undefined {
   const { invoked, returned } = operation;
   if (isRange(operation)) return { operation, invoked, returned };

@@ -2,7 +2,7 @@ import { demand } from "../violation.ts";
 import type { History, Operation, SeenRecord } from "./history.ts";
 
 /** One key as a read showed it, and the revision of the store in which it did. */
-export interface Sight {
+export interface Observation {
   readonly client: string;
   readonly key: string;
   readonly record: SeenRecord | undefined;
@@ -10,12 +10,12 @@ export interface Sight {
 }
 
 /**
- * Checks that reads of every level show the store as it was after some revision: no session sees it go back,
- * and every change that was acknowledged at or below that revision is in what it shows.
+ * Checks that a read of any level shows the store as it was at some revision. That revision must never fall within a
+ * session, and the read must include every acknowledged change up to it.
  */
 export class SnapshotOracle {
   readonly #seen = new Map<string, number>();
-  readonly #sights: Sight[] = [];
+  readonly #observations: Observation[] = [];
   /** The records at each revision. */
   readonly #records = new Map<number, string>();
 
@@ -32,15 +32,15 @@ export class SnapshotOracle {
     this.#seen.set(client, Math.max(this.floorOf(client), revision));
   }
 
-  onRead(sight: Sight, floor: number): void {
-    const { client, key, record, revision } = sight;
+  onRead(observation: Observation, floor: number): void {
+    const { client, key, record, revision } = observation;
     demand(
       revision >= floor,
       "a session never goes back",
       () => `${client} read ${key} at revision ${revision} after it had seen ${floor}`,
     );
     this.onAnswer(client, revision);
-    this.#sights.push(sight);
+    this.#observations.push(observation);
     if (record === undefined) return;
     demand(
       record.modRevision <= revision,
@@ -57,21 +57,21 @@ export class SnapshotOracle {
     );
   }
 
-  /** Checks everything that was seen against what the clients were told of their writes. */
+  /** Compares all observations with the answers that the clients got for their writes. */
   finish(history: History): void {
-    for (const sight of this.#sights) {
-      const operations = history.of(sight.key);
-      const last = lastChange(operations, sight.revision);
+    for (const observation of this.#observations) {
+      const operations = history.of(observation.key);
+      const last = lastChange(operations, observation.revision);
       if (last === undefined) continue;
-      if (sight.record !== undefined) {
-        demand(last.revision <= sight.record.modRevision, "a read shows its whole revision", () =>
-          describe(sight, last),
+      if (observation.record !== undefined) {
+        demand(last.revision <= observation.record.modRevision, "a read shows its whole revision", () =>
+          describe(observation, last),
         );
       } else if (!last.isDelete) {
         const mayBeDeleted = operations.some(
           ({ action, outcome }) => action.kind === "delete" && outcome.kind === "unknown",
         );
-        demand(mayBeDeleted, "a read shows its whole revision", () => describe(sight, last));
+        demand(mayBeDeleted, "a read shows its whole revision", () => describe(observation, last));
       }
     }
   }
@@ -93,6 +93,6 @@ function lastChange(operations: readonly Operation[], revision: number): Change 
   return last;
 }
 
-function describe({ client, key, record, revision }: Sight, last: Change): string {
+function describe({ client, key, record, revision }: Observation, last: Change): string {
   return `${client} read ${key} at revision ${revision} as of ${record?.modRevision ?? "absent"}, but it was changed at ${last.revision}`;
 }

@@ -1,22 +1,22 @@
 import type { Lifetime } from "../../../kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../kv/command.ts";
 import { keyText } from "../../../kv/key-text.ts";
-import { perform } from "../reference/plain-operations.ts";
-import { PlainStore } from "../reference/plain-store.ts";
+import { perform } from "../reference/reference-operations.ts";
+import { ReferenceStore } from "../reference/reference-store.ts";
 import type { StoreAnswer, StoreCall } from "./call-log.ts";
 import { type Call, checkObject, type ObjectSpec, type ObjectVerdict } from "./object-checker.ts";
-import { agrees, leastOf, unknownRevision, withKnown } from "./told-revisions.ts";
+import { agrees, leastOf, unknownRevision, withKnown } from "./unknown-revisions.ts";
 
 /** Enough for any correct history. A search that needs more gives up. */
 export const CONFIGURATIONS_MAX = 20_000;
 
 /**
- * Whether one order of effects explains all answers of a store with one copy, in which a request for several
- * keys takes effect at one moment. An answer's revision is its place among the changes; a change without an
- * answer may have taken any revision that is left.
+ * Checks whether the calls are linearizable against a single store, in which a request for several keys is atomic. The
+ * revision of an answer gives its place among the changes. A change without an answer may have taken any unused
+ * revision.
  *
- * Nothing is known about time here: a key ends only when the log says so, or when a lease is revoked, and a
- * lease is there whenever a client was told that a request that names it was executed.
+ * The checker knows nothing about time. A key expires only when the log says so, or when its lease is revoked. A lease
+ * is assumed to exist whenever a request that names it has succeeded.
  */
 export function checkStore(
   calls: readonly StoreCall[],
@@ -32,8 +32,8 @@ export function checkStore(
 }
 
 /**
- * A sequential read may show a moment before its own call. The state of its revision still held when the last
- * linearizable call began that was answered at that revision or a lower one.
+ * A sequential read may show a state from before its own call. So its call is moved back to the start of the last
+ * linearizable call that was answered at the same or a lower revision.
  */
 function earliestMoment(read: StoreCall, calls: readonly StoreCall[]): number {
   let moment = 0;
@@ -63,10 +63,10 @@ function concernsKeys({ operation, answer }: StoreCall): boolean {
   }
 }
 
-function storeSpec(): ObjectSpec<PlainStore, StoreCall> {
-  const texts = new WeakMap<PlainStore, string>();
+function storeSpec(): ObjectSpec<ReferenceStore, StoreCall> {
+  const texts = new WeakMap<ReferenceStore, string>();
   return {
-    initial: new PlainStore(),
+    initial: new ReferenceStore(),
     step,
     textOf: (store) => {
       const known = texts.get(store);
@@ -78,7 +78,7 @@ function storeSpec(): ObjectSpec<PlainStore, StoreCall> {
   };
 }
 
-function step(store: PlainStore, { operation, answer, revision }: StoreCall): PlainStore | undefined {
+function step(store: ReferenceStore, { operation, answer, revision }: StoreCall): ReferenceStore | undefined {
   switch (operation.kind) {
     case "get":
       return shows(store, revision, answer, { kind: "record", record: store.get(operation.key) });
@@ -100,32 +100,38 @@ function textKeys({ items, more = false }: Extract<StoreAnswer, { kind: "range" 
 }
 
 /**
- * Returns the store with the revisions that this answer told, or undefined when a read of the store as it is
- * cannot have got the answer.
+ * Returns the store with the revisions that this answer reveals. Undefined if a read of this store cannot give that
+ * answer.
  */
 function shows(
-  store: PlainStore,
+  store: ReferenceStore,
   revision: number | undefined,
   answered: object | undefined,
   expected: object,
-): PlainStore | undefined {
+): ReferenceStore | undefined {
   const known = new Map<number, number>();
   if (revision === undefined || revision < leastOf(store.revision)) return undefined;
-  return agrees(expected, answered, known) ? new PlainStore(withKnown(store, known), revision) : undefined;
+  return agrees(expected, answered, known)
+    ? new ReferenceStore(withKnown(store, known), revision)
+    : undefined;
 }
 
-function withoutEnded(store: PlainStore, keys: readonly string[], revision: number): PlainStore | undefined {
+function withoutEnded(
+  store: ReferenceStore,
+  keys: readonly string[],
+  revision: number,
+): ReferenceStore | undefined {
   if (revision <= leastOf(store.revision)) return undefined;
-  const after = new PlainStore(store, revision - 1);
+  const after = new ReferenceStore(store, revision - 1);
   return keys.every((key) => after.remove(key) !== undefined) ? after : undefined;
 }
 
 function stepChange(
-  store: PlainStore,
+  store: ReferenceStore,
   operation: Operation,
   answer: StoreAnswer | undefined,
   revision: number | undefined,
-): PlainStore | undefined {
+): ReferenceStore | undefined {
   if (answer?.kind === "bad-value") {
     const { outcome } = performAt(store, operation, store.revision);
     return outcome.kind === "failure" && outcome.code === "bad_value" ? store : undefined;
@@ -160,8 +166,12 @@ function stepChange(
  * Performs an operation as if the last change had been at `revision`, and as if every lease that it names
  * were there.
  */
-function performAt(store: PlainStore, operation: Operation, revision: number): ReturnType<typeof perform> {
-  const before = new PlainStore(store, revision);
+function performAt(
+  store: ReferenceStore,
+  operation: Operation,
+  revision: number,
+): ReturnType<typeof perform> {
+  const before = new ReferenceStore(store, revision);
   for (const id of leasesIn(operation))
     before.setLease(id, { ttlMs: 1, expiresMs: Number.POSITIVE_INFINITY });
   return perform(before, operation);
@@ -171,7 +181,7 @@ function performAt(store: PlainStore, operation: Operation, revision: number): R
  * A key whose time is over may still be there, when its slot had no room to end it. A touch does not revive
  * it.
  */
-function isTooLateToTouch(store: PlainStore, operation: Operation, answer: StoreAnswer): boolean {
+function isTooLateToTouch(store: ReferenceStore, operation: Operation, answer: StoreAnswer): boolean {
   if (operation.kind !== "touch" || answer.kind !== "result" || answer.result.kind !== "touch") return false;
   return !answer.result.touched && store.ends.get(keyText(operation.key))?.kind === "ttl";
 }
@@ -195,7 +205,7 @@ function leasesOf(puts: readonly { readonly lifetime?: Lifetime }[]): readonly n
   return puts.flatMap(({ lifetime }) => (lifetime?.kind === "lease" ? [lifetime.leaseId] : []));
 }
 
-function textOf(store: PlainStore): string {
+function textOf(store: ReferenceStore): string {
   const rows = [...store.records].map(([key, { value, createRevision, modRevision, version, leaseId }]) =>
     [key, createRevision, modRevision, version, leaseId, keyText(value)].join(" "),
   );

@@ -131,8 +131,8 @@ export class Acceptances {
   }
 
   /**
-   * Rule P2c: of the members that will accept nothing below this ballot any more, some majority has either
-   * accepted nothing in this slot, or has accepted this value at the highest ballot among them.
+   * Rule P2c. Among the members that have promised at least this ballot, there must be a majority that has accepted
+   * nothing in this slot, or whose highest accepted ballot carries this value.
    */
   #isSafe({ ballot, slot: at, value }: ProposalSeen, facts: SlotFacts, promised: MemberSet): boolean {
     const below = [...facts.proposals.values()].filter((one) => one.ballot < ballot);

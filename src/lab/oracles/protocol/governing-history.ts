@@ -83,8 +83,8 @@ function isFounding(before: Membership, after: Membership): boolean {
 }
 
 /**
- * Whether one step leads from `before` to `after`: one member came, went or got a vote and the rest stayed as
- * it was, or one member has another address or key.
+ * Whether `after` differs from `before` in one step: exactly one member was added, removed or promoted, or has a new
+ * address or key.
  */
 function isOneStep(before: Membership, after: Membership): boolean {
   const roles = changedMembers(before, after, ({ name, role }) => `${name} ${role}`);

@@ -6,7 +6,7 @@ import { NO_EFFECTS } from "../../../paxos/outbox.ts";
 import type { MemoryDisk } from "../../../storage/memory/memory-disk.ts";
 import { demand } from "../violation.ts";
 import { Grants } from "./grants.ts";
-import { HigherPromiseCheck } from "./overtaken.ts";
+import { HigherPromiseCheck } from "./higher-promise.ts";
 import { Statements } from "./statements.ts";
 
 interface PendingWrites {
@@ -43,7 +43,7 @@ export class MemberTrack {
   readonly floors: ReadFloors = new Map();
   #pending: PendingWrites[] = [];
 
-  /** The epoch of the membership that the member goes by. */
+  /** The epoch of the membership that the member uses. */
   epoch: number;
 
   /** `votersIn` returns the voters of an epoch's membership. */
@@ -63,8 +63,7 @@ export class MemberTrack {
   }
 
   /**
-   * Called when the process is gone: nothing of its memory counts any more, and writes under way are on disk
-   * or not.
+   * Called when the process is gone. Its memory is lost, and each pending write may or may not have reached the disk.
    */
   onDeath(disk: MemoryDisk): void {
     this.isNew = true;
@@ -102,7 +101,7 @@ export class MemberTrack {
     }
   }
 
-  /** Returns the entries that are on disk now that all writes up to `sequence` are. */
+  /** Returns the entries that became durable with the writes up to `sequence`. */
   takeDurable(sequence: number): readonly LogEntry[] {
     const entries: LogEntry[] = [];
     while (this.#pending[0] !== undefined && this.#pending[0].sequence <= sequence) {

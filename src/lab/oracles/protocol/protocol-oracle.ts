@@ -32,8 +32,8 @@ export interface ProtocolOracleOptions {
 }
 
 /**
- * Checks every step of every member, and every disk that a dead process leaves, against the rules of the
- * protocol. It does so from outside, and takes nothing for true because a member believes it.
+ * Checks every step of every member, and every disk that a dead process leaves, against the rules of the protocol. It
+ * observes from outside, and never trusts what a member believes.
  */
 export class ProtocolOracle {
   readonly #options: ProtocolOracleOptions;
@@ -58,7 +58,7 @@ export class ProtocolOracle {
     );
   }
 
-  /** Whether the node is in the group, by what any member has learned. */
+  /** Whether the node is in the group, according to the slots that any member has learned. */
   isMember(node: NodeId): boolean {
     return this.#governing.membershipAt(this.#learnedMax).members.some(({ id }) => id === node);
   }
@@ -209,8 +209,8 @@ export class ProtocolOracle {
   }
 
   /**
-   * I11: the membership that a member goes by follows from the slots below. I12: a change is over before the
-   * next one begins.
+   * I11: the slots below a slot determine the membership that a member uses for it. I12: a change ends before the next
+   * one begins.
    */
   #checkMembership(track: MemberTrack, { effects, view }: Step): void {
     const { epoch } = this.#governing.membershipAt(view.chosen);
@@ -327,7 +327,7 @@ export class ProtocolOracle {
     return set;
   }
 
-  /** Forgets the slots that every disk has truncated, since no member speaks of them again. */
+  /** Forgets the slots that every disk has truncated, since no message can refer to them again. */
   #forgetTruncated(): void {
     let floor = this.#learnedMax;
     for (const [index, { id }] of this.#tracks.entries()) {

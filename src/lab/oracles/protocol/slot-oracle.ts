@@ -19,8 +19,8 @@ export interface Learning {
 }
 
 /**
- * Knows each slot's one value from the first node that learned it, and checks that every other node has the
- * same, at all times and after all crashes.
+ * Takes the value of each slot from the first node that learns it. Checks that every other node has the same value, at
+ * all times and after every crash.
  */
 export class SlotOracle {
   readonly #digest: ChainDigest;

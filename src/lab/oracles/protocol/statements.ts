@@ -3,9 +3,8 @@ import type { MemoryLog } from "../../../storage/memory/memory-disk.ts";
 import { demand } from "../violation.ts";
 
 /**
- * Remembers what one member has told others about its own disk. From the moment at which any of them has
- * heard it, the disk must confirm it, through every crash, unless the slot was truncated, or damaged on
- * purpose (I8).
+ * Remembers the promises and acceptances that one member has sent. Once another member has received one, the sender's
+ * disk must hold it through every crash, unless the slot was truncated or damaged on purpose (I8).
  */
 export class Statements {
   readonly #name: string;

@@ -8,10 +8,10 @@ import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import { type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../../kv/state.ts";
 import { demand } from "../violation.ts";
-import { withoutEnded } from "./plain-expiry.ts";
-import { perform, roomOf } from "./plain-operations.ts";
-import type { PlainOutcome } from "./plain-refusal.ts";
-import { PlainStore } from "./plain-store.ts";
+import { withoutEnded } from "./reference-expiry.ts";
+import { perform, roomOf } from "./reference-operations.ts";
+import type { ReferenceOutcome } from "./reference-refusal.ts";
+import { ReferenceStore } from "./reference-store.ts";
 
 /**
  * One executed command, which the model never forgets. A command whose operation was refused counts as
@@ -22,7 +22,7 @@ export interface Execution {
   readonly command: Command;
   /** The client's id as text, followed by its principal's. */
   readonly client: string;
-  readonly outcome: PlainOutcome;
+  readonly outcome: ReferenceOutcome;
   /** The store's revision after it. */
   readonly revision: number;
   readonly keepUntilMs: number;
@@ -74,7 +74,7 @@ export function executionKey(client: Uint8Array, sequence: number): string {
  * maps that keep their whole past, and remembers every request for ever. Whatever is executed is executed once (I20).
  */
 export class Model {
-  #store = new PlainStore();
+  #store = new ReferenceStore();
   #binds = false;
   readonly #changes = new Map<string, Change[]>();
   readonly #leases = new Map<number, Standing<Lease>[]>();
@@ -224,7 +224,7 @@ export class Model {
     const isStale = batch.stampBallot < this.#store.stampBallot;
     if (!isStale && batch.stampMs > this.#store.timeMs) this.#store.timeMs = batch.stampMs;
     this.#store.stampBallot = Math.max(this.#store.stampBallot, batch.stampBallot);
-    // Comes first, so that no command of the slot sees a key whose time is over.
+    // Expiry comes first, so that no command of the slot sees an expired key.
     const rest = withoutEnded(this.#store, roomOf(batch));
     const keys = [...rest.touchedKeys];
     const hasEnded = rest !== this.#store && keys.length > 0;
@@ -271,7 +271,7 @@ export class Model {
   }
 
   /** Adopts the store that results from one step of the slot, and records its changes. */
-  #goOn(slot: Slot, store: PlainStore): void {
+  #goOn(slot: Slot, store: ReferenceStore): void {
     if (store === this.#store) return;
     const before = this.#store;
     this.#store = store;

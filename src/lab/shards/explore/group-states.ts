@@ -12,7 +12,7 @@ import { equalData } from "../../oracles/equal-data.ts";
 import { stateText } from "../../swarm/state-text.ts";
 import { LoneReplica } from "../lone-replica.ts";
 
-/** A group after some log. It never changes, and equal states are one object. */
+/** The state of a group after it has applied some log. It never changes, and equal states are one object. */
 export interface GroupState {
   readonly id: number;
   readonly replica: LoneReplica;

@@ -60,11 +60,11 @@ export class MoveModel implements ModelScenario<World, Event> {
     this.about = scenario.about;
     this.#scenario = scenario;
     this.#groups = states;
-    const plain = { isSwitched: false, isCancelled: false, isSourceLost: false, isTargetLost: false };
+    const undisturbed = { isSwitched: false, isCancelled: false, isSourceLost: false, isTargetLost: false };
     const repair = scenario.repair && { [scenario.repair]: true };
-    this.#repaired = this.#movers.stateOf({ ...plain, ...repair, move: MOVES[0] }, []);
+    this.#repaired = this.#movers.stateOf({ ...undisturbed, ...repair, move: MOVES[0] }, []);
     this.#fresh = MOVES.slice(0, scenario.moves).flatMap((move) =>
-      [false, true].map((isSwitched) => this.#movers.stateOf({ ...plain, move, isSwitched }, [])),
+      [false, true].map((isSwitched) => this.#movers.stateOf({ ...undisturbed, move, isSwitched }, [])),
     );
     const movers = Array.from({ length: scenario.movers }, () => this.#freshAt({ stage: 0, repair: "none" }));
     this.#initial = {
@@ -100,7 +100,8 @@ export class MoveModel implements ModelScenario<World, Event> {
   moves({ movers, executed, stage, repair }: World): readonly Event[] {
     const { requests, hasTime } = this.#scenario;
     const mayRepair = this.#scenario.repair !== undefined && repair === "none" && stage === 0;
-    // What a target group takes before home names it is lost with that group, as the manual says.
+    // If the target group is lost before home names it as the owner, the writes that it has accepted are lost too. The
+    // manual says so.
     const asked = this.#scenario.repair === "isTargetLost" && stage === 0 ? GROUPS.slice(0, 1) : GROUPS;
     const sent = requests.filter(({ identity }) =>
       requests

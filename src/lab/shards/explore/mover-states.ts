@@ -25,7 +25,7 @@ export interface MoverState {
   readonly id: number;
   readonly stage: Stage;
   readonly errand: Errand;
-  /** The errand as an entry for a log, if it is a step. */
+  /** The mover's next request as a log entry, if it is a step of the move. */
   readonly command: Command | undefined;
   readonly answers: readonly Answer[];
   readonly next: Map<GroupState, MoverState>;

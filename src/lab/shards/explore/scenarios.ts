@@ -17,7 +17,10 @@ export interface MoveScenario {
   /** 1 takes the shard from group 1 to group 2, and 2 brings it back as well. */
   readonly moves: 1 | 2;
   readonly movers: number;
-  /** Each may reach either group at any time and any number of times, once those that it acknowledges were executed. */
+  /**
+   * Each request may reach either group at any time and any number of times, once the requests that it acknowledges
+   * were executed.
+   */
   readonly requests: readonly Command[];
   /** Whether the time of each group may jump to LATE_MS. */
   readonly hasTime: boolean;

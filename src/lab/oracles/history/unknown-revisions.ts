@@ -1,14 +1,14 @@
 import { equalBytes } from "../../../base/bytes.ts";
-import { PlainStore } from "../reference/plain-store.ts";
+import { ReferenceStore } from "../reference/reference-store.ts";
 
 /**
- * A change of unknown outcome takes a revision that no answer has told. Such revisions are numbered in steps
- * of 1/1024 above the last one that is known.
+ * A change of unknown outcome takes a revision that no answer has revealed. Such revisions are numbered in steps of
+ * 1/1024 above the last known one.
  */
 const FRACTIONS = 1024;
 
 /** The next unknown revision, above all others in the store. */
-export function unknownRevision(store: PlainStore): number {
+export function unknownRevision(store: ReferenceStore): number {
   return store.revision + 1 / FRACTIONS;
 }
 
@@ -41,9 +41,9 @@ export function agrees(expected: unknown, answered: unknown, known: Map<number, 
 }
 
 /** The store with the revisions that have become known. */
-export function withKnown(store: PlainStore, known: ReadonlyMap<number, number>): PlainStore {
+export function withKnown(store: ReferenceStore, known: ReadonlyMap<number, number>): ReferenceStore {
   if (known.size === 0) return store;
-  const after = new PlainStore(store);
+  const after = new ReferenceStore(store);
   for (const [key, record] of store.records) {
     const createRevision = known.get(record.createRevision) ?? record.createRevision;
     const modRevision = known.get(record.modRevision) ?? record.modRevision;

@@ -1,10 +1,10 @@
 import t from "tap";
 import { BALLOT_ZERO } from "../../../src/base/ids.ts";
 import type { Batch } from "../../../src/kv/command.ts";
-import { Pace } from "../../../src/lab/oracles/pace.ts";
+import { EarlyExpiryOracle } from "../../../src/lab/oracles/early-expiry.ts";
 
 /** Slots as [cluster time, true time of the proposal]. */
-function pass(pace: Pace, ...slots: readonly (readonly [timeMs: number, atMs: number])[]): void {
+function pass(pace: EarlyExpiryOracle, ...slots: readonly (readonly [timeMs: number, atMs: number])[]): void {
   for (const [slot, [timeMs, atMs]] of slots.entries()) {
     const batch: Batch = { stampMs: timeMs, wallMs: atMs, stampBallot: BALLOT_ZERO, commands: [] };
     pace.onProposed(batch, atMs);
@@ -13,20 +13,23 @@ function pass(pace: Pace, ...slots: readonly (readonly [timeMs: number, atMs: nu
 }
 
 t.test("cluster time may lag, and go on from where it is", async (t) => {
-  t.doesNotThrow(() => pass(new Pace(1), [1000, 0], [2000, 1000], [2000, 9000], [3000, 10_000]));
+  t.doesNotThrow(() => pass(new EarlyExpiryOracle(1), [1000, 0], [2000, 1000], [2000, 9000], [3000, 10_000]));
 });
 
 t.test("lost time is never made up, because a lease would end early", async (t) => {
-  t.throws(() => pass(new Pace(1), [1000, 0], [1000, 5000], [6000, 10_000], [6500, 10_100]), /^I25 nothing/);
+  t.throws(
+    () => pass(new EarlyExpiryOracle(1), [1000, 0], [1000, 5000], [6000, 10_000], [6500, 10_100]),
+    /^I25 nothing/,
+  );
 });
 
 t.test("a fast clock, and one that follows its wall clock, is within its bounds", async (t) => {
-  t.doesNotThrow(() => pass(new Pace(1.05), [0, 0], [10_600, 10_000]));
-  t.throws(() => pass(new Pace(1.05), [0, 0], [10_700, 10_000]), /^I25/);
+  t.doesNotThrow(() => pass(new EarlyExpiryOracle(1.05), [0, 0], [10_600, 10_000]));
+  t.throws(() => pass(new EarlyExpiryOracle(1.05), [0, 0], [10_700, 10_000]), /^I25/);
 });
 
 t.test("a batch that is chosen late was stamped when it was proposed first", async (t) => {
-  const pace = new Pace(1);
+  const pace = new EarlyExpiryOracle(1);
   const batch: Batch = { stampMs: 1000, wallMs: 0, stampBallot: BALLOT_ZERO, commands: [] };
   pace.onProposed(batch, 0);
   pace.onProposed(batch, 700);
@@ -36,7 +39,7 @@ t.test("a batch that is chosen late was stamped when it was proposed first", asy
 });
 
 t.test("a batch that a later leader brings back behind its predecessor's takes place when did", async (t) => {
-  const pace = new Pace(1);
+  const pace = new EarlyExpiryOracle(1);
   const late: Batch = { stampMs: 1200, wallMs: 0, stampBallot: BALLOT_ZERO, commands: [] };
   pace.onProposed(late, 200);
   pass(pace, [1000, 0], [1250, 800]);

@@ -4,19 +4,18 @@ import { demand } from "./violation.ts";
 
 /** The largest share by which a leader speeds cluster time up to follow its wall clock. */
 const SLEW_MAX = 0.01;
-/** Stamps are whole ms, and nothing tells batches of the same ms apart. */
+/** Stamps are whole milliseconds, so batches of the same millisecond cannot be told apart. */
 const ROUNDING_MS = 4;
 
 /**
- * Checks that no time to live is over early (I25): between any two slots cluster time goes no further than
- * the fastest clock went between the moments at which they were proposed, through all changes of leader. So a
- * key or lease of T ms lives for at least T / (1.01 × the fastest clock's rate) of true time, from the moment
- * at which its slot was proposed to the one at which the slot was proposed that ended it.
+ * Checks that nothing expires early (I25). Between the proposals of any two slots, cluster time must advance no more
+ * than the fastest clock did, across all changes of leader. So a key or lease of T ms lives for at least T / (1.01 ×
+ * the fastest clock's rate) of true time, from the proposal that creates it to the proposal that ends it.
  *
- * `Stamps` checks the pace of cluster time as a whole. This holds for each stretch by itself: time that was
- * lost once is never made up for at the cost of some lease.
+ * `ClusterTimeOracle` checks the rate of cluster time over the whole run. This class checks every interval, because cluster time
+ * that has fallen behind must not catch up at the cost of a lease.
  */
-export class Pace {
+export class EarlyExpiryOracle {
   readonly #rateMax: number;
   /** The true time at which each batch was first proposed. */
   readonly #proposedMs = new Map<string, number>();

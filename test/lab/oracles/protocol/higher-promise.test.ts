@@ -1,6 +1,6 @@
 import t from "tap";
 import { BALLOT_ZERO, ballot, type NodeId, nodeId, slot } from "../../../../src/base/ids.ts";
-import { HigherPromiseCheck } from "../../../../src/lab/oracles/protocol/overtaken.ts";
+import { HigherPromiseCheck } from "../../../../src/lab/oracles/protocol/higher-promise.ts";
 import type { Input, ReplicaView } from "../../../../src/paxos/effects.ts";
 import type { Message } from "../../../../src/paxos/messages.ts";
 import { NO_EFFECTS } from "../../../../src/paxos/outbox.ts";

@@ -1,11 +1,11 @@
 import t from "tap";
 import { present } from "../../../src/base/assert.ts";
+import { ComparisonCache } from "../../../src/lab/oracles/comparison-cache.ts";
 import { Model } from "../../../src/lab/oracles/reference/model.ts";
-import { Verified } from "../../../src/lab/oracles/verified.ts";
 import { apply } from "./commands.ts";
 
 t.test("a row is known only with the very thing that it was held against", async (t) => {
-  const verified = new Verified();
+  const verified = new ComparisonCache();
   const [row, right] = [{ of: "disk" }, { of: "model" }];
   t.notOk(verified.has(row, right));
   verified.add(row, right);
@@ -15,7 +15,7 @@ t.test("a row is known only with the very thing that it was held against", async
 });
 
 t.test("a request has the same payload hash on every member", async (t) => {
-  const verified = new Verified();
+  const verified = new ComparisonCache();
   const model = new Model();
   apply(model, 10, { sequence: 1, value: "a" }, { sequence: 2, value: "b" });
   const [first, second] = [...model.executions.values()].flat();
@@ -26,7 +26,7 @@ t.test("a request has the same payload hash on every member", async (t) => {
 });
 
 t.test("at one watermark all states keep the same rows", async (t) => {
-  const verified = new Verified();
+  const verified = new ComparisonCache();
   t.ok(verified.isKeptAt(5, [1, 2, 4]));
   t.ok(verified.isKeptAt(6, [2, 4]));
   t.ok(verified.isKeptAt(5, [1, 2, 4]));

@@ -3,13 +3,13 @@ import type { Result } from "../../../kv/command.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 
 /** The expected outcome of an operation, without the text of its message. */
-export type PlainOutcome =
+export type ReferenceOutcome =
   | { readonly kind: "result"; readonly result: Result }
   | { readonly kind: "failure"; readonly code: ErrorCode; readonly conflict: Conflict | undefined };
 
 /** Thrown by an operation that must be refused. It does not extend Error, because its stack is never used. */
 export class Refused {
-  readonly outcome: Extract<PlainOutcome, { kind: "failure" }>;
+  readonly outcome: Extract<ReferenceOutcome, { kind: "failure" }>;
 
   constructor(code: ErrorCode, conflict?: Conflict) {
     this.outcome = { kind: "failure", code, conflict };

@@ -15,10 +15,10 @@ interface Anchor {
 type Leadership = "none" | "began-time" | "goes-on";
 
 /**
- * Checks that cluster time advances no faster than the fastest monotonic clock, however wall clocks jump
- * (I25). It may begin anywhere: with the wall clock of the member that leads while nothing has been stamped.
+ * Checks that cluster time advances no faster than the fastest monotonic clock, however wall clocks jump (I25). It may
+ * start at any value, because the first leader takes it from its wall clock.
  */
-export class Stamps {
+export class ClusterTimeOracle {
   readonly #rateMax: number;
   readonly #leaderships = new Map<number, Leadership>();
   #anchor: Anchor | undefined;

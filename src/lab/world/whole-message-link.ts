@@ -1,7 +1,12 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Address } from "../../base/seams.ts";
 import type { DownReason, LinkId, LinkStats, Withdrawable } from "../../transport/service.ts";
-import { ACKS_PER_PACKET_MAX, encodePlain, PLAIN_KIND, type PlainPacket } from "./plain-packet.ts";
+import {
+  ACKS_PER_PACKET_MAX,
+  encodePacket,
+  PACKET_KIND,
+  type WholeMessagePacket,
+} from "./whole-message-packet.ts";
 
 /** The limit of a real link, so that callers meet the same back-pressure. */
 const HELD_BYTES_MAX = 32 * 1024 * 1024;
@@ -12,7 +17,9 @@ const DATAGRAM_PAYLOAD_BYTES_MAX = 1100;
 const KEEP_ALIVES_PER_TIMEOUT = 3;
 const RESEND_MS_MIN = 30;
 const RESEND_MS_MAX = 400;
-/** A link is silent after this many unanswered sends of a message and this long a silence; both must hold. */
+/**
+ * A link counts as silent when a message was sent this often without an answer, and nothing has arrived for this long.
+ */
 const SENDS_UNTIL_SILENT = 4;
 const SILENCE_MS = 1500;
 /**
@@ -31,30 +38,30 @@ interface Outgoing {
   sends: number;
 }
 
-export interface PlainLinkContext {
+export interface WholeMessageLinkContext {
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
   readonly count: (reason: string) => void;
   readonly deliver: (link: LinkId, payload: Uint8Array) => void;
-  readonly wantsFlush: (link: PlainLink) => void;
+  readonly wantsFlush: (link: WholeMessageLink) => void;
   readonly idleTimeoutMs: number;
   readonly messageBytesMax: number;
 }
 
-export interface PlainPeer {
+export interface WholeMessagePeer {
   readonly address: Address;
   /** The connection id that the peer chose. */
   readonly connection: number;
 }
 
 /** One live link. Every message is one datagram, which is sent again until it is acknowledged. */
-export class PlainLink {
+export class WholeMessageLink {
   readonly id: LinkId;
   /** The connection id that this side chose. */
   readonly connection: number;
-  readonly peer: PlainPeer;
+  readonly peer: WholeMessagePeer;
   isFlushWanted = false;
   #state: "up" | "closing" | "ended" = "up";
-  readonly #context: PlainLinkContext;
+  readonly #context: WholeMessageLinkContext;
   /** Unacknowledged, by id, ascending. */
   readonly #outgoing = new Map<number, Outgoing>();
   #unsent: Outgoing[] = [];
@@ -74,8 +81,8 @@ export class PlainLink {
 
   constructor(
     ids: { readonly id: LinkId; readonly connection: number },
-    peer: PlainPeer,
-    context: PlainLinkContext,
+    peer: WholeMessagePeer,
+    context: WholeMessageLinkContext,
     nowMs: number,
   ) {
     this.id = ids.id;
@@ -145,18 +152,18 @@ export class PlainLink {
   }
 
   /** Takes a packet of this link. Returns why the link ended, if it did. */
-  receive(packet: PlainPacket, nowMs: number): DownReason | undefined {
+  receive(packet: WholeMessagePacket, nowMs: number): DownReason | undefined {
     this.#heardMs = nowMs;
     this.#isProven = true;
     for (const id of packet.acks) this.#onAcked(id, nowMs);
-    if (packet.kind === PLAIN_KIND.close) return "closed_by_peer";
-    if (packet.kind === PLAIN_KIND.ping && this.#signal === "none") {
+    if (packet.kind === PACKET_KIND.close) return "closed_by_peer";
+    if (packet.kind === PACKET_KIND.ping && this.#signal === "none") {
       this.#signal = "answer";
       this.#context.wantsFlush(this);
     }
     if (this.#state !== "up") return undefined;
-    if (packet.kind === PLAIN_KIND.message) this.#onMessage(packet);
-    if (packet.kind === PLAIN_KIND.datagram) this.#context.deliver(this.id, packet.body);
+    if (packet.kind === PACKET_KIND.message) this.#onMessage(packet);
+    if (packet.kind === PACKET_KIND.datagram) this.#context.deliver(this.id, packet.body);
     return undefined;
   }
 
@@ -196,15 +203,15 @@ export class PlainLink {
     const unsent = this.#unsent;
     this.#unsent = [];
     for (const message of unsent) if (this.#outgoing.has(message.id)) this.#send(message, nowMs);
-    for (const payload of this.#datagrams) this.#transmit(PLAIN_KIND.datagram, payload);
+    for (const payload of this.#datagrams) this.#transmit(PACKET_KIND.datagram, payload);
     this.#datagrams = [];
-    if (this.#signal === "ping") this.#transmit(PLAIN_KIND.ping);
-    else if (this.#signal === "answer") this.#transmit(PLAIN_KIND.ack);
+    if (this.#signal === "ping") this.#transmit(PACKET_KIND.ping);
+    else if (this.#signal === "answer") this.#transmit(PACKET_KIND.ack);
     this.#signal = "none";
     while (this.#acks.length > 0 && (isTick || this.#acks.length > ACKS_PER_PACKET_MAX))
-      this.#transmit(PLAIN_KIND.ack);
+      this.#transmit(PACKET_KIND.ack);
     if (this.#state !== "closing") return;
-    this.#transmit(PLAIN_KIND.close);
+    this.#transmit(PACKET_KIND.close);
     this.#state = "ended";
   }
 
@@ -212,14 +219,14 @@ export class PlainLink {
     if (message.sends === 0) message.firstSentMs = nowMs;
     message.sentMs = nowMs;
     message.sends++;
-    this.#transmit(PLAIN_KIND.message, message.payload, message.id);
+    this.#transmit(PACKET_KIND.message, message.payload, message.id);
   }
 
-  #transmit(kind: PlainPacket["kind"], body: Uint8Array = EMPTY_BYTES, number = 0): void {
+  #transmit(kind: WholeMessagePacket["kind"], body: Uint8Array = EMPTY_BYTES, number = 0): void {
     const acks = this.#acks.splice(0, ACKS_PER_PACKET_MAX);
     const floor = this.#outgoing.keys().next().value ?? this.#nextId;
     const receiver = this.peer.connection;
-    this.#context.transmit(this.peer.address, encodePlain({ kind, receiver, number, floor, acks, body }));
+    this.#context.transmit(this.peer.address, encodePacket({ kind, receiver, number, floor, acks, body }));
   }
 
   #resendMs(message: Outgoing): number {
@@ -243,7 +250,7 @@ export class PlainLink {
     this.#heldBytes -= message.payload.length + MESSAGE_OVERHEAD_BYTES;
   }
 
-  #onMessage({ number, floor, body }: PlainPacket): void {
+  #onMessage({ number, floor, body }: WholeMessagePacket): void {
     this.#acks.push(number);
     if (number < this.#floor || this.#arrived.has(number)) return this.#context.count("message_repeated");
     this.#arrived.add(number);

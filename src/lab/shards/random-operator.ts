@@ -24,7 +24,7 @@ export const ORDERS = [
 type Order = (typeof ORDERS)[number];
 
 /** An operator who changes the map and the members at random, and never waits for a move to end. */
-export class Orders {
+export class RandomOperator {
   readonly #cluster: ShardedCluster;
   readonly #plan: ShardPlan;
   readonly #random: SeededRandom;
@@ -35,7 +35,7 @@ export class Orders {
     this.#random = random;
   }
 
-  /** Gives one order. Rejects when the cluster refuses it, or does not answer. */
+  /** Requests one change. Rejects when the cluster refuses it, or does not answer. */
   async give(client: Client): Promise<void> {
     const random = this.#random;
     const { ledger, trace } = this.#cluster;

@@ -6,7 +6,7 @@ import { parseJson, printJson } from "../../../kv/arguments/json-text.ts";
 import type { Change } from "../../../kv/arguments/operation-parts.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText, textBytes } from "../../../kv/key-text.ts";
-import { conflictWith, Refused } from "./plain-refusal.ts";
+import { conflictWith, Refused } from "./reference-refusal.ts";
 
 const NUMBER = /^(?:0|-?[1-9][0-9]{0,18})$/;
 

@@ -13,24 +13,24 @@ import type { Batch, Operation, OperationOf, Result } from "../../../kv/command.
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import type { Expiry, Lease } from "../../../kv/state.ts";
-import { changedValue } from "./plain-change.ts";
-import { endLease } from "./plain-expiry.ts";
-import { conflictWith, type PlainOutcome, Refused } from "./plain-refusal.ts";
-import { PlainStore } from "./plain-store.ts";
+import { changedValue } from "./reference-change.ts";
+import { endLease } from "./reference-expiry.ts";
+import { conflictWith, type ReferenceOutcome, Refused } from "./reference-refusal.ts";
+import { ReferenceStore } from "./reference-store.ts";
 
 export interface Performed {
   /** The store after the operation: the very same object when it was refused. */
-  readonly store: PlainStore;
-  readonly outcome: PlainOutcome;
+  readonly store: ReferenceStore;
+  readonly outcome: ReferenceOutcome;
 }
 
 /**
- * Performs a valid operation on a store. Every operation is written once more here, without a look at how the
- * state machine does it. Bounds that take megabytes or tens of thousands of keys to reach are left out,
- * except for how many keys one slot may delete.
+ * Performs a valid operation on a store. Each operation is implemented a second time here, independently of the state
+ * machine. Limits that only megabytes or tens of thousands of keys would reach are left out, except for the number of
+ * keys that one slot may delete.
  */
-export function perform(before: PlainStore, operation: Operation): Performed {
-  const store = new PlainStore(before);
+export function perform(before: ReferenceStore, operation: Operation): Performed {
+  const store = new ReferenceStore(before);
   try {
     return { store, outcome: { kind: "result", result: resultOf(store, operation) } };
   } catch (thrown) {
@@ -39,7 +39,7 @@ export function perform(before: PlainStore, operation: Operation): Performed {
   }
 }
 
-function resultOf(store: PlainStore, operation: Operation): Result {
+function resultOf(store: ReferenceStore, operation: Operation): Result {
   switch (operation.kind) {
     case "put": {
       const { key, value, condition, lifetime } = operation;
@@ -144,7 +144,7 @@ function keysOfSteps(steps: readonly TxnStep[]): number {
   return steps.filter(({ kind }) => kind !== "get").length;
 }
 
-function deleteRange(store: PlainStore, operation: OperationOf<"delete-range">): Result {
+function deleteRange(store: ReferenceStore, operation: OperationOf<"delete-range">): Result {
   const { extent } = operation;
   const keys = store.within(operation);
   if (extent.kind === "exactly" && keys.length !== extent.keys)
@@ -155,7 +155,7 @@ function deleteRange(store: PlainStore, operation: OperationOf<"delete-range">):
   return { kind: "delete-range", revision, count: gone.length, more: keys.length > gone.length };
 }
 
-function modify(store: PlainStore, operation: OperationOf<"modify">): Result {
+function modify(store: ReferenceStore, operation: OperationOf<"modify">): Result {
   const { key, returnsValue } = operation;
   const previous = store.get(key);
   const value = changedValue(operation.change, previous);
@@ -173,13 +173,13 @@ function modify(store: PlainStore, operation: OperationOf<"modify">): Result {
   };
 }
 
-function txn(store: PlainStore, { compares, steps, otherwise }: OperationOf<"txn">): Result {
+function txn(store: ReferenceStore, { compares, steps, otherwise }: OperationOf<"txn">): Result {
   const succeeded = compares.every((compare) => isSo(compare, store.get(compare.key)));
   const answers = (succeeded ? steps : otherwise).map((step) => stepAnswer(store, step));
   return { kind: "txn", revision: store.revision, succeeded, answers };
 }
 
-function stepAnswer(store: PlainStore, step: TxnStep): StepAnswer {
+function stepAnswer(store: ReferenceStore, step: TxnStep): StepAnswer {
   switch (step.kind) {
     case "put": {
       const { record, previous } = store.put(step.key, step.value, endOf(store, step.key, step.lifetime));
@@ -213,7 +213,7 @@ function stepAnswer(store: PlainStore, step: TxnStep): StepAnswer {
   }
 }
 
-function touch(store: PlainStore, { key, ttlMs }: OperationOf<"touch">): Result {
+function touch(store: ReferenceStore, { key, ttlMs }: OperationOf<"touch">): Result {
   const text = keyText(key);
   const end = store.ends.get(text);
   if (end?.kind === "lease") throw new Refused("bad_value");
@@ -223,7 +223,7 @@ function touch(store: PlainStore, { key, ttlMs }: OperationOf<"touch">): Result 
   return { kind: "touch", revision: store.revision, touched };
 }
 
-function grant(store: PlainStore, operation: OperationOf<"lease-grant">): Result {
+function grant(store: ReferenceStore, operation: OperationOf<"lease-grant">): Result {
   const { ttlMs, owner } = operation;
   let { leaseId } = operation;
   if (leaseId === 0) {
@@ -238,7 +238,7 @@ function grant(store: PlainStore, operation: OperationOf<"lease-grant">): Result
 }
 
 function prolongOrEnd(
-  store: PlainStore,
+  store: ReferenceStore,
   { kind, leaseId, owner }: OperationOf<"lease-keep-alive" | "lease-revoke">,
 ): Result {
   const lease = aliveLease(store, leaseId);
@@ -257,7 +257,7 @@ function prolongOrEnd(
 }
 
 function setPrincipal(
-  store: PlainStore,
+  store: ReferenceStore,
   operation: OperationOf<"principal-create" | "principal-rotate" | "principal-revoke">,
 ): void {
   const { id } = operation;
@@ -278,13 +278,13 @@ function setPrincipal(
   store.setPrincipal(id, { ...present, verifier, former });
 }
 
-function aliveLease(store: PlainStore, leaseId: number): Lease {
+function aliveLease(store: ReferenceStore, leaseId: number): Lease {
   const lease = store.leases.get(leaseId);
   if (lease === undefined || lease.expiresMs <= store.timeMs) throw new Refused("lease_not_found");
   return lease;
 }
 
-function endOf(store: PlainStore, key: Uint8Array, lifetime: Lifetime | undefined): Expiry | undefined {
+function endOf(store: ReferenceStore, key: Uint8Array, lifetime: Lifetime | undefined): Expiry | undefined {
   if (lifetime === undefined) return undefined;
   if (lifetime.kind === "kept") {
     if (store.get(key) !== undefined) return store.ends.get(keyText(key));
@@ -295,7 +295,7 @@ function endOf(store: PlainStore, key: Uint8Array, lifetime: Lifetime | undefine
   return { kind: "lease", leaseId: lifetime.leaseId };
 }
 
-function demandCondition(store: PlainStore, key: Uint8Array, condition: Condition | undefined): void {
+function demandCondition(store: ReferenceStore, key: Uint8Array, condition: Condition | undefined): void {
   if (condition === undefined) return;
   const present = store.get(key);
   const holds =

@@ -5,12 +5,12 @@ import {
   leastOf,
   unknownRevision,
   withKnown,
-} from "../../../../src/lab/oracles/history/told-revisions.ts";
-import { PlainStore } from "../../../../src/lab/oracles/reference/plain-store.ts";
+} from "../../../../src/lab/oracles/history/unknown-revisions.ts";
+import { ReferenceStore } from "../../../../src/lab/oracles/reference/reference-store.ts";
 
 t.test("an unknown revision stands for one number, above all that came before it", async (t) => {
-  const first = unknownRevision(new PlainStore(undefined, 7));
-  const second = unknownRevision(new PlainStore(undefined, first));
+  const first = unknownRevision(new ReferenceStore(undefined, 7));
+  const second = unknownRevision(new ReferenceStore(undefined, first));
   t.strictSame([leastOf(7), leastOf(first), leastOf(second)], [7, 8, 9]);
   const known = new Map<number, number>();
   t.ok(agrees({ at: [first, second], value: bytesOf("a") }, { at: [8, 12], value: bytesOf("a") }, known));
@@ -20,7 +20,7 @@ t.test("an unknown revision stands for one number, above all that came before it
 });
 
 t.test("a revision that becomes known applies to every record", async (t) => {
-  const store = new PlainStore(new PlainStore(), unknownRevision(new PlainStore()) - 1);
+  const store = new ReferenceStore(new ReferenceStore(), unknownRevision(new ReferenceStore()) - 1);
   store.put(bytesOf("k"), bytesOf("a"), undefined);
   const { createRevision } = store.get(bytesOf("k")) ?? { createRevision: 0 };
   t.equal(leastOf(createRevision), 1);

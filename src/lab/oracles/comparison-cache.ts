@@ -4,7 +4,7 @@ import type { Execution } from "./reference/model.ts";
  * Caches successful comparisons of states on disk. Rows and the model's past are immutable, so each pair is compared
  * only once.
  */
-export class Verified {
+export class ComparisonCache {
   readonly #right = new WeakMap<object, object>();
   readonly #payloadHashes = new WeakMap<Execution, string | number>();
   /** Indexed by watermark. */
@@ -27,8 +27,8 @@ export class Verified {
   }
 
   /**
-   * Returns false when another state kept the rows of other slots at this watermark: only the slots decide
-   * which rows go.
+   * Returns false if another state kept the rows of different slots at this watermark. The log alone must decide which
+   * rows are dropped.
    */
   isKeptAt(watermark: number, slots: Iterable<number>): boolean {
     let count = 0;

@@ -1,8 +1,8 @@
 import { readU32, writeU32 } from "../../transport/packets/octets.ts";
 import { BytePool } from "./byte-pool.ts";
 
-/** The kinds of datagram of the plain transport, as in their first byte. */
-export const PLAIN_KIND = {
+/** The kinds of datagram of the whole-message transport, as in their first byte. */
+export const PACKET_KIND = {
   hello: 1,
   reply: 2,
   refusal: 3,
@@ -14,16 +14,16 @@ export const PLAIN_KIND = {
   ping: 7,
   close: 8,
 } as const;
-type PlainKind = (typeof PLAIN_KIND)[keyof typeof PLAIN_KIND];
+type WholeMessageKind = (typeof PACKET_KIND)[keyof typeof PACKET_KIND];
 
-const KIND_MAX = PLAIN_KIND.close;
+const KIND_MAX = PACKET_KIND.close;
 export const ACKS_PER_PACKET_MAX = 60;
 const OFFSET = { kind: 0, receiver: 1, number: 5, floor: 9, acks: 13 } as const;
 const ACKS_START = OFFSET.acks + 1;
 const ACK_BYTES = 4;
 
-export interface PlainPacket {
-  readonly kind: PlainKind;
+export interface WholeMessagePacket {
+  readonly kind: WholeMessageKind;
   /** The connection id that the receiver chose; 0 in a hello. */
   readonly receiver: number;
   /** In a message its id; in a hello or a reply the connection id that the sender chose; otherwise 0. */
@@ -38,7 +38,7 @@ export interface PlainPacket {
 const memory = new BytePool();
 
 /** Encodes a packet into memory that nothing else is written to. */
-export function encodePlain(packet: PlainPacket): Uint8Array {
+export function encodePacket(packet: WholeMessagePacket): Uint8Array {
   const { kind, receiver, number, floor, acks, body } = packet;
   const start = ACKS_START + ACK_BYTES * acks.length;
   const datagram = memory.take(start + body.length);
@@ -55,16 +55,16 @@ export function encodePlain(packet: PlainPacket): Uint8Array {
 }
 
 /** Decodes a packet, whose body is a view of `datagram`. Returns undefined when the datagram is not valid. */
-export function decodePlain(datagram: Uint8Array): PlainPacket | undefined {
+export function decodePacket(datagram: Uint8Array): WholeMessagePacket | undefined {
   const kind = datagram[OFFSET.kind] ?? 0;
   const count = datagram[OFFSET.acks] ?? ACKS_PER_PACKET_MAX + 1;
   const start = ACKS_START + ACK_BYTES * count;
-  if (kind < PLAIN_KIND.hello || kind > KIND_MAX) return undefined;
+  if (kind < PACKET_KIND.hello || kind > KIND_MAX) return undefined;
   if (count > ACKS_PER_PACKET_MAX || datagram.length < start) return undefined;
   const acks: number[] = [];
   for (let index = 0; index < count; index++) acks.push(readU32(datagram, ACKS_START + ACK_BYTES * index));
   return {
-    kind: kind as PlainKind,
+    kind: kind as WholeMessageKind,
     receiver: readU32(datagram, OFFSET.receiver),
     number: readU32(datagram, OFFSET.number),
     floor: readU32(datagram, OFFSET.floor),

@@ -1,4 +1,4 @@
-import { PlainStore } from "./plain-store.ts";
+import { ReferenceStore } from "./reference-store.ts";
 
 type Due =
   | { readonly kind: "lease"; readonly atMs: number; readonly id: number }
@@ -8,10 +8,10 @@ type Due =
  * The store without its expired keys and leases. The earliest expiry goes first; on a tie, leases go before keys, in
  * the order of their ids. At most `room` go, and the rest wait for the next slot.
  */
-export function withoutEnded(store: PlainStore, room: number): PlainStore {
+export function withoutEnded(store: ReferenceStore, room: number): ReferenceStore {
   const due = dueIn(store);
   if (due.length === 0) return store;
-  const after = new PlainStore(store);
+  const after = new ReferenceStore(store);
   let left = room;
   for (const one of due) {
     if (left <= 0) break;
@@ -28,7 +28,7 @@ export function withoutEnded(store: PlainStore, room: number): PlainStore {
  * Removes the first `room` keys of a lease, and the lease itself when there is room left. Returns how many
  * keys and leases it has removed.
  */
-export function endLease(store: PlainStore, id: number, room: number): number {
+export function endLease(store: ReferenceStore, id: number, room: number): number {
   const keys = store.keysOf(id);
   for (const key of keys.slice(0, room)) store.remove(key);
   if (keys.length >= room) return room;
@@ -36,7 +36,7 @@ export function endLease(store: PlainStore, id: number, room: number): number {
   return keys.length + 1;
 }
 
-function dueIn({ leases, ends, timeMs }: PlainStore): readonly Due[] {
+function dueIn({ leases, ends, timeMs }: ReferenceStore): readonly Due[] {
   const due: Due[] = [];
   for (const [id, { expiresMs }] of leases)
     if (expiresMs <= timeMs) due.push({ kind: "lease", atMs: expiresMs, id });

@@ -17,15 +17,19 @@ import type {
   TransportService,
   Withdrawable,
 } from "../../transport/service.ts";
-import { PlainLink, type PlainLinkContext, type PlainPeer } from "./plain-link.ts";
-import { decodePlain, encodePlain, PLAIN_KIND, type PlainPacket } from "./plain-packet.ts";
+import {
+  WholeMessageLink,
+  type WholeMessageLinkContext,
+  type WholeMessagePeer,
+} from "./whole-message-link.ts";
+import { decodePacket, encodePacket, PACKET_KIND, type WholeMessagePacket } from "./whole-message-packet.ts";
 
 /** A tick this late means that the process stood still, and has not read what arrived meanwhile. */
 const LATE_TICK_MS = 5 * TICK_MS;
 
 interface HalfOpen extends LinkClaim {
   readonly connection: number;
-  readonly peer: PlainPeer;
+  readonly peer: WholeMessagePeer;
   readonly hello: Uint8Array;
   readonly reply: Uint8Array;
   readonly untilMs: number;
@@ -35,19 +39,19 @@ interface HalfOpen extends LinkClaim {
  * Keeps all promises of a transport in the simplest way: a message is one datagram of any length. Packets are
  * not coalesced, fragmented, paced or checked. It serves runs that do not test the packets themselves.
  */
-export class PlainTransport implements TransportService {
+export class WholeMessageTransport implements TransportService {
   readonly #options: EndpointOptions;
   readonly #deps: EndpointDeps;
-  readonly #context: PlainLinkContext;
+  readonly #context: WholeMessageLinkContext;
   readonly #drops = new Drops();
-  readonly #byId = new Map<LinkId, PlainLink>();
-  readonly #byConnection = new Map<number, PlainLink>();
+  readonly #byId = new Map<LinkId, WholeMessageLink>();
+  readonly #byConnection = new Map<number, WholeMessageLink>();
   /** Pending handshakes, indexed by this side's connection id. */
   readonly #attempts = new Map<number, Attempt<{ readonly hello: Uint8Array }>>();
   readonly #halfOpen = new Map<number, HalfOpen>();
   /** Replies by the peer that they were for, to be sent again when its hello is repeated. */
   readonly #replies = new Map<string, Uint8Array>();
-  #flushable: PlainLink[] = [];
+  #flushable: WholeMessageLink[] = [];
   #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
   #endings: LinkId[] = [];
   #linkIdNext = 1;
@@ -71,7 +75,7 @@ export class PlainTransport implements TransportService {
   connect(to: Address, hello: Uint8Array, nowMs: number): LinkId {
     const ids = { id: this.#newLinkId(), connection: this.#newConnection() };
     const opening = {
-      hello: greeting({ kind: PLAIN_KIND.hello, receiver: 0, number: ids.connection, body: hello }),
+      hello: greeting({ kind: PACKET_KIND.hello, receiver: 0, number: ids.connection, body: hello }),
     };
     this.#attempts.set(ids.connection, new Attempt(ids, to, opening, nowMs));
     return ids.id;
@@ -104,20 +108,20 @@ export class PlainTransport implements TransportService {
 
   receive(datagram: Uint8Array, from: Address, nowMs: number): void {
     this.#reportEndings();
-    const packet = decodePlain(datagram);
+    const packet = decodePacket(datagram);
     if (packet === undefined) return this.#drops.count("packet_malformed");
     switch (packet.kind) {
-      case PLAIN_KIND.hello:
+      case PACKET_KIND.hello:
         return this.#onHello(packet, from, nowMs);
-      case PLAIN_KIND.reply:
+      case PACKET_KIND.reply:
         return this.#onReply(packet, from, nowMs);
-      case PLAIN_KIND.refusal:
+      case PACKET_KIND.refusal:
         return this.#onRefusal(packet);
-      case PLAIN_KIND.message:
-      case PLAIN_KIND.datagram:
-      case PLAIN_KIND.ack:
-      case PLAIN_KIND.ping:
-      case PLAIN_KIND.close:
+      case PACKET_KIND.message:
+      case PACKET_KIND.datagram:
+      case PACKET_KIND.ack:
+      case PACKET_KIND.ping:
+      case PACKET_KIND.close:
         return this.#onLinkPacket(packet, from, nowMs);
       default:
         unreachable(packet.kind);
@@ -178,7 +182,7 @@ export class PlainTransport implements TransportService {
     return this.#drops.sorted();
   }
 
-  #onLinkPacket(packet: PlainPacket, from: Address, nowMs: number): void {
+  #onLinkPacket(packet: WholeMessagePacket, from: Address, nowMs: number): void {
     const { receiver } = packet;
     const link = this.#byConnection.get(receiver) ?? this.#prove(receiver, from, nowMs);
     if (link === undefined) return this.#drops.count("unknown_connection");
@@ -191,7 +195,7 @@ export class PlainTransport implements TransportService {
    * Brings up the responder's side of a link at the first packet that carries the connection id from its
    * reply.
    */
-  #prove(connection: number, from: Address, nowMs: number): PlainLink | undefined {
+  #prove(connection: number, from: Address, nowMs: number): WholeMessageLink | undefined {
     const halfOpen = this.#halfOpen.get(connection);
     if (halfOpen === undefined || !isSame(halfOpen.peer.address, from)) return undefined;
     this.#halfOpen.delete(connection);
@@ -210,7 +214,7 @@ export class PlainTransport implements TransportService {
     return this.#byConnection.get(connection);
   }
 
-  #onHello({ number, body }: PlainPacket, from: Address, nowMs: number): void {
+  #onHello({ number, body }: WholeMessagePacket, from: Address, nowMs: number): void {
     const peer = { address: from, connection: number };
     const repeated = this.#replies.get(replyKey(peer));
     if (repeated !== undefined) {
@@ -222,7 +226,7 @@ export class PlainTransport implements TransportService {
     if (admission.kind === "ignore") return this.#drops.count("hello_ignored");
     if (admission.kind === "refuse") {
       this.#drops.count("hello_refused");
-      const refusal = { kind: PLAIN_KIND.refusal, receiver: number, number: 0, body: admission.reply };
+      const refusal = { kind: PACKET_KIND.refusal, receiver: number, number: 0, body: admission.reply };
       this.#answers.push({ to: from, datagram: greeting(refusal) });
       return;
     }
@@ -231,7 +235,7 @@ export class PlainTransport implements TransportService {
       return this.#drops.count("links_full");
     const connection = this.#newConnection();
     const reply = greeting({
-      kind: PLAIN_KIND.reply,
+      kind: PACKET_KIND.reply,
       receiver: number,
       number: connection,
       body: admission.reply,
@@ -242,7 +246,7 @@ export class PlainTransport implements TransportService {
     this.#answers.push({ to: from, datagram: reply });
   }
 
-  #onReply({ receiver, number, body }: PlainPacket, from: Address, nowMs: number): void {
+  #onReply({ receiver, number, body }: WholeMessagePacket, from: Address, nowMs: number): void {
     const attempt = this.#attempts.get(receiver);
     if (attempt === undefined) return this.#drops.count("reply_unexpected");
     this.#attempts.delete(receiver);
@@ -252,27 +256,27 @@ export class PlainTransport implements TransportService {
     this.#deps.handler.onUp(link.id, body, from, true);
   }
 
-  #onRefusal({ receiver, body }: PlainPacket): void {
+  #onRefusal({ receiver, body }: WholeMessagePacket): void {
     const attempt = this.#attempts.get(receiver);
     if (attempt === undefined) return this.#drops.count("reply_unexpected");
     this.#attempts.delete(receiver);
     this.#deps.handler.onDown(attempt.id, "refused", body);
   }
 
-  #addLink(ids: { id: LinkId; connection: number }, peer: PlainPeer, nowMs: number): PlainLink {
-    const link = new PlainLink(ids, peer, this.#context, nowMs);
+  #addLink(ids: { id: LinkId; connection: number }, peer: WholeMessagePeer, nowMs: number): WholeMessageLink {
+    const link = new WholeMessageLink(ids, peer, this.#context, nowMs);
     this.#byId.set(link.id, link);
     this.#byConnection.set(link.connection, link);
     return link;
   }
 
-  #bringDown(link: PlainLink, reason: DownReason): void {
+  #bringDown(link: WholeMessageLink, reason: DownReason): void {
     this.#forget(link);
     link.end();
     this.#deps.handler.onDown(link.id, reason, EMPTY_BYTES);
   }
 
-  #forget(link: PlainLink): void {
+  #forget(link: WholeMessageLink): void {
     this.#byId.delete(link.id);
     this.#byConnection.delete(link.connection);
     this.#replies.delete(replyKey(link.peer));
@@ -290,7 +294,7 @@ export class PlainTransport implements TransportService {
     for (const id of endings) this.#deps.handler.onDown(id, "closed", EMPTY_BYTES);
   }
 
-  #wantsFlush(link: PlainLink): void {
+  #wantsFlush(link: WholeMessageLink): void {
     if (link.isFlushWanted) return;
     link.isFlushWanted = true;
     this.#flushable.push(link);
@@ -313,14 +317,14 @@ export class PlainTransport implements TransportService {
   }
 }
 
-function greeting(packet: Pick<PlainPacket, "kind" | "receiver" | "number" | "body">): Uint8Array {
-  return encodePlain({ ...packet, floor: 0, acks: [] });
+function greeting(packet: Pick<WholeMessagePacket, "kind" | "receiver" | "number" | "body">): Uint8Array {
+  return encodePacket({ ...packet, floor: 0, acks: [] });
 }
 
 function isSame(left: Address, right: Address): boolean {
   return left.port === right.port && left.host === right.host;
 }
 
-function replyKey(peer: PlainPeer): string {
+function replyKey(peer: WholeMessagePeer): string {
   return `${peer.address.host} ${peer.address.port} ${peer.connection}`;
 }

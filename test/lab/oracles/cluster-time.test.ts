@@ -1,8 +1,8 @@
 import t from "tap";
-import { Stamps } from "../../../src/lab/oracles/stamps.ts";
+import { ClusterTimeOracle } from "../../../src/lab/oracles/cluster-time.ts";
 
 t.test("stamps may rise as fast as the fastest clock that is being steered", async (t) => {
-  const stamps = new Stamps(1.1);
+  const stamps = new ClusterTimeOracle(1.1);
   stamps.onServing(0, 0);
   stamps.onProposed(0, 5000, 100);
   t.doesNotThrow(() => stamps.onProposed(0, 6110, 1100));
@@ -11,7 +11,7 @@ t.test("stamps may rise as fast as the fastest clock that is being steered", asy
 });
 
 t.test("only the first leader may start cluster time anywhere", async (t) => {
-  const stamps = new Stamps(1);
+  const stamps = new ClusterTimeOracle(1);
   stamps.onServing(0, 0);
   stamps.onProposed(0, 5000, 100);
   stamps.onServing(1, 0);

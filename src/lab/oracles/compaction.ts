@@ -6,7 +6,7 @@ import { demand } from "./violation.ts";
 export const LAB_WINDOW: HistoryWindow = { ageMs: 15_000, revisions: 400 };
 
 /** Checks that an automatic compaction at `stampMs` of cluster time keeps the changes in the history window. */
-export function checkForgetting(model: Model, stampMs: number, revision: number): void {
+export function checkCompaction(model: Model, stampMs: number, revision: number): void {
   const now = model.metaAt(model.watermark);
   if (revision <= now.revision - LAB_WINDOW.revisions) return;
   const then = stampMs - LAB_WINDOW.ageMs;

@@ -19,14 +19,14 @@ export type ChangeOutcome<Answer> =
   | { readonly kind: "unknown" };
 
 /**
- * Requests a change, and often retries it under the same request id, also through other members, until its outcome is
- * known. It believes every `not_applied`. `ask` sends the request through the given client.
+ * Requests a change. It often retries under the same request id, also through other members, until the outcome is
+ * known. It trusts every `not_applied`. `ask` sends the request through the given client.
  */
-export async function insist<Answer>(
+export async function requestWithRetries<Answer>(
   program: Program,
   ask: (client: Client, options: ChangeOptions) => Promise<Answer>,
 ): Promise<ChangeOutcome<Answer>> {
-  const { random, workload, count } = program.deps;
+  const { random, workload, count } = program.context;
   const isImpatient = random.isLucky(workload.impatientChance);
   const repeats = isImpatient || random.isLucky(CHANCE.repeat) ? REPEATS_MAX : 0;
   let refusal: KvdError;
@@ -54,7 +54,7 @@ export async function insist<Answer>(
 }
 
 /** How long a call may take. A hasty caller aborts it, because a client checks its time-outs only now and then. */
-function patience({ deps: { random, host } }: Program, isHasty: boolean): ChangeOptions {
+function patience({ context: { random, host } }: Program, isHasty: boolean): ChangeOptions {
   if (!isHasty) return { timeoutMs: random.isLucky(CHANCE.short) ? SHORT_TIMEOUT_MS : TIMEOUT_MS };
   const caller = new AbortController();
   host.after(HASTY_TIMEOUT_MS_MAX * random.fraction() ** 3, () => caller.abort("too late"));

@@ -28,10 +28,10 @@ class Shared<Key, Value> {
 }
 
 /**
- * The store as plain maps, with keys as text. It is a value: changes are made in a copy, which takes one
- * revision at most and knows what it has touched.
+ * The store as ordinary maps, with keys as text. It is used as a value: each change is made in a copy, which takes at
+ * most one revision and records the keys that it has changed.
  */
-export class PlainStore {
+export class ReferenceStore {
   readonly #records: Shared<string, KeyRecord>;
   readonly #ends: Shared<string, Expiry>;
   readonly #leases: Shared<number, Lease>;
@@ -55,7 +55,7 @@ export class PlainStore {
   isUpgraded: boolean;
 
   /** A copy, as if its last change had been at `revision`. */
-  constructor(from?: PlainStore, revision = from?.revision ?? 0) {
+  constructor(from?: ReferenceStore, revision = from?.revision ?? 0) {
     this.#records = from === undefined ? new Shared() : from.#records.copy();
     this.#ends = from === undefined ? new Shared() : from.#ends.copy();
     this.#leases = from === undefined ? new Shared() : from.#leases.copy();
@@ -116,7 +116,7 @@ export class PlainStore {
     return { record, previous };
   }
 
-  /** Replaces a record that is there, as if it had always been so. */
+  /** Replaces an existing record, without a new revision and without recording a change. */
   correct(text: string, record: KeyRecord): void {
     this.#records.own().set(text, record);
   }

@@ -10,9 +10,8 @@ interface Challenge {
 }
 
 /**
- * Checks that a leader prepares again above a higher promise that a voter has told it of, once a quorum has
- * answered it since. Otherwise that voter is left behind for ever, with a promise to a candidate that never
- * led.
+ * Checks that a leader prepares a new ballot when a voter reports a higher promise, as soon as a quorum has confirmed
+ * that it still leads. Otherwise the voter would be left out for ever, bound to a candidate that never won.
  */
 export class HigherPromiseCheck {
   readonly #voters: () => readonly NodeId[];
@@ -33,7 +32,7 @@ export class HigherPromiseCheck {
     return [this.#lastRound, ballot, sinceRound, [...answeredBy].sort((left, right) => left - right)];
   }
 
-  /** Returns false when this step should have been the leader's last at its ballot, and was not. */
+  /** Returns false if the leader should have given up its ballot in this step, but kept it. */
   onStep(step: { readonly input: Input; readonly effects: Effects; readonly view: ReplicaView }): boolean {
     const { input, effects, view } = step;
     if (view.role !== "leader" || view.ballot !== this.#challenge?.ballot) this.#challenge = undefined;
