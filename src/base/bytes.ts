@@ -41,6 +41,14 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
+/** A view is kept as it is while its buffer is at most twice its length, plus this much. */
+const WASTE_BYTES_MAX = 1024;
+
+/** Copies a small view of a large buffer, so that keeping it for long does not keep the buffer alive. */
+export function ownedBytes(bytes: Uint8Array): Uint8Array {
+  return bytes.buffer.byteLength > 2 * bytes.length + WASTE_BYTES_MAX ? copyBytes(bytes) : bytes;
+}
+
 export function toHex(bytes: Uint8Array): string {
   let text = "";
   for (const byte of bytes) text += byte.toString(16).padStart(2, "0");

@@ -1,6 +1,5 @@
-import { environmentVariable } from "../io/environment.ts";
 import { readKeyFile, readKeyFileAgain } from "../io/key-file.ts";
-import { openSystem } from "../io/open-system.ts";
+import { environmentVariable, openSystem } from "../io/open-system.ts";
 import { keysOf, parseToken, type Token } from "../io/principal-token.ts";
 import { Endpoint } from "../transport/endpoint.ts";
 import type { Credentials } from "../transport/handshake/keyring.ts";

@@ -1,6 +1,6 @@
 import type { PrincipalsFile } from "../node/access/known-principals.ts";
 import type { Log } from "../node/log.ts";
-import { readPrincipals, writePrincipals } from "../storage/directory/principals-file.ts";
+import { readPrincipals, writePrincipals } from "../storage/directory/text-files.ts";
 import { formatPrincipals, parsePrincipals } from "./principals-text.ts";
 
 /** The copy of the principals in a data directory. Errors are logged, and never fatal. */

@@ -1,9 +1,12 @@
 import { createHash, createHmac, hash } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { shortCrc32 } from "../base/crc32.ts";
 import type { Aead, Cipher, Crypto, KeyPair } from "../base/seams.ts";
 import { NodeAead, SodiumChaCha } from "./ciphers.ts";
-import { SHORT_BYTES_MAX, shortCrc32 } from "./short-crc.ts";
 import { publicKeyOf, sharedSecret } from "./x25519.ts";
+
+/** Up to this length V8 keeps an array inside its heap, and a native call would first move it out. */
+const SHORT_BYTES_MAX = 64;
 
 /** Checksums, hashes and ciphers from native code. */
 export class SystemCrypto implements Crypto {

@@ -1,6 +1,11 @@
 import { assert } from "../base/assert.ts";
+import type { Failure } from "../base/errors.ts";
 import type { Ballot } from "../base/ids.ts";
+import { keyAccess } from "./access/key-access.ts";
+import { badRequest, invalidKeyReason, invalidValueReason } from "./arguments/invalid-reasons.ts";
+import type { Fence } from "./arguments/operation-parts.ts";
 import type { FastPut } from "./history/fast-puts.ts";
+import type { KeyInterval } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
 import type { Declaration } from "./operations/operation.ts";
 
@@ -15,22 +20,6 @@ export type Result = AnswerIn<(typeof OPERATIONS)[number]>;
 
 /** The operation of one kind. */
 export type OperationOf<Kind extends Operation["kind"]> = Extract<Operation, { readonly kind: Kind }>;
-
-const BY_KIND = new Map<string, Declaration<Operation, Result>>(OPERATIONS.map((one) => [one.kind, one]));
-
-export const OPERATION_KINDS = OPERATIONS.map(({ kind }) => kind as Operation["kind"]);
-
-/** The operation's declaration in operations/. */
-export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Operation, Result> {
-  const declared = BY_KIND.get(kind);
-  assert(declared !== undefined, "every operation is declared");
-  return declared;
-}
-
-/** Most operations are puts without options, so these have fast paths through codecs and checks. */
-export function isFastPut({ condition, lifetime, owner, fence }: OperationOf<"put">): boolean {
-  return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
-}
 
 /** The length of a client's id. */
 export const CLIENT_BYTES = 16;
@@ -79,4 +68,72 @@ export interface FastBatch extends Pick<Batch, "stampMs" | "stampBallot" | "bind
   /** Of `bytes`. */
   readonly view: DataView;
   readonly puts: readonly FastCommand[];
+}
+
+const BY_KIND = new Map<string, Declaration<Operation, Result>>(OPERATIONS.map((one) => [one.kind, one]));
+
+export const OPERATION_KINDS = OPERATIONS.map(({ kind }) => kind as Operation["kind"]);
+
+/** The operation's declaration in operations/. */
+export function declarationOf({ kind }: Pick<Operation, "kind">): Declaration<Operation, Result> {
+  const declared = BY_KIND.get(kind);
+  assert(declared !== undefined, "every operation is declared");
+  return declared;
+}
+
+/** Most operations are puts without options, so these have fast paths through codecs and checks. */
+export function isFastPut({ condition, lifetime, owner, fence }: OperationOf<"put">): boolean {
+  return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
+}
+
+/** Why an operation is refused whatever the store holds; the same answer at admission and at apply. */
+export function invalidReason(operation: Operation): Failure | undefined {
+  if (operation.kind === "put" && isFastPut(operation))
+    return invalidKeyReason(operation.key) ?? invalidValueReason(operation.value);
+  const fence = fenceOf(operation);
+  return (fence && invalidFenceReason(fence)) ?? declarationOf(operation).invalidReason(operation);
+}
+
+/** Why a request's numbers are invalid; undefined when they are valid. */
+export function invalidIdentityReason(identity: RequestIdentity): Failure | undefined {
+  if (identity.acknowledged < identity.sequence) return undefined;
+  const { sequence, acknowledged } = identity;
+  return badRequest(
+    `request ${sequence} acknowledges all requests up to ${acknowledged}, which includes itself`,
+  );
+}
+
+/** The lock that an operation depends on, if any. */
+export function fenceOf(operation: Operation): Fence | undefined {
+  return "fence" in operation ? operation.fence : undefined;
+}
+
+/** Why a fence is refused whatever the store holds. */
+function invalidFenceReason({ key, token }: Fence): Failure | undefined {
+  if (!Number.isSafeInteger(token) || token < 1)
+    return badRequest(`${token} is not a fencing token: tokens are positive integers`);
+  return invalidKeyReason(key);
+}
+
+/** The keys on which an operation depends, its fence included; empty for one that names no keys. */
+export function keysOfOperation(operation: Operation): readonly KeyInterval[] {
+  const access = declarationOf(operation).access(operation);
+  const keys = typeof access === "string" ? [] : access;
+  const fence = fenceOf(operation);
+  return fence === undefined ? keys : [...keys, keyAccess("read", fence.key)];
+}
+
+/** Keys that the operation changes at most: a batch takes no more of them than fit into its slot. */
+export function changedKeysMax(operation: Operation): number {
+  return declarationOf(operation).changedKeysMax(operation);
+}
+
+/** Whether there may be more leases, or more keys that expire, after it. */
+export function addsExpiries(operation: Operation): boolean {
+  return declarationOf(operation).addsExpiries(operation);
+}
+
+/** Whether the store is larger afterwards for good. */
+export function needsSpace(operation: Operation): boolean {
+  return declarationOf(operation).needsSpace(operation);
 }

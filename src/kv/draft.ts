@@ -1,18 +1,21 @@
 import { assert } from "../base/assert.ts";
-import { compareBytes } from "../base/bytes.ts";
+import { compareBytes, equalBytes } from "../base/bytes.ts";
 import type { Principals } from "./access/principals.ts";
-import { type ChangedKey, ChangedKeys } from "./changed-keys.ts";
 import type { Expiries } from "./expiries.ts";
-import type { ChangeRecord } from "./history/change-record.ts";
-import { touchNote } from "./history/change-record.ts";
+import { type ChangeRecord, touchNote } from "./history/change-record.ts";
 import { cutEvents } from "./history/event-rows.ts";
 import type { KeyInterval, KeyRecord } from "./key-record.ts";
 import { keyText } from "./key-text.ts";
-import { keyHash } from "./memtable/key-index.ts";
+import { KeyIndex, keyHash, NOWHERE, type NumberedKeys } from "./memtable/key-index.ts";
 import type { OwnedShards } from "./shards/owned-shards.ts";
 import type { MovedRow } from "./shards/page.ts";
 import { isInScope } from "./shards/shard.ts";
-import type { ChangeReader, Expiry, StateReader, StateRow, TombstoneRow } from "./state.ts";
+import type { ChangeReader, Expiry, KeyRow, StateReader, StateRow, TombstoneRow } from "./state.ts";
+
+/** A key's row of the slot. */
+interface ChangedKey extends KeyRow {
+  record: KeyRecord | undefined;
+}
 
 /** How a key stood before a change of the request. */
 interface Undo {
@@ -319,5 +322,47 @@ export class Draft {
       if (isBelow && compareBytes(changed.key, start) >= 0) within.push(changed);
     }
     return within.sort((left, right) => compareBytes(left.key, right.key));
+  }
+}
+
+/** The keys that one slot has changed. `hash` is always `keyHash(key)`. */
+class ChangedKeys implements NumberedKeys {
+  /** In order of their first change. */
+  readonly rows: ChangedKey[] = [];
+  readonly #index: KeyIndex;
+
+  constructor(expected?: number) {
+    this.#index = new KeyIndex(this, expected);
+  }
+
+  get(key: Uint8Array, hash: number): ChangedKey | undefined {
+    const number = this.#index.numberOf(key, hash);
+    return number === NOWHERE ? undefined : this.rows[number];
+  }
+
+  /** Adds the row of a key that is known to be absent. */
+  add(hash: number, row: ChangedKey): void {
+    this.rows.push(row);
+    this.#index.add(hash);
+  }
+
+  set(hash: number, row: ChangedKey): void {
+    const number = this.#index.numberOf(row.key, hash);
+    if (number === NOWHERE) this.add(hash, row);
+    else this.rows[number] = row;
+  }
+
+  /** Takes back the last `add`. */
+  removeLast(): void {
+    this.#index.removeLast();
+    this.rows.pop();
+  }
+
+  keyOf(number: number): Uint8Array {
+    return (this.rows[number] as ChangedKey).key;
+  }
+
+  hasKey(number: number, key: Uint8Array): boolean {
+    return equalBytes(this.keyOf(number), key);
   }
 }

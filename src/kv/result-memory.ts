@@ -1,10 +1,10 @@
+import { ownedBytes } from "../base/bytes.ts";
 import { ITEM_BYTES } from "../base/limits.ts";
 import type { FieldTypes, StoredType } from "./arguments/fields.ts";
 import type { StepAnswer } from "./arguments/operation-parts.ts";
 import type { Result } from "./command.ts";
 import type { KeyRecord } from "./key-record.ts";
 import { OPERATIONS } from "./operations/all.ts";
-import { ownedBytes } from "./owned-bytes.ts";
 
 /** An upper estimate of a record's size in an answer, without its value. */
 const RECORD_BYTES = 3 * ITEM_BYTES;

@@ -1,8 +1,8 @@
 import { unreachable } from "../base/assert.ts";
+import { crc32Within } from "../base/crc32.ts";
 import type { Crypto } from "../base/seams.ts";
 import type { Principal } from "./access/principal.ts";
 import { ROLES } from "./access/principal.ts";
-import { crc32Within } from "./fast-path/crc-parts.ts";
 import type { ChangeRecord } from "./history/change-record.ts";
 import type { FastChange } from "./history/fast-puts.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";

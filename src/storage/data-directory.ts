@@ -4,6 +4,7 @@ import { assert } from "../base/assert.ts";
 import type { GroupId } from "../base/ids.ts";
 import { GROUP_ZERO } from "../base/ids.ts";
 import type { Crypto, Fatal } from "../base/seams.ts";
+import type { GroupDeps, StorageDeps } from "./deps.ts";
 import {
   DataDirectoryError,
   diskFull,
@@ -11,13 +12,19 @@ import {
   isOutOfRoom,
   unwritable,
 } from "./directory/data-directory-error.ts";
+import {
+  checkDataDirectory,
+  FIRST_STATE,
+  isUnfinished,
+  listDirectory,
+} from "./directory/directory-contents.ts";
 import { DirectoryLock } from "./directory/directory-lock.ts";
 import { syncPath } from "./directory/files.ts";
-import { writeSecrets } from "./directory/secrets-file.ts";
-import { checkDataDirectory, FIRST_STATE, isUnfinished, listDirectory } from "./directory-contents.ts";
+import { writeSecrets } from "./directory/text-files.ts";
 import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
 import { RECORD_TYPE } from "./format/record.ts";
 import {
+  DATA_FILE,
   FORMAT_KEY,
   IDENTITY_KEY,
   LOG_DIRECTORY,
@@ -25,11 +32,8 @@ import {
   LOG_TABLES,
   START_COUNT_KEY,
 } from "./format/schema.ts";
-import type { StorageDeps } from "./group-directory.ts";
 import { GroupDirectory, removeOtherGroups } from "./group-directory.ts";
-import { commitOrFail } from "./lmdb/guarded-commit.ts";
-import { HangGuard } from "./lmdb/hang-guard.ts";
-import { DATA_FILE } from "./lmdb/lmdb-check.ts";
+import { commitOrFail, HangGuard } from "./lmdb/hang-guard.ts";
 import { COMMIT_FAILED, commitNew, LmdbEnvironment } from "./lmdb/lmdb-environment.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
 import { JOURNAL_FILE, JournalFile } from "./log/journal-file.ts";
@@ -48,7 +52,7 @@ import { recoveredLog } from "./log/log-group.ts";
 import type { StateMark } from "./snapshot.ts";
 import { SnapshotFileError } from "./snapshots/snapshot-file.ts";
 import { emptyState, type FoundingState } from "./state/founding-state.ts";
-import { createStateDirectory, type StateDirectoryDeps } from "./state/state-directory.ts";
+import { createStateDirectory } from "./state/state-directory.ts";
 import type { Identity, Storage } from "./storage.ts";
 
 const CLUSTER_ID_BYTES = 32;
@@ -140,7 +144,7 @@ function refuseFilled(path: string): readonly string[] {
 
 async function createLog(
   directory: string,
-  { crypto, identity }: Pick<StateDirectoryDeps, "crypto" | "identity">,
+  { crypto, identity }: Pick<GroupDeps, "crypto" | "identity">,
   mark: StateMark,
 ): Promise<void> {
   const path = join(directory, LOG_DIRECTORY_UNFINISHED);

@@ -2,42 +2,24 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { assert, present } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId } from "../base/ids.ts";
-import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import type { GroupDeps } from "./deps.ts";
+import { fenceOf, liftFence } from "./directory/directory-contents.ts";
 import { syncInBackground } from "./directory/files.ts";
-import { fenceOf, liftFence } from "./directory-contents.ts";
 import { GROUPS_DIRECTORY } from "./format/schema.ts";
-import type { HangGuard } from "./lmdb/hang-guard.ts";
 import { failStop } from "./lmdb/lmdb-environment.ts";
 import { LmdbSnapshots } from "./lmdb-snapshots.ts";
-import type { OpenedLog } from "./log/log-directory.ts";
 import { type FoundSnapshots, openSnapshots } from "./snapshots/snapshot-directory.ts";
 import { AbsentState } from "./state/absent-state.ts";
 import type { GroupState } from "./state/group-state.ts";
-import type { OpenStateThread } from "./state/lazy-thread.ts";
-import { removeUnusableState, StateDirectory, type StateDirectoryDeps } from "./state/state-directory.ts";
-import { type OnStateLost, openUsableState, type StateSource } from "./state/usable-state.ts";
+import { removeUnusableState, StateDirectory } from "./state/state-directory.ts";
+import { openUsableState, type StateSource } from "./state/usable-state.ts";
 import type { StateStorage } from "./storage.ts";
 
-export interface StorageDeps {
-  readonly crypto: Crypto;
-  readonly timers: Timers;
-  readonly fatal: Fatal;
-  /** Absent: all rows of the state are written from this thread. */
-  readonly openStateThread?: OpenStateThread;
-  /** Absent: no pages of the state are prefetched. */
-  readonly watchDiskReads?: () => () => boolean;
-  readonly onStateLost?: OnStateLost;
-}
-
-export interface GroupDirectoryDeps extends StorageDeps {
+/** The parts of an open data directory that all of its groups share. */
+export interface SharedParts extends Omit<GroupDeps, "dataDirectory" | "identity"> {
   /** The data directory. */
   readonly root: string;
-  readonly log: OpenedLog;
-  /** Watches the commits of snapshots, and of states that are built from them. */
-  readonly guard: HangGuard;
 }
-
-type PlacedDeps = GroupDirectoryDeps & StateDirectoryDeps;
 
 interface FoundFiles extends Pick<StateSource, "stateNumber" | "genesis"> {
   /** Undefined when the state is lost or must not be used, so that another member has to provide one. */
@@ -55,30 +37,26 @@ export function groupPath(root: string, group: GroupId): string {
 /** The state and the snapshots of one group. Each group has its own, so that a snapshot replaces only that state. */
 export class GroupDirectory {
   readonly snapshots: LmdbSnapshots;
-  readonly #deps: PlacedDeps;
+  readonly #deps: GroupDeps;
   readonly #absent: AbsentState;
   readonly #firstNumber: number;
   #state: StateDirectory | undefined;
   /** Resolves when the previous state is deleted. */
   #removal: Promise<void> = Promise.resolve();
 
-  private constructor(deps: PlacedDeps, found: FoundFiles) {
+  private constructor(deps: GroupDeps, found: FoundFiles) {
     this.#deps = deps;
     this.#state = found.state;
     this.#firstNumber = found.state?.number ?? found.stateNumber;
     this.#absent = new AbsentState(found.genesis, found.fence);
     const state = (): GroupState => present(this.#state, "I18: a snapshot needs an existing state").state;
-    const { clusterId } = deps.log.identity;
-    this.snapshots = new LmdbSnapshots(
-      { ...deps, clusterId, stateNumber: this.#firstNumber, state },
-      found.snapshots,
-    );
+    this.snapshots = new LmdbSnapshots(deps, found.snapshots, this.#firstNumber, state);
   }
 
   /** Opens the files, and rebuilds the state if it has to and can. */
   static async open(
     group: GroupId,
-    shared: GroupDirectoryDeps,
+    shared: SharedParts,
     { log, stateNumber }: Pick<StateSource, "log" | "stateNumber">,
   ): Promise<GroupDirectory> {
     const path = await makeGroupPath(shared.root, group);

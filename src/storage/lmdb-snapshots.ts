@@ -1,34 +1,26 @@
 import { assert, present } from "../base/assert.ts";
 import { equalBytes } from "../base/bytes.ts";
-import type { Timers } from "../base/seams.ts";
+import type { GroupDeps } from "./deps.ts";
 import { chunkKey, type SealedChunk } from "./format/snapshot-chunks.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
 import { failStop } from "./lmdb/lmdb-environment.ts";
-import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./received-snapshot.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "./snapshot.ts";
+import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./snapshots/received-snapshot.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
 import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
 import type { GroupState } from "./state/group-state.ts";
-import { type NewStateDeps, NewStateDirectory } from "./state/new-state-directory.ts";
-
-export interface LmdbSnapshotsDeps extends NewStateDeps {
-  readonly dataDirectory: string;
-  readonly timers: Timers;
-  readonly clusterId: Uint8Array;
-  /** N of the `state-N` in use. */
-  readonly stateNumber: number;
-  readonly state: () => GroupState;
-}
+import { NewStateDirectory } from "./state/new-state-directory.ts";
 
 interface Whole {
   readonly directory: SnapshotDirectory;
   readonly manifest: SnapshotManifest;
 }
 
-/** The snapshots of group 0 in the environments `snapshot-N`. */
+/** The snapshots of one group, in the environments `snapshot-N`. */
 export class LmdbSnapshots implements SnapshotStorage {
   writtenBytes = 0;
-  readonly #deps: LmdbSnapshotsDeps;
+  readonly #deps: GroupDeps;
+  readonly #state: () => GroupState;
   #whole: Whole | undefined;
   #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
   #received: ReceivedSnapshot | undefined;
@@ -39,10 +31,12 @@ export class LmdbSnapshots implements SnapshotStorage {
   readonly #directories = new Set<SnapshotDirectory>();
   readonly #removals = new Set<Promise<void>>();
 
-  constructor(deps: LmdbSnapshotsDeps, found: FoundSnapshots) {
+  /** `stateNumber` is N of the `state-N` in use. */
+  constructor(deps: GroupDeps, found: FoundSnapshots, stateNumber: number, state: () => GroupState) {
+    this.#state = state;
     this.#deps = deps;
     this.#lastNumber = found.lastNumber;
-    this.#lastState = deps.stateNumber;
+    this.#lastState = stateNumber;
     const manifest = found.latest?.manifest("whole");
     if (found.latest !== undefined && manifest !== undefined)
       this.#whole = { directory: found.latest, manifest };
@@ -65,8 +59,8 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   write(done: (manifest: SnapshotManifest) => void): void {
     assert(this.#writing === undefined, "one snapshot at a time");
-    const { crypto, timers, clusterId } = this.#deps;
-    const state = this.#deps.state();
+    const { crypto, timers, log } = this.#deps;
+    const state = this.#state();
     const directory = this.#create();
     this.writtenBytes = 0;
     const write = (chunks: readonly SealedChunk[], written: () => void): void =>
@@ -77,7 +71,7 @@ export class LmdbSnapshots implements SnapshotStorage {
     const writer = new SnapshotWriter({
       crypto,
       timers,
-      clusterId,
+      clusterId: log.identity.clusterId,
       state,
       sink: { write },
       onEnd: (manifest) =>
@@ -102,7 +96,7 @@ export class LmdbSnapshots implements SnapshotStorage {
   }
 
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined {
-    return manifestOf(this.#deps.crypto, this.#deps.clusterId, encoded);
+    return manifestOf(this.#deps.crypto, this.#deps.log.identity.clusterId, encoded);
   }
 
   get receiving(): SnapshotReceiver | undefined {
@@ -194,7 +188,7 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   #beginState(): UnusedState {
     this.#lastState++;
-    const made = new NewStateDirectory(this.#deps.dataDirectory, this.#lastState, this.#deps);
+    const made = new NewStateDirectory(this.#lastState, this.#deps);
     this.#newState = made;
     return {
       number: made.number,

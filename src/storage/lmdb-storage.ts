@@ -3,14 +3,14 @@ import { GROUP_ZERO, type GroupId, type NodeId } from "../base/ids.ts";
 import type { Timer } from "../base/seams.ts";
 import type { LogReader, RecoveredLog } from "../paxos/log/log-reader.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
+import { FIRST_STATE } from "./directory/directory-contents.ts";
 import type { DirectoryLock } from "./directory/directory-lock.ts";
 import { removeInBackground } from "./directory/files.ts";
-import { FIRST_STATE } from "./directory-contents.ts";
 import { encodePeer } from "./format/identity-record.ts";
 import type { RowOperation } from "./format/record.ts";
 import { RECORD_TYPE } from "./format/record.ts";
 import { peerKey } from "./format/schema.ts";
-import type { GroupDirectoryDeps } from "./group-directory.ts";
+import type { SharedParts } from "./group-directory.ts";
 import { GroupDirectory, groupPath, makeGroupPath } from "./group-directory.ts";
 import { HangGuard } from "./lmdb/hang-guard.ts";
 import { failStop } from "./lmdb/lmdb-environment.ts";
@@ -22,7 +22,7 @@ import {
   newLogOperations,
   pointerOperation,
 } from "./log/log-directory.ts";
-import { LogGroup, type LogGroupDeps } from "./log/log-group.ts";
+import { LogGroup, type LogGroupParts } from "./log/log-group.ts";
 import { recoverGroup } from "./log/log-recovery.ts";
 import type { SnapshotStorage } from "./snapshot.ts";
 import { emptyState } from "./state/founding-state.ts";
@@ -36,7 +36,7 @@ import type { Identity, LogWrite, PeerRecord, StateStorage, Storage } from "./st
 const QUIET_MS = 100;
 
 /** The parts of an opened data directory. The storage owns them from then on. */
-export interface LmdbStorageParts extends GroupDirectoryDeps {
+export interface LmdbStorageParts extends SharedParts {
   readonly lock: DirectoryLock;
   readonly directories: Map<GroupId, GroupDirectory>;
   readonly identity: Identity;
@@ -53,7 +53,7 @@ export class LmdbStorage implements Storage {
   #regrouped: Promise<void> = Promise.resolve();
   readonly #peers: Map<NodeId, PeerRecord>;
   readonly #groups = new Map<GroupId, LogGroup>();
-  readonly #groupDeps: LogGroupDeps;
+  readonly #groupParts: LogGroupParts;
   readonly #guard: HangGuard;
   /** Runs only while there are rows to remove. */
   #sweeping: Timer | undefined;
@@ -71,11 +71,11 @@ export class LmdbStorage implements Storage {
     this.#parts = parts;
 
     this.#peers = log.peers;
-    this.#groupDeps = { log: this.#log.rows, crypto, fatal };
+    this.#groupParts = { log: this.#log.rows, crypto, fatal };
     this.#guard = new HangGuard(parts.timers, fatal, "log");
 
     for (const [group, found] of log.groups) {
-      this.#groups.set(group, new LogGroup(this.#groupDeps, group, found));
+      this.#groups.set(group, new LogGroup(this.#groupParts, group, found));
     }
     this.#watchGarbage();
   }
@@ -141,7 +141,7 @@ export class LmdbStorage implements Storage {
     else
       Promise.all([this.#log.checkpoint(operations), ...installs]).then(
         ([, ...replacements]) => finish(replacements),
-        (error: unknown) => failStop("log", this.#groupDeps.fatal, error),
+        (error: unknown) => failStop("log", this.#groupParts.fatal, error),
       );
   }
 
@@ -157,7 +157,7 @@ export class LmdbStorage implements Storage {
     try {
       return this.#log.bytes();
     } catch (error) {
-      return this.#groupDeps.fatal("log: its size cannot be read", error);
+      return this.#groupParts.fatal("log: its size cannot be read", error);
     }
   }
 
@@ -201,7 +201,7 @@ export class LmdbStorage implements Storage {
 
   #planPeer(peer: PeerRecord): RowOperation {
     this.#peers.set(peer.node, peer);
-    const { crypto } = this.#groupDeps;
+    const { crypto } = this.#groupParts;
     return metaOperation(crypto, RECORD_TYPE.peer, peerKey(peer.node), encodePeer(peer));
   }
 
@@ -222,7 +222,7 @@ export class LmdbStorage implements Storage {
       founding,
     );
     await this.#log.checkpoint(newLogOperations(crypto, group, founding.mark));
-    const added = new LogGroup(this.#groupDeps, group, recoverGroup(this.#log.rows, crypto, group));
+    const added = new LogGroup(this.#groupParts, group, recoverGroup(this.#log.rows, crypto, group));
     directories.set(
       group,
       await GroupDirectory.open(group, this.#parts, { log: added.recovered, stateNumber: FIRST_STATE }),

@@ -7,7 +7,7 @@ import type { Client } from "../../src/client/client.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
-import { markFenced } from "../../src/storage/directory-contents.ts";
+import { markFenced } from "../../src/storage/directory/directory-contents.ts";
 import { until } from "../until.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";

@@ -16,7 +16,7 @@ import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
 import { textBytes } from "../../src/kv/key-text.ts";
 import { ALL_HOME } from "../../src/kv/shards/map.ts";
-import { markFenced } from "../../src/storage/directory-contents.ts";
+import { markFenced } from "../../src/storage/directory/directory-contents.ts";
 import { decodeManifest } from "../../src/storage/format/snapshot-manifest.ts";
 import { groupPath } from "../../src/storage/group-directory.ts";
 import { runAt } from "../cli/run-at.ts";

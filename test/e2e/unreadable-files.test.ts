@@ -5,7 +5,7 @@ import t from "tap";
 import { present } from "../../src/base/assert.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
-import { unfinished } from "../../src/storage/directory/replaced-file.ts";
+import { unfinished } from "../../src/storage/directory/text-files.ts";
 import { SECRETS_FILE } from "../../src/storage/format/schema.ts";
 import { withDirectory } from "./with-cluster.ts";
 

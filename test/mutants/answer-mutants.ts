@@ -1,7 +1,7 @@
 import { slot } from "../../src/base/ids.ts";
 import * as call from "../../src/client/calls/call.ts";
 import { Round } from "../../src/client/calls/quorum-reads.ts";
-import * as bindings from "../../src/kv/bindings.ts";
+import * as bindings from "../../src/kv/exactly-once/bindings.ts";
 import { PastRecord } from "../../src/kv/history/past-record.ts";
 import { Replies } from "../../src/node/replies.ts";
 import { Reads } from "../../src/node/requests/reads/reads.ts";

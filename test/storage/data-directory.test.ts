@@ -18,7 +18,7 @@ import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { FieldReader, FieldWriter } from "../../src/base/layout.ts";
 import { withLearner } from "../../src/paxos/membership/membership-step.ts";
 import { initDataDirectory, openDataDirectory } from "../../src/storage/data-directory.ts";
-import { liftFence, markFenced, markRetired } from "../../src/storage/directory-contents.ts";
+import { liftFence, markFenced, markRetired } from "../../src/storage/directory/directory-contents.ts";
 import { makeRecord, openRecord, RECORD_TYPE } from "../../src/storage/format/record.ts";
 import { FORMAT_KEY, FORMAT_VERSION, LOG_TABLES } from "../../src/storage/format/schema.ts";
 import { commitNew, LmdbEnvironment, STORAGE_OPTIONS } from "../../src/storage/lmdb/lmdb-environment.ts";

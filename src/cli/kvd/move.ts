@@ -3,7 +3,7 @@ import { formatEndpoint } from "../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../io/system-crypto.ts";
 import { isSamePlace, type MovedMember } from "../../node/members/roster.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
-import { readMovedMembers, writeMovedMembers } from "../../storage/directory/moved-file.ts";
+import { readMovedMembers, writeMovedMembers } from "../../storage/directory/text-files.ts";
 import { readLogOffline } from "../../storage/offline/offline-log.ts";
 import type { Command, Run } from "../shared/program/command.ts";
 import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";

@@ -4,7 +4,7 @@ import { DEADLINE_AHEAD_MS_MAX } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
 import { narrowed, type Rights } from "../../kv/access/rights.ts";
 import type { Operation, Result } from "../../kv/command.ts";
-import { invalidReason } from "../../kv/invalid-reason.ts";
+import { invalidReason } from "../../kv/command.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
 import { objectOf } from "../arguments/misuse.ts";

@@ -2,7 +2,7 @@ import type { GroupId } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
 import type { Operation } from "../../kv/command.ts";
-import { keysOfOperation } from "../../kv/operation-keys.ts";
+import { keysOfOperation } from "../../kv/command.ts";
 import { locateTogether } from "../../kv/shards/location.ts";
 import type { ShardMap } from "../../kv/shards/map.ts";
 import { ownerOf } from "../../kv/shards/map.ts";

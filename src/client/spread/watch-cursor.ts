@@ -2,7 +2,7 @@ import { compareBytes, EMPTY_BYTES, equalBytes, fromHex, toHex } from "../../bas
 import type { KvdError } from "../../base/errors.ts";
 import { PREFIX_BYTES_MAX } from "../../base/limits.ts";
 import { isWithin } from "../../kv/access/key-access.ts";
-import { invalidRangeReason } from "../../kv/arguments/invalid-key-reason.ts";
+import { invalidRangeReason } from "../../kv/arguments/invalid-reasons.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
 import type { ShardSet } from "../../kv/shards/shard.ts";
 import { ALL_SHARDS, SHARD_COUNT, shardBit, shardsIn } from "../../kv/shards/shard.ts";

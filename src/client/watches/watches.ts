@@ -1,6 +1,6 @@
 import { type Failure, failure, KvdError } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
-import { invalidKeyReason, invalidRangeReason } from "../../kv/arguments/invalid-key-reason.ts";
+import { invalidKeyReason, invalidRangeReason } from "../../kv/arguments/invalid-reasons.ts";
 import type { KeyInterval } from "../../kv/key-record.ts";
 import { consistencyOf } from "../arguments/freshness.ts";
 import { bytesOf, intervalOf, keyAfter } from "../arguments/key-bytes.ts";

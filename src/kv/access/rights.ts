@@ -1,6 +1,5 @@
 import { prefixEnd } from "../../base/bytes.ts";
-import { declarationOf, type Operation } from "../command.ts";
-import { fenceOf } from "../fence.ts";
+import { declarationOf, fenceOf, type Operation } from "../command.ts";
 import { shownKey } from "../key-text.ts";
 import { isWithin, type KeyAccess, keyAccess } from "./key-access.ts";
 import type { Role } from "./principal.ts";

@@ -1,8 +1,13 @@
 import type { Failure } from "../../base/errors.ts";
 import type { Role } from "../access/principal.ts";
 import type { KeyRecord } from "../key-record.ts";
-import { invalidKeyReason, invalidValueReason } from "./invalid-key-reason.ts";
-import { invalidLeaseIdReason, invalidLifetimeReason, invalidTtlReason } from "./invalid-lifetime-reason.ts";
+import {
+  invalidKeyReason,
+  invalidLeaseIdReason,
+  invalidLifetimeReason,
+  invalidTtlReason,
+  invalidValueReason,
+} from "./invalid-reasons.ts";
 import type {
   Change,
   Compare,

@@ -4,12 +4,12 @@ import { failure, type Outcome } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
 import { RESULT_GRACE_MS } from "../../base/limits.ts";
 import { SerialMap } from "../../base/serial-map.ts";
-import type { Binding } from "../bindings.ts";
 import { CLIENT_BYTES, type RequestIdentity } from "../command.ts";
 import { Heap } from "../heap.ts";
 import { keyText } from "../key-text.ts";
 import { type CommandOutcome, repeatedOutcome, storedOutcome } from "../outcome.ts";
 import type { ExecutedRecord } from "../slot-effects.ts";
+import type { Binding } from "./bindings.ts";
 
 /** More rows than a slot adds, so that a backlog shrinks; few enough that no slot is slow. */
 const ROWS_DROPPED_PER_SLOT_MAX = 16;

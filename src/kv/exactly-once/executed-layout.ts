@@ -2,9 +2,9 @@ import { unreachable } from "../../base/assert.ts";
 import type { Conflict, ErrorCode, Failure, Outcome } from "../../base/errors.ts";
 import { FieldReader, FieldWriter } from "../../base/layout.ts";
 import { listOf } from "../../base/shape.ts";
-import { FINGERPRINT_BYTES } from "../bindings.ts";
 import { readResult, writeResult } from "../result-layout.ts";
 import type { ExecutedRecord, StoredOutcome } from "../slot-effects.ts";
+import { FINGERPRINT_BYTES } from "./bindings.ts";
 
 /** The records of the exactly-once table as they are stored, and as they travel with a shard. Readers throw LayoutError. */
 

@@ -1,8 +1,9 @@
+import { crc32Within, joinedCrc32 } from "../../base/crc32.ts";
 import type { Slot } from "../../base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { Crypto } from "../../base/seams.ts";
-import type { Binding } from "../bindings.ts";
 import type { FastBatch, FastCommand } from "../command.ts";
+import type { Binding } from "../exactly-once/bindings.ts";
 import type { ExactlyOnce } from "../exactly-once/exactly-once.ts";
 import type { Expiries } from "../expiries.ts";
 import { fastChangeBytes } from "../history/event-layout.ts";
@@ -14,7 +15,6 @@ import type { PackedChanges } from "../memtable/packed-changes.ts";
 import type { CommandOutcome } from "../outcome.ts";
 import type { OwnedShards } from "../shards/owned-shards.ts";
 import type { Row } from "../slot-effects.ts";
-import { crc32Within, joinedCrc32 } from "./crc-parts.ts";
 
 /** Up to this length a checksum in JavaScript is faster than the call of a native one. */
 const SHORT_VALUE_BYTES_MAX = 96;
@@ -77,16 +77,11 @@ export class FastPutSlot {
   /** Returns one outcome for each put. */
   run(): CommandOutcome[] {
     const { bytes, puts } = this.#batch;
-    const hashes: number[] = [];
-    for (const put of puts) {
-      hashes.push(keyHash(bytes, put.keyStart, put.keyEnd));
-      this.#restBytes += fastChangeBytes(put);
-    }
-    this.#overlay.prefetch(hashes);
+    for (const put of puts) this.#restBytes += fastChangeBytes(put);
     const outcomes: CommandOutcome[] = [];
     for (const put of puts) {
-      const index = outcomes.length;
-      outcomes.push(this.#answer(put, hashes[index] as number, this.#start.bindings[index]));
+      const hash = keyHash(bytes, put.keyStart, put.keyEnd);
+      outcomes.push(this.#answer(put, hash, this.#start.bindings[outcomes.length]));
       this.#restBytes -= fastChangeBytes(put);
     }
     return outcomes;

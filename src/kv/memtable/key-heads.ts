@@ -59,16 +59,6 @@ export class KeyHeads {
     return true;
   }
 
-  /** Loads these entries into the processor's cache. The result has no meaning. */
-  prefetch(numbers: readonly number[]): number {
-    const view = this.#view;
-    let sum = 0;
-    // An entry may span two lines.
-    for (const number of numbers)
-      sum ^= view.getUint8(number * ENTRY_BYTES) ^ view.getUint8((number + 1) * ENTRY_BYTES - 1);
-    return sum;
-  }
-
   /** Without a head, the key is deleted. */
   set(number: number, head: KeyHead | undefined): void {
     const numbers = this.#numbers;

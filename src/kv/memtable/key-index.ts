@@ -56,14 +56,6 @@ export class KeyIndex {
     return NOWHERE;
   }
 
-  /** Loads the cells of these hashes into the processor's cache. The result has no meaning. */
-  prefetch(hashes: readonly number[]): number {
-    const cells = this.#cells;
-    let sum = 0;
-    for (const hash of hashes) sum ^= cells[hash & (cells.length - 1)] as number;
-    return sum;
-  }
-
   /** Gives the next number to a key that is known to be absent. The owner must keep it under that number already. */
   add(hash: number): void {
     const count = this.#hashes.push(hash);

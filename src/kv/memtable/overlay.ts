@@ -11,8 +11,6 @@ import { type PackedKeyRow, packedEventRows } from "./packed-rows.ts";
 import type { StateSlice } from "./slice.ts";
 import { releaseBlocks } from "./spare-blocks.ts";
 
-const PREFETCHED_KEYS_MIN = 4;
-
 /** Keys with their content, ascending. */
 type Items<Content> = Iterable<readonly [Uint8Array, Content]>;
 
@@ -85,18 +83,6 @@ export class Overlay implements AppliedState {
   seal(): void {
     this.#openBytes = 0;
     this.#open = undefined;
-  }
-
-  /**
-   * Prepares for lookups of the keys with these hashes. Each misses the processor's caches twice, which takes as long as
-   * the rest of a put. In tight loops over all keys, the misses overlap.
-   */
-  prefetch(hashes: readonly number[]): void {
-    let wanted = hashes;
-    for (const changes of this.#searched) {
-      if (wanted.length < PREFETCHED_KEYS_MIN) return;
-      wanted = changes.prefetch(wanted);
-    }
   }
 
   get(key: Uint8Array, hash = keyHash(key)): KeyRecord | undefined {

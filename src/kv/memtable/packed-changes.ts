@@ -39,9 +39,6 @@ const ENTRY_BYTES = 80;
 
 const NO_BLOCK = new DataView(new ArrayBuffer(0));
 
-/** A store to this keeps the compiler from leaving out loads whose results nothing needs. */
-const UNUSED = new Int32Array(1);
-
 /**
  * Consecutive changes of keys, packed into blocks in the layout that they have on disk, and an index of each key's
  * last change. A change stays in memory for seconds. As objects, the garbage collector would copy each change twice
@@ -142,20 +139,6 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return number !== NOWHERE && this.#heads.hasKeyWithin(number, source, keyStart, keyEnd)
       ? number
       : NOWHERE;
-  }
-
-  /** See `Overlay.prefetch`. Returns the hashes of the keys that are probably not here. */
-  prefetch(hashes: readonly number[]): number[] {
-    UNUSED[0] = this.#index.prefetch(hashes);
-    const numbers: number[] = [];
-    const others: number[] = [];
-    for (const hash of hashes) {
-      const number = this.#index.guess(hash);
-      if (number === NOWHERE) others.push(hash);
-      else numbers.push(number);
-    }
-    UNUSED[0] = this.#heads.prefetch(numbers);
-    return others;
   }
 
   /** Undefined for a deleted key. */

@@ -1,7 +1,7 @@
 import type { Failure } from "../../base/errors.ts";
 import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../base/limits.ts";
 import { count, field } from "../arguments/fields.ts";
-import { badRequest } from "../arguments/invalid-key-reason.ts";
+import { badRequest } from "../arguments/invalid-reasons.ts";
 import { operation } from "./operation.ts";
 
 /** Changes a setting of the cluster from the next slot on. No key changes, so it takes no revision. */

@@ -1,7 +1,7 @@
 import { conditionFailed, type Failure, failure } from "../../base/errors.ts";
 import { RANGE_READ_BYTES_MAX, SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { count, fence, field, flag } from "../arguments/fields.ts";
-import { badRequest, invalidRangeReason } from "../arguments/invalid-key-reason.ts";
+import { badRequest, invalidRangeReason } from "../arguments/invalid-reasons.ts";
 import type { Extent } from "../arguments/operation-parts.ts";
 import { operation } from "./operation.ts";
 import { type RangeKeys, rangeKeys } from "./range-keys.ts";

@@ -1,9 +1,8 @@
-import { declarationOf, type Operation } from "../command.ts";
+import { type Failure, failure } from "../../base/errors.ts";
+import type { Fence } from "../arguments/operation-parts.ts";
+import { declarationOf, fenceOf, invalidReason, type Operation } from "../command.ts";
 import type { Draft } from "../draft.ts";
-import { fenceOf } from "../fence.ts";
-import { invalidReason } from "../invalid-reason.ts";
 import type { CommandOutcome } from "../outcome.ts";
-import { fenceFailure } from "./fence.ts";
 
 /** Executes one operation on the draft. A failure changes nothing. */
 export function execute(operation: Operation, draft: Draft): CommandOutcome {
@@ -14,4 +13,11 @@ export function execute(operation: Operation, draft: Draft): CommandOutcome {
   const fenced = fence && fenceFailure(fence, draft);
   if (fenced !== undefined) return { kind: "failure", failure: fenced };
   return declarationOf(operation).apply(operation, draft);
+}
+
+/** Fails unless the lock's key is still the one that was created at the token. */
+function fenceFailure({ key, token }: Fence, draft: Draft): Failure | undefined {
+  if (draft.get(key)?.createRevision === token) return undefined;
+  const message = `the lock with token ${token} is not held any more; nothing was changed`;
+  return failure("fenced", "not_applied", message);
 }

@@ -1,15 +1,16 @@
 import { unreachable } from "../../base/assert.ts";
 import type { Failure } from "../../base/errors.ts";
 import { ITEM_BYTES, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../base/limits.ts";
-import { invalidChangeReason } from "../arguments/invalid-change-reason.ts";
 import {
   badRequest,
+  invalidChangeReason,
   invalidKeyReason,
+  invalidLifetimeReason,
+  invalidNewTtlReason,
   invalidRangeReason,
   invalidValueReason,
   tooLarge,
-} from "../arguments/invalid-key-reason.ts";
-import { invalidLifetimeReason, invalidNewTtlReason } from "../arguments/invalid-lifetime-reason.ts";
+} from "../arguments/invalid-reasons.ts";
 import type { Compare, Txn, TxnStep } from "../arguments/operation-parts.ts";
 import type { KeyInterval } from "../key-record.ts";
 import { keyText } from "../key-text.ts";

@@ -5,7 +5,7 @@ import { VALUE_BYTES_MAX } from "../../base/limits.ts";
 import { keyAccess } from "../access/key-access.ts";
 import { decimalText, parseDecimal, within64Bits } from "../arguments/decimal.ts";
 import { fence, field, flag, key, previous } from "../arguments/fields.ts";
-import { invalidChangeReason } from "../arguments/invalid-change-reason.ts";
+import { invalidChangeReason } from "../arguments/invalid-reasons.ts";
 import { mergeJson } from "../arguments/json-merge.ts";
 import { parseJson, printJson } from "../arguments/json-text.ts";
 import type { Change } from "../arguments/operation-parts.ts";

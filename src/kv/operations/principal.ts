@@ -1,9 +1,9 @@
+import { ownedBytes } from "../../base/bytes.ts";
 import { type Failure, failure } from "../../base/errors.ts";
 import { KEY_BYTES_MAX, ROTATION_GRACE_MS_MAX, VERIFIER_BYTES } from "../../base/limits.ts";
 import { type Field, field } from "../arguments/fields.ts";
-import { badRequest, tooLarge } from "../arguments/invalid-key-reason.ts";
+import { badRequest, tooLarge } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
-import { ownedBytes } from "../owned-bytes.ts";
 import { operation } from "./operation.ts";
 
 // These operations manage principals. They change no key, so they take no revision.

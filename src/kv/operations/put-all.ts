@@ -5,10 +5,10 @@ import { count, fence, field, owner } from "../arguments/fields.ts";
 import {
   badRequest,
   invalidKeyReason,
+  invalidLifetimeReason,
   invalidValueReason,
   tooLarge,
-} from "../arguments/invalid-key-reason.ts";
-import { invalidLifetimeReason } from "../arguments/invalid-lifetime-reason.ts";
+} from "../arguments/invalid-reasons.ts";
 import type { Entry } from "../arguments/operation-parts.ts";
 import { keyText } from "../key-text.ts";
 import { expiryOf, lifetimeFailure } from "./lifetime.ts";

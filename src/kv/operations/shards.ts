@@ -4,7 +4,7 @@ import { failure } from "../../base/errors.ts";
 import { SLOT_KEYS_MAX } from "../../base/limits.ts";
 import { decodeShape, encodeShape } from "../../base/shape.ts";
 import { count, field } from "../arguments/fields.ts";
-import { badRequest, invalidRangeReason } from "../arguments/invalid-key-reason.ts";
+import { badRequest, invalidRangeReason } from "../arguments/invalid-reasons.ts";
 import type { Draft } from "../draft.ts";
 import { keyText, shownKey } from "../key-text.ts";
 import { changedMap, MAP_CHANGES, MAP_REPAIRS } from "../shards/map-change.ts";

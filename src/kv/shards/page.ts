@@ -1,5 +1,5 @@
 import { BOOLEAN, BYTES, checked, listOf, optional, struct, WHOLE } from "../../base/shape.ts";
-import { invalidKeyReason, invalidValueReason } from "../arguments/invalid-key-reason.ts";
+import { invalidKeyReason, invalidValueReason } from "../arguments/invalid-reasons.ts";
 import type { KeyRecord } from "../key-record.ts";
 
 /** Keys in one page. A page is applied in one slot, so this bounds the pause that a move causes. */

@@ -4,7 +4,7 @@ import type { Address } from "../../base/seams.ts";
 import type { LinksDeps } from "../../client/calls/links.ts";
 import { Writer } from "../../client/calls/writer.ts";
 import type { Operation } from "../../kv/command.ts";
-import { invalidReason } from "../../kv/invalid-reason.ts";
+import { invalidReason } from "../../kv/command.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { NodeStatus } from "../../wire/status-messages.ts";

@@ -4,6 +4,7 @@ import { type Failure, failure } from "../../base/errors.ts";
 import { MEMBERS_MAX } from "../../base/limits.ts";
 import type { Address } from "../../base/seams.ts";
 import type { Member, Membership } from "../../paxos/membership/membership.ts";
+import { invalidNameReason } from "../../paxos/membership/membership.ts";
 import {
   hasFreeNodeId,
   withAddress,
@@ -11,7 +12,6 @@ import {
   without,
   withVote,
 } from "../../paxos/membership/membership-step.ts";
-import { invalidNameReason } from "../../paxos/membership/node-name.ts";
 import type { MemberStep } from "../../wire/member-messages.ts";
 import { isSamePlace } from "./roster.ts";
 

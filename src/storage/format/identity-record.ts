@@ -2,8 +2,7 @@ import type { GroupId } from "../../base/ids.ts";
 import { FieldReader, FieldWriter } from "../../base/layout.ts";
 import type { Witness } from "../../wire/members/hello-messages.ts";
 import type { Identity, PeerRecord } from "../storage.ts";
-import { readMembership, writeMembership } from "./membership-record.ts";
-import { readNode } from "./node-field.ts";
+import { readMembership, readNode, writeMembership } from "./membership-record.ts";
 
 /** The part of an identity that `init` writes. The start count has a record of its own. */
 export type FoundingIdentity = Omit<Identity, "startCount">;

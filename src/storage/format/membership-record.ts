@@ -1,5 +1,4 @@
-import type { GroupId } from "../../base/ids.ts";
-import { slot } from "../../base/ids.ts";
+import { type GroupId, isNodeId, type NodeId, slot } from "../../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type {
@@ -8,9 +7,7 @@ import type {
   MemberRole,
   Membership,
 } from "../../paxos/membership/membership.ts";
-import { readNode } from "./node-field.ts";
-import type { RowOperation } from "./record.ts";
-import { makeRecord, RECORD_TYPE } from "./record.ts";
+import { makeRecord, RECORD_TYPE, type RowOperation } from "./record.ts";
 import { membershipKey } from "./schema.ts";
 
 /** The order is part of the data format. */
@@ -69,4 +66,11 @@ function readMember(reader: FieldReader): Member {
   if (role === undefined) throw new LayoutError("a member's role is not known");
   const member = { id, name, address, role, incarnation: reader.bytes().slice() };
   return kind < WITH_KEY ? member : { ...member, key: reader.bytes().slice() };
+}
+
+/** Throws LayoutError. */
+export function readNode(reader: FieldReader): NodeId {
+  const node = reader.u32();
+  if (!isNodeId(node)) throw new LayoutError(`${node} is not a node id`);
+  return node;
 }

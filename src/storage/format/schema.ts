@@ -58,6 +58,9 @@ const CHUNK_BYTES = 2;
 export const ENTRY_KEY_BYTES = GROUP_BYTES + SLOT_BYTES + CHUNK_BYTES;
 const SLOT_KEY_BYTES = GROUP_BYTES + SLOT_BYTES;
 
+/** LMDB's file in the directory of a log, a state or a snapshot. */
+export const DATA_FILE = "data.mdb";
+
 /** The directory of state number N. The log's pointer names the state in use. */
 export function stateDirectoryName(number: number): string {
   return `state-${number}`;

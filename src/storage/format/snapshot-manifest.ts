@@ -2,7 +2,7 @@ import { equalBytes } from "../../base/bytes.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
-import { readStateMark, writeStateMark } from "./state-rows.ts";
+import { readStateMark, writeStateMark } from "./state-mark.ts";
 
 const HASH_BYTES = 32;
 const CHUNKS_MAX = 2 ** 32;

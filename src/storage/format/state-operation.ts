@@ -4,9 +4,6 @@ import type { Crypto } from "../../base/seams.ts";
 import { encodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { encodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
-import { encodeExpiry, encodeLease } from "./expiry-rows.ts";
-import { encodeKeyRecord } from "./key-rows.ts";
-import { encodePrincipal } from "./principal-rows.ts";
 import type { RowOperation } from "./record.ts";
 import {
   addChecksum,
@@ -16,8 +13,14 @@ import {
   type RecordType,
   unsealedRecord,
 } from "./record.ts";
+import {
+  encodeExpiry,
+  encodeKeyRecord,
+  encodeLease,
+  encodePrincipal,
+  encodeTombstone,
+} from "./row-bodies.ts";
 import { eventKey, leaseKey, principalKey, slotKey, userKey } from "./schema.ts";
-import { encodeTombstone } from "./tombstone-rows.ts";
 
 /** The operation that writes or removes a row of the state. Nothing changes its value afterwards. */
 export function stateOperation(crypto: Crypto, group: GroupId, row: Row): RowOperation {

@@ -4,10 +4,14 @@ import type { Crypto } from "../../base/seams.ts";
 import { decodeExecuted } from "../../kv/exactly-once/executed-layout.ts";
 import { decodeEvents } from "../../kv/history/event-layout.ts";
 import type { Row } from "../../kv/slot-effects.ts";
-import { decodeExpiry, decodeLease } from "./expiry-rows.ts";
-import { decodeKeyRecord } from "./key-rows.ts";
-import { decodePrincipal } from "./principal-rows.ts";
 import { isSoundRecord, openRecord, RECORD_TYPE, type RecordType } from "./record.ts";
+import {
+  decodeExpiry,
+  decodeKeyRecord,
+  decodeLease,
+  decodePrincipal,
+  decodeTombstone,
+} from "./row-bodies.ts";
 import {
   type RowTable,
   readChunk,
@@ -18,7 +22,6 @@ import {
   readUserKey,
 } from "./schema.ts";
 import type { StoredRow } from "./snapshot-chunks.ts";
-import { decodeTombstone } from "./tombstone-rows.ts";
 
 const RECORD_TYPES: Readonly<Record<RowTable, RecordType>> = {
   keys: RECORD_TYPE.key,

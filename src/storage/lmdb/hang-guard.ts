@@ -1,5 +1,7 @@
 import { STORAGE_HANG_MS } from "../../base/limits.ts";
 import type { Fatal, Timer, Timers } from "../../base/seams.ts";
+import type { RowOperation } from "../format/record.ts";
+import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
 
 const CHECK_MS = 1000;
 /** What a check counts for while a thread is busy. It is above zero, so that a thread that never ends is noticed too. */
@@ -46,5 +48,26 @@ export class HangGuard {
     const isBusy = this.#waitedMs > 0 && this.#timers.isOtherThreadBusy?.() === true;
     this.#waitedMs += isBusy ? BUSY_CHECK_MS : CHECK_MS;
     if (this.#waitedMs >= STORAGE_HANG_MS) this.#onHang();
+  }
+}
+
+/**
+ * Ends the process when the commit fails or hangs. It is never tried again, and the environment is not closed, which
+ * could hang.
+ */
+export async function commitOrFail(
+  { environment }: { readonly environment: Pick<LmdbEnvironment, "commit"> },
+  { fatal, timers }: { readonly fatal: Fatal; readonly timers: Timers },
+  operations: readonly RowOperation[],
+  what: "log" | "state" = "log",
+): Promise<void> {
+  const guard = new HangGuard(timers, fatal, what);
+  guard.begin();
+  try {
+    await environment.commit(operations);
+  } catch (error) {
+    failStop(what, fatal, error);
+  } finally {
+    guard.stop();
   }
 }

@@ -1,6 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirectoryError, fileSystemError, hasCode } from "../directory/data-directory-error.ts";
+import { DATA_FILE } from "../format/schema.ts";
 import {
   findTreeDamage,
   type RowCheck,
@@ -34,8 +35,6 @@ interface LmdbMeta {
   readonly lastPage: number;
   readonly trees: readonly [free: TreeRecord, main: TreeRecord];
 }
-
-export const DATA_FILE = "data.mdb";
 
 /**
  * Checks the environment in `directory`: both metas, and every page that the newer one reaches. Throws

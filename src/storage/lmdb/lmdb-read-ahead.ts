@@ -1,6 +1,7 @@
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
-import { DATA_FILE, readTrees } from "./lmdb-check.ts";
+import { DATA_FILE } from "../format/schema.ts";
+import { readTrees } from "./lmdb-check.ts";
 import { type FirstRows, readFirstPages } from "./lmdb-trees.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { Crypto, Fatal, Timer, Timers } from "../../base/seams.ts";
 import type { RowOperation } from "../format/record.ts";
-import { commitOrFail } from "../lmdb/guarded-commit.ts";
+import { commitOrFail } from "../lmdb/hang-guard.ts";
 import { failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import { TableEnd } from "../lmdb/table-end.ts";
 import { COMMIT_SECTORS_MAX, type JournalFile } from "./journal-file.ts";
@@ -14,7 +14,7 @@ const CHECKPOINT_ROWS = 1024;
 /** And at the latest after this long, so that a node at rest has everything in LMDB. */
 const CHECKPOINT_MS = 250;
 
-export interface JournaledLogDeps {
+export interface JournaledLogParts {
   readonly environment: RowReader & Pick<LmdbEnvironment, "commit" | "lastKey" | "bytes" | "close">;
   /** Blank, and named by the environment's `journalOperation` at FIRST_POSITION. */
   readonly journal: Pick<JournalFile, "write" | "close">;
@@ -29,7 +29,7 @@ export interface JournaledLogDeps {
  * Any failed write ends the process.
  */
 export class JournaledLog {
-  readonly #deps: JournaledLogDeps;
+  readonly #parts: JournaledLogParts;
   readonly #recent: RecentRows;
   readonly #entries: TableEnd;
   /** The journal is durable below this position. */
@@ -43,10 +43,10 @@ export class JournaledLog {
   #lastCheckpoint: Promise<void> = Promise.resolve();
   #timer: Timer | undefined;
 
-  constructor(deps: JournaledLogDeps) {
-    this.#deps = deps;
-    this.#recent = new RecentRows(deps.environment);
-    this.#entries = new TableEnd(deps.environment, "entries");
+  constructor(parts: JournaledLogParts) {
+    this.#parts = parts;
+    this.#recent = new RecentRows(parts.environment);
+    this.#entries = new TableEnd(parts.environment, "entries");
   }
 
   /** Shows every commit that is done. */
@@ -61,8 +61,8 @@ export class JournaledLog {
       void this.checkpoint(operations).then(done);
       return;
     }
-    this.#deps.journal.write(this.#end, operations, (error) => {
-      if (error !== undefined) failStop("log", this.#deps.fatal, error);
+    this.#parts.journal.write(this.#end, operations, (error) => {
+      if (error !== undefined) failStop("log", this.#parts.fatal, error);
       this.#end += sectors;
       this.#recent.add(operations);
       this.#gained.sectors += sectors;
@@ -98,14 +98,14 @@ export class JournaledLog {
 
   /** Bytes in use, without the journal's free part. */
   bytes(): number {
-    return this.#deps.environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
+    return this.#parts.environment.bytes() + (this.#end - this.#saved) * SECTOR_BYTES;
   }
 
   /** Leaves a log that needs no journal. No append may be under way. */
   async close(): Promise<void> {
-    await this.checkpoint([journalOperation(this.#deps.crypto, NO_JOURNAL)]);
-    this.#deps.journal.close();
-    await this.#deps.environment.close();
+    await this.checkpoint([journalOperation(this.#parts.crypto, NO_JOURNAL)]);
+    this.#parts.journal.close();
+    await this.#parts.environment.close();
   }
 
   #replacesRecentEntry({ table, key, value }: RowOperation): boolean {
@@ -116,19 +116,19 @@ export class JournaledLog {
     const { sectors, rows } = this.#gained;
     if (this.#checkpoints > 0 || sectors === 0) return;
     if (sectors >= CHECKPOINT_SECTORS || rows >= CHECKPOINT_ROWS) void this.checkpoint();
-    else this.#timer ??= this.#deps.timers.after(CHECKPOINT_MS, () => void this.checkpoint());
+    else this.#timer ??= this.#parts.timers.after(CHECKPOINT_MS, () => void this.checkpoint());
   }
 
   async #save(operations: readonly RowOperation[]): Promise<void> {
     const end = this.#end;
     const rows = this.#recent.seal().concat(this.#garbage);
-    if (end !== this.#saved) rows.push(journalOperation(this.#deps.crypto, end));
+    if (end !== this.#saved) rows.push(journalOperation(this.#parts.crypto, end));
     this.#garbage = [];
     this.#gained = { sectors: 0, rows: 0 };
 
     await commitOrFail(
-      this.#deps,
-      this.#deps,
+      this.#parts,
+      this.#parts,
       rows.concat(operations).map((one) => this.#placed(one)),
     );
     this.#recent.forgetSealed();

@@ -4,11 +4,11 @@ import type { Crypto, Fatal } from "../../base/seams.ts";
 import type { Write } from "../../paxos/effects.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
 import { cutEntry, type EntryRow, joinEntry } from "../format/entry-rows.ts";
-import { Fingerprint } from "../format/fingerprint.ts";
 import { membershipOperation } from "../format/membership-record.ts";
 import type { RowOperation } from "../format/record.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { entryKey, groupKey, readSlot } from "../format/schema.ts";
+import { Fingerprint } from "./fingerprint.ts";
 import type { HeldEntry, RecoveredGroup } from "./log-recovery.ts";
 import type { LogSummary } from "./log-summary.ts";
 import type { RowReader } from "./recent-rows.ts";
@@ -23,7 +23,7 @@ const GARBAGE_SLOTS_MIN = 50;
 const GARBAGE_SLOTS_MAX = 500;
 const GARBAGE_ROWS_MAX = 1000;
 
-export interface LogGroupDeps {
+export interface LogGroupParts {
   readonly log: RowReader;
   readonly crypto: Crypto;
   readonly fatal: Fatal;
@@ -32,7 +32,7 @@ export interface LogGroupDeps {
 /** One group's log. Turns writes into rows, and keeps in memory what overwriting and checking them needs. */
 export class LogGroup implements LogReader {
   readonly recovered: RecoveredLog;
-  readonly #deps: LogGroupDeps;
+  readonly #parts: LogGroupParts;
   readonly #group: GroupId;
   readonly #key: Uint8Array;
   readonly #summary: LogSummary;
@@ -47,8 +47,8 @@ export class LogGroup implements LogReader {
   #durableLearned: Slot;
   #garbageFrom: Slot;
 
-  constructor(deps: LogGroupDeps, group: GroupId, found: RecoveredGroup) {
-    this.#deps = deps;
+  constructor(parts: LogGroupParts, group: GroupId, found: RecoveredGroup) {
+    this.#parts = parts;
     this.#group = group;
     this.#key = groupKey(group);
     this.#summary = found.summary;
@@ -75,7 +75,7 @@ export class LogGroup implements LogReader {
     this.#summary.assertMembership();
     this.#settleFingerprint();
     const body = encodeSummary({ summary: this.#summary, fingerprint: this.#fingerprint });
-    const value = makeRecord(this.#deps.crypto, RECORD_TYPE.logSummary, this.#key, body);
+    const value = makeRecord(this.#parts.crypto, RECORD_TYPE.logSummary, this.#key, body);
     operations.push({ table: "groups", key: this.#key, value });
   }
 
@@ -98,7 +98,7 @@ export class LogGroup implements LogReader {
   read(slot: Slot): LogEntry | "damaged" | undefined {
     if (slot < this.#summary.firstKept) return undefined;
     if (this.#unreadable.has(slot)) return "damaged";
-    const { log, crypto, fatal } = this.#deps;
+    const { log, crypto, fatal } = this.#parts;
     let rows: EntryRow[];
     try {
       rows = [...log.range("entries", this.#rowsOf(slot))];
@@ -124,7 +124,7 @@ export class LogGroup implements LogReader {
         return;
       case "membership": {
         this.#summary.onMembership(write);
-        operations.push(membershipOperation(this.#deps.crypto, this.#group, write));
+        operations.push(membershipOperation(this.#parts.crypto, this.#group, write));
         return;
       }
       case "truncate":
@@ -144,7 +144,7 @@ export class LogGroup implements LogReader {
       assert(ballot >= old.ballot, `I6: slot ${slot} would go from ballot ${old.ballot} back to ${ballot}`);
     }
     const rows: EntryRow[] = [];
-    const checksum = cutEntry(this.#deps.crypto, this.#group, entry, rows);
+    const checksum = cutEntry(this.#parts.crypto, this.#group, entry, rows);
     for (const { key, value } of rows) operations.push({ table: "entries", key, value });
     this.#planLeftovers(slot, rows.length, operations);
     this.#damaged.delete(slot);
@@ -165,7 +165,7 @@ export class LogGroup implements LogReader {
       }
     } else if (slot < this.#summary.learned || this.#damaged.has(slot)) {
       const bounds = { ...this.#rowsOf(slot), start: entryKey(this.#group, slot, rowCount) };
-      for (const key of this.#deps.log.keys("entries", bounds)) {
+      for (const key of this.#parts.log.keys("entries", bounds)) {
         operations.push({ table: "entries", key, value: undefined });
       }
     }
@@ -216,7 +216,7 @@ export class LogGroup implements LogReader {
     let next = below;
     let slots = 0;
     let current: Slot | undefined;
-    for (const key of this.#deps.log.keys("entries", bounds)) {
+    for (const key of this.#parts.log.keys("entries", bounds)) {
       const slot = readSlot(key);
       if (slot !== current) slots++;
       if (operations.length === GARBAGE_ROWS_MAX || slots > GARBAGE_SLOTS_MAX) {

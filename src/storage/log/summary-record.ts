@@ -1,6 +1,6 @@
 import { type Ballot, isBallot, isSlot, type Slot } from "../../base/ids.ts";
 import { FieldReader, FieldWriter, LayoutError } from "../../base/layout.ts";
-import { Fingerprint } from "../format/fingerprint.ts";
+import { Fingerprint } from "./fingerprint.ts";
 import { LogSummary } from "./log-summary.ts";
 
 export interface SummaryRecord {

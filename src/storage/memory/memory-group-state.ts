@@ -24,7 +24,7 @@ import type { RecoveredState, Slice, StateStorage } from "../storage.ts";
 import type { MemoryState, StateRecord, Trimmed } from "./memory-disk.ts";
 import { memoryRows } from "./memory-rows.ts";
 
-export interface MemoryGroupStateDeps {
+export interface MemoryGroupStateParts {
   readonly group: GroupId;
   readonly state: MemoryState;
   readonly genesis: Membership;
@@ -45,12 +45,12 @@ export class MemoryGroupState implements StateStorage, WalkedState {
   readonly fence = undefined;
   readonly recovered: RecoveredState;
   readonly #state: MemoryState;
-  readonly #deps: MemoryGroupStateDeps;
+  readonly #parts: MemoryGroupStateParts;
   #isFlushing = false;
 
-  constructor(deps: MemoryGroupStateDeps) {
-    this.#state = deps.state;
-    this.#deps = deps;
+  constructor(parts: MemoryGroupStateParts) {
+    this.#state = parts.state;
+    this.#parts = parts;
     const { watermark, machine, digest, stateHash, membership } = this.mark;
     this.recovered = {
       watermark,
@@ -109,12 +109,12 @@ export class MemoryGroupState implements StateStorage, WalkedState {
     assert(slice.watermark > slice.from, "I14: a slice holds at least one slot");
     this.#isFlushing = true;
     const commit = (): void =>
-      this.#deps.commit(slice, (trimmed) => {
+      this.#parts.commit(slice, (trimmed) => {
         this.#isFlushing = false;
-        this.#deps.writer()?.onFlushed(this.#operations(slice, trimmed));
+        this.#parts.writer()?.onFlushed(this.#operations(slice, trimmed));
         done();
       });
-    const writer = this.#deps.writer();
+    const writer = this.#parts.writer();
     if (writer === undefined) commit();
     else writer.whenRedone(commit);
   }
@@ -126,7 +126,7 @@ export class MemoryGroupState implements StateStorage, WalkedState {
   get mark(): StateMark {
     const { watermark, meta: machine, digest, stateHash, membership, events, tombstones } = this.#state;
     const counts = { eventRows: events.length, tombstones: tombstones.size };
-    const known = membership ?? this.#deps.genesis;
+    const known = membership ?? this.#parts.genesis;
     return { watermark, machine, digest, stateHash, membership: known, counts };
   }
 
@@ -135,11 +135,11 @@ export class MemoryGroupState implements StateStorage, WalkedState {
   }
 
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
-    done(cutChunks(this.#deps.crypto, parts));
+    done(cutChunks(this.#parts.crypto, parts));
   }
 
   *#storedRows(table: RowTable, after: Uint8Array | undefined): Generator<StoredRow> {
-    const { crypto, group } = this.#deps;
+    const { crypto, group } = this.#parts;
     const rows: StoredRow[] = [];
     for (const { row, record } of memoryRows(this.#state, table)) {
       if (record !== undefined) this.#checked(record);
@@ -151,7 +151,7 @@ export class MemoryGroupState implements StateStorage, WalkedState {
 
   /** The operations of a flush, in the order in which it wrote them. */
   #operations(slice: Slice, trimmed: Trimmed): RowOperation[] {
-    const { crypto, group } = this.#deps;
+    const { crypto, group } = this.#parts;
     const removed = (table: RowTable, key: Uint8Array): RowOperation => ({ table, key, value: undefined });
     return [
       ...trimmed.events.map(({ revision, part }) => removed("events", eventKey(group, revision, part))),
@@ -191,6 +191,6 @@ export class MemoryGroupState implements StateStorage, WalkedState {
   #checked<Content extends StateRecord>(record: Content): Content {
     if (!this.#state.damaged.has(record)) return record;
     this.#state.isCondemned = true;
-    return this.#deps.fatal("state: a record fails its checks: it will be rebuilt at the next start");
+    return this.#parts.fatal("state: a record fails its checks: it will be rebuilt at the next start");
   }
 }

@@ -5,13 +5,13 @@ import type { Crypto, Timers } from "../../base/seams.ts";
 import { ROW_TABLES } from "../format/schema.ts";
 import { openChunk } from "../format/snapshot-chunks.ts";
 import { manifestOf } from "../format/snapshot-manifest.ts";
-import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "../received-snapshot.ts";
 import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "../snapshot.ts";
+import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "../snapshots/received-snapshot.ts";
 import { SnapshotWriter, type WalkedState } from "../snapshots/snapshot-writer.ts";
 import type { MemoryDisk, MemorySnapshot } from "./memory-disk.ts";
 import { MemoryStateBuild } from "./memory-state-build.ts";
 
-export interface MemorySnapshotsDeps {
+export interface MemorySnapshotsParts {
   readonly disk: MemoryDisk;
   readonly group: GroupId;
   readonly crypto: Crypto;
@@ -26,7 +26,7 @@ export interface MemorySnapshotsDeps {
 
 /** The snapshots of one group on a disk in memory. */
 export class MemorySnapshots implements SnapshotStorage {
-  readonly #deps: MemorySnapshotsDeps;
+  readonly #parts: MemorySnapshotsParts;
   #writer: SnapshotWriter | undefined;
   #received: ReceivedSnapshot | undefined;
   /** State numbers rise. The state that was there at start has number 1. */
@@ -37,9 +37,9 @@ export class MemorySnapshots implements SnapshotStorage {
    */
   #named = 0;
 
-  constructor(deps: MemorySnapshotsDeps) {
-    this.#deps = deps;
-    const received = deps.disk.received.get(deps.group);
+  constructor(parts: MemorySnapshotsParts) {
+    this.#parts = parts;
+    const received = parts.disk.received.get(parts.group);
     if (received !== undefined) this.#received = this.#receiver(received.manifest, received.chunks.keys());
   }
 
@@ -49,7 +49,7 @@ export class MemorySnapshots implements SnapshotStorage {
   }
 
   get latest(): SnapshotManifest | undefined {
-    return this.#deps.disk.snapshots.get(this.#deps.group)?.manifest;
+    return this.#parts.disk.snapshots.get(this.#parts.group)?.manifest;
   }
 
   get isWriting(): boolean {
@@ -58,7 +58,7 @@ export class MemorySnapshots implements SnapshotStorage {
 
   write(done: (manifest: SnapshotManifest) => void): void {
     assert(this.#writer === undefined, "one snapshot at a time");
-    const { crypto, timers, disk, group, commit } = this.#deps;
+    const { crypto, timers, disk, group, commit } = this.#parts;
     const name = this.#newName("snapshot");
     const chunks = new Map<number, Uint8Array>();
     const onEnd = (manifest: SnapshotManifest): void =>
@@ -74,7 +74,7 @@ export class MemorySnapshots implements SnapshotStorage {
       crypto,
       timers,
       clusterId: disk.identity.clusterId,
-      state: this.#deps.state(),
+      state: this.#parts.state(),
       sink: {
         write: (sealed, written) => {
           for (const { index, chunk } of sealed) chunks.set(index, chunk);
@@ -87,7 +87,7 @@ export class MemorySnapshots implements SnapshotStorage {
   }
 
   readChunk(index: number): Uint8Array | undefined {
-    const { disk, group, crypto } = this.#deps;
+    const { disk, group, crypto } = this.#parts;
     const chunk = disk.snapshots.get(group)?.chunks.get(index);
     if (chunk !== undefined && openChunk(crypto, index, chunk) !== undefined) return chunk.slice();
     disk.snapshots.delete(group);
@@ -95,7 +95,7 @@ export class MemorySnapshots implements SnapshotStorage {
   }
 
   manifestOf(encoded: Uint8Array): SnapshotManifest | undefined {
-    return manifestOf(this.#deps.crypto, this.#deps.disk.identity.clusterId, encoded);
+    return manifestOf(this.#parts.crypto, this.#parts.disk.identity.clusterId, encoded);
   }
 
   get receiving(): SnapshotReceiver | undefined {
@@ -132,13 +132,13 @@ export class MemorySnapshots implements SnapshotStorage {
   }
 
   #receiver(manifest: SnapshotManifest, indexes: Iterable<number>): ReceivedSnapshot {
-    const { crypto, timers } = this.#deps;
+    const { crypto, timers } = this.#parts;
     const chunks = this.#chunks(manifest, [...indexes]);
     return new ReceivedSnapshot(manifest, { crypto, timers, chunks, newState: () => this.#newState() });
   }
 
   #chunks(manifest: SnapshotManifest, indexes: readonly number[]): ReceivedChunks {
-    const { disk, group, commit } = this.#deps;
+    const { disk, group, commit } = this.#parts;
     const name = this.#newName("received");
     const mine = (image: MemoryDisk): MemorySnapshot | undefined => {
       const found = image.received.get(group);
@@ -172,7 +172,7 @@ export class MemorySnapshots implements SnapshotStorage {
   }
 
   #newState(): UnusedState {
-    const { disk, crypto, commit } = this.#deps;
+    const { disk, crypto, commit } = this.#parts;
     this.#lastState++;
     const number = this.#lastState;
     const build = new MemoryStateBuild(crypto);
@@ -192,11 +192,11 @@ export class MemorySnapshots implements SnapshotStorage {
       finish: (manifest, done) => {
         const built = build.finish(manifest);
         const apply = (image: MemoryDisk): void => {
-          if (built !== undefined) image.unusedStates.set(`${this.#deps.group}/${number}`, built);
+          if (built !== undefined) image.unusedStates.set(`${this.#parts.group}/${number}`, built);
         };
         commit(name, apply, () => done(built !== undefined));
       },
-      remove: () => disk.unusedStates.delete(`${this.#deps.group}/${number}`),
+      remove: () => disk.unusedStates.delete(`${this.#parts.group}/${number}`),
     };
   }
 }

@@ -4,7 +4,7 @@ import { ROW_TABLES, readChunk, readRevision } from "../format/schema.ts";
 import type { StreamProgress } from "../format/snapshot-chunks.ts";
 import { decodeStoredRow } from "../format/stored-row.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
-import { type BuildStep, joinChunks, type NewState, StateBuild } from "../state/state-build.ts";
+import { type BuildStep, joinChunks, type NewState, StateBuild } from "../snapshots/state-build.ts";
 import { type MemorySnapshot, MemoryState } from "./memory-disk.ts";
 
 /** Builds a state in memory from a snapshot's rows. */

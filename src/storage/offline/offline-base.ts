@@ -4,7 +4,7 @@ import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import { groupKey, ROW_TABLES, type RowTable, SNAPSHOT_TABLES, STATE_TABLES } from "../format/schema.ts";
 import { ChunkChain, chunkKey, openChunk, RowJoiner, type StoredRow } from "../format/snapshot-chunks.ts";
-import { rowCounts } from "../format/state-rows.ts";
+import { rowCounts } from "../format/state-mark.ts";
 import { isSoundRow } from "../format/stored-row.ts";
 import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";

@@ -3,7 +3,7 @@ import { present } from "../../base/assert.ts";
 import { GROUP_ZERO, type GroupId, offsetSlot } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
 import type { LogEntry, LogReader, RecoveredLog } from "../../paxos/log/log-reader.ts";
-import { checkDataDirectory } from "../directory-contents.ts";
+import { checkDataDirectory } from "../directory/directory-contents.ts";
 import { joinEntry } from "../format/entry-rows.ts";
 import { entryKey, LOG_DIRECTORY } from "../format/schema.ts";
 import { type OpenedLog, openLogDirectory, stateNumberOf } from "../log/log-directory.ts";

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Crypto } from "../../base/seams.ts";
-import { fenceOf } from "../directory-contents.ts";
+import { fenceOf } from "../directory/directory-contents.ts";
 import { openRecord, RECORD_TYPE } from "../format/record.ts";
 import {
   groupKey,
@@ -15,7 +15,7 @@ import {
 } from "../format/schema.ts";
 import { chunkKey } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
-import { decodeStateMark } from "../format/state-rows.ts";
+import { decodeStateMark } from "../format/state-mark.ts";
 import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";

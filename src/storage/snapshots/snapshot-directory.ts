@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { equalBytes } from "../../base/bytes.ts";
 import type { Slot } from "../../base/ids.ts";
 import { LayoutError } from "../../base/layout.ts";
-import type { Crypto, Fatal } from "../../base/seams.ts";
+import type { GroupDeps } from "../deps.ts";
 import { DataDirectoryError } from "../directory/data-directory-error.ts";
 import { removeInBackground, syncInBackground } from "../directory/files.ts";
 import type { RowOperation } from "../format/record.ts";
@@ -18,18 +18,11 @@ import {
 } from "../format/schema.ts";
 import { chunkKey, openChunk } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
-import type { HangGuard } from "../lmdb/hang-guard.ts";
 import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { createEnvironment, failStop, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 
 const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
-
-export interface SnapshotDirectoryDeps {
-  readonly crypto: Crypto;
-  readonly fatal: Fatal;
-  readonly guard: HangGuard;
-}
 
 /**
  * The row that holds the manifest: `whole` for a complete snapshot, `wanted` for one that is being received.
@@ -41,19 +34,14 @@ const MANIFEST_KEYS: Readonly<Record<ManifestRow, Uint8Array>> = { whole: MANIFE
 export class SnapshotDirectory {
   readonly number: number;
   readonly #path: string;
-  readonly #deps: SnapshotDirectoryDeps;
+  readonly #deps: GroupDeps;
   readonly #opening: Promise<LmdbEnvironment>;
   #environment: LmdbEnvironment | undefined;
   /** The commit that was begun last. */
   #committed: Promise<unknown>;
   #isClosed = false;
 
-  private constructor(
-    path: string,
-    number: number,
-    deps: SnapshotDirectoryDeps,
-    opening: Promise<LmdbEnvironment>,
-  ) {
+  private constructor(path: string, number: number, deps: GroupDeps, opening: Promise<LmdbEnvironment>) {
     this.number = number;
     this.#path = path;
     this.#deps = deps;
@@ -68,18 +56,14 @@ export class SnapshotDirectory {
   }
 
   /** Makes an empty snapshot. It is not on disk before the first commit. */
-  static create(dataDirectory: string, number: number, deps: SnapshotDirectoryDeps): SnapshotDirectory {
+  static create(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(dataDirectory, snapshotDirectoryName(number));
     mkdirSync(path, { mode: 0o700 });
     return new SnapshotDirectory(path, number, deps, createEnvironment(path, SNAPSHOT_TABLES));
   }
 
   /** Throws when the environment is not sound. */
-  static async open(
-    dataDirectory: string,
-    number: number,
-    deps: SnapshotDirectoryDeps,
-  ): Promise<SnapshotDirectory> {
+  static async open(dataDirectory: string, number: number, deps: GroupDeps): Promise<SnapshotDirectory> {
     const path = join(dataDirectory, snapshotDirectoryName(number));
     checkLmdbFile(path);
     const environment = new LmdbEnvironment({ path, tables: SNAPSHOT_TABLES, mode: "write" });
@@ -194,7 +178,7 @@ export interface SnapshotUse {
  */
 export async function openSnapshots(
   dataDirectory: string,
-  deps: SnapshotDirectoryDeps,
+  deps: GroupDeps,
   use: SnapshotUse,
 ): Promise<FoundSnapshots> {
   let latest: SnapshotDirectory | undefined;
@@ -230,7 +214,7 @@ function snapshotNumbers(dataDirectory: string): number[] {
 async function openSound(
   dataDirectory: string,
   number: number,
-  deps: SnapshotDirectoryDeps,
+  deps: GroupDeps,
 ): Promise<SnapshotDirectory | undefined> {
   try {
     return await SnapshotDirectory.open(dataDirectory, number, deps);

@@ -13,8 +13,8 @@ import {
   streamOf,
 } from "../format/snapshot-chunks.ts";
 import { makeManifest } from "../format/snapshot-manifest.ts";
-import { takeForTurn } from "../lmdb/turn-rows.ts";
 import type { SnapshotManifest, StateMark } from "../snapshot.ts";
+import { takeForTurn } from "../turn-rows.ts";
 
 /** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
 const CHUNKS_WAITING_MAX = 4;
@@ -58,7 +58,7 @@ export interface ChunkSink {
   write(chunks: readonly SealedChunk[], done: () => void): void;
 }
 
-export interface SnapshotWriterDeps {
+export interface SnapshotWriterParts {
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
   readonly clusterId: Uint8Array;
@@ -85,7 +85,7 @@ export interface Walking {
  * and the manifest takes that state's mark.
  */
 export class SnapshotWriter {
-  readonly #deps: SnapshotWriterDeps;
+  readonly #parts: SnapshotWriterParts;
   #progress = STREAM_START;
   /** Parts of the stream that wait to be cut. */
   readonly #streams: Uint8Array[] = [];
@@ -102,8 +102,8 @@ export class SnapshotWriter {
   #isTurnDue = false;
   #isDropped = false;
 
-  constructor(deps: SnapshotWriterDeps) {
-    this.#deps = deps;
+  constructor(parts: SnapshotWriterParts) {
+    this.#parts = parts;
     this.#continue();
   }
 
@@ -152,7 +152,7 @@ export class SnapshotWriter {
   #continue(): void {
     if (this.#isTurnDue) return;
     this.#isTurnDue = true;
-    this.#deps.timers.soon(() => {
+    this.#parts.timers.soon(() => {
       this.#isTurnDue = false;
       if (!this.#isDropped && !this.#isStepping) this.#turn();
     });
@@ -199,11 +199,11 @@ export class SnapshotWriter {
     if (position.kind === "ended") return this.#endTurn();
     const table = ROW_TABLES[position.table];
     if (table === undefined) {
-      this.#position = { kind: "ended", mark: this.#deps.state.mark };
+      this.#position = { kind: "ended", mark: this.#parts.state.mark };
       return this.#endTurn();
     }
     this.#isStepping = true;
-    this.#deps.state.walk({ table, after: position.after }, ({ stream, last }) => {
+    this.#parts.state.walk({ table, after: position.after }, ({ stream, last }) => {
       this.#isStepping = false;
       if (this.#isDropped) return;
       this.#add(stream);
@@ -221,7 +221,7 @@ export class SnapshotWriter {
     if (!isEnd && this.#uncutBytes < CHUNK_BYTES) return;
     this.#isSinkBusy = true;
     this.#uncutBytes = isEnd ? 0 : this.#uncutBytes % CHUNK_BYTES;
-    const { state, sink } = this.#deps;
+    const { state, sink } = this.#parts;
     state.cut(
       { progress: this.#progress, streams: this.#streams.splice(0), isEnd },
       ({ progress, sealed }) => {
@@ -238,7 +238,7 @@ export class SnapshotWriter {
   }
 
   #end(mark: StateMark): void {
-    const { crypto, clusterId, onEnd } = this.#deps;
+    const { crypto, clusterId, onEnd } = this.#parts;
     const { chunks, bytes, chain } = this.#progress;
     onEnd(makeManifest(crypto, { ...mark, clusterId, chunks, bytes, chain }));
   }

@@ -8,7 +8,6 @@ import { ROW_TABLES, userKey } from "../format/schema.ts";
 import { type CutChunks, cutChunks, type StreamParts } from "../format/snapshot-chunks.ts";
 import type { HangGuard } from "../lmdb/hang-guard.ts";
 import { failStop, type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
-import { mapInTurns, type Turns } from "../lmdb/turn-rows.ts";
 import type { StateMark } from "../snapshot.ts";
 import {
   type SnapshotWriter,
@@ -18,8 +17,9 @@ import {
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
 import type { RecoveredState, Slice, StateRoom, StateStorage } from "../storage.ts";
+import { mapInTurns, type Turns } from "../turn-rows.ts";
 import { DiskPace, PIECE_PAGES_MIN, REST_MS } from "./disk-pace.ts";
-import { trimsMoreThan } from "./event-trim.ts";
+import { trimsMoreThan } from "./history-trim.ts";
 import type { LazyThread, StateThread } from "./lazy-thread.ts";
 import { packSlice, withOwnBlocks } from "./packed-slice.ts";
 import { type OnDamage, PinnedState } from "./pinned-state.ts";
@@ -28,7 +28,7 @@ import { QUEUES } from "./slice-pieces.ts";
 import { type FlushEnd, StateDamage } from "./state-jobs.ts";
 import { StateScrub } from "./state-scrub.ts";
 
-export interface GroupStateDeps {
+export interface GroupStateParts {
   readonly environment: LmdbEnvironment;
   readonly thread: LazyThread;
   /** Whether the process has had to read from the disk lately. */
@@ -50,7 +50,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   readonly fence = undefined;
   readonly recovered: RecoveredState;
   readonly scrub: StateScrub;
-  readonly #deps: GroupStateDeps;
+  readonly #parts: GroupStateParts;
   readonly #pace = new DiskPace();
   /** As of the last whole slice. */
   #size: { readonly bytes: number; readonly rewrittenBytes: number };
@@ -65,11 +65,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   /** Resolves when the last step of a walk has ended. The environment must stay open until then. */
   walked = Promise.resolve();
 
-  constructor(deps: GroupStateDeps, mark: StateMark) {
-    super(deps, mark, deps.damaged);
-    this.#deps = deps;
+  constructor(parts: GroupStateParts, mark: StateMark) {
+    super(parts, mark, parts.damaged);
+    this.#parts = parts;
     this.#size = this.#measure();
-    this.scrub = new StateScrub(this, deps.timers, deps.damaged);
+    this.scrub = new StateScrub(this, parts.timers, parts.damaged);
     this.recovered = {
       watermark: mark.watermark,
       meta: mark.machine,
@@ -97,11 +97,11 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   get room(): StateRoom {
     const { bytes, rewrittenBytes } = this.#size;
-    return { spareBytes: this.#deps.environment.fileBytes() - bytes, rewrittenBytes };
+    return { spareBytes: this.#parts.environment.fileBytes() - bytes, rewrittenBytes };
   }
 
   prefetch(keys: () => readonly Uint8Array[]): void {
-    const { environment, hasReadDisk } = this.#deps;
+    const { environment, hasReadDisk } = this.#parts;
     // While all pages are in the cache, this would only look each key up twice.
     if (hasReadDisk?.() !== true) return;
     const valid = keys().filter(({ length }) => length <= KEY_BYTES_MAX);
@@ -131,7 +131,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
     assert(!this.#isFlushing, "one flush at a time");
     this.#isFlushing = true;
     // Small commits of several groups overlap, while the thread would sync them one after the other.
-    const opening = this.#isLarge(slice) ? this.#deps.thread.open(true) : undefined;
+    const opening = this.#isLarge(slice) ? this.#parts.thread.open(true) : undefined;
     const begin = (thread?: StateThread): void =>
       this.#inTurns(
         thread === undefined ? this.#flushHere(slice, done) : this.#flushIn(thread, slice, done, isBehind),
@@ -143,7 +143,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
 
   walk(start: WalkStart, done: (step: WalkStep) => void): void {
     const { machine, counts } = this.mark;
-    const { thread } = this.#deps;
+    const { thread } = this.#parts;
     const opening = thread.open(machine.keyCount + counts.eventRows > SMALL_ROWS_MAX);
     const walkHere = (): WalkStep => walkStep(this.snapshotRows(start));
     if (opening === undefined) return done(walkHere());
@@ -157,7 +157,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   cut(parts: StreamParts, done: (cut: CutChunks) => void): void {
-    const { thread, crypto } = this.#deps;
+    const { thread, crypto } = this.#parts;
     if (thread.opened === undefined) done(cutChunks(crypto, parts));
     else void this.#guarded(thread.opened.run("cut", parts, parts.streams)).then(done);
   }
@@ -170,7 +170,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   *#flushHere(slice: Slice, done: () => void): Turns<void> {
-    const { environment, crypto } = this.#deps;
+    const { environment, crypto } = this.#parts;
     const commit = new SliceCommit(this, yield* packSlice(slice), crypto);
     while (commit.trim()) yield;
     const operations = (yield* mapInTurns(commit.operations(), (taken) => taken)).flat();
@@ -210,7 +210,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
       this.#flushedPart = part;
       // A snapshot's walk stands still during a flush, so rests could keep it from ending.
       if (!isBehind() && this.writer === undefined)
-        await new Promise<void>((resolve) => this.#deps.timers.after(REST_MS, resolve));
+        await new Promise<void>((resolve) => this.#parts.timers.after(REST_MS, resolve));
     }
   }
 
@@ -224,7 +224,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   #measure() {
-    const { environment } = this.#deps;
+    const { environment } = this.#parts;
     const scattered = ROW_TABLES.filter((table) => !QUEUES.has(table));
     const leaves = scattered.reduce((bytes, table) => bytes + environment.tableBytes(table).leaves, 0);
     return {
@@ -242,12 +242,12 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   }
 
   #inTurns(turns: Turns<void>): void {
-    if (turns.next().done !== true) this.#deps.timers.soon(() => this.#inTurns(turns));
+    if (turns.next().done !== true) this.#parts.timers.soon(() => this.#inTurns(turns));
   }
 
   /** Ends the process when the work fails or hangs. */
   async #guarded<Result>(work: Promise<Result>): Promise<Result> {
-    const { guard, fatal, damaged } = this.#deps;
+    const { guard, fatal, damaged } = this.#parts;
     guard.begin();
     try {
       const result = await work;

@@ -1,27 +1,17 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import type { Crypto, Fatal } from "../../base/seams.ts";
+import type { GroupDeps } from "../deps.ts";
 import { removeInBackground, syncInBackground } from "../directory/files.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
 import { CHUNK_BYTES, type StreamProgress } from "../format/snapshot-chunks.ts";
-import { encodeStateMark, rowCounts } from "../format/state-rows.ts";
-import type { HangGuard } from "../lmdb/hang-guard.ts";
+import { encodeStateMark, rowCounts } from "../format/state-mark.ts";
 import { createEnvironment, failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
+import type { BuildStep, NewState } from "../snapshots/state-build.ts";
 import { BUILD_PASSES, writeChunks } from "./built-rows.ts";
-import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
+import { LazyThread } from "./lazy-thread.ts";
 import { MARK_KEY } from "./pinned-state.ts";
-import type { BuildStep, NewState } from "./state-build.ts";
-
-export interface NewStateDeps {
-  readonly crypto: Crypto;
-  readonly fatal: Fatal;
-  readonly guard: HangGuard;
-  /** The encoded identity of the data directory. */
-  readonly identity: Uint8Array;
-  readonly openStateThread?: OpenStateThread;
-}
 
 /** The main thread reads this many chunks in about two milliseconds. The other thread commits them with one sync. */
 const THREAD_STEP_CHUNKS = 8;
@@ -31,18 +21,16 @@ export class NewStateDirectory implements NewState {
   readonly passes = BUILD_PASSES;
   readonly number: number;
   readonly path: string;
-  readonly #dataDirectory: string;
-  readonly #deps: NewStateDeps;
+  readonly #deps: GroupDeps;
   readonly #opening: Promise<LmdbEnvironment>;
   #thread: LazyThread | undefined;
   #committed: Promise<unknown>;
   #isRemoved = false;
 
   /** Nothing of it is on disk before the first rows. Removes anything that is in its place. */
-  constructor(dataDirectory: string, number: number, deps: NewStateDeps) {
+  constructor(number: number, deps: GroupDeps) {
     this.number = number;
-    this.path = join(dataDirectory, stateDirectoryName(number));
-    this.#dataDirectory = dataDirectory;
+    this.path = join(deps.dataDirectory, stateDirectoryName(number));
     this.#deps = deps;
     this.#opening = this.#create();
     this.#committed = this.#opening;
@@ -128,7 +116,7 @@ export class NewStateDirectory implements NewState {
   /** Syncs the names of the files, and of the directory. */
   async #syncNames(): Promise<void> {
     await syncInBackground(this.path);
-    await syncInBackground(this.#dataDirectory);
+    await syncInBackground(this.#deps.dataDirectory);
   }
 
   async #check(manifest: SnapshotManifest, done: (isSound: boolean) => void): Promise<void> {

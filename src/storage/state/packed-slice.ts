@@ -6,9 +6,9 @@ import type { Row } from "../../kv/slot-effects.ts";
 import type { RowOperation } from "../format/record.ts";
 import { streamOf } from "../format/snapshot-chunks.ts";
 import { unsealedOperation } from "../format/state-operation.ts";
-import { mapInTurns, type Turns } from "../lmdb/turn-rows.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { Slice } from "../storage.ts";
+import { mapInTurns, type Turns } from "../turn-rows.ts";
 
 /** Copying this much takes less than a millisecond. */
 const COPIED_BYTES_MAX = 512 * 1024;

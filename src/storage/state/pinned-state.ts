@@ -7,9 +7,8 @@ import { decodeEvents } from "../../kv/history/event-layout.ts";
 import type { KeyHead, KeyRecord } from "../../kv/key-record.ts";
 import type { ExecutedRecord } from "../../kv/slot-effects.ts";
 import type { AppliedState, EventRow, Expiry, Lease } from "../../kv/state.ts";
-import { decodeExpiry, decodeLease } from "../format/expiry-rows.ts";
-import { decodePrincipal } from "../format/principal-rows.ts";
 import { isIntact, openRecord, RECORD_TYPE, type RecordType } from "../format/record.ts";
+import { decodeExpiry, decodeLease, decodePrincipal, decodeTombstone } from "../format/row-bodies.ts";
 import {
   eventKey,
   groupKey,
@@ -24,7 +23,6 @@ import {
 } from "../format/schema.ts";
 import type { StoredRow } from "../format/snapshot-chunks.ts";
 import { isSoundRow } from "../format/stored-row.ts";
-import { decodeTombstone } from "../format/tombstone-rows.ts";
 import {
   type LmdbEnvironment,
   PAGE_BYTES,

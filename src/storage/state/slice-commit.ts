@@ -6,11 +6,11 @@ import { eventRowsInPlace, packedKeyRows } from "../../kv/memtable/packed-rows.t
 import type { RowOperation } from "../format/record.ts";
 import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { splitRows } from "../format/snapshot-chunks.ts";
+import { encodeStateMark } from "../format/state-mark.ts";
 import { stateOperation, unsealedOperation, withChecksum } from "../format/state-operation.ts";
-import { encodeStateMark } from "../format/state-rows.ts";
 import type { FirstRows } from "../lmdb/lmdb-trees.ts";
 import type { StateMark } from "../snapshot.ts";
-import { EventTrim } from "./event-trim.ts";
+import { HistoryTrim } from "./history-trim.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { MARK_KEY, type PinnedState } from "./pinned-state.ts";
 import { keyOperation } from "./value-references.ts";
@@ -19,7 +19,7 @@ import { keyOperation } from "./value-references.ts";
 export class SliceCommit {
   readonly #slice: PackedSlice;
   readonly #crypto: Crypto;
-  readonly #trim: EventTrim;
+  readonly #trim: HistoryTrim;
   /** All rows of the slice but those in its blocks. `operations` adds their checksums in place. */
   readonly #rows: RowOperation[];
   #writtenKeys: ReadonlySet<string> | undefined;
@@ -32,7 +32,7 @@ export class SliceCommit {
     const { revisions, lengths } = slice.changes.rows;
     const changeBytes = lengths.slice(firstAtLeast(revisions, compacted + 1, Number));
     for (const { table, value } of this.#rows) if (table === "events") changeBytes.push(value?.length ?? 0);
-    this.#trim = new EventTrim(before, { compacted, changeBytes, writes: (key) => this.#writes(key) });
+    this.#trim = new HistoryTrim(before, { compacted, changeBytes, writes: (key) => this.#writes(key) });
   }
 
   /** The state's mark after the commit. It is known once `operations` has ended. */

@@ -1,38 +1,31 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { equalBytes } from "../../base/bytes.ts";
-import type { Crypto, Fatal, Timers } from "../../base/seams.ts";
 import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
+import type { GroupDeps } from "../deps.ts";
 import { removeInBackground, syncInBackground } from "../directory/files.ts";
 import { isIntact, makeRecord, openRecord, RECORD_TYPE } from "../format/record.ts";
-import { IDENTITY_KEY, STATE_DIRECTORY_PATTERN, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
-import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-rows.ts";
-import { commitOrFail } from "../lmdb/guarded-commit.ts";
-import { HangGuard } from "../lmdb/hang-guard.ts";
-import { checkLmdbFile, DATA_FILE } from "../lmdb/lmdb-check.ts";
+import {
+  DATA_FILE,
+  IDENTITY_KEY,
+  STATE_DIRECTORY_PATTERN,
+  STATE_TABLES,
+  stateDirectoryName,
+} from "../format/schema.ts";
+import { decodeStateMark, encodeStateMark, rowCounts } from "../format/state-mark.ts";
+import { commitOrFail, HangGuard } from "../lmdb/hang-guard.ts";
+import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
 import { commitNew, createEnvironment, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { StateMark } from "../snapshot.ts";
 import { SnapshotFileError } from "../snapshots/snapshot-file.ts";
 import type { FoundingState } from "./founding-state.ts";
-import { GroupState, type GroupStateDeps } from "./group-state.ts";
-import { LazyThread, type OpenStateThread } from "./lazy-thread.ts";
+import { GroupState, type GroupStateParts } from "./group-state.ts";
+import { LazyThread } from "./lazy-thread.ts";
 import { ALL_ROWS, MARK_KEY, type OnDamage } from "./pinned-state.ts";
 import { rollBack } from "./undo-rows.ts";
 
 /** A file that marks a state directory as found damaged while it was in use. */
 export const CONDEMNED_FILE = "condemned";
-
-export interface StateDirectoryDeps {
-  readonly dataDirectory: string;
-  readonly crypto: Crypto;
-  readonly fatal: Fatal;
-  readonly timers: Timers;
-  /** The encoded identity. A state with another one belongs to another data directory, and is refused. */
-  readonly identity: Uint8Array;
-  readonly openStateThread?: OpenStateThread;
-  readonly watchDiskReads?: () => () => boolean;
-  readonly unsafeNoSync?: boolean;
-}
 
 /** The environment `state-N` of one group. The keys of its rows begin with group 0, whichever group that is. */
 export class StateDirectory {
@@ -40,16 +33,11 @@ export class StateDirectory {
   readonly state: GroupState;
   readonly #environment: LmdbEnvironment;
   readonly #guard: HangGuard;
-  readonly #deps: GroupStateDeps;
+  readonly #stateParts: GroupStateParts;
 
   readonly #path: string;
 
-  private constructor(
-    number: number,
-    deps: StateDirectoryDeps,
-    environment: LmdbEnvironment,
-    mark: StateMark,
-  ) {
+  private constructor(number: number, deps: GroupDeps, environment: LmdbEnvironment, mark: StateMark) {
     const path = statePath(deps, number);
     this.number = number;
     this.#path = path;
@@ -60,7 +48,7 @@ export class StateDirectory {
       writeFileSync(join(path, CONDEMNED_FILE), `${reason}\n`, { flush: true });
       return deps.fatal(`state: ${reason}: it will be rebuilt at the next start`, cause);
     };
-    this.#deps = {
+    this.#stateParts = {
       environment,
       thread: new LazyThread(environment.options, deps.openStateThread),
       hasReadDisk: deps.watchDiskReads?.(),
@@ -70,14 +58,14 @@ export class StateDirectory {
       fatal: deps.fatal,
       damaged,
     };
-    this.state = new GroupState(this.#deps, mark);
+    this.state = new GroupState(this.#stateParts, mark);
   }
 
   /**
    * Opens the state, takes back a slice that a crash has cut short, and checks the state against the log of its group.
    * Rejects with an Error that says why it is not usable.
    */
-  static async open(number: number, deps: StateDirectoryDeps, log: RecoveredLog): Promise<StateDirectory> {
+  static async open(number: number, deps: GroupDeps, log: RecoveredLog): Promise<StateDirectory> {
     const path = statePath(deps, number);
     const condemned = join(path, CONDEMNED_FILE);
     if (existsSync(condemned)) {
@@ -102,7 +90,7 @@ export class StateDirectory {
   }
 
   /** Takes over the environment of a state that was built here from a snapshot and verified. */
-  static adopt(number: number, deps: StateDirectoryDeps, environment: LmdbEnvironment): StateDirectory {
+  static adopt(number: number, deps: GroupDeps, environment: LmdbEnvironment): StateDirectory {
     return new StateDirectory(number, deps, environment, readMark(environment, deps));
   }
 
@@ -110,7 +98,7 @@ export class StateDirectory {
     this.#guard.stop();
     this.state.scrub.stop();
     await this.state.walked;
-    await this.#deps.thread.close();
+    await this.#stateParts.thread.close();
     await this.#environment.close();
   }
 
@@ -121,12 +109,12 @@ export class StateDirectory {
   }
 }
 
-function statePath({ dataDirectory }: StateDirectoryDeps, number: number): string {
+function statePath({ dataDirectory }: GroupDeps, number: number): string {
   return join(dataDirectory, stateDirectoryName(number));
 }
 
 /** The state's mark. Throws when it is lost, or belongs to another node. */
-function readMark(environment: LmdbEnvironment, deps: StateDirectoryDeps): StateMark {
+function readMark(environment: LmdbEnvironment, deps: GroupDeps): StateMark {
   const { crypto } = deps;
   // An undo row with a damaged key would not be missed.
   for (const { key, value } of environment.range("meta", {}))
@@ -168,7 +156,7 @@ function checkState(environment: LmdbEnvironment, meta: StateMark, log: Recovere
 export async function createStateDirectory(
   dataDirectory: string,
   number: number,
-  { crypto, identity }: Pick<StateDirectoryDeps, "crypto" | "identity">,
+  { crypto, identity }: Pick<GroupDeps, "crypto" | "identity">,
   founding: FoundingState,
 ): Promise<void> {
   const path = join(dataDirectory, stateDirectoryName(number));

@@ -16,12 +16,12 @@ import {
   type WalkStep,
   walkStep,
 } from "../snapshots/snapshot-writer.ts";
+import type { BuildStep } from "../snapshots/state-build.ts";
 import { writeChunks } from "./built-rows.ts";
 import type { PackedSlice } from "./packed-slice.ts";
 import { PieceWriter, type WrittenPiece } from "./piece-writer.ts";
 import { PinnedState, type StateFiles } from "./pinned-state.ts";
 import { SliceCommit } from "./slice-commit.ts";
-import type { BuildStep } from "./state-build.ts";
 
 /** A step in a thread holds up only the commits of states, so it may be longer than a turn. */
 const THREAD_TURNS = 16;

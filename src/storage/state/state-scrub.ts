@@ -1,6 +1,6 @@
 import type { Timers } from "../../base/seams.ts";
 import { ROW_TABLES, type RowTable } from "../format/schema.ts";
-import { rowCounts } from "../format/state-rows.ts";
+import { rowCounts } from "../format/state-mark.ts";
 import type { StateMark } from "../snapshot.ts";
 import type { Scrub } from "../storage.ts";
 import type { OnDamage, PinnedState } from "./pinned-state.ts";

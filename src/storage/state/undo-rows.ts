@@ -6,8 +6,8 @@ import { makeRecord, openRecord, RECORD_HEADER_BYTES, RECORD_TYPE } from "../for
 import { UNDO_KEYS, undoKey } from "../format/schema.ts";
 import { RowJoiner, type StoredRow, streamOf } from "../format/snapshot-chunks.ts";
 import type { LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
-import { takeForTurn } from "../lmdb/turn-rows.ts";
 import { RecentRows, type RowReader } from "../log/recent-rows.ts";
+import { takeForTurn } from "../turn-rows.ts";
 
 // Each piece of a slice, except the last, stores the rows that it replaces: as a stream of `streamOf`, cut into undo rows.
 // The last piece moves the mark and removes those. So undo rows always lead back to the state that the mark describes.

@@ -2,32 +2,15 @@ import type { GroupId, Slot } from "../../base/ids.ts";
 import { GROUP_ZERO, slot } from "../../base/ids.ts";
 import type { RecoveredLog } from "../../paxos/log/log-reader.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
+import type { GroupDeps } from "../deps.ts";
 import { DataDirectoryError, RESTORE_ADVICE } from "../directory/data-directory-error.ts";
-import { commitOrFail } from "../lmdb/guarded-commit.ts";
-import type { HangGuard } from "../lmdb/hang-guard.ts";
-import type { OpenedLog } from "../log/log-directory.ts";
+import { commitOrFail } from "../lmdb/hang-guard.ts";
 import { pointerOperation } from "../log/log-directory.ts";
 import type { SnapshotDirectory } from "../snapshots/snapshot-directory.ts";
+import { StateBuild } from "../snapshots/state-build.ts";
 import { emptyState, isAlone } from "./founding-state.ts";
 import { NewStateDirectory } from "./new-state-directory.ts";
-import { StateBuild } from "./state-build.ts";
-import type { StateDirectoryDeps } from "./state-directory.ts";
 import { createStateDirectory, removeOtherStates, StateDirectory } from "./state-directory.ts";
-
-/**
- * `rebuilt`: made again from the whole log, or from a snapshot and the log. `fetched`: only another member
- * can provide it.
- */
-export type StateRemedy = "rebuilt" | "fetched";
-
-/** Called with the reason when a state is not usable. An operator should look at the disk. */
-export type OnStateLost = (reason: string, remedy: StateRemedy) => void;
-
-interface OpenStateDeps extends StateDirectoryDeps {
-  readonly log: OpenedLog;
-  readonly guard: HangGuard;
-  readonly onStateLost?: OnStateLost;
-}
 
 /** The parts of one group on disk, from which its state is opened or rebuilt. */
 export interface StateSource {
@@ -44,7 +27,7 @@ export interface StateSource {
  * finds the same.
  */
 export async function openUsableState(
-  deps: OpenStateDeps,
+  deps: GroupDeps,
   source: StateSource,
 ): Promise<StateDirectory | undefined> {
   const { dataDirectory: path, log } = deps;
@@ -74,7 +57,7 @@ export async function openUsableState(
  */
 async function makeState(
   number: number,
-  deps: OpenStateDeps,
+  deps: GroupDeps,
   { log, genesis, latest }: StateSource,
 ): Promise<boolean> {
   const isWhole = (from: Slot): boolean =>
@@ -85,7 +68,7 @@ async function makeState(
   }
   const manifest = latest?.manifest("whole");
   if (latest === undefined || manifest === undefined || !isWhole(manifest.watermark)) return false;
-  const state = new NewStateDirectory(deps.dataDirectory, number, deps);
+  const state = new NewStateDirectory(number, deps);
   const readChunk = (index: number): Uint8Array | undefined => latest.chunk(index);
   const isSound = await new Promise<boolean>((resolve) => {
     new StateBuild({ ...deps, manifest, readChunk, state, onEnd: resolve });

@@ -11,8 +11,8 @@ import {
   slot,
 } from "../../../src/base/ids.ts";
 import { EVENT_ROW_BYTES_MAX, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../../src/base/limits.ts";
-import { encodeBindings } from "../../../src/kv/bindings.ts";
 import type { Batch, Operation } from "../../../src/kv/command.ts";
+import { encodeBindings } from "../../../src/kv/exactly-once/bindings.ts";
 import { Machine } from "../../../src/kv/machine.ts";
 import { keyHash } from "../../../src/kv/memtable/key-index.ts";
 import { Overlay } from "../../../src/kv/memtable/overlay.ts";

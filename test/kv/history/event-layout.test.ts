@@ -1,7 +1,7 @@
 import t from "tap";
 import { LayoutError } from "../../../src/base/layout.ts";
 import { decodeEvents, encodeEvents } from "../../../src/kv/history/event-layout.ts";
-import { decodeTombstone } from "../../../src/storage/format/tombstone-rows.ts";
+import { decodeTombstone } from "../../../src/storage/format/row-bodies.ts";
 
 const EVENTS = [
   {

@@ -1,6 +1,6 @@
 import t from "tap";
 import { LEASE_MS_MAX, LEASE_MS_MIN } from "../../../src/base/limits.ts";
-import { invalidReason } from "../../../src/kv/invalid-reason.ts";
+import { invalidReason } from "../../../src/kv/command.ts";
 import { Asker } from "../test-bench.ts";
 import { put } from "../test-state.ts";
 

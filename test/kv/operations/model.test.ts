@@ -11,9 +11,9 @@ import type {
   TxnStep,
 } from "../../../src/kv/arguments/operation-parts.ts";
 import type { Operation } from "../../../src/kv/command.ts";
+import { invalidReason } from "../../../src/kv/command.ts";
 import type { ChangeRecord, EventReader } from "../../../src/kv/history/change-record.ts";
 import { EventHistory } from "../../../src/kv/history/event-history.ts";
-import { invalidReason } from "../../../src/kv/invalid-reason.ts";
 import { keyText } from "../../../src/kv/key-text.ts";
 import { Machine } from "../../../src/kv/machine.ts";
 import { Overlay } from "../../../src/kv/memtable/overlay.ts";

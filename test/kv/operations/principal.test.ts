@@ -1,7 +1,7 @@
 import t from "tap";
 import { ROTATION_GRACE_MS_MAX } from "../../../src/base/limits.ts";
 import type { Operation } from "../../../src/kv/command.ts";
-import { invalidReason } from "../../../src/kv/invalid-reason.ts";
+import { invalidReason } from "../../../src/kv/command.ts";
 import { Machine } from "../../../src/kv/machine.ts";
 import { Bench, code } from "../test-bench.ts";
 import { command, put, testCrypto, text } from "../test-state.ts";

@@ -1,6 +1,6 @@
 import t from "tap";
 import { STORAGE_HANG_MS } from "../../../src/base/limits.ts";
-import { commitOrFail } from "../../../src/storage/lmdb/guarded-commit.ts";
+import { commitOrFail } from "../../../src/storage/lmdb/hang-guard.ts";
 import { createEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
 import { TableEnd } from "../../../src/storage/lmdb/table-end.ts";
 import { fatal, stillTimers } from "../../contract/storage-fixture.ts";

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
-import { checkLmdbFile, DATA_FILE } from "../../../src/storage/lmdb/lmdb-check.ts";
+import { DATA_FILE } from "../../../src/storage/format/schema.ts";
+import { checkLmdbFile } from "../../../src/storage/lmdb/lmdb-check.ts";
 import { createEnvironment } from "../../../src/storage/lmdb/lmdb-environment.ts";
 import { scratch } from "../scratch.ts";
 

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { hasCode, KvdError } from "../../../base/errors.ts";
 import type { Client } from "../../../client/client.ts";
 import type { FencedOptions, PutOptions } from "../../../client/options.ts";
-import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/invalid-key-reason.ts";
+import { invalidKeyReason, invalidValueReason } from "../../../kv/arguments/invalid-reasons.ts";
 import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";

@@ -15,7 +15,7 @@ import type {
   WriteOptions,
 } from "../../../client/options.ts";
 import type { FreshAnswer } from "../../../client/replies.ts";
-import { invalidKeyReason } from "../../../kv/arguments/invalid-key-reason.ts";
+import { invalidKeyReason } from "../../../kv/arguments/invalid-reasons.ts";
 import { type InputKind, readBytes, readInput } from "../files/text-file.ts";
 import type { Arguments, Run } from "../program/command.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";

@@ -5,7 +5,7 @@ import { nodeId } from "../../../base/ids.ts";
 import type { Crypto } from "../../../base/seams.ts";
 import { formatEndpoint, parseEndpoint } from "../../../client/endpoint-text.ts";
 import type { Member, Membership } from "../../../paxos/membership/membership.ts";
-import { invalidNameReason } from "../../../paxos/membership/node-name.ts";
+import { invalidNameReason } from "../../../paxos/membership/membership.ts";
 import { encodeMembership } from "../../../wire/members/membership-codec.ts";
 import { parseYaml } from "../files/yaml-file.ts";
 

@@ -4,7 +4,7 @@ import { readPrivateFile } from "../../../io/private-file.ts";
 import type { NodeKeys } from "../../../node/access/node-keys.ts";
 import type { Member } from "../../../paxos/membership/membership.ts";
 import { NOTHING_THERE_ADVICE } from "../../../storage/directory/data-directory-error.ts";
-import { secretsPath } from "../../../storage/directory/secrets-file.ts";
+import { secretsPath } from "../../../storage/directory/text-files.ts";
 import { LOG_DIRECTORY } from "../../../storage/format/schema.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { ProgramError, usageError } from "../program/program-error.ts";

@@ -6,7 +6,7 @@ import {
   RANGE_PAGE_BYTES_MAX,
   RANGE_PAGE_KEYS_MAX,
 } from "../../../base/limits.ts";
-import { badRequest } from "../../../kv/arguments/invalid-key-reason.ts";
+import { badRequest } from "../../../kv/arguments/invalid-reasons.ts";
 import type { ChangeRecord, EventReader } from "../../../kv/history/change-record.ts";
 import { PastChanges } from "../../../kv/history/past-changes.ts";
 import { type KnownKeys, PastRange } from "../../../kv/history/past-range.ts";

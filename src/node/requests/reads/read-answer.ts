@@ -10,7 +10,7 @@ import {
   invalidIntervalReason,
   invalidKeyReason,
   invalidRangeReason,
-} from "../../../kv/arguments/invalid-key-reason.ts";
+} from "../../../kv/arguments/invalid-reasons.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import type { Machine } from "../../../kv/machine.ts";
 import { readRange } from "../../../kv/read-range.ts";

@@ -3,7 +3,7 @@ import type { Slot } from "../../../base/ids.ts";
 import { BATCH_BYTES_MAX, BATCH_COMMANDS_MAX, SLOT_KEYS_MAX } from "../../../base/limits.ts";
 import { SerialMap } from "../../../base/serial-map.ts";
 import type { Batch } from "../../../kv/command.ts";
-import { changedKeysMax } from "../../../kv/operation-size.ts";
+import { changedKeysMax } from "../../../kv/command.ts";
 import type { Value } from "../../../paxos/value.ts";
 import type { Origin } from "../../replies.ts";
 import type { EncodedCommand } from "./encoded-command.ts";

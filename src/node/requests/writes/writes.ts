@@ -10,11 +10,11 @@ import {
 } from "../../../base/limits.ts";
 import type { Clock, Crypto, Random } from "../../../base/seams.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
-import { tooLarge } from "../../../kv/arguments/invalid-key-reason.ts";
-import { encodeBindings } from "../../../kv/bindings.ts";
+import { tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
+import { encodeBindings } from "../../../kv/exactly-once/bindings.ts";
 import type { Batch, Command, Operation } from "../../../kv/command.ts";
-import { invalidReason } from "../../../kv/invalid-reason.ts";
-import { addsExpiries, needsSpace } from "../../../kv/operation-size.ts";
+import { invalidReason } from "../../../kv/command.ts";
+import { addsExpiries, needsSpace } from "../../../kv/command.ts";
 import { encodeBatch } from "../../../wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { GroupClock } from "../../cluster-clock.ts";

@@ -8,7 +8,7 @@ import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { runProgram } from "../../../../src/cli/shared/program/program.ts";
 import { without } from "../../../../src/paxos/membership/membership-step.ts";
 import { openDataDirectory } from "../../../../src/storage/data-directory.ts";
-import { markFenced, markRetired } from "../../../../src/storage/directory-contents.ts";
+import { markFenced, markRetired } from "../../../../src/storage/directory/directory-contents.ts";
 import { entryKey, LOG_TABLES, STATE_TABLES, userKey } from "../../../../src/storage/format/schema.ts";
 import { LmdbEnvironment } from "../../../../src/storage/lmdb/lmdb-environment.ts";
 import { FIRST_POSITION } from "../../../../src/storage/log/journal-layout.ts";

@@ -1,4 +1,4 @@
-import type { RowOperation } from "../format/record.ts";
+import type { RowOperation } from "./format/record.ts";
 
 /** Encoding or hashing this much takes about a millisecond. */
 const ROWS_MAX = 256;

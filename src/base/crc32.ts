@@ -1,4 +1,4 @@
-// The CRC-32 of zlib from parts, so that the bytes of a value are read once for its own sum and for that of its command.
+// The CRC-32 of zlib, for inputs that are too short for a native call, and for joining the checksums of two parts.
 // A CRC is linear: appending bytes multiplies the remainder by a power of x, and adds the remainder of those bytes.
 // Source: M. Adler, crc32_combine in zlib.
 
@@ -9,13 +9,19 @@ const TABLES = [tableOf(afterZeroByte)];
 const ONE_BYTE = tableAt(0);
 const FOUR_BYTES = tableAt(2);
 
+/** Goes byte by byte, because a DataView would make V8 move a short array out of its heap. */
+export function shortCrc32(bytes: Uint8Array, seed: number): number {
+  let remainder = ~seed;
+  for (let at = 0; at < bytes.length; at++) remainder = afterByte(remainder, bytes[at] as number);
+  return ~remainder >>> 0;
+}
+
 /** The CRC-32 of the bytes in [start, end). For up to some dozen bytes this is faster than a call of zlib. */
 export function crc32Within(view: DataView, start: number, end: number): number {
   let remainder = -1;
   let at = start;
   for (; at + 4 <= end; at += 4) remainder = times(FOUR_BYTES, remainder ^ view.getInt32(at, true));
-  for (; at < end; at++)
-    remainder = (remainder >>> 8) ^ (ONE_BYTE[(remainder ^ view.getUint8(at)) & 0xff] as number);
+  for (; at < end; at++) remainder = afterByte(remainder, view.getUint8(at));
   return ~remainder >>> 0;
 }
 
@@ -25,6 +31,10 @@ export function joinedCrc32(first: number, second: number, secondBytes: number):
   for (let rest = secondBytes; rest !== 0; rest &= rest - 1)
     shifted = times(tableAt(31 - Math.clz32(rest & -rest)), shifted);
   return (shifted ^ second) >>> 0;
+}
+
+function afterByte(remainder: number, byte: number): number {
+  return (remainder >>> 8) ^ (ONE_BYTE[(remainder ^ byte) & 0xff] as number);
 }
 
 function times(table: Int32Array, remainder: number): number {

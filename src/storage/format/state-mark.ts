@@ -5,10 +5,7 @@ import type { StateMark } from "../snapshot.ts";
 import { readMembership, writeMembership } from "./membership-record.ts";
 import type { RowTable } from "./schema.ts";
 
-/**
- * Bodies of the records in a state environment. Every decoder throws LayoutError. Arrays are views of the
- * body.
- */
+// The record of a state's mark, which says how far the state has applied the log. Decoders throw LayoutError.
 
 /** How many rows each table of a state must have, for the tables that its mark counts. */
 export function rowCounts({ machine, counts }: StateMark): Readonly<Partial<Record<RowTable, number>>> {

@@ -2,11 +2,7 @@ import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import t from "tap";
 import { initDataDirectory, openDataDirectory } from "../../../src/storage/data-directory.ts";
-import {
-  secretsPath,
-  writeSecrets,
-  writeSecretsOffline,
-} from "../../../src/storage/directory/secrets-file.ts";
+import { secretsPath, writeSecrets, writeSecretsOffline } from "../../../src/storage/directory/text-files.ts";
 import { crypto, deps, IDENTITY } from "../../contract/storage-fixture.ts";
 import { codeOf, initialised, scratch } from "../scratch.ts";
 

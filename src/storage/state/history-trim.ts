@@ -34,7 +34,7 @@ export interface TrimmingSlice {
  * Removes some of the forgotten changes from disk as part of a slice, with the tombstones that belong to them. Moves
  * the values that keys still refer to into their rows, and counts the rows that are there afterwards.
  */
-export class EventTrim {
+export class HistoryTrim {
   readonly #stored: PinnedState;
   readonly #slice: TrimmingSlice;
   readonly #allowance = new TrimAllowance();

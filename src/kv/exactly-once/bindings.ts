@@ -1,6 +1,6 @@
-import { assert } from "../base/assert.ts";
-import { concatBytes, EMPTY_BYTES, hasBytesAt } from "../base/bytes.ts";
-import type { RequestIdentity } from "./command.ts";
+import { assert } from "../../base/assert.ts";
+import { concatBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
+import type { RequestIdentity } from "../command.ts";
 
 // A client chooses its own id, so the leader adds to a batch who sent each command, and a strong hash of its payload.
 // Layout for each command: the fingerprint, the length of the principal's id in one byte, and that id.

@@ -1,8 +1,8 @@
-import { assert } from "../base/assert.ts";
-import type { Crypto, Timers } from "../base/seams.ts";
-import { openChunk, type SealedChunk } from "./format/snapshot-chunks.ts";
-import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "./snapshot.ts";
-import { type NewState, StateBuild } from "./state/state-build.ts";
+import { assert } from "../../base/assert.ts";
+import type { Crypto, Timers } from "../../base/seams.ts";
+import { openChunk, type SealedChunk } from "../format/snapshot-chunks.ts";
+import type { BuiltState, SnapshotManifest, SnapshotReceiver } from "../snapshot.ts";
+import { type NewState, StateBuild } from "./state-build.ts";
 
 /** Stores received chunks until the state is built. */
 export interface ReceivedChunks {
@@ -17,7 +17,7 @@ export interface ReceivedChunks {
   remove(): void;
 }
 
-export interface ReceivedSnapshotDeps {
+export interface ReceivedSnapshotParts {
   readonly crypto: Crypto;
   readonly timers: Pick<Timers, "soon">;
   readonly chunks: ReceivedChunks;
@@ -41,7 +41,7 @@ type Stage =
 /** Receives a snapshot into any kind of storage. */
 export class ReceivedSnapshot implements SnapshotReceiver {
   readonly manifest: SnapshotManifest;
-  readonly #deps: ReceivedSnapshotDeps;
+  readonly #parts: ReceivedSnapshotParts;
   /** Indexes of the chunks that are on disk or being written. */
   readonly #taken: Set<number>;
   #durable: number;
@@ -49,10 +49,10 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   #isWriting = false;
   #stage: Stage = { kind: "receiving" };
 
-  constructor(manifest: SnapshotManifest, deps: ReceivedSnapshotDeps) {
+  constructor(manifest: SnapshotManifest, parts: ReceivedSnapshotParts) {
     this.manifest = manifest;
-    this.#deps = deps;
-    this.#taken = new Set(deps.chunks.indexes);
+    this.#parts = parts;
+    this.#taken = new Set(parts.chunks.indexes);
     this.#durable = this.#taken.size;
   }
 
@@ -74,7 +74,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   /** Call when the built state has become the present one. */
   onInstalled(): void {
     this.#stage = { kind: "installed" };
-    this.#deps.chunks.keep();
+    this.#parts.chunks.keep();
   }
 
   nextMissing(from: number): number {
@@ -86,7 +86,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   add(index: number, chunk: Uint8Array, done: () => void): boolean {
     assert(this.#stage.kind === "receiving", "chunks arrive only while the snapshot is being received");
     if (index >= this.manifest.chunks || this.#taken.has(index)) return false;
-    if (openChunk(this.#deps.crypto, index, chunk) === undefined) return false;
+    if (openChunk(this.#parts.crypto, index, chunk) === undefined) return false;
     this.#taken.add(index);
     this.#waiting.push({ sealed: { index, chunk: chunk.slice() }, done });
     this.#write();
@@ -96,8 +96,8 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   build(done: (built: BuiltState) => void): void {
     assert(this.#stage.kind === "receiving", "a snapshot is built once");
     assert(this.#durable === this.manifest.chunks, "I19: every chunk of a snapshot is on disk");
-    const { timers, chunks } = this.#deps;
-    const state = this.#deps.newState();
+    const { timers, chunks } = this.#parts;
+    const state = this.#parts.newState();
     const { manifest } = this;
     const readChunk = (index: number): Uint8Array | undefined => chunks.read(index);
     const onEnd = (isSound: boolean): void => {
@@ -115,7 +115,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
   abandon(): void {
     if (this.isOver) return;
     this.stop();
-    this.#deps.chunks.remove();
+    this.#parts.chunks.remove();
   }
 
   /** Ends all work on the snapshot in this process. The chunks stay on disk. */
@@ -133,7 +133,7 @@ export class ReceivedSnapshot implements SnapshotReceiver {
     const written = this.#waiting;
     this.#waiting = [];
     this.#isWriting = true;
-    this.#deps.chunks.write(
+    this.#parts.chunks.write(
       written.map(({ sealed }) => sealed),
       () => {
         this.#isWriting = false;

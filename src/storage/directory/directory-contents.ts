@@ -11,20 +11,20 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import {
-  DataDirectoryError,
-  fileSystemError,
-  NOTHING_THERE_ADVICE,
-  REPLACE_NODE_ADVICE,
-} from "./directory/data-directory-error.ts";
-import { replaceFile, unfinished } from "./directory/replaced-file.ts";
-import {
+  DATA_FILE,
   LOG_DIRECTORY,
   LOG_DIRECTORY_UNFINISHED,
   SECRETS_FILE,
   stateDirectoryName,
-} from "./format/schema.ts";
-import { DATA_FILE } from "./lmdb/lmdb-check.ts";
-import type { DirectoryMarks } from "./storage.ts";
+} from "../format/schema.ts";
+import type { DirectoryMarks } from "../storage.ts";
+import {
+  DataDirectoryError,
+  fileSystemError,
+  NOTHING_THERE_ADVICE,
+  REPLACE_NODE_ADVICE,
+} from "./data-directory-error.ts";
+import { replaceFile, unfinished } from "./text-files.ts";
 
 /** Number of the state directory that `init` makes. */
 export const FIRST_STATE = 1;

@@ -3,7 +3,7 @@ import {
   invalidIntervalReason,
   invalidKeyReason,
   invalidRangeReason,
-} from "../../../src/kv/arguments/invalid-key-reason.ts";
+} from "../../../src/kv/arguments/invalid-reasons.ts";
 
 const KEY = Uint8Array.of(0);
 

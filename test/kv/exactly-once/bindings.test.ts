@@ -1,13 +1,13 @@
 import t from "tap";
-import type { Slot } from "../../src/base/ids.ts";
-import { SystemCrypto } from "../../src/io/system-crypto.ts";
-import { encodeBindings } from "../../src/kv/bindings.ts";
-import type { Command } from "../../src/kv/command.ts";
-import { decodeExecuted, encodeExecuted } from "../../src/kv/exactly-once/executed-layout.ts";
-import { Machine } from "../../src/kv/machine.ts";
-import type { CommandOutcome } from "../../src/kv/outcome.ts";
-import { Bench, code } from "./test-bench.ts";
-import { batch, command, put, testCrypto } from "./test-state.ts";
+import type { Slot } from "../../../src/base/ids.ts";
+import { SystemCrypto } from "../../../src/io/system-crypto.ts";
+import type { Command } from "../../../src/kv/command.ts";
+import { encodeBindings } from "../../../src/kv/exactly-once/bindings.ts";
+import { decodeExecuted, encodeExecuted } from "../../../src/kv/exactly-once/executed-layout.ts";
+import { Machine } from "../../../src/kv/machine.ts";
+import type { CommandOutcome } from "../../../src/kv/outcome.ts";
+import { Bench, code } from "../test-bench.ts";
+import { batch, command, put, testCrypto } from "../test-state.ts";
 
 const crypto = new SystemCrypto();
 

@@ -2,7 +2,7 @@ import { strictEqual } from "node:assert/strict";
 import { crc32 } from "node:zlib";
 import fc from "fast-check";
 import t from "tap";
-import { crc32Within, joinedCrc32 } from "../../../src/kv/fast-path/crc-parts.ts";
+import { crc32Within, joinedCrc32 } from "../../src/base/crc32.ts";
 
 t.test("the checksum of a part is that of zlib", async () => {
   fc.assert(

@@ -61,7 +61,7 @@ export interface NewState {
   finish(manifest: SnapshotManifest, done: (isSound: boolean) => void): void;
 }
 
-export interface StateBuildDeps {
+export interface StateBuildParts {
   readonly timers: Pick<Timers, "soon">;
   readonly manifest: SnapshotManifest;
   /** Undefined when the chunk is damaged. */
@@ -76,15 +76,15 @@ export interface StateBuildDeps {
 
 /** Builds a state from a snapshot's chunks, step by step, and compares the result with the manifest. */
 export class StateBuild {
-  readonly #deps: StateBuildDeps;
+  readonly #parts: StateBuildParts;
   /** Those that have not ended. */
   readonly #passes: (readonly RowTable[])[];
   #isDropped = false;
 
-  constructor(deps: StateBuildDeps) {
-    this.#deps = deps;
-    this.#passes = [...deps.state.passes];
-    deps.timers.soon(() => this.#step(STREAM_START));
+  constructor(parts: StateBuildParts) {
+    this.#parts = parts;
+    this.#passes = [...parts.state.passes];
+    parts.timers.soon(() => this.#step(STREAM_START));
   }
 
   /** Stops the build for good. */
@@ -94,7 +94,7 @@ export class StateBuild {
 
   #step(progress: StreamProgress | undefined): void {
     if (this.#isDropped) return;
-    const { manifest, state, readChunk, onEnd } = this.#deps;
+    const { manifest, state, readChunk, onEnd } = this.#parts;
     if (progress === undefined) return onEnd(false);
     const length = Math.min(state.stepChunks(), manifest.chunks - progress.chunks);
     if (length === 0) return this.#endPass(progress);
@@ -106,7 +106,7 @@ export class StateBuild {
   }
 
   #endPass({ rest, chain, bytes }: StreamProgress): void {
-    const { manifest, state, onEnd } = this.#deps;
+    const { manifest, state, onEnd } = this.#parts;
     if (rest.length > 0 || !equalBytes(chain, manifest.chain) || bytes !== manifest.bytes)
       return onEnd(false);
     this.#passes.shift();

@@ -1,0 +1,104 @@
+import { unreachable } from "../../base/assert.ts";
+import { compareBytes } from "../../base/bytes.ts";
+import { type Failure, failure } from "../../base/errors.ts";
+import { KEY_BYTES_MAX, TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../base/limits.ts";
+import type { KeyInterval } from "../key-record.ts";
+import { parseDecimal } from "./decimal.ts";
+import { parseJson } from "./json-text.ts";
+import type { Change, Lifetime } from "./operation-parts.ts";
+
+/** Why a key cannot name a record, or undefined when it can. */
+export function invalidKeyReason(key: Uint8Array): Failure | undefined {
+  if (key.length === 0) return badRequest("the key is empty; keys have at least 1 byte");
+  if (key.length > KEY_BYTES_MAX) return tooLarge("key", key.length, KEY_BYTES_MAX, "key_bytes_max");
+  return undefined;
+}
+
+export function invalidValueReason(value: Uint8Array): Failure | undefined {
+  if (value.length <= VALUE_BYTES_MAX) return undefined;
+  return tooLarge("value", value.length, VALUE_BYTES_MAX, "value_bytes_max");
+}
+
+/** Why [start, end) cannot be read as an interval of keys; an empty start is the first key. */
+export function invalidIntervalReason(start: Uint8Array, end: Uint8Array | undefined): Failure | undefined {
+  // The bound right after the longest key is that key plus a zero byte.
+  const bytesMax = KEY_BYTES_MAX + 1;
+  if (start.length > bytesMax) return tooLarge("range's start", start.length, bytesMax, "key_bytes_max");
+  if (end === undefined || end.length <= bytesMax) return undefined;
+  return tooLarge("range's end", end.length, bytesMax, "key_bytes_max");
+}
+
+/** Why a range cannot be deleted. Bounds that can hold no key count as a mistake. */
+export function invalidRangeReason({ start, end }: KeyInterval): Failure | undefined {
+  const invalid = invalidIntervalReason(start, end);
+  if (invalid !== undefined || end === undefined || compareBytes(start, end) < 0) return invalid;
+  return badRequest("the end of the range must come after its start; the end is exclusive");
+}
+
+export function badRequest(message: string): Failure {
+  return failure("bad_request", "not_applied", message);
+}
+
+export function tooLarge(what: string, actual: number, limit: number, setting: string): Failure {
+  const message = `the ${what} has ${actual} bytes; the limit is ${limit} bytes (${setting})`;
+  return failure("too_large", "not_applied", message);
+}
+
+/** Why a key cannot be given this lifetime, whatever the store holds. */
+export function invalidLifetimeReason(lifetime: Lifetime | undefined): Failure | undefined {
+  if (lifetime === undefined) return undefined;
+  switch (lifetime.kind) {
+    case "ttl":
+      return invalidTtlReason(lifetime.ttlMs);
+    case "lease":
+      return invalidLeaseIdReason(lifetime.leaseId);
+    case "kept":
+      return invalidNewTtlReason(lifetime.newTtlMs);
+    default:
+      return unreachable(lifetime);
+  }
+}
+
+/** Checks a time to live that applies only to new keys. 0 means that they are permanent. */
+export function invalidNewTtlReason(newTtlMs: number): Failure | undefined {
+  return newTtlMs === 0 ? undefined : invalidTtlReason(newTtlMs);
+}
+
+export function invalidTtlReason(ttlMs: number): Failure | undefined {
+  if (Number.isSafeInteger(ttlMs) && ttlMs >= TTL_MS_MIN && ttlMs <= TTL_MS_MAX) return undefined;
+  return badRequest(
+    `a time to live of ${ttlMs} ms is out of range; use whole ms from ${TTL_MS_MIN} (ttl_ms_min) to ${TTL_MS_MAX} ` +
+      "(ttl_ms_max, ten years)",
+  );
+}
+
+export function invalidLeaseIdReason(leaseId: number): Failure | undefined {
+  if (Number.isSafeInteger(leaseId) && leaseId > 0) return undefined;
+  return badRequest(`${leaseId} is not a lease id: ids are positive integers`);
+}
+
+/** Why a change of a value is refused, whatever the value is. */
+export function invalidChangeReason(change: Change): Failure | undefined {
+  const tooLong = invalidValueReason(change.argument);
+  if (tooLong !== undefined) return tooLong;
+  switch (change.kind) {
+    case "incr":
+    case "max":
+    case "min":
+      return parseDecimal(change.argument) === undefined
+        ? badRequest(`the argument of ${change.kind} is not a signed 64-bit integer in decimal text`)
+        : undefined;
+    case "append":
+    case "prepend":
+    case "set-if-absent":
+      return undefined;
+    case "cas":
+      return invalidValueReason(change.expected);
+    case "json-merge": {
+      const patch = parseJson(change.argument);
+      return typeof patch === "string" ? badRequest(`the patch is not JSON: ${patch}`) : undefined;
+    }
+    default:
+      return unreachable(change);
+  }
+}

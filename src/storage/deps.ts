@@ -1,0 +1,35 @@
+import type { Crypto, Fatal, Timers } from "../base/seams.ts";
+import type { HangGuard } from "./lmdb/hang-guard.ts";
+import type { OpenedLog } from "./log/log-directory.ts";
+import type { OpenStateThread } from "./state/lazy-thread.ts";
+
+/** What the storage needs from the process that opens it. */
+export interface StorageDeps {
+  readonly crypto: Crypto;
+  readonly timers: Timers;
+  readonly fatal: Fatal;
+  /** Without it, the main thread writes all rows of the state. */
+  readonly openStateThread?: OpenStateThread;
+  /** Without it, no pages of the state are prefetched. */
+  readonly watchDiskReads?: () => () => boolean;
+  /** Called when a state is not usable. An operator should look at the disk then. */
+  readonly onStateLost?: (reason: string, remedy: StateRemedy) => void;
+}
+
+/**
+ * `rebuilt`: made again from the whole log, or from a snapshot and the log. `fetched`: only another member
+ * can provide it.
+ */
+type StateRemedy = "rebuilt" | "fetched";
+
+/** What the states and snapshots of one group share. */
+export interface GroupDeps extends StorageDeps {
+  /** The directory with the group's states and snapshots. */
+  readonly dataDirectory: string;
+  /** The node's encoded identity. A state with another one belongs to another data directory, and is refused. */
+  readonly identity: Uint8Array;
+  readonly log: OpenedLog;
+  /** Watches the commits of snapshots, and of states that are built from them. */
+  readonly guard: HangGuard;
+  readonly unsafeNoSync?: boolean;
+}

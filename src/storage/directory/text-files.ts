@@ -1,0 +1,91 @@
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { SECRETS_FILE } from "../format/schema.ts";
+import { DirectoryLock } from "./directory-lock.ts";
+import { syncPath } from "./files.ts";
+
+// The small text files of a data directory. Each is replaced as a whole, and is on disk when its writer returns.
+
+const PRINCIPALS_FILE = "principals";
+const MOVED_FILE = "moved";
+
+/** The path of the secrets in a data directory, if it has any. */
+export function secretsPath(directory: string): string | undefined {
+  const path = join(directory, SECRETS_FILE);
+  return existsSync(path) ? path : undefined;
+}
+
+/** Does not take the directory's lock; `writeSecretsOffline` does. */
+export function writeSecrets(directory: string, text: string): void {
+  replaceFile(directory, SECRETS_FILE, text);
+}
+
+/** Rejects with DataDirectoryError `in_use` when the node is running. */
+export function writeSecretsOffline(directory: string, text: string): Promise<void> {
+  return replaceUnderLock(directory, SECRETS_FILE, text);
+}
+
+/** Reads the copy of the principals that a node uses while it has no state. Undefined when none was written. */
+export function readPrincipals(directory: string): string | undefined {
+  return readIfPresent(directory, PRINCIPALS_FILE);
+}
+
+export function writePrincipals(directory: string, text: string): void {
+  replaceFile(directory, PRINCIPALS_FILE, text);
+}
+
+/** Reads the new addresses of members that moved while all nodes were down. Undefined when there are none. */
+export function readMovedMembers(directory: string): string | undefined {
+  return readIfPresent(directory, MOVED_FILE);
+}
+
+/** Tells a stopped node that members have moved. Rejects with DataDirectoryError `in_use` when it is running. */
+export function writeMovedMembers(directory: string, text: string): Promise<void> {
+  return replaceUnderLock(directory, MOVED_FILE, text);
+}
+
+/** The name that a file of a data directory has while it is being written. */
+export function unfinished(name: string): string {
+  return `${name}.new`;
+}
+
+/**
+ * Puts a file of mode 0600 into a data directory, replacing the old one. Readers, also after a crash, find
+ * either the old text or the new one, whole. On disk when this returns.
+ */
+export function replaceFile(directory: string, name: string, text: string): void {
+  const fresh = join(directory, unfinished(name));
+  rmSync(fresh, { force: true });
+  const file = openSync(fresh, "wx", 0o600);
+  try {
+    writeFileSync(file, text);
+    fsyncSync(file);
+  } finally {
+    closeSync(file);
+  }
+  renameSync(fresh, join(directory, name));
+  syncPath(directory);
+}
+
+async function replaceUnderLock(directory: string, name: string, text: string): Promise<void> {
+  const lock = await DirectoryLock.take(directory);
+  try {
+    replaceFile(directory, name, text);
+  } finally {
+    await lock.release();
+  }
+}
+
+function readIfPresent(directory: string, name: string): string | undefined {
+  const path = join(directory, name);
+  return existsSync(path) ? readFileSync(path, "utf8") : undefined;
+}

@@ -1,0 +1,124 @@
+import { unreachable } from "../../base/assert.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import {
+  FieldReader,
+  FieldWriter,
+  getU32,
+  highHalf,
+  joinHalves,
+  LayoutError,
+  putU32,
+} from "../../base/layout.ts";
+import { newBytes } from "../../base/new-bytes.ts";
+import { type Principal, ROLES } from "../../kv/access/principal.ts";
+import type { KeyRecord } from "../../kv/key-record.ts";
+import type { Expiry, Lease } from "../../kv/state.ts";
+
+// The bodies of the records of keys, leases, expiries, tombstones and principals. Decoders throw LayoutError.
+
+/** Indexes are part of the data format: append only. */
+const EXPIRY_KINDS: readonly Expiry["kind"][] = ["ttl", "lease"];
+
+/** The offsets in the body of a key's record. Making a FieldReader would cost more than reading all of them. */
+const AT = { createRevision: 0, modRevision: 8, version: 16, leaseId: 24, length: 32, value: 36 } as const;
+
+/** Encodes the body behind `start` zeros. */
+export function encodeKeyRecord(record: KeyRecord, start = 0): Uint8Array {
+  const bytes = newBytes(start + AT.value + record.value.length);
+  putNumber(bytes, start + AT.createRevision, record.createRevision);
+  putNumber(bytes, start + AT.modRevision, record.modRevision);
+  putNumber(bytes, start + AT.version, record.version);
+  putNumber(bytes, start + AT.leaseId, record.leaseId);
+  putU32(bytes, start + AT.length, record.value.length);
+  bytes.set(record.value, start + AT.value);
+  return bytes;
+}
+
+/** Decodes the body at `start`. The value is a view. */
+export function decodeKeyRecord(bytes: Uint8Array, start = 0): KeyRecord {
+  if (start + AT.value + getU32(bytes, start + AT.length) !== bytes.length)
+    throw new LayoutError("a key's record has the wrong length");
+  return {
+    value: bytes.subarray(start + AT.value),
+    createRevision: getNumber(bytes, start + AT.createRevision),
+    modRevision: getNumber(bytes, start + AT.modRevision),
+    version: getNumber(bytes, start + AT.version),
+    leaseId: getNumber(bytes, start + AT.leaseId),
+  };
+}
+
+function putNumber(bytes: Uint8Array, at: number, value: number): void {
+  putU32(bytes, at, highHalf(value));
+  putU32(bytes, at + 4, value);
+}
+
+function getNumber(bytes: Uint8Array, at: number): number {
+  return joinHalves(getU32(bytes, at), getU32(bytes, at + 4), at);
+}
+
+export function encodeLease({ ttlMs, expiresMs, owner }: Lease): Uint8Array {
+  return new FieldWriter(20)
+    .safeInteger(ttlMs)
+    .double(expiresMs)
+    .text(owner ?? "")
+    .finish();
+}
+
+export function decodeLease(body: Uint8Array): Lease {
+  const reader = new FieldReader(body);
+  const lease = { ttlMs: reader.safeInteger(), expiresMs: reader.double() };
+  const owner = reader.text();
+  reader.finish();
+  return owner === "" ? lease : { ...lease, owner };
+}
+
+export function encodeExpiry(expiry: Expiry): Uint8Array {
+  const number = expiry.kind === "ttl" ? expiry.expiresMs : expiry.leaseId;
+  return new FieldWriter(9).u8(EXPIRY_KINDS.indexOf(expiry.kind)).double(number).finish();
+}
+
+export function decodeExpiry(body: Uint8Array): Expiry {
+  const reader = new FieldReader(body);
+  const kind = reader.choice(EXPIRY_KINDS);
+  const number = reader.double();
+  reader.finish();
+  switch (kind) {
+    case "ttl":
+      return { kind, expiresMs: number };
+    case "lease":
+      return { kind, leaseId: number };
+    default:
+      return unreachable(kind);
+  }
+}
+
+/** The body of a deleted key's record: the revision of the delete. */
+export function encodeTombstone(revision: number): Uint8Array {
+  return new FieldWriter(8).safeInteger(revision).finish();
+}
+
+export function decodeTombstone(body: Uint8Array): number {
+  const reader = new FieldReader(body);
+  const revision = reader.safeInteger();
+  reader.finish();
+  return revision;
+}
+
+/** The body of a principal's record; a role is stored as its index in ROLES. */
+export function encodePrincipal({ role, prefix, verifier, former }: Principal): Uint8Array {
+  const writer = new FieldWriter().u8(ROLES.indexOf(role)).bytes(prefix).bytes(verifier);
+  writer.u8(former === undefined ? 0 : 1);
+  if (former !== undefined) writer.bytes(former.verifier).double(former.untilMs);
+  return writer.finish();
+}
+
+/** The arrays are copies. */
+export function decodePrincipal(body: Uint8Array): Principal {
+  const reader = new FieldReader(body);
+  const role = reader.choice(ROLES);
+  const [prefix, verifier] = [copyBytes(reader.bytes()), copyBytes(reader.bytes())];
+  const hasFormer = reader.u8() === 1;
+  const former = hasFormer ? { verifier: copyBytes(reader.bytes()), untilMs: reader.double() } : undefined;
+  reader.finish();
+  return { role, prefix, verifier, former };
+}
