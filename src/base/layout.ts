@@ -49,7 +49,7 @@ export function getSafeInteger(view: DataView, offset: number): number {
 
 /** Joins the two 32-bit halves of the number that is stored at `offset`. Throws LayoutError. */
 export function joinHalves(high: number, low: number, offset: number): number {
-  // After a product V8 would keep even a small number as an object, in every field that it reaches.
+  // V8 would box the result of the multiplication even when it is small, and so every field that stores it.
   if (high === 0) return low;
   const value = high * TWO_TO_32 + low;
   if (!Number.isSafeInteger(value)) throw new LayoutError(`number at ${offset} is above 2^53`);

@@ -57,8 +57,8 @@ export class Ticker {
   }
 
   /**
-   * Call for a regular event that wakes the process anyway. At rest it takes the timer's place, until it fails to
-   * come within `delayMs`.
+   * Call for a regular event that wakes the process anyway. At rest the event replaces the timer, which fires only if
+   * no further event comes within `delayMs`.
    */
   follow(delayMs: number): void {
     if (this.#quietTicks < AWAKE_TICKS) return;

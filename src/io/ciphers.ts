@@ -37,7 +37,7 @@ export class NodeAead implements Aead {
     } catch {
       return undefined;
     }
-    // A plain view: the slices of a Buffer share its memory, which callers do not expect.
+    // Not a Buffer: its `slice` shares the memory, which callers do not expect.
     return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);
   }
 }
@@ -45,7 +45,7 @@ export class NodeAead implements Aead {
 /** ChaCha20-Poly1305 from libsodium, which works in place and takes a fifth of Node's time for a small packet. */
 export class SodiumChaCha implements Aead {
   readonly #key: Uint8Array;
-  /** Gives the same bytes, until libsodium is loaded and where it cannot be. */
+  /** Used until libsodium is loaded, and on systems that cannot load it. It produces the same bytes. */
   readonly #fallback: Aead;
 
   constructor(key: Uint8Array) {

@@ -5,7 +5,7 @@ const CALLS_PER_TURN = 256;
 
 let calls = 0;
 
-/** Resolves once no promise has anything left to do, mostly without a turn of the event loop. */
+/** Resolves once all pending callbacks of promises have run. Most calls need no turn of the event loop. */
 export function settledPromises(): Promise<void> {
   calls++;
   return new Promise((resolve) => {

@@ -20,7 +20,10 @@ export interface Sodium {
 let loaded: Sodium | undefined;
 let uses = 0;
 
-/** libsodium, once this process has shown that it is busy. Without it, callers get the same bytes from Node. */
+/**
+ * Returns libsodium once this process has asked for it often enough to be worth loading. Without it, callers get the
+ * same bytes from Node.
+ */
 export function sodiumIfBusy(): Sodium | undefined {
   if (uses <= USES_BEFORE_SODIUM && uses++ === USES_BEFORE_SODIUM) loaded = load();
   return loaded;

@@ -181,7 +181,7 @@ export class UdpNetwork implements Network {
 
   #deliver(datagram: Uint8Array, from: Address): void {
     this.#receivedBytes += datagram.length;
-    // A plain array: each view of a Buffer is another Buffer, which takes several times as long to make.
+    // A Uint8Array, because each view of a Buffer is another Buffer, which takes several times as long to make.
     this.#handler?.(new Uint8Array(datagram.buffer, datagram.byteOffset, datagram.length), from);
   }
 

@@ -86,7 +86,7 @@ export function isFastPut({ condition, lifetime, owner, fence }: OperationOf<"pu
   return condition === undefined && lifetime === undefined && owner === undefined && fence === undefined;
 }
 
-/** Why an operation is refused whatever the store holds; the same answer at admission and at apply. */
+/** Why an operation is invalid, whatever the store holds. Admission and the state machine both make this check. */
 export function invalidReason(operation: Operation): Failure | undefined {
   if (operation.kind === "put" && isFastPut(operation))
     return invalidKeyReason(operation.key) ?? invalidValueReason(operation.value);
@@ -123,7 +123,7 @@ export function keysOfOperation(operation: Operation): readonly KeyInterval[] {
   return fence === undefined ? keys : [...keys, keyAccess("read", fence.key)];
 }
 
-/** Keys that the operation changes at most: a batch takes no more of them than fit into its slot. */
+/** An upper bound of the keys that the operation changes. It keeps a batch within the limit of a slot. */
 export function changedKeysMax(operation: Operation): number {
   return declarationOf(operation).changedKeysMax(operation);
 }
@@ -133,7 +133,7 @@ export function addsExpiries(operation: Operation): boolean {
   return declarationOf(operation).addsExpiries(operation);
 }
 
-/** Whether the store is larger afterwards for good. */
+/** Whether the operation can make the store grow. */
 export function needsSpace(operation: Operation): boolean {
   return declarationOf(operation).needsSpace(operation);
 }

@@ -121,12 +121,12 @@ export class Draft {
     return this.#lastLeaseId;
   }
 
-  /** The greatest revision whose changes are forgotten. */
+  /** The greatest revision whose changes are compacted. */
   get compacted(): number {
     return this.#compacted;
   }
 
-  /** Forgets the changes at `revision` and earlier. */
+  /** Compacts the changes at `revision` and earlier. */
   compact(revision: number): void {
     assert(revision <= this.#revision, "compaction never passes the current revision");
     this.#compacted = Math.max(this.#compacted, revision);

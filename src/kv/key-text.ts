@@ -23,6 +23,6 @@ const SHOWN_BYTES_MAX = 256;
 export function shownKey(key: Uint8Array): string {
   if (key.length > SHOWN_BYTES_MAX) return `${shownKey(key.subarray(0, SHOWN_BYTES_MAX))}...`;
   const text = new TextDecoder().decode(key);
-  const isPlain = !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u.test(text);
-  return isPlain ? `'${text}'` : `the bytes ${toHex(key)}`;
+  const isPrintable = !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\ufffd]/u.test(text);
+  return isPrintable ? `'${text}'` : `the bytes ${toHex(key)}`;
 }

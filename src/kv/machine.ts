@@ -50,9 +50,9 @@ const UNBOUND: CommandOutcome = {
 };
 
 /**
- * The replicated state machine: the same slots in the same order give the same rows and the same answers
- * on every node. It reads the state through `reader`, behind which the caller puts each slot's effects
- * before the next one is applied.
+ * The replicated state machine: the same slots in the same order give the same rows and the same answers on every node.
+ * It reads the state through `reader`. The caller must make each slot's effects visible there before it applies the
+ * next slot.
  * Source: Schneider 1990, "Implementing fault-tolerant services using the state machine approach".
  */
 export class Machine {
@@ -105,7 +105,7 @@ export class Machine {
     return this.#revision;
   }
 
-  /** The greatest revision whose changes are forgotten; 0 when none are. */
+  /** The greatest revision whose changes are compacted; 0 when none are. */
   get compacted(): number {
     return this.#compacted;
   }
@@ -115,7 +115,7 @@ export class Machine {
     return this.#leaderLeaseMs;
   }
 
-  /** Whether any batch was applied since the cluster was founded: a restored one begins anew. */
+  /** Whether any batch was applied since the cluster was founded or restored. */
   get hasBegun(): boolean {
     return this.#stampBallot !== BALLOT_ZERO;
   }
@@ -219,7 +219,7 @@ export class Machine {
     };
   }
 
-  /** Passes a slot that holds nothing for the data. */
+  /** Applies a slot that has no batch. */
   applyNoop(slot: Slot): AppliedSlot {
     this.#advance(slot);
     return { effects: this.#effects(slot, []), outcomes: [] };
@@ -239,7 +239,7 @@ export class Machine {
     if (stampBallot > this.#stampBallot) this.#stampBallot = stampBallot;
   }
 
-  /** Members before 0.3.0 ignore bindings, so all do until the log says that none of those is left. */
+  /** Members before 0.3.0 ignore bindings, so every member ignores them until the log says that all are upgraded. */
   #bindingsOf({ bindings }: Batch | FastBatch, commands: readonly Pick<Command, "identity">[]): Binding[] {
     return this.#binds && bindings !== undefined ? decodeBindings(bindings, commands) : [];
   }
@@ -272,7 +272,7 @@ export class Machine {
       )
     )
       return false;
-    // Only a bound repeat finds a bound record.
+    // A record that is bound to a principal is found only by a request that is bound too.
     this.#binds ||= records.some(({ payloadHash }) => typeof payloadHash === "string");
     for (const record of records) this.#executed.inherit(slot, record, this.#timeMs);
     return true;

@@ -56,7 +56,10 @@ export class RangePage {
   }
 }
 
-/** Reads an interval up to the query's bounds; a first item above `bytesMax` is still returned, so that a reader gets on. */
+/**
+ * Reads an interval up to the query's bounds; a first item above `bytesMax` is still returned, so that the reader makes
+ * progress.
+ */
 export function readRange(reader: StateReader, query: RangeQuery): RangeAnswer {
   const page = new RangePage(query);
   if (query.scope !== undefined) {

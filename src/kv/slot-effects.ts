@@ -20,12 +20,12 @@ export interface ExecutedRecord {
   /** The payload's fingerprint, or its CRC-32 if the request had no binding. */
   readonly payloadHash: string | number;
   readonly keepUntilMs: number;
-  /** The client's own: the largest `keepUntilMs` of all that it executed up to here. */
+  /** The largest `keepUntilMs` of all of this client's records so far. */
   readonly clientKeepUntilMs: number;
   readonly outcome: StoredOutcome;
 }
 
-/** A row as it stands after its slot: absolute, so that replaying it is harmless. */
+/** The whole content of a row after its slot. It is no difference, so writing it twice does no harm. */
 export type Row =
   | StateRow
   | {

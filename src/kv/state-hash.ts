@@ -8,7 +8,7 @@ import type { FastChange } from "./history/fast-puts.ts";
 import type { ExecutedRecord, Row, SlotEffects, StoredOutcome } from "./slot-effects.ts";
 import type { Expiry, Lease, MachineMeta } from "./state.ts";
 
-/** Bytes that are mixed here; a call of the checksum costs as much as some dozen of them. */
+/** Arrays up to this length are hashed directly. For longer ones, a call of the native checksum is cheaper. */
 const SHORT_BYTES_MAX = 64;
 const WAITING_BYTES = 512;
 const HIGH_BITS = 21;
@@ -22,7 +22,7 @@ const OUTCOME_KINDS: readonly StoredOutcome["kind"][] = ["result", "failure", "t
  */
 export class StateHash {
   readonly #crypto: Pick<Crypto, "crc32">;
-  /** Words wait here, big-endian, so that one tight loop mixes many of them. */
+  /** Buffers words, big-endian, so that one tight loop can hash many of them. */
   readonly #waiting = new DataView(new ArrayBuffer(WAITING_BYTES + SHORT_BYTES_MAX + 4));
   #length = 0;
   /** A copy of the short array that was hashed last. Most often that is the id of a client, again and again. */

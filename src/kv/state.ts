@@ -6,7 +6,7 @@ import type { KeyHead, KeyRecord } from "./key-record.ts";
 /** A lease: it ends at `expiresMs` of cluster time, and lasts `ttlMs` from each keep-alive. */
 export interface Lease {
   readonly ttlMs: number;
-  /** 0: revoked; its last keys are about to go. */
+  /** 0 for a revoked lease whose last keys are still to be deleted. */
   readonly expiresMs: number;
   /** The principal that granted it, if that principal has a prefix. */
   readonly owner?: string;
@@ -26,7 +26,7 @@ export interface KeyRow {
   readonly key: Uint8Array;
   /** Undefined: the key was deleted. */
   readonly record: KeyRecord | undefined;
-  /** Set when the key came or left with its shard, so that no change tells of it. */
+  /** Set when the key came or left with its shard, so the history has no change for it. */
   readonly isMoved?: true;
 }
 
@@ -84,7 +84,7 @@ export interface MachineMeta {
   /** The greatest id that was chosen for a lease; no id is chosen twice. */
   readonly lastLeaseId: number;
   readonly principalCount: number;
-  /** The greatest revision whose changes are forgotten; 0 when none are. */
+  /** The greatest revision whose changes are compacted; 0 when none are. */
   readonly compacted: number;
   /** The duration of the leader lease in ms; 0 when it is off. */
   readonly leaderLeaseMs: number;

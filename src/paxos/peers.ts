@@ -16,8 +16,8 @@ export class Peers {
   private _turn = 0;
 
   /**
-   * Takes reports from any node: one that is no member here may be one by an entry that this node has not
-   * learned yet.
+   * Accepts reports from any node, because the sender may have joined through an entry that this node has not learned
+   * yet.
    */
   note(id: NodeId, learned: Slot, firstKept?: Slot): void {
     const peer = this._peers.find((candidate) => candidate.id === id) ?? this._add(id);

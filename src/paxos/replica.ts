@@ -339,7 +339,7 @@ export class Replica {
     if (this._catchUp.needsSnapshotFor(damaged)) this._truncation.stopKeepingBelow(damaged + 1);
   }
 
-  /** A leader or candidate that lacks chosen values cannot get on, so it steps down. */
+  /** A leader or candidate that lacks chosen values cannot make progress, so it steps down. */
   private _onInstall({ watermark, digest, membership, state }: Extract<Input, { kind: "install" }>): void {
     const needed = this._neededSnapshot();
     assert(needed !== undefined && watermark >= needed, "I19: only a state that is needed is installed");
@@ -446,7 +446,8 @@ export class Replica {
     const digest = this._learner.digestAt(learned) ?? message.digest;
     if (digest === message.digest) return;
     this._outbox.notice({ kind: "disagreement", member: from, below: learned, isLeader: false });
-    // The member is behind, and cannot compare. A heartbeat with its own watermark stops it before it catches up.
+    // The member is behind, so it cannot compare digests at this node's watermark. A heartbeat with the digest at its
+    // own watermark makes it notice the difference before it catches up.
     this._outbox.send(from, {
       kind: "heartbeat",
       ballot: message.ballot,
@@ -501,7 +502,7 @@ export class Replica {
     this._outbox.send(from, { kind: "pre-vote-reply", ballot: message.ballot, granted, promised, learned });
   }
 
-  /** Decides about a pre-vote, and leaves no trace (I36). */
+  /** Decides whether to grant a pre-vote, and changes no state (I36). */
   private _isWelcome(from: NodeId, message: PreVoteMessage): boolean {
     // A node without a vote could not lead, unless it knows a newer membership than this node does.
     if (!this._configuration.quorum.isVoter(from) && message.learned <= this._log.learned) return false;

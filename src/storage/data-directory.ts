@@ -259,8 +259,9 @@ function isDiskFull(path: string): boolean {
 }
 
 /**
- * Moves the journal's commits into LMDB, and frees the journal. After a crash the page cache may show a commit that never
- * reached the disk, even one that has freed the journal. So every start makes this commit, and relies on nothing before.
+ * Moves the journal's commits into LMDB, and frees the journal. After a crash the page cache may show a commit that
+ * never reached the disk, even one that has freed the journal. So every start makes this commit before it relies on
+ * anything that it has read.
  */
 async function saveJournal(log: OpenedLog, deps: StorageDeps): Promise<void> {
   await commitOrFail(log, deps, [...log.rows.seal(), journalOperation(deps.crypto, NO_JOURNAL)]);

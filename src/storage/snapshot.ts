@@ -2,7 +2,7 @@ import type { Slot } from "../base/ids.ts";
 import type { MachineMeta } from "../kv/state.ts";
 import type { Membership } from "../paxos/membership/membership.ts";
 
-/** Numbers of rows on disk, including those of forgotten changes. */
+/** Numbers of rows on disk, including those of compacted changes. */
 export interface ChangeCounts {
   readonly eventRows: number;
   readonly tombstones: number;

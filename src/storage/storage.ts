@@ -38,7 +38,7 @@ export interface DirectoryMarks {
   readonly isCopy: boolean;
   /** From the next start on, the log counts as the original. */
   acceptCopy(): void;
-  /** Why the group's log must stay as it is; undefined when there is no reason. */
+  /** Returns the reason that `markDisagreement` has stored. The group's log must then stay unchanged. */
   disagreementOf(group: GroupId): string | undefined;
   /** On disk when this returns. `reason` is one line. */
   markDisagreement(group: GroupId, reason: string): void;
@@ -49,7 +49,7 @@ export type LogWrite =
   | { readonly kind: "group"; readonly group: GroupId; readonly writes: readonly Write[] }
   | { readonly kind: "peer"; readonly peer: PeerRecord };
 
-/** A slice of the state, with what the state's mark needs besides. */
+/** A slice, with the further fields that the state's mark needs. */
 export interface Slice extends StateSlice {
   /** The chain digest at the watermark. */
   readonly digest: number;
@@ -84,7 +84,7 @@ export interface Scrub {
 }
 
 export interface StateRoom {
-  /** Free inside the state's file. Nothing else can use it. */
+  /** Free bytes inside the state's file, which only this state can use. */
   readonly spareBytes: number;
   /** The old pages that one slice may replace. Deletes need that much room too. */
   readonly rewrittenBytes: number;
@@ -110,7 +110,7 @@ export interface StateStorage extends AppliedState {
    */
   flush(slice: Slice, done: () => void, isBehind?: () => boolean): void;
   /**
-   * A slice removes only some of the forgotten changes. This removes more of them, and counts as a flush until `done`.
+   * A slice removes only some of the compacted changes. This removes more of them, and counts as a flush until `done`.
    * False, and `done` never runs, when none are left.
    */
   trim?(done: () => void): boolean;

@@ -11,16 +11,16 @@ const someKey = fc
 t.test("it holds what a Map holds, whichever keys collide", async () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(someKey, fc.boolean(), someKey), { size: "medium" }), (steps) => {
-      const [serial, plain] = [new SerialMap(), new Map<number, object>()];
+      const [serial, model] = [new SerialMap(), new Map<number, object>()];
       for (const [index, [key, isSet, asked]] of steps.entries()) {
-        for (const map of [serial, plain]) {
+        for (const map of [serial, model]) {
           if (isSet) map.set(key, { index });
           else map.delete(key);
         }
-        deepStrictEqual([serial.size, serial.get(asked)], [plain.size, plain.get(asked)]);
+        deepStrictEqual([serial.size, serial.get(asked)], [model.size, model.get(asked)]);
         deepStrictEqual(
           serial.entries(),
-          [...plain].sort(([left], [right]) => left - right),
+          [...model].sort(([left], [right]) => left - right),
         );
       }
     }),

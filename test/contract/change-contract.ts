@@ -6,11 +6,11 @@ import { FRESH_META } from "../../src/kv/state.ts";
 import type { StateStorage, Storage } from "../../src/storage/storage.ts";
 import {
   bytesOf,
+  comparable,
   entryWrite,
   flush,
   learned,
   pattern,
-  plain,
   promise,
   record,
   sliceOf,
@@ -38,12 +38,12 @@ export function changeContract(t: Test, make: MakeStorage): void {
     await flush(first.state(GROUP_ZERO), changeSlice(1, rows.slice(0, 2)));
     await flush(first.state(GROUP_ZERO), changeSlice(2, rows.slice(2)));
     const check = (state: StateStorage): void => {
-      const from = (revision: number) => plain([...state.eventRows(revision)]);
-      t.same(from(1), plain(rows));
-      t.same(from(7), plain(rows));
-      t.same(from(8), plain(rows.slice(1)));
-      t.same(from(9), plain(rows.slice(2)));
-      t.same(from(2 ** 33), plain(rows.slice(4)));
+      const from = (revision: number) => comparable([...state.eventRows(revision)]);
+      t.same(from(1), comparable(rows));
+      t.same(from(7), comparable(rows));
+      t.same(from(8), comparable(rows.slice(1)));
+      t.same(from(9), comparable(rows.slice(2)));
+      t.same(from(2 ** 33), comparable(rows.slice(4)));
       t.same(from(2 ** 33 + 1), []);
     };
     check(first.state(GROUP_ZERO));
@@ -72,8 +72,8 @@ export function changeContract(t: Test, make: MakeStorage): void {
       [2 ** 40 + 1, undefined, undefined],
     );
     const within = (start: string, end?: string) =>
-      plain([...state.tombstones(bytesOf(start), end === undefined ? undefined : bytesOf(end))]);
-    t.same(within(""), plain([[bytesOf("a"), 2 ** 40 + 1]]));
+      comparable([...state.tombstones(bytesOf(start), end === undefined ? undefined : bytesOf(end))]);
+    t.same(within(""), comparable([[bytesOf("a"), 2 ** 40 + 1]]));
     t.same(within("a", "b"), within(""));
     t.same(within("a\0"), []);
     t.same(within("", "a"), []);

@@ -11,13 +11,13 @@ import type { Slice, StateStorage, Storage } from "../../src/storage/storage.ts"
 import {
   bal,
   bytesOf,
+  comparable,
   entryWrite,
   flush,
   IDENTITY,
   keyRow,
   learned,
   pattern,
-  plain,
   promise,
   record,
   sliceOf,
@@ -48,7 +48,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
         contents.set(changes.watermark, contentOf(storage.state(GROUP_ZERO)));
       }
       t.equal(storage.snapshots(GROUP_ZERO).isWriting, false);
-      t.same(plain(storage.snapshots(GROUP_ZERO).latest), plain(manifest));
+      t.same(comparable(storage.snapshots(GROUP_ZERO).latest), comparable(manifest));
       t.equal(manifest.digest, manifest.watermark * 31);
 
       const target = await make(t);
@@ -73,7 +73,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const { recovered } = copy.state(GROUP_ZERO);
     t.equal(recovered.watermark, 50);
     t.equal(recovered.digest, 50 * 31);
-    t.same(plain(recovered.membership), plain(IDENTITY.genesis));
+    t.same(comparable(recovered.membership), comparable(IDENTITY.genesis));
     t.equal(copy.logReader(GROUP_ZERO).read(slot(49)), undefined);
     t.type(copy.logReader(GROUP_ZERO).read(slot(60)), "object");
     await write(copy, entryWrite(51, pattern(10, 6), { round: 7 }), learned(51));
@@ -84,7 +84,11 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     t.match(log, { promised: bal(7), firstKept: 50, learned: 51, digest: 51 * 31, end: 61, damaged: [] });
     t.same(slotsOf(log.accepted), [51, 60]);
     t.equal(again.state(GROUP_ZERO).recovered.watermark, 51);
-    t.same(plain(again.snapshots(GROUP_ZERO).latest?.hash), plain(manifest.hash), "and is one to give away");
+    t.same(
+      comparable(again.snapshots(GROUP_ZERO).latest?.hash),
+      comparable(manifest.hash),
+      "and is one to give away",
+    );
     await again.close();
     await target.dispose();
     await storage.close();
@@ -98,7 +102,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const first = await target.open();
     const snapshots = first.snapshots(GROUP_ZERO);
     const parsed = snapshots.manifestOf(manifest.encoded);
-    t.same(plain(parsed), plain(manifest));
+    t.same(comparable(parsed), comparable(manifest));
     const receiver = snapshots.receive(manifest);
     await add(storage, receiver, 0);
     await add(storage, receiver, 2);
@@ -109,7 +113,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     const second = await target.open();
     const { receiving } = second.snapshots(GROUP_ZERO);
     if (receiving === undefined) throw new Error("nothing is being received");
-    t.same(plain(receiving.manifest), plain(manifest));
+    t.same(comparable(receiving.manifest), comparable(manifest));
     t.equal(receiving.nextMissing(0), 1);
     t.equal(second.snapshots(GROUP_ZERO).receive(manifest), receiving, "the same one goes on");
     await addAll(storage, receiving);
@@ -283,7 +287,7 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await source.damageChunk(GROUP_ZERO, 1);
     const again = await source.open();
     const snapshots = again.snapshots(GROUP_ZERO);
-    t.same(plain(snapshots.latest?.hash), plain(manifest.hash), "it is found only when it is read");
+    t.same(comparable(snapshots.latest?.hash), comparable(manifest.hash), "it is found only when it is read");
     t.type(snapshots.readChunk(0), "object");
     t.equal(snapshots.readChunk(1), undefined);
     t.equal(snapshots.latest, undefined);

@@ -9,12 +9,12 @@ import { type Expiry, FRESH_META, type Lease, type MachineMeta } from "../../src
 import type { Storage } from "../../src/storage/storage.ts";
 import {
   bytesOf,
+  comparable,
   entryWrite,
   flush,
   keyRow,
   learned,
   pattern,
-  plain,
   promise,
   record,
   sliceOf,
@@ -51,13 +51,13 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const second = await subject.open();
     const { recovered } = second.state(GROUP_ZERO);
     t.same(recovered.meta, countsOf(2, 2));
-    t.same(plain([...recovered.leases()]), [
+    t.same(comparable([...recovered.leases()]), [
       { id: 300, lease: { ...lease, owner: "ada" } },
       { id: 2 ** 53 - 1, lease: { ...lease, expiresMs: 0 } },
     ]);
     t.same(
-      plain([...recovered.expiries()]),
-      plain([
+      comparable([...recovered.expiries()]),
+      comparable([
         { key: bytesOf("b"), expiry: leased },
         { key: Uint8Array.of(0xff, 0), expiry: ttl },
       ]),
@@ -85,8 +85,8 @@ export function stateContract(t: Test, make: MakeStorage): void {
     const { recovered } = second.state(GROUP_ZERO);
     t.equal(recovered.meta.principalCount, 2);
     t.same(
-      plain([...recovered.principals()]),
-      plain([
+      comparable([...recovered.principals()]),
+      comparable([
         { id: "ada", principal: plainOne },
         { id: "zoe", principal: { ...rotated, former } },
       ]),
@@ -211,7 +211,7 @@ export function stateContract(t: Test, make: MakeStorage): void {
     await first.close();
     const second = await subject.open();
     const found = [...second.state(GROUP_ZERO).recovered.executed()];
-    t.same(plain(found), plain([3, 7].map((at) => ({ slot: at, records: executedRecords(at) }))));
+    t.same(comparable(found), comparable([3, 7].map((at) => ({ slot: at, records: executedRecords(at) }))));
     await second.close();
     await subject.dispose();
   });

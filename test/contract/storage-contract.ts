@@ -8,6 +8,7 @@ import { changeContract } from "./change-contract.ts";
 import { stateContract } from "./state-contract.ts";
 import {
   bal,
+  comparable,
   entryAt,
   entryWrite,
   flush,
@@ -15,7 +16,6 @@ import {
   IDENTITY,
   learned,
   pattern,
-  plain,
   promise,
   sliceOf,
   slotsOf,
@@ -39,16 +39,16 @@ function identityContract(t: Test, make: MakeStorage): void {
   t.test("a new storage has its identity and no data", async (t) => {
     const subject = await make(t);
     const storage = await subject.open();
-    t.same(plain(storage.identity), plain({ ...IDENTITY, startCount: 1 }));
+    t.same(comparable(storage.identity), comparable({ ...IDENTITY, startCount: 1 }));
     t.same(storage.peers, []);
-    t.same(plain(storage.recoverLog(GROUP_ZERO)), {
+    t.same(comparable(storage.recoverLog(GROUP_ZERO)), {
       promised: 0,
       acceptedMax: 0,
       firstKept: 1,
       learned: 1,
       digest: 0,
       end: 1,
-      membership: { since: 1, membership: plain(IDENTITY.genesis) },
+      membership: { since: 1, membership: comparable(IDENTITY.genesis) },
       accepted: [],
       damaged: [],
     });
@@ -66,7 +66,7 @@ function identityContract(t: Test, make: MakeStorage): void {
     const subject = await make(t);
     for (let count = 1; count <= 4; count++) {
       const storage = await subject.open();
-      t.same(plain(storage.identity), plain({ ...IDENTITY, startCount: count }));
+      t.same(comparable(storage.identity), comparable({ ...IDENTITY, startCount: count }));
       await storage.close();
     }
     await subject.dispose();
@@ -87,11 +87,11 @@ function identityContract(t: Test, make: MakeStorage): void {
       ),
     );
     await new Promise<void>((resolve) => first.writeLog([{ kind: "peer", peer: peer(3, 5) }], resolve));
-    const expected = plain([peer(1, 7), peer(3, 5)]);
-    t.same(plain([...first.peers].sort((a, b) => a.node - b.node)), expected);
+    const expected = comparable([peer(1, 7), peer(3, 5)]);
+    t.same(comparable([...first.peers].sort((a, b) => a.node - b.node)), expected);
     await first.close();
     const second = await subject.open();
-    t.same(plain(second.peers), expected);
+    t.same(comparable(second.peers), expected);
     t.equal(second.recoverLog(GROUP_ZERO).promised, bal(1));
     await second.close();
     await subject.dispose();
@@ -112,7 +112,11 @@ function logContract(t: Test, make: MakeStorage): void {
     await write(first, promise(2), ...entries.map((entry) => ({ kind: "entry" as const, entry })));
     await write(first, learned(3, 12345.5));
     for (const entry of entries) {
-      t.same(plain(first.logReader(GROUP_ZERO).read(entry.slot)), plain(entry), `slot ${entry.slot} before`);
+      t.same(
+        comparable(first.logReader(GROUP_ZERO).read(entry.slot)),
+        comparable(entry),
+        `slot ${entry.slot} before`,
+      );
     }
     await first.close();
 
@@ -126,10 +130,11 @@ function logContract(t: Test, make: MakeStorage): void {
       digest: 12345.5,
       end: 8,
     });
-    t.same(plain(log.accepted), plain(entries.slice(2)), "from the learned watermark on");
+    t.same(comparable(log.accepted), comparable(entries.slice(2)), "from the learned watermark on");
     t.same(log.damaged, []);
     const reader = second.logReader(GROUP_ZERO);
-    for (const entry of entries) t.same(plain(reader.read(entry.slot)), plain(entry), `slot ${entry.slot}`);
+    for (const entry of entries)
+      t.same(comparable(reader.read(entry.slot)), comparable(entry), `slot ${entry.slot}`);
     for (const gap of [5, 6, 8]) t.equal(reader.read(slot(gap)), undefined, `slot ${gap} is empty`);
     await second.close();
     await subject.dispose();
@@ -144,11 +149,14 @@ function logContract(t: Test, make: MakeStorage): void {
     await t.rejects(write(first, promise(1), ...entries, membership), /I11/, "its entry is not learned");
     await first.close();
     const second = await subject.open();
-    t.same(plain(second.recoverLog(GROUP_ZERO).membership.membership), plain(IDENTITY.genesis));
+    t.same(comparable(second.recoverLog(GROUP_ZERO).membership.membership), comparable(IDENTITY.genesis));
     await write(second, promise(1), ...entries, membership, learned(3));
     await second.close();
     const third = await subject.open();
-    t.same(plain(third.recoverLog(GROUP_ZERO).membership), plain({ since: 3, membership: changed }));
+    t.same(
+      comparable(third.recoverLog(GROUP_ZERO).membership),
+      comparable({ since: 3, membership: changed }),
+    );
     await t.rejects(write(third, membership), /I11/, "twice");
     await third.close();
     await subject.dispose();
@@ -182,7 +190,7 @@ function logContract(t: Test, make: MakeStorage): void {
       const round = index + 1;
       await write(first, promise(round), entryWrite(1, pattern(length, round), { round }));
       const read = first.logReader(GROUP_ZERO).read(slot(1));
-      t.same(plain(read), plain(entryAt(1, pattern(length, round), { round })), `${length} bytes`);
+      t.same(comparable(read), comparable(entryAt(1, pattern(length, round), { round })), `${length} bytes`);
     }
     await write(
       first,
@@ -193,7 +201,7 @@ function logContract(t: Test, make: MakeStorage): void {
     await first.close();
     const second = await subject.open();
     const expected = [entryAt(1, pattern(2500, 5), { round: 5 }), entryAt(2, pattern(5), { round: 9 })];
-    t.same(plain(second.recoverLog(GROUP_ZERO).accepted), plain(expected));
+    t.same(comparable(second.recoverLog(GROUP_ZERO).accepted), comparable(expected));
     t.equal(second.recoverLog(GROUP_ZERO).acceptedMax, bal(9));
     await second.close();
     await subject.dispose();
@@ -283,7 +291,10 @@ function commitContract(t: Test, make: MakeStorage): void {
     await first.close();
     const second = await subject.open();
     t.match(second.recoverLog(GROUP_ZERO), { learned: 51, end: 51, digest: 51 * 31, damaged: [] });
-    t.same(plain(second.logReader(GROUP_ZERO).read(slot(50))), plain(entryAt(50, pattern(600, 50))));
+    t.same(
+      comparable(second.logReader(GROUP_ZERO).read(slot(50))),
+      comparable(entryAt(50, pattern(600, 50))),
+    );
     await second.close();
     await subject.dispose();
   });
@@ -323,7 +334,7 @@ function truncateContract(t: Test, make: MakeStorage): void {
     const reader = second.logReader(GROUP_ZERO);
     t.equal(reader.read(slot(1600)), undefined);
     for (const at of [1601, 1777, 2000]) {
-      t.same(plain(reader.read(slot(at))), plain(entryAt(at, pattern(900, at))), `slot ${at}`);
+      t.same(comparable(reader.read(slot(at))), comparable(entryAt(at, pattern(900, at))), `slot ${at}`);
     }
     await second.close();
     await subject.dispose();
@@ -355,7 +366,7 @@ function damageContract(t: Test, make: MakeStorage): void {
     t.same(slotsOf(log.accepted), [4, 6]);
     t.equal(second.logReader(GROUP_ZERO).read(slot(2)), "damaged");
     t.equal(second.logReader(GROUP_ZERO).read(slot(5)), "damaged");
-    t.same(plain(second.logReader(GROUP_ZERO).read(slot(3))), plain(entryAt(3, pattern(3000, 3))));
+    t.same(comparable(second.logReader(GROUP_ZERO).read(slot(3))), comparable(entryAt(3, pattern(3000, 3))));
     await second.close();
 
     const third = await subject.open();
@@ -366,14 +377,14 @@ function damageContract(t: Test, make: MakeStorage): void {
     t.same(fourth.recoverLog(GROUP_ZERO).damaged, [2, 5], "nor does a write beside it");
     await write(fourth, entryWrite(2, pattern(100, 2), { chosen: true }));
     await write(fourth, entryWrite(5, pattern(8000, 5)));
-    t.same(plain(fourth.logReader(GROUP_ZERO).read(slot(5))), plain(entryAt(5, pattern(8000, 5))));
+    t.same(comparable(fourth.logReader(GROUP_ZERO).read(slot(5))), comparable(entryAt(5, pattern(8000, 5))));
     await fourth.close();
 
     const fifth = await subject.open();
     t.same(fifth.recoverLog(GROUP_ZERO).damaged, [], "healed");
     t.same(slotsOf(fifth.recoverLog(GROUP_ZERO).accepted), [4, 5, 6, 7]);
     const healed = entryAt(2, pattern(100, 2), { chosen: true });
-    t.same(plain(fifth.logReader(GROUP_ZERO).read(slot(2))), plain(healed));
+    t.same(comparable(fifth.logReader(GROUP_ZERO).read(slot(2))), comparable(healed));
     await write(fifth, learned(8));
     await fifth.close();
     await subject.dispose();

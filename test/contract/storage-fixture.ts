@@ -123,15 +123,15 @@ export function bytesOf(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** Plain arrays and numbers, so that Buffers and Uint8Arrays compare by content. */
-export function plain(value: unknown): unknown {
+/** Turns bytes into text, so that Buffers and Uint8Arrays compare by content. */
+export function comparable(value: unknown): unknown {
   if (value instanceof Uint8Array) return `bytes:${Buffer.from(value).toString("hex")}`;
-  if (Array.isArray(value)) return value.map(plain);
+  if (Array.isArray(value)) return value.map(comparable);
   if (typeof value === "object" && value !== null) {
     return Object.fromEntries(
       Object.entries(value)
         .sort(([left], [right]) => (left < right ? -1 : 1))
-        .map(([name, field]) => [name, plain(field)]),
+        .map(([name, field]) => [name, comparable(field)]),
     );
   }
   return value;

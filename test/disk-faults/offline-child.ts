@@ -2,7 +2,7 @@ import { GROUP_ZERO, slot } from "../../src/base/ids.ts";
 import { openDataDirectory } from "../../src/storage/data-directory.ts";
 import { DataDirectoryError } from "../../src/storage/directory/data-directory-error.ts";
 import type { Storage } from "../../src/storage/storage.ts";
-import { deps, FatalError, plain } from "../contract/storage-fixture.ts";
+import { comparable, deps, FatalError } from "../contract/storage-fixture.ts";
 
 /**
  * Opens damaged copies of a directory, and prints what became of each: `offline-child.js WHOLE COPY...`. It is
@@ -63,7 +63,7 @@ function logOf(storage: Storage): Pick<Content, "log" | "entries"> {
   const entries: string[] = [];
   for (let at = firstKept as number; at < end; at++) {
     const read = lost.has(at) ? "damaged" : reader.read(slot(at));
-    entries.push(read === "damaged" ? read : JSON.stringify(plain(read) ?? "empty"));
+    entries.push(read === "damaged" ? read : JSON.stringify(comparable(read) ?? "empty"));
   }
   return { log: JSON.stringify([promised, acceptedMax, firstKept, learned, digest, end]), entries };
 }
@@ -71,10 +71,10 @@ function logOf(storage: Storage): Pick<Content, "log" | "entries"> {
 function stateOf(storage: Storage): string {
   const state = storage.state(GROUP_ZERO);
   const { watermark, meta, digest } = state.recovered;
-  const rows = [...state.range(new Uint8Array(0), undefined)].map((row) => plain(row));
-  const changes = [...state.eventRows(0)].map((row) => plain(row));
-  const executed = [...state.recovered.executed()].map((row) => plain(row));
-  return JSON.stringify([watermark, plain(meta), digest, rows, changes, executed]);
+  const rows = [...state.range(new Uint8Array(0), undefined)].map((row) => comparable(row));
+  const changes = [...state.eventRows(0)].map((row) => comparable(row));
+  const executed = [...state.recovered.executed()].map((row) => comparable(row));
+  return JSON.stringify([watermark, comparable(meta), digest, rows, changes, executed]);
 }
 
 function chunksOf(storage: Storage): readonly string[] {

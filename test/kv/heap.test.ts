@@ -7,16 +7,16 @@ t.test("the lowest comes out first, whatever went in between", async () => {
   fc.assert(
     fc.property(fc.array(fc.option(fc.nat(50)), { maxLength: 80 }), (steps) => {
       const heap = new Heap<{ at: number }>((left, right) => left.at < right.at);
-      const plain: number[] = [];
+      const model: number[] = [];
       for (const step of steps) {
         if (step === null) {
-          deepStrictEqual(heap.pop()?.at, plain.sort((left, right) => left - right).shift());
+          deepStrictEqual(heap.pop()?.at, model.sort((left, right) => left - right).shift());
         } else {
           heap.push({ at: step });
-          plain.push(step);
+          model.push(step);
         }
-        deepStrictEqual(heap.size, plain.length);
-        deepStrictEqual(heap.first?.at, plain.length === 0 ? undefined : Math.min(...plain));
+        deepStrictEqual(heap.size, model.length);
+        deepStrictEqual(heap.first?.at, model.length === 0 ? undefined : Math.min(...model));
       }
     }),
   );

@@ -11,7 +11,7 @@ import { Overlay } from "../../src/kv/memtable/overlay.ts";
 import { sliceRows } from "../../src/kv/memtable/slice.ts";
 import { batch, command, TestState, testCrypto, text } from "./test-state.ts";
 
-/** A state machine on an overlay and plain tables, with a record of all its changes. */
+/** A state machine on an overlay and tables in memory, with a record of all its changes. */
 export class Recorded {
   readonly #disk = new TestState();
   readonly state = new Overlay(this.#disk, 1 as Slot);

@@ -5,7 +5,7 @@ import { type AppliedSlot, Machine } from "../../src/kv/machine.ts";
 import type { CommandOutcome } from "../../src/kv/outcome.ts";
 import { batch, command, TestState, testCrypto } from "./test-state.ts";
 
-/** A machine over plain tables; each call is the next slot. */
+/** A machine over tables in memory; each call is the next slot. */
 export class Bench {
   readonly state = new TestState();
   readonly machine = new Machine(this.state, this.state.recovered(), testCrypto);

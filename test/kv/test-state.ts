@@ -17,7 +17,7 @@ import {
   type MachineMeta,
 } from "../../src/kv/state.ts";
 
-/** The state of a disk as plain tables: rows replace rows. */
+/** The state of a disk as tables in memory: rows replace rows. */
 export class TestState implements AppliedState {
   readonly keys = new Map<string, readonly [Uint8Array, KeyRecord]>();
   readonly executed = new Map<Slot, readonly ExecutedRecord[]>();

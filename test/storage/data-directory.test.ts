@@ -25,6 +25,7 @@ import { commitNew, LmdbEnvironment, STORAGE_OPTIONS } from "../../src/storage/l
 import { readIdentity, readLogOffline } from "../../src/storage/offline/offline-log.ts";
 import {
   bytesOf,
+  comparable,
   crypto,
   deps,
   entryAt,
@@ -34,7 +35,6 @@ import {
   keyRow,
   learned,
   pattern,
-  plain,
   promise,
   record,
   sliceOf,
@@ -359,11 +359,11 @@ t.test("a stopped node's log is read without counting as a start", async (t) => 
   t.match(log.recovered, { learned: 31, end: 41 });
   const entries = [...log.entries()];
   t.equal(entries.length, 40);
-  t.same(plain(entries[16]), plain(entryAt(17, pattern(5000, 16))));
-  t.same(plain(log.reader.read(slot(40))), plain(entries[39]));
+  t.same(comparable(entries[16]), comparable(entryAt(17, pattern(5000, 16))));
+  t.same(comparable(log.reader.read(slot(40))), comparable(entries[39]));
   t.equal(log.reader.read(slot(41)), undefined);
   await log.close();
-  t.same(plain(await readIdentity(path, crypto)), plain({ ...IDENTITY, startCount: 1 }));
+  t.same(comparable(await readIdentity(path, crypto)), comparable({ ...IDENTITY, startCount: 1 }));
   t.equal(await codeOf(t, readIdentity(scratch(t), crypto)), "missing");
   const storage = await open(path);
   t.equal(storage.identity.startCount, 2);

@@ -14,12 +14,12 @@ import { REST_MS } from "../../src/storage/state/disk-pace.ts";
 import type { WrittenPiece } from "../../src/storage/state/piece-writer.ts";
 import { learn } from "../contract/snapshot-contract.ts";
 import {
+  comparable,
   crypto,
   deps,
   flush,
   IDENTITY,
   pattern,
-  plain,
   sliceOf,
   stillTimers,
 } from "../contract/storage-fixture.ts";
@@ -63,7 +63,7 @@ export async function newStorage(t: Test, open = openStateThread) {
   return { path, storage: await openDataDirectory(path, threadDeps(open)) };
 }
 
-/** A machine on a real disk, and a second one on plain tables. Each call of `write` is a slot and a slice. */
+/** A machine on a real disk, and a second one on tables in memory. Each call of `write` is a slot and a slice. */
 export async function setUp(t: Test, open = openStateThread) {
   const { path, storage } = await newStorage(t, open);
   await learn(storage, 200);
@@ -89,5 +89,5 @@ export async function setUp(t: Test, open = openStateThread) {
 
 export function contentOf(state: AppliedState, compacted = 0): unknown {
   const items = [...state.range(EMPTY_BYTES, undefined)];
-  return plain([items, items.map(([key]) => state.get(key)), [...state.eventRows(compacted + 1)]]);
+  return comparable([items, items.map(([key]) => state.get(key)), [...state.eventRows(compacted + 1)]]);
 }

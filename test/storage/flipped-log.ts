@@ -1,6 +1,14 @@
 import type { Write } from "../../src/paxos/effects.ts";
 import type { LogEntry, RecoveredLog } from "../../src/paxos/log/log-reader.ts";
-import { bal, entryAt, entryWrite, learned, pattern, plain, promise } from "../contract/storage-fixture.ts";
+import {
+  bal,
+  comparable,
+  entryAt,
+  entryWrite,
+  learned,
+  pattern,
+  promise,
+} from "../contract/storage-fixture.ts";
 
 const LEARNED = 31;
 const END = 51;
@@ -40,5 +48,5 @@ export function isAsWritten(
 }
 
 function same(left: unknown, right: unknown): boolean {
-  return JSON.stringify(plain(left)) === JSON.stringify(plain(right));
+  return JSON.stringify(comparable(left)) === JSON.stringify(comparable(right));
 }

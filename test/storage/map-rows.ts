@@ -4,7 +4,7 @@ import type { RowOperation } from "../../src/storage/format/record.ts";
 import type { RangeBounds, Row } from "../../src/storage/lmdb/lmdb-environment.ts";
 import type { RowReader } from "../../src/storage/log/recent-rows.ts";
 
-/** The plainest model of an environment. */
+/** The simplest model of an environment. */
 export class MapRows implements RowReader {
   readonly #tables = new Map<string, Map<string, Uint8Array>>();
 

@@ -17,13 +17,13 @@ import type { SnapshotManifest } from "../../src/storage/snapshot.ts";
 import type { Storage } from "../../src/storage/storage.ts";
 import {
   bytesOf,
+  comparable,
   deps,
   entryWrite,
   flush,
   keyRow,
   learned,
   pattern,
-  plain,
   promise,
   record,
   sliceOf,
@@ -128,7 +128,7 @@ async function outcomeOf(path: string, manifest: SnapshotManifest): Promise<stri
   try {
     const snapshots = storage.snapshots(GROUP_ZERO);
     if (snapshots.latest === undefined) return "gone";
-    if (JSON.stringify(plain(snapshots.latest)) !== JSON.stringify(plain(manifest))) return "wrong";
+    if (JSON.stringify(comparable(snapshots.latest)) !== JSON.stringify(comparable(manifest))) return "wrong";
     for (let index = 0; index < manifest.chunks; index++) {
       if (snapshots.readChunk(index) !== undefined) continue;
       return snapshots.latest === undefined ? "chunk" : "wrong";
@@ -163,7 +163,7 @@ t.test("a newer snapshot takes the place of the one before", async (t) => {
   await flush(storage.state(GROUP_ZERO), sliceOf(50, 51, [], KEYS));
   const second = await snapshotOf(storage);
   t.same([first.watermark, second.watermark], [50, 51]);
-  t.same(plain(storage.snapshots(GROUP_ZERO).latest), plain(second));
+  t.same(comparable(storage.snapshots(GROUP_ZERO).latest), comparable(second));
   await storage.close();
   t.equal(directories(path, "snapshot").length, 1);
 });

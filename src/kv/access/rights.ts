@@ -49,7 +49,7 @@ export function adminRefusal(rights: Rights): string | undefined {
 /** Why a principal may not execute this operation. `narrowed` restricts its access to leases. */
 export function operationRefusal(rights: Rights, operation: Operation): string | undefined {
   const fence = fenceOf(operation);
-  // The outcome of a fence reveals something about its key.
+  // A fence needs the right to read its key, because its outcome reveals whether the lock is held.
   const unread = fence && keyRefusal(rights, keyAccess("read", fence.key));
   return unread ?? accessRefusal(rights, declarationOf(operation).access(operation));
 }

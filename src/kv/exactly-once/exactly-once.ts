@@ -11,16 +11,16 @@ import { type CommandOutcome, repeatedOutcome, storedOutcome } from "../outcome.
 import type { ExecutedRecord } from "../slot-effects.ts";
 import type { Binding } from "./bindings.ts";
 
-/** More rows than a slot adds, so that a backlog shrinks; few enough that no slot is slow. */
+/** This is more than a slot adds, so a backlog shrinks, but too few to slow a slot down. */
 const ROWS_DROPPED_PER_SLOT_MAX = 16;
 
-/** Expired rows wait this long for a slot that comes anyway, before the leader proposes one for them. */
+/** Any slot drops expired rows. If none comes within this time, the leader proposes one for the purpose. */
 const ROWS_OVERDUE_MS = 60_000;
 
-/** Looking up this many sequences in vain costs less than listing a client's results. */
+/** Up to this many failed lookups cost less than listing all of a client's results. */
 const SKIPPED_SEQUENCES_MAX = 64;
 
-/** The records of one slot, as long as any of them may count. */
+/** The records of one slot. The row is kept while any of them may still be needed. */
 interface ExecutedRow {
   readonly slot: Slot;
   /** Empty once the row is dropped. */
@@ -98,7 +98,8 @@ export class ExactlyOnce {
   examine(identity: RequestIdentity, checksum: number, timeMs: number, binding?: Binding): Verdict {
     const history = this.#historyOf(binding?.client ?? identity.client);
     const { sequence } = identity;
-    // An earlier attempt may have been executed before requests were bound. No principal can add such a record now.
+    // An earlier attempt may have been executed before requests were bound to principals. No principal can add such a
+    // record now.
     const unbound = history.unboundText === undefined ? undefined : this.#clients.get(history.unboundText);
     const earlier = recall(history, sequence, timeMs) ?? (unbound && recall(unbound, sequence, timeMs));
     if (earlier === "acknowledged") {
@@ -140,7 +141,7 @@ export class ExactlyOnce {
     const { latest } = history;
     const present = latest !== undefined && timeMs <= latest.clientKeepUntilMs ? latest : undefined;
     const own = present && heldRecord(history, record.sequence);
-    // A record that is acknowledged here adds only the time for which its client is kept.
+    // The client has acknowledged this request already, so the record only prolongs how long the client is remembered.
     const kept =
       present !== undefined && record.sequence <= present.acknowledged
         ? present
@@ -175,15 +176,15 @@ export class ExactlyOnce {
     return records;
   }
 
-  /** Forgets some rows that can no longer count, and names them so that they are deleted from disk too. */
+  /** Drops some rows that are no longer needed, and returns their slots so that the disk drops them too. */
   dropRows(timeMs: number): readonly Slot[] {
     const slots: Slot[] = [];
     while (slots.length < ROWS_DROPPED_PER_SLOT_MAX && this.#superseded.size > 0) {
       const row = this.#superseded.pop();
       if (row !== undefined && !row.dropped) slots.push(this.#drop(row));
     }
-    // Only the oldest row goes by age. A younger row may hold the acknowledgement of an older row's records, and a
-    // table rebuilt without it would forget that.
+    // Only the oldest row is dropped for its age. A younger row may hold the acknowledgement of an older row's records,
+    // and a table rebuilt without it would forget that.
     while (slots.length < ROWS_DROPPED_PER_SLOT_MAX) {
       const row = this.#oldestRow();
       if (row === undefined || timeMs <= row.expiresMs) break;
@@ -232,8 +233,8 @@ export class ExactlyOnce {
     history.latest = record;
     // This comes first: an inherited record may replace the only other one of its row, which must not be dropped then.
     row.pending++;
-    // A sequence used again after its client was forgotten: the later record supersedes the earlier one, as it does
-    // for a table that is rebuilt when the later one's row is gone already.
+    // A client that was forgotten may use a sequence again. The later record must replace the earlier one, so that this
+    // table agrees with one that is rebuilt after the later record's row was dropped.
     this.#releaseOne(history.results, record.sequence);
     history.results.set(record.sequence, row);
     this.#size++;
@@ -242,7 +243,7 @@ export class ExactlyOnce {
     this.#release(history, previous?.acknowledged ?? 0, record.acknowledged);
   }
 
-  /** Lets go of the results in (after, through]. */
+  /** Releases the results of the sequences in (after, through]. */
   #release(history: ClientHistory, after: number, through: number): void {
     const { results } = history;
     // A client may skip any number of sequences.
@@ -314,7 +315,10 @@ function recall(
   return sequence <= latest.acknowledged ? "acknowledged" : undefined;
 }
 
-/** Searches the result's row, which only repeats and moves need. Of two records in a row the later one counts. */
+/**
+ * Finds a stored result by searching its row. That is slow, but only repeats and moves need it. Of two records in a row
+ * the later one counts.
+ */
 function heldRecord({ client, results }: ClientHistory, sequence: number): ExecutedRecord | undefined {
   const records = results.get(sequence)?.records;
   return records?.findLast((record) => record.sequence === sequence && equalBytes(record.client, client));

@@ -20,7 +20,7 @@ export interface ChangeRecord {
 export interface EventReader {
   /** The store's revision: that of the last change. */
   readonly revision: number;
-  /** The greatest revision whose changes are forgotten; 0 when none are. */
+  /** The greatest revision whose changes are compacted; 0 when none are. */
   readonly compacted: number;
   /** Changes at `from` and later, in the order in which they were made; `from` is above `compacted`. */
   events(from: number): Iterable<ChangeRecord>;

@@ -16,7 +16,7 @@ export interface EventMarks {
 const SEEK_COST = 8;
 /** A revision is cached by key once a search in it has looked at more changes than this. */
 const NARROW_CHANGES = 64;
-/** A deleted range has up to 10,000 keys, and reading their past alternates between the revisions that made them. */
+/** Several revisions are cached, because a read of a deleted range alternates between those that created its keys. */
 const WIDE_REVISIONS_MAX = 4;
 
 /** The changes of one revision by their keys, as texts. */
@@ -32,7 +32,7 @@ export class EventHistory implements EventReader {
   /** The one that was used last comes first. */
   #wide: readonly WideRevision[] = [];
 
-  /** `marks` moves with `state`. */
+  /** The caller keeps `marks` as recent as `state`. */
   constructor(state: AppliedState, marks: EventMarks) {
     this.#state = state;
     this.#marks = marks;

@@ -28,7 +28,7 @@ export class NextChange {
     this.#up = revision + 1;
   }
 
-  /** The change, or "none"; undefined when the budget ran out first. A revision is looked at as a whole. */
+  /** The change, or "none"; undefined when the budget ran out first. The search never stops within a revision. */
   run(budget: WorkBudget): ChangeRecord | "none" | undefined {
     this.#lowest ??= this.#newest(budget);
     if (this.#lowest === undefined) return "none";

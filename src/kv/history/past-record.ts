@@ -15,7 +15,7 @@ export type FoundRecord =
   /** The key existed, but its record predates the retained window. Its records are known from revision `since` on. */
   | { readonly kind: "forgotten"; readonly since: number };
 
-/** The search for a key's record as it was after a revision of the window, which goes on over turns. */
+/** Finds a key's record as it was after a retained revision. This may take several turns of the loop. */
 export class PastRecord {
   readonly key: Uint8Array;
   readonly #source: PastSource;

@@ -20,9 +20,8 @@ const EXECUTED_BYTES = 250;
 type ExecutedRow = Extract<Row, { table: "executed" }>;
 
 /**
- * The merged effects of consecutive whole slots, each row as the last of them left it. Merged while they
- * are applied: a row that is overwritten a thousand times reaches the disk once, and no walk over the
- * slots has to find that out later.
+ * The merged effects of consecutive whole slots, each row as the last of them left it. Each slot is merged in as it is
+ * applied, so a row that is overwritten a thousand times reaches the disk once.
  */
 export class Generation {
   readonly from: Slot;
@@ -97,7 +96,7 @@ export class Generation {
   #addRow(row: Row): void {
     switch (row.table) {
       case "keys":
-        // For other keys, their last change in the slot says the same.
+        // Any other key's row follows from its last change in the slot.
         if (row.isMoved) this.changes.addMoved(row);
         return;
       case "events":

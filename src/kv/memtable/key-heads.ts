@@ -13,15 +13,16 @@ const ENTRY_NUMBERS = ENTRY_BYTES / Float64Array.BYTES_PER_ELEMENT;
 const LENGTH_OFFSET = 24;
 const KEY_OFFSET = 25;
 const LONG = 255;
-/** Growing fourfold, this reaches a little more than the keys of a full generation. */
+/** The table grows fourfold. From this size it ends just above the number of keys in a full generation. */
 const ENTRIES_MIN = 20;
 
 /** Only keys up to this length are kept with their heads. */
 export const SHORT_KEY_BYTES_MAX = ENTRY_BYTES - KEY_OFFSET;
 
 /**
- * All that a put needs to know of the keys in a generation, by the keys' numbers. Their last changes say the same, but
- * lie all over megabytes of blocks, where each lookup would miss the processor's caches several times.
+ * The revisions and version of each key in a generation, indexed by the key's number. A put needs nothing else. The
+ * keys' last changes hold the same data, but they are scattered over megabytes of blocks, where each lookup would miss
+ * the processor's caches several times.
  */
 export class KeyHeads {
   #bytes = new Uint8Array(ENTRIES_MIN * ENTRY_BYTES);
@@ -78,7 +79,7 @@ export class KeyHeads {
 
   #number(at: number): number {
     const value = this.#numbers[at] as number;
-    // V8 would keep even a small double as an object, in every field that it reaches.
+    // V8 would box even a small double, and so every field that stores it.
     return (value | 0) === value ? value | 0 : value;
   }
 

@@ -122,7 +122,7 @@ export class Overlay implements AppliedState {
   *eventRows(from: number): Iterable<EventRow> {
     const first = this.#generations.find(({ changes }) => changes.firstRevision !== undefined)?.changes
       .firstRevision;
-    // Watches mostly ask for changes that are newer than all on disk.
+    // Most watches ask only for changes that are not on disk yet, and then the disk is not read.
     if (first === undefined || from < first) yield* this.#base.eventRows(from);
     for (const { changes } of this.#generations) yield* packedEventRows(changes, from);
   }

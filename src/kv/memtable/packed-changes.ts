@@ -133,7 +133,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     return this.#index.numberOf(key, hash);
   }
 
-  /** Like `numberOf`, without a view of the key. It finds only most keys that are here. */
+  /** Like `numberOf`, but makes no view of the key. It may miss a key that is here, so a miss needs a full lookup. */
   findInPlace(source: DataView, { keyStart, keyEnd }: FastPut, hash: number): number {
     const number = this.#index.guess(hash);
     return number !== NOWHERE && this.#heads.hasKeyWithin(number, source, keyStart, keyEnd)
@@ -212,7 +212,7 @@ export class PackedChanges implements ChangeBlocks, NumberedKeys {
     const last = this.#writer;
     if (last !== undefined && last.length + rowBytes <= last.memory.length) return last;
     const usualBytes = Math.min(BLOCK_BYTES_MIN + this.#bytes, BLOCK_BYTES_MAX);
-    // A multiple of the row's length wastes nothing when all rows are alike.
+    // The size is a multiple of the row's length, so that rows of equal length fill the block exactly.
     const bytes = Math.max(1, Math.floor(usualBytes / rowBytes)) * rowBytes;
     const isSpareSized = usualBytes === BLOCK_BYTES_MAX && bytes >= NEARLY_FULL_BYTES && bytes <= usualBytes;
     const writer = new FieldWriter(isSpareSized ? takeBlock() : bytes);

@@ -26,7 +26,7 @@ export interface RowPlaces {
   readonly lengths: number[];
 }
 
-/** Changes in their layout on disk, as plain data that another thread can take. */
+/** Changes in their layout on disk, in a form that can be sent to another thread. */
 export interface ChangeBlocks {
   readonly blocks: readonly Uint8Array[];
   readonly rows: RowPlaces;

@@ -1,14 +1,14 @@
 import { count } from "../arguments/fields.ts";
 import { operation } from "./operation.ts";
 
-/** Forgets the changes at `revision` and earlier. Keys stay as they are, so it takes no revision. */
+/** Compacts the changes at `revision` and earlier. Keys stay as they are, so it takes no revision. */
 export const compact = operation({
   kind: "compact",
   type: 11,
   resultType: 14,
   // A future revision counts as the current one.
   fields: { revision: count(1, "revision") },
-  // The greatest revision whose changes are forgotten.
+  // The greatest revision whose changes are compacted.
   result: { compacted: count(23, "revision") },
   access: () => "admin",
   apply(operation, draft) {

@@ -50,7 +50,7 @@ function countFailure(found: RangeKeys, expected: number): Failure | undefined {
   return count === expected ? undefined : wrongCount(count, expected);
 }
 
-/** The refusal of a range that holds another number of keys than the caller has confirmed. */
+/** The range does not hold the number of keys that the caller expects. */
 export function wrongCount(count: number, expected: number): Failure {
   const counted = count > SLOT_KEYS_MAX ? `more than ${SLOT_KEYS_MAX}` : `${count}`;
   return conditionFailed({ kind: "count", count }, `the range holds ${counted} keys, not ${expected}`);

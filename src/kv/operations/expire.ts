@@ -3,7 +3,7 @@ import { RANGE_READ_BYTES_MAX } from "../../base/limits.ts";
 import type { Draft } from "../draft.ts";
 import { textBytes } from "../key-text.ts";
 
-/** Bounds the expiries of one slot: the keys and leases together, and the bytes of values that are read. */
+/** What one slot may still expire: a number of keys and leases, and the bytes of values that this reads. */
 export interface Allowance {
   count: number;
   bytes: number;
@@ -14,8 +14,8 @@ export function newAllowance(count: number): Allowance {
 }
 
 /**
- * Expires due keys and leases, earliest first, at most `limit` of them in one change. The rest goes first in the next
- * slot, because a lease that has begun to end keeps its time.
+ * Expires due keys and leases, earliest first, at most `limit` of them in one change. The next slot continues with the
+ * rest: a lease that is partly deleted keeps its place in the queue.
  */
 export function expireDue(draft: Draft, limit: number): void {
   const { expiries, timeMs } = draft;
@@ -26,7 +26,8 @@ export function expireDue(draft: Draft, limit: number): void {
     if (due === undefined || due.atMs > timeMs) return;
     if (due.kind === "lease") endLease(draft, due.id, allowance);
     else if (draft.ownedShards.serves(textBytes(due.text))) endKey(draft, textBytes(due.text), allowance);
-    // Only the owner of a key ends it. This costs no allowance, because a restarted node has to do it again.
+    // Only the group that serves a key expires it. Skipping the key must not count against the slot's limit: a
+    // restarted node skips it again, and has to get the same result as the others.
     else expiries.suspendFirst();
   }
 }

@@ -31,7 +31,7 @@ export interface Declaration<Asked, Answer> extends Traits<Asked> {
   apply(operation: Asked, draft: Draft): OutcomeOf<Answer>;
 }
 
-/** Properties that have a default in `PLAIN`. */
+/** Properties that have a default in `DEFAULT_TRAITS`. */
 interface Traits<Asked> {
   /** Why the operation is invalid, whatever the store holds. The checks of its fields are added to this. */
   invalidReason(operation: Asked): Failure | undefined;
@@ -41,11 +41,11 @@ interface Traits<Asked> {
   namesLease(operation: Asked): boolean;
   /** Whether there may be more leases, or more keys that expire, after it. */
   addsExpiries(operation: Asked): boolean;
-  /** Whether the store is larger afterwards for good. Other operations are let through when room is short. */
+  /** Whether it can make the store grow. Only other operations are accepted while the disk is nearly full. */
   needsSpace(operation: Asked): boolean;
 }
 
-const PLAIN: Traits<unknown> = {
+const DEFAULT_TRAITS: Traits<unknown> = {
   invalidReason: () => undefined,
   changedKeysMax: () => 0,
   namesLease: () => false,
@@ -90,7 +90,7 @@ export function operation<
     invalidReason === undefined ? [] : [{ name, invalidReason: invalidReason as Check }],
   );
   return {
-    ...PLAIN,
+    ...DEFAULT_TRAITS,
     ...declared,
     options,
     resultType,

@@ -40,7 +40,7 @@ export const principalCreate = operation({
   },
 });
 
-/** Another secret for the same principal; the one before stays good for `graceMs` of cluster time. */
+/** Gives a principal a new secret. The old one stays valid for `graceMs` of cluster time. */
 export const principalRotate = operation({
   kind: "principal-rotate",
   type: 17,
@@ -55,7 +55,7 @@ export const principalRotate = operation({
   apply({ id, verifier, graceMs }, { principals, revision, timeMs }) {
     const present = principals.get(id);
     if (present === undefined) return { kind: "failure", failure: notFound(id) };
-    // A second rotation ends the grace of the first: two secrets at a time, not a growing list.
+    // A second rotation ends the grace period of the first, so at most two secrets are valid.
     const former = graceMs === 0 ? undefined : { verifier: present.verifier, untilMs: timeMs + graceMs };
     principals.set(id, { ...present, verifier: ownedBytes(verifier), former });
     return { kind: "result", result: { kind: "principal-rotate", revision } };
@@ -76,7 +76,10 @@ export const principalRevoke = operation({
   },
 });
 
-/** Takes an id off the leases that an earlier principal has left. They keep their keys until they end. */
+/**
+ * Clears the owner of the leases that an earlier principal with this id has left behind. They keep their keys until
+ * they end.
+ */
 function disownLeases(owner: string, { expiries, timeMs }: Draft): void {
   const left = [...expiries.leasesFrom(0, timeMs)].filter(({ lease }) => lease.owner === owner);
   for (const { id, lease } of left) expiries.setLease(id, { ttlMs: lease.ttlMs, expiresMs: lease.expiresMs });

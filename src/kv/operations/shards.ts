@@ -32,7 +32,10 @@ export const changeMap = operation({
     },
 });
 
-/** The same with repairs among the changes. A node of 0.2.0 exits at it, so it cannot go on serving a lost group. */
+/**
+ * Like `changeMap`, for changes that include repairs. A node of 0.2.0 exits at it, so it cannot go on serving a lost
+ * group.
+ */
 export const repairMap = operation({
   kind: "repair-map",
   type: 63,
@@ -82,7 +85,7 @@ export const moveStep = operation({
   result: { part: field("bytesIfAny", 60, "part") },
   access: () => "admin",
   changedKeysMax: () => PAGE_ROWS_MAX,
-  // The last pages are let through, because requests wait for them.
+  // The last pages are accepted even when the disk is nearly full, because requests wait for them.
   needsSpace({ step: bytes }) {
     const step = decodeShape(MOVE_STEP, bytes);
     return typeof step !== "string" && step.kind === "copy" && step.page.next.nextKey !== undefined;

@@ -28,8 +28,8 @@ export function locate(prefixes: Prefixes, interval: KeyInterval): Location {
 }
 
 /**
- * The one place of all these keys, or the refusal `cross_shard`. Keys with different tags are refused even while they
- * lie in one group, or a later move would break the program.
+ * Returns the location that all these keys share, or the refusal `cross_shard`. Keys with different tags are refused
+ * even while they lie in one group, because a later move could separate them and break the caller.
  */
 export function locateTogether(prefixes: Prefixes, intervals: readonly KeyInterval[]): Location | Failure {
   const [first] = intervals;

@@ -29,7 +29,7 @@ export interface ShardedPrefix {
   readonly targets: readonly GroupId[];
 }
 
-/** Shards go together, because finding their keys takes a walk over the whole prefix. */
+/** One move takes many shards, because finding the keys of even one shard needs a scan of the whole prefix. */
 export interface Move extends Scope {
   /** The epoch of the map that began the move. It names the move. */
   readonly epoch: number;
@@ -37,7 +37,7 @@ export interface Move extends Scope {
   readonly to: GroupId;
 }
 
-/** A shard's changes below `releasedAt` are in the group that gave it, those above `adoptedAt` in the one that took it. */
+/** The source group has a shard's changes below `releasedAt`, and the target group has those above `adoptedAt`. */
 export interface Handoff {
   readonly releasedAt: number;
   /** Above `releasedAt`, so the revisions of a key keep rising. */
@@ -53,7 +53,7 @@ export interface ShardMap {
   readonly groups: readonly ShardGroup[];
   /** Ascending. None starts with another. */
   readonly prefixes: readonly ShardedPrefix[];
-  /** The one move that is under way. It ends when the source group has forgotten its rows. */
+  /** The one move that is under way. It ends when the source group has deleted its rows. */
   readonly move: Move | undefined;
   /** Set when an operator has cancelled that move. Home stores it beside the map, and clients do not learn it. */
   readonly isCancelled?: true;

@@ -5,7 +5,7 @@ import type { MoveStep } from "./move-step.ts";
 import type { MovePart, OwnedShards } from "./owned-shards.ts";
 import type { CopyCursor, CopyPage } from "./page.ts";
 
-/** A request that takes a move further. */
+/** The next request that home's leader has to send for a move. */
 export type Errand =
   | { readonly kind: "step"; readonly group: GroupId; readonly step: MoveStep }
   /** A linearizable read at the source group. */
@@ -35,7 +35,10 @@ export function stageOf(map: ShardMap, { from, to }: Move): MoveStage {
   };
 }
 
-/** The cancelled move of which a group still has rows. It deletes them by itself, because it may have been away. */
+/**
+ * The cancelled move of which a group still has rows. The group deletes them without being asked, because it may have
+ * been unreachable when the move was cancelled.
+ */
 export function leftoverOf({ group, part }: OwnedShards, { epoch, move, past }: ShardMap): Move | undefined {
   if (part?.move.to !== group || (part.kind !== "copying" && part.kind !== "forgetting")) return undefined;
   const isKnown = [move, ...past].some((one) => one?.epoch === part.move.epoch);
@@ -80,7 +83,7 @@ export class MoveProgress {
     const [source, target, page] = [this.#source, this.#target, this.#page];
     if (target?.kind !== "copying") return step(move.to, "expect", move);
     if (!isSourceLost && source === undefined) return step(move.from, "offer", move);
-    // Requests wait from the release on, so it comes when little is left to copy.
+    // The release makes requests wait, so it happens only once the copy has caught up.
     if (!isSourceLost && source?.kind === "offered" && target.cursor.isCaughtUp)
       return step(move.from, "release", move);
     if (page === undefined)
@@ -93,7 +96,8 @@ export class MoveProgress {
     if (part.move.epoch !== this.move.epoch) return false;
     if (group === this.move.from) this.#source = part;
     else this.#target = part;
-    // A page that the target group still waits for is sent again: a new one would have a later time.
+    // The target group may be waiting for its clock to reach this page's time. So the same page is sent again: a new
+    // one would carry a later time.
     const isAwaited = part.kind === "copying" && this.#page?.next.pages === part.cursor.pages + 1;
     if (!isAwaited) this.#page = undefined;
     return !isAwaited;

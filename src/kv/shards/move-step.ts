@@ -38,7 +38,7 @@ export class MoveSteps {
     this.#draft = draft;
   }
 
-  /** The group's part after the step; undefined when the step is not due, and has changed nothing. */
+  /** Returns the group's part after the step. Undefined when the step does not apply now; nothing has changed then. */
   take(step: MoveStep): MovePart | undefined {
     const { part } = this.#draft.ownedShards;
     if (part === undefined || step.move.epoch > part.move.epoch) return this.#begin(step);
@@ -63,7 +63,7 @@ export class MoveSteps {
     const { group, map, isMoving } = ownedShards;
     const isInMap = map.move?.epoch === move.epoch && equalBytes(map.move.prefix, move.prefix);
     if (isMoving || (group === GROUP_ZERO && !isInMap)) return undefined;
-    // The epoch of this part makes the group ignore an offer or an expect that comes late.
+    // Records the move's epoch, so that the group ignores an `offer` or `expect` step that arrives later.
     if (kind === "cancel" || kind === "reclaim") return { kind: "forgotten", move };
     if (kind === "offer" && move.from === group && ownedShards.servesAll(move))
       return { kind: "offered", move, pinned: revision };
@@ -90,11 +90,13 @@ export class MoveSteps {
   #copy(part: Part<"copying">, { rows, results, next, release }: CopyPage): MovePart | undefined {
     const draft = this.#draft;
     const { move, cursor } = part;
-    // A late page would undo later ones.
+    // Only the next page is taken: a delayed one would overwrite newer rows.
     if (next.pages !== cursor.pages + 1 || !rows.every(({ key }) => isInScope(key, move))) return undefined;
-    // The source group has forgotten requests that are over by its time. They must be over here, too.
+    // The source group has dropped the results of requests that have expired by its clock. This group's clock must
+    // catch up first, or it could execute one of them again.
     if (release !== undefined && draft.timeMs < release.timeMs) return undefined;
-    // A read of the past would look for the change of a key that is newer than its arrival.
+    // No key may be newer than the release. Otherwise a read of the past would look for a change that this group does
+    // not have.
     const newest = Math.max(part.newest, ...rows.map(({ record }) => record?.modRevision ?? 0));
     if (release !== undefined && release.revision < newest) return undefined;
     if (!draft.inheritResults(results)) return undefined;
@@ -119,7 +121,7 @@ export class MoveSteps {
     return nextKey === undefined ? { kind: "forgotten", move } : { kind: "forgetting", move, nextKey };
   }
 
-  /** The shards come or leave at a new revision above `floor`, which is returned. */
+  /** Starts or stops serving the shards at a new revision above `floor`, and returns that revision. */
   #transfer({ prefix, shards, to }: Move, floor: number): number {
     const draft = this.#draft;
     const { ownedShards } = draft;

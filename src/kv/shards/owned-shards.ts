@@ -15,7 +15,7 @@ import { COPY_CURSOR } from "./page.ts";
 import type { Scope } from "./shard.ts";
 import { ALL_SHARDS, entryFor, hasPrefix, isInScope, SCOPE, SCOPE_FIELDS, shardBit } from "./shard.ts";
 
-/** A group's part in its latest move. */
+/** The stage that a group has reached in its latest move, as its source or its target. */
 export type MovePart =
   /** It still serves the shards, and keeps the changes above `pinned` for the target group. */
   | { readonly kind: "offered"; readonly move: Move; readonly pinned: number }
@@ -27,11 +27,11 @@ export type MovePart =
   | { readonly kind: "copying"; readonly move: Move; readonly cursor: CopyCursor; readonly newest: number }
   | ({ readonly kind: "adopted"; readonly move: Move } & Handoff);
 
-/** Shards came or left at this revision of the group, which no change of a key shares. */
+/** The arrival or departure of some shards. It takes a revision of its own, at which no key changes. */
 export interface Transfer extends Scope {
   readonly isArrival: boolean;
   readonly revision: number;
-  /** The revisions that an arrival has left out, to get above those of the source group. */
+  /** How many revisions the group skipped when the shards arrived, to get above those of the source group. */
   readonly skipped: number;
 }
 
@@ -51,8 +51,8 @@ const TRANSFERS = listOf(
 const PART = optional(MOVE_PART);
 
 /**
- * The shards of one group, by its own log. Only this decides what the group serves; the map tells clients where to
- * ask. It is stored as one field of the machine's meta.
+ * The shards that one group owns, according to its own log. Only this decides what the group serves; the map tells
+ * clients where to ask. It is stored as one field of the machine's meta.
  */
 export class OwnedShards {
   readonly group: GroupId;
@@ -77,7 +77,7 @@ export class OwnedShards {
     reader.finish();
   }
 
-  /** Undefined until the group has to do with shards. It is a new array after each change. */
+  /** Undefined until the group first takes part in sharding. It is a new array after each change. */
   get encoded(): Uint8Array | undefined {
     return this.#encoded;
   }
@@ -92,7 +92,7 @@ export class OwnedShards {
     return this.#held;
   }
 
-  /** Oldest first. Those that are left out are compacted. */
+  /** Oldest first. Transfers at compacted revisions may be missing. */
   get transfers(): readonly Transfer[] {
     return this.#transfers;
   }
@@ -170,7 +170,7 @@ export class OwnedShards {
 
   /** Starts or stops serving shards, and forgets the transfers at `compacted` and before. */
   transfer(transfer: Transfer, compacted: number): void {
-    // The copy keeps no page alive.
+    // A view would keep the whole page in memory.
     const prefix = copyBytes(transfer.prefix);
     const before = entryFor(this.#held, prefix);
     const had = before?.shards ?? 0n;

@@ -39,7 +39,8 @@ export function emptyLastPage(cursor: CopyCursor, releasedAt: number): CopyPage 
 
 /**
  * Makes one page of a copy. A copy first walks the keys, then follows the changes since it began, and then the
- * exactly-once table. Each row is sent as it is now, so the target group is exact once a page reaches the end of all three.
+ * exactly-once table. Each row is sent with its current content, so the copy is complete once a page reaches the end of
+ * all three.
  */
 export class PageMaker {
   readonly #source: SourceState;
@@ -52,7 +53,7 @@ export class PageMaker {
     this.#source = source;
   }
 
-  /** The page after `cursor`; undefined when this group is not giving the shards of that move. */
+  /** The page after `cursor`; undefined when this group is not the source of that move. */
   make(epoch: number, cursor: CopyCursor): CopyPage | undefined {
     const { part } = this.#source.machine.ownedShards;
     if (part?.move.epoch !== epoch || (part.kind !== "offered" && part.kind !== "released")) return undefined;
@@ -125,7 +126,7 @@ export class PageMaker {
     return { row: machine.revision + 1, done: 0 };
   }
 
-  /** The table does not say which keys a request had, so all of it goes. A result is true in any group. */
+  /** Sends all stored results, because they do not say which keys they belong to. A surplus one does no harm. */
   #followResults(from: RowPosition): RowPosition {
     const { executed } = this.#source.machine;
     let next = from;

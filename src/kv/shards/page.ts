@@ -23,7 +23,7 @@ export interface CopyCursor {
   readonly changes: RowPosition;
   /** By slot, in the source group's exactly-once table. */
   readonly results: RowPosition;
-  /** Whether the last page reached the source group's present. */
+  /** Whether the last page had everything that the source group held when it made the page. */
   readonly isCaughtUp: boolean;
 }
 

@@ -50,14 +50,14 @@ export function placementPlan(
   return [];
 }
 
-/** A group that has shards or may get some, and could decide nothing any more if only these nodes were left. */
+/** Finds a group that has shards, or may get some, and would lose its majority if only these nodes were left. */
 export function groupWithoutMajority(map: ShardMap, nodes: readonly NodeId[]): ShardGroup | undefined {
   return map.groups.find(
     ({ id, members, isRetired }) => !hasMajority(members, nodes) && (!isRetired || isInUse(map, id)),
   );
 }
 
-/** New leaders for some groups. Each of them but the last gives up the next group of the chain. */
+/** A chain of hand-overs: each node takes the lead of its group and, unless it is the last, gives up the next group. */
 type Chain = readonly (readonly [ShardGroup, NodeId])[];
 
 /**

@@ -13,7 +13,7 @@ export const GROUP_SIZE = 3;
 /** Spreads the shards over `groups`, so that none has more than one shard more than another. */
 export function balanced(current: readonly GroupId[], groups: readonly GroupId[]): readonly GroupId[] {
   const share = Math.floor(SHARD_COUNT / groups.length);
-  // The remainder stays with the groups that have most, where it costs no move.
+  // When the shards do not divide evenly, the largest groups keep the extra ones, which saves moves.
   const room = new Map(
     largestFirst(current, groups).map((id, rank) => [
       id,
@@ -26,7 +26,7 @@ export function balanced(current: readonly GroupId[], groups: readonly GroupId[]
     if (left > 0) room.set(from, left - 1);
     else surplus.push({ shard, from });
   }
-  // One source group's shards go to few target groups, because each pair costs a walk over the source group's keys.
+  // Keeps the pairs of source and target groups few, because each pair costs a scan of the source group's keys.
   surplus.sort((left, right) => left.from - right.from);
   const targets = [...current];
   for (const [id, left] of room) for (const { shard } of surplus.splice(0, left)) targets[shard] = id;

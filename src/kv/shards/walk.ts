@@ -8,7 +8,8 @@ const SEEN_BYTES_MAX = 8 * 1024 * 1024;
 
 /**
  * Offers the rows that are in `scope` to `take`, which returns false to leave one for later. Most rows may belong to
- * other shards, so the walk is bounded by what it sees. Returns the key at which to go on; undefined at the end.
+ * other shards, so the limits count all rows that are read, not only those that are taken. Returns the key at which to
+ * go on; undefined at the end.
  */
 export function walkScope(
   rows: Iterable<readonly [Uint8Array, KeyRecord]>,

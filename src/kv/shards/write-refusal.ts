@@ -9,7 +9,10 @@ import { locateTogether } from "./location.ts";
 import { movedAway, type OwnedShards } from "./owned-shards.ts";
 import { SCOPE, shardBit } from "./shard.ts";
 
-/** Why this group does not execute an operation. The refusal leaves no result, so the request may go on elsewhere. */
+/**
+ * Why this group does not execute an operation. The refusal is not stored as a result, so another group may still
+ * execute the request.
+ */
 export function writeRefusal(ownedShards: OwnedShards, operation: Operation): Failure | undefined {
   if (ownedShards.isWhole || operation.kind === "compact") return undefined;
   if (operation.kind === "delete-shards") {

@@ -7,7 +7,10 @@ import type { VoterSet } from "../membership/quorum.ts";
 /** The time-out doubles with each ballot that failed, at most this many times. */
 const BACK_OFFS_MAX = 2;
 
-/** A node that is far behind leaves the election to a better one for this long, which covers that one's longest time-out. */
+/**
+ * A node that is far behind does not stand for this long, so that a better one can win. The time covers the other's
+ * longest time-out.
+ */
 const GIVE_WAY_MS = (2 ** BACK_OFFS_MAX + 1) * ELECTION_TIMEOUT_MS_MAX;
 /** The better node may be unable to lead. So a node gives way only once in this time, and may lead in between. */
 const GIVE_WAY_EVERY_MS = 10 * GIVE_WAY_MS;

@@ -74,7 +74,7 @@ export class Heartbeats {
     return this._isQuorumAbove(this._heardMs, nowMs - ELECTION_TIMEOUT_MS_MIN);
   }
 
-  /** Whether this leader has heard of no quorum for a whole time-out since it started or last resumed. */
+  /** Whether this leader has not heard from a quorum for a whole time-out since it started or last resumed. */
   isAbandoned(nowMs: number): boolean {
     return nowMs - this._graceMs > ELECTION_TIMEOUT_MS_MIN && !this.isFresh(nowMs);
   }

@@ -234,8 +234,8 @@ export class Leadership implements LeaderPosition, MembershipChangeLeader {
 
   settle(): LeadershipStep {
     this._phaseTwo.settle(this._nowMs);
-    // A membership entry was learned just now. Other nodes vote from here on, and the answers counted so far
-    // are not theirs.
+    // A membership entry was learned just now. The voters may have changed, so the answers that were counted so far are
+    // void.
     if (this._deps.configuration.entriesLearned !== this._entriesLearned) return "continue";
     if (!this._isServingNoticed && this._phaseTwo.isSettled) {
       this._isServingNoticed = true;

@@ -152,7 +152,7 @@ export class Proposer {
     this._deps.election.restart(nowMs);
   }
 
-  /** Goes on as far as the known facts allow. Called at the end of each step. */
+  /** Takes every step that is possible with the answers so far. Called at the end of each step. */
   settle(nowMs: number): void {
     this._followMembership(nowMs);
     if (this._state.kind === "preparing") this._tryToLead(this._state, nowMs);

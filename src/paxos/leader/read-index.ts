@@ -23,7 +23,7 @@ interface ReadRound {
 export interface LeaderPosition {
   readonly isServing: boolean;
   readonly chosen: Slot;
-  /** Whether a lease excludes, at the time of this step, that another leader was elected. */
+  /** Whether this leader holds a lease during this step, so that no other leader can have been elected. */
   readonly isLeased: boolean;
   /** Sends a heartbeat round to all and returns its number. */
   readonly startRound: () => number;

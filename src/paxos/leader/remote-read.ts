@@ -13,8 +13,8 @@ interface Question {
 }
 
 /**
- * Linearizable reads at a follower. One question to the leader serves all reads that had arrived when it was
- * sent. A retry is a new question with a new id, so that an old answer is never used (I29).
+ * Linearizable reads at a follower. One request for a read index serves all reads that had arrived when it was sent. A
+ * retry is a new request with a new id, so that an old answer is never used (I29).
  */
 export class RemoteRead {
   private readonly _outbox: Outbox;
@@ -22,7 +22,7 @@ export class RemoteRead {
   private _waiting: number[] = [];
   private _question: Question | undefined;
 
-  /** `firstId` is random, so that a late answer to an earlier process of this node matches no question. */
+  /** `firstId` is random, so that a late answer to an earlier process of this node matches no request. */
   constructor(outbox: Outbox, firstId: number) {
     this._outbox = outbox;
     this._nextId = firstId;

@@ -11,7 +11,9 @@ export interface LogTailBounds {
 
 export const LOG_TAIL: LogTailBounds = { slots: LOG_TAIL_SLOTS, bytes: LOG_TAIL_BYTES };
 
-/** The log's size in bytes is known only at marks. Each bound is divided by at most this many. */
+/**
+ * The log's size in bytes is recorded only at some slots, its marks. This sets how many of them lie within one bound.
+ */
 const MARKS_PER_TAIL = 100;
 
 interface Mark {

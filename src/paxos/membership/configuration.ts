@@ -58,7 +58,7 @@ export class Configuration {
     return this._governing.membership;
   }
 
-  /** The first slot that the membership governs. Today's quorums say nothing about the slots below it. */
+  /** The first slot that the membership governs. The present quorums say nothing about the slots below it. */
   get since(): Slot {
     return this._governing.since;
   }
@@ -144,8 +144,8 @@ export class Configuration {
   }
 
   /**
-   * The cluster is founded without named disks when an older version, with a majority, began this log. It
-   * then goes on as it is.
+   * A log that an older version began needed only a majority, and its first entry names no disks. Such a cluster counts
+   * as founded and keeps its membership.
    */
   private _onFounded(): void {
     if (this._isFounded) return;

@@ -93,10 +93,7 @@ export function isUnfinished(names: readonly string[]): boolean {
   return names.includes(LOG_DIRECTORY_UNFINISHED) && names.every((name) => MADE_BY_INIT.includes(name));
 }
 
-/**
- * Whether a node has lost its log: `init` makes the log before the state, so it leaves no state without a
- * log.
- */
+/** Whether a node has lost its log. `init` makes the log first, so a state without a log was not left by `init`. */
 function isRemainder(names: readonly string[]): boolean {
   return names.some((name) => /^state-[0-9]+$/.test(name));
 }

@@ -85,7 +85,10 @@ export function streamOf(rows: readonly RowOperation[]): Uint8Array<ArrayBuffer>
   return stream;
 }
 
-/** How far a stream has been cut into chunks, or joined from them. It is plain data, so any thread can go on. */
+/**
+ * How far a stream has been cut into chunks, or joined from them. It can be sent to another thread, which then
+ * continues.
+ */
 export interface StreamProgress {
   readonly chunks: number;
   readonly bytes: number;

@@ -2,7 +2,7 @@ import { readSync } from "node:fs";
 
 /** One read takes up to this many pages. */
 const RUN_PAGES_MAX = 128;
-/** Reading this many pages in vain costs less than another request to the disk. */
+/** Reading a gap of this many unwanted pages costs less than another request to the disk. */
 const GAP_PAGES_MAX = 16;
 
 /** A page of a file. Its memory is valid until the next page is read. */

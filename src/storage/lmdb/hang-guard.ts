@@ -4,7 +4,10 @@ import type { RowOperation } from "../format/record.ts";
 import { failStop, type LmdbEnvironment } from "./lmdb-environment.ts";
 
 const CHECK_MS = 1000;
-/** What a check counts for while a thread is busy. It is above zero, so that a thread that never ends is noticed too. */
+/**
+ * The waiting time that a check adds while another thread is busy. It is above zero, so that an endless loop is noticed
+ * too.
+ */
 const BUSY_CHECK_MS = 50;
 
 /**
@@ -44,7 +47,7 @@ export class HangGuard {
 
   #check(): void {
     if (this.#outstanding === 0) return this.stop();
-    // Under steady load every check is the first since a commit ended, and asking the system would be a waste.
+    // The first check after a commit does not ask the system. Under steady load, that is every check.
     const isBusy = this.#waitedMs > 0 && this.#timers.isOtherThreadBusy?.() === true;
     this.#waitedMs += isBusy ? BUSY_CHECK_MS : CHECK_MS;
     if (this.#waitedMs >= STORAGE_HANG_MS) this.#onHang();

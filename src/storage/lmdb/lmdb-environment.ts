@@ -68,7 +68,7 @@ const APPEND = { append: true } as PutOptions as unknown as number;
 const POOLED_VALUES = {
   encoder: {
     encode: (value: Uint8Array) => value,
-    decode: (shared: Uint8Array, length: number) => newCopy(plainView(shared, length)),
+    decode: (shared: Uint8Array, length: number) => newCopy(exactView(shared, length)),
   },
 };
 
@@ -168,7 +168,7 @@ export class LmdbEnvironment {
   /** Like `get`, but the next read of any environment overwrites the memory. */
   peek(table: string, key: Uint8Array, transaction?: ReadTransaction): Uint8Array | undefined {
     const shared = (this.#table(table) as FastReads).getBinaryFast(key, { transaction });
-    return shared && plainView(shared);
+    return shared && exactView(shared);
   }
 
   /**
@@ -241,7 +241,7 @@ export class LmdbEnvironment {
    */
   commit(operations: Iterable<RowOperation>): Promise<unknown> {
     const appends: Promise<boolean>[] = [];
-    // The promises of other puts resolve before the commit, so that of the batch counts.
+    // Waits for the batch's promise, because those of its puts resolve before the commit.
     const durable = this.#root.batch(() =>
       this.#write(operations, (table, key, value) => appends.push(table.put(key, value, APPEND))),
     );
@@ -331,7 +331,7 @@ function refuseDropped(written: readonly boolean[]): void {
 }
 
 /** lmdb returns a longer array whose `length` it has overridden. */
-function plainView(shared: Uint8Array, length = shared.length): Uint8Array {
+function exactView(shared: Uint8Array, length = shared.length): Uint8Array {
   return new Uint8Array(shared.buffer, shared.byteOffset, length);
 }
 

@@ -27,9 +27,9 @@ const TREE_FLAGS = 4;
 const LARGE_RECORD_BYTES = 24;
 const NO_PAGE = 0xffff_ffff_ffff_ffffn;
 
-/** The large values that wait for their check are bounded, because each takes an object. */
+/** At most this many large values wait for their check, because each takes memory. */
 const OVERFLOWS_WAITING_MAX = 65_536;
-/** The bound of every leaf is in memory during the check, so a longer one is cut. */
+/** The check keeps the lower bound of every leaf in memory, so longer bounds are cut to this length. */
 const BOUND_BYTES_MAX = 64;
 
 /** A branch with short keys usually has more children than this. */
@@ -178,7 +178,7 @@ class TreeWalk {
       level = { pages: pages.filter((_, at) => at < wanted && (bounds[at] as string) < end), bounds };
     }
     let count = 0;
-    // In small steps, because a leaf may stand for one page or for thousands.
+    // Reads in small steps, because a leaf with large values may lead to thousands of pages.
     for (let at = 0; at < level.pages.length && count < pagesMax; at += LEAVES_PER_STEP) {
       const leaves = level.pages.slice(at, at + Math.min(LEAVES_PER_STEP, pagesMax - count));
       const overflows = new Array<number[]>(leaves.length);

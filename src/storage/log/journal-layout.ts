@@ -47,13 +47,13 @@ const KEY_LENGTH_OFFSET = 1;
 const RECORD_LENGTH_OFFSET = 2;
 const RECORD_CHECKSUM_OFFSET = 6;
 const KEY_OFFSET = 10;
-/** In place of a record's length. */
+/** Stored instead of a record's length when the row is removed. */
 const REMOVAL = 0;
 const TABLES: readonly string[] = LOG_TABLES;
 
 export interface JournalChecksums {
   readonly crypto: Pick<Crypto, "crc32">;
-  /** Differs for each disk and each start, so that no other journal passes for this one. */
+  /** Differs for each disk and each start, so that no other journal is mistaken for this one. */
   readonly salt: number;
 }
 

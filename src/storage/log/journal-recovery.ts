@@ -11,10 +11,10 @@ import { JOURNAL_FILE, readRing } from "./journal-file.ts";
 import type { JournalChecksums } from "./journal-layout.ts";
 import { decodeJournal } from "./journal-layout.ts";
 
-/** In place of a position: LMDB has every commit, and the journal's file does not matter. */
+/** Stored instead of a position when LMDB has every commit, so that the journal is not read. */
 export const NO_JOURNAL = 0;
 
-/** The row that says from which position on LMDB lacks the journal's commits. */
+/** The row with the position of the first commit in the journal that LMDB does not have yet. */
 export function journalOperation(crypto: Crypto, position: number): RowOperation {
   const value = makeRecord(crypto, RECORD_TYPE.journal, JOURNAL_KEY, encodeCount(position));
   return { table: "meta", key: JOURNAL_KEY, value };
@@ -27,7 +27,10 @@ export function journalChecksums(crypto: Crypto, { incarnation, startCount }: Id
 export interface RecoveredJournal {
   /** The commits before the first one that is lost. */
   readonly operations: readonly RowOperation[];
-  /** Why later commits may be lost, to follow the log's path; undefined when none can be. */
+  /**
+   * Why later commits may be lost, as the end of a sentence that begins with the log's path; undefined when none can
+   * be.
+   */
   readonly loss: string | undefined;
 }
 

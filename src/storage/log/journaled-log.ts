@@ -8,15 +8,15 @@ import { commitSectors, FIRST_POSITION, RING_SECTORS, SECTOR_BYTES } from "./jou
 import { journalOperation, NO_JOURNAL } from "./journal-recovery.ts";
 import { RecentRows, type RowReader } from "./recent-rows.ts";
 
-/** A checkpoint begins when the journal has gained this much, so that it takes the main thread about a millisecond. */
+/** A checkpoint begins when the journal has grown by this much. It then takes the main thread about a millisecond. */
 const CHECKPOINT_SECTORS = RING_SECTORS / 8;
 const CHECKPOINT_ROWS = 1024;
-/** And at the latest after this long, so that a node at rest has everything in LMDB. */
+/** A checkpoint also begins after this long, so that a node at rest has everything in LMDB. */
 const CHECKPOINT_MS = 250;
 
 export interface JournaledLogParts {
   readonly environment: RowReader & Pick<LmdbEnvironment, "commit" | "lastKey" | "bytes" | "close">;
-  /** Blank, and named by the environment's `journalOperation` at FIRST_POSITION. */
+  /** It must be blank, and the environment must have a `journalOperation` for FIRST_POSITION. */
   readonly journal: Pick<JournalFile, "write" | "close">;
   readonly crypto: Crypto;
   readonly timers: Timers;
@@ -86,8 +86,8 @@ export class JournaledLog {
    * rows of `operations`. Checkpoints wait for each other, so that none follows a failed one.
    */
   checkpoint(operations: readonly RowOperation[] = []): Promise<void> {
-    // Readers see a commit in LMDB before the recent rows in front of it are dropped. A checkpoint of its own empties those
-    // first, so that no reader joins old and new rows of one slot.
+    // Readers see a commit in LMDB before the recent rows in front of it are dropped. So a separate checkpoint drops
+    // them first. Otherwise a reader could join old and new rows of one slot.
     if (operations.some((operation) => this.#replacesRecentEntry(operation))) void this.checkpoint();
     this.#timer?.cancel();
     this.#timer = undefined;

@@ -116,7 +116,7 @@ function readLog(
     );
     if (loss !== undefined && mode !== "salvage") throw lost(path, loss);
     rows.add(operations);
-    // A record of a peer or a group whose key is damaged would not be missed.
+    // Checks every row, because a record of a peer or a group would go unnoticed if its key were damaged.
     for (const table of ["meta", "groups"])
       for (const { key, value } of rows.range(table, EVERY_KEY))
         if (!isIntact(crypto, key, value)) throw lost(path, "has a record that fails its checks");

@@ -84,7 +84,7 @@ export class LogGroup implements LogReader {
     return this.#garbageFrom < this.#durableFirstKept;
   }
 
-  /** Whether there is enough of it for a removal under load. */
+  /** Whether enough truncated rows have piled up to remove them even under load. */
   get hasMuchGarbage(): boolean {
     return this.#durableFirstKept - this.#garbageFrom >= GARBAGE_SLOTS_MIN;
   }

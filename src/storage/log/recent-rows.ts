@@ -11,7 +11,7 @@ export interface RowReader {
   keys(table: string, bounds: RangeBounds): Iterable<Uint8Array>;
 }
 
-/** Reads an environment as if it already had some further operations. */
+/** Reads an environment together with recent operations that are not committed to it yet. */
 export class RecentRows implements RowReader {
   readonly #environment: RowReader;
   /** The last operation on each row, ascending by key. */
@@ -53,7 +53,7 @@ export class RecentRows implements RowReader {
     this.#sealed = undefined;
   }
 
-  /** Whether one of the further operations is on this row. */
+  /** Whether one of the recent operations changes this row. */
   has(table: string, key: Uint8Array): boolean {
     return this.#find(table, key) !== undefined || this.#sealed?.has(table, key) === true;
   }

@@ -113,7 +113,7 @@ export class MemoryLog {
 /** The content of a row. Each row has an object of its own, so the object identifies the row. */
 export type StateRecord = KeyRecord | readonly ExecutedRecord[] | Lease | Expiry | Principal | EventRow;
 
-/** Rows that a slice removes besides the ones it names: forgotten changes, and the keys of tombstones. */
+/** Rows that a slice removes besides the ones it names: compacted changes, and the keys of tombstones. */
 export interface Trimmed {
   readonly events: readonly EventRow[];
   readonly tombstones: readonly string[];
@@ -184,7 +184,7 @@ export class MemoryState {
     this.membership = mark.membership;
   }
 
-  /** Removes some of the forgotten changes, and the tombstones that belong to them. */
+  /** Removes some of the compacted changes, and the tombstones that belong to them. */
   #trim(added: readonly Row[], compacted: number): Trimmed {
     const allowance = new TrimAllowance();
     for (const row of added)

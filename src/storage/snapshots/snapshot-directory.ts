@@ -219,7 +219,7 @@ async function openSound(
   try {
     return await SnapshotDirectory.open(dataDirectory, number, deps);
   } catch (error) {
-    // The system may give later what it refuses to read now, so only a damaged snapshot is removed.
+    // A read error may be temporary, so only a damaged snapshot is removed.
     if (error instanceof DataDirectoryError && error.code === "unreadable") throw error;
     rmSync(join(dataDirectory, snapshotDirectoryName(number)), { recursive: true, force: true });
     return undefined;

@@ -19,7 +19,9 @@ import { takeForTurn } from "../turn-rows.ts";
 /** When this many chunks wait for the disk, the walk waits too. They are written with one sync. */
 const CHUNKS_WAITING_MAX = 4;
 
-/** After a large flush the walk takes this many times its bytes, so that it overtakes even flushes without a gap. */
+/**
+ * After a large flush the walk reads this many times the flushed bytes, so that it ends even if flushes never pause.
+ */
 const WALKED_PER_FLUSHED = 2;
 
 /** The rows of a table above a key; without a key, all of them. */
@@ -95,7 +97,7 @@ export class SnapshotWriter {
   /** Gives the next rows of the last flush that lie behind the walk. The walk stands still until they have ended. */
   #redo: (() => { readonly stream: Uint8Array; readonly hasEnded: boolean }) | undefined;
   #onRedone: (() => void) | undefined;
-  /** What the walk still has to take before the next flush. */
+  /** The bytes that the walk has to read before the next flush may begin. */
   #owedBytes = 0;
   #isStepping = false;
   #isSinkBusy = false;
@@ -112,7 +114,10 @@ export class SnapshotWriter {
     return this.#position.kind === "ended" || this.#isDropped ? undefined : this.#position;
   }
 
-  /** Runs `action` once the last flush is in the stream and the walk has had its share, which may be at once. */
+  /**
+   * Runs `action` once the last flush is in the stream and the walk has read the bytes that it owes. That may be at
+   * once.
+   */
   whenRedone(action: () => void): void {
     assert(this.#onRedone === undefined, "one flush at a time");
     if ((this.#mayFlush() && !this.#isStepping) || this.#isDropped) action();
@@ -142,7 +147,7 @@ export class SnapshotWriter {
     this.#owedBytes = WALKED_PER_FLUSHED * flushedBytes;
   }
 
-  /** Stops the writer for good. */
+  /** Stops the writer permanently. */
   drop(): void {
     this.#isDropped = true;
     this.#redo = undefined;

@@ -87,7 +87,7 @@ export class StateBuild {
     parts.timers.soon(() => this.#step(STREAM_START));
   }
 
-  /** Stops the build for good. */
+  /** Stops the build permanently. */
   drop(): void {
     this.#isDropped = true;
   }

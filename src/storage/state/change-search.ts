@@ -13,8 +13,8 @@ import { ALL_ROWS } from "./pinned-state.ts";
 import { isReferred } from "./value-references.ts";
 
 /**
- * The changes that a search may read: this much, and for each key that much and its value. The changes of a revision
- * have no index, so large transactions of scattered keys would take quadratic time.
+ * A search may read this many bytes of changes, plus a fixed amount and the value's length for each key. The changes of
+ * a revision have no index, so large transactions of scattered keys would take quadratic time.
  */
 const BYTES_MIN = 8 * 1024 * 1024;
 const BYTES_PER_KEY = 32 * 1024;

@@ -1,10 +1,13 @@
 /** A commit of the log waits about this long behind a piece of a slice. */
 const PIECE_MS = 20;
-/** The log has the disk to itself for this long after each piece. A disk with a quota of writes saves some up meanwhile. */
+/**
+ * The state pauses this long after each piece, and leaves the disk to the log. A throttled disk regains some quota
+ * meanwhile.
+ */
 export const REST_MS = 30;
 /** What a common cloud disk writes in PIECE_MS. A commit has some ten pages of its own, so fewer would waste the disk. */
 export const PIECE_PAGES_MIN = 64;
-/** On a fast disk, four times this made the slowest puts a third slower, and saved no processor time. */
+/** On a fast disk, pieces four times as large make the slowest puts a third slower, and save no processor time. */
 export const PIECE_PAGES_MAX = 512;
 /** A state that falls behind writes larger pieces, with which a disk gets more done. */
 const HURRY = 4;
@@ -23,7 +26,7 @@ export class DiskPace {
   }
 
   onPiece(pages: number, tookMs: number): void {
-    // The time of a small commit is mostly that of its syncs.
+    // A small commit spends most of its time on syncs, so it says little about the disk's throughput.
     if (pages < this.#pages / 2) return;
     this.#slowest = Math.min(this.#slowest ?? PIECE_PAGES_MAX, (pages * PIECE_MS) / tookMs);
     this.#pages = Math.max(PIECE_PAGES_MIN, Math.min(this.#pages, this.#slowest));

@@ -27,7 +27,7 @@ export interface FoundingState {
   rows(): AsyncIterable<readonly StoredRow[]>;
 }
 
-/** Whether the node is the only member, so that no other could give back what it has lost. */
+/** Whether the node is the only member, so that no other member can replace what it loses. */
 export function isAlone({ members }: Membership, node: NodeId): boolean {
   return members.every(({ id }) => id === node);
 }
@@ -78,8 +78,8 @@ export function refusePartial({ machine: { sharding } }: Pick<StateMark, "machin
 }
 
 /**
- * The id of the cluster that the members of a cluster file make from the snapshot. It differs from the ids
- * that either gives without the other.
+ * The id of a restored cluster. It depends on both the cluster file and the snapshot, so it differs from the id of the
+ * snapshot's cluster, and from that of a new cluster with the same file.
  */
 export function restoredClusterId(
   crypto: Pick<Crypto, "sha256">,

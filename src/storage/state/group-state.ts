@@ -56,7 +56,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   #size: { readonly bytes: number; readonly rewrittenBytes: number };
   #isFlushing = false;
   #flushedPart = 0;
-  /** No forgotten change was found since the last commit. */
+  /** No compacted change was found since the last commit. */
   #isTrimmed = false;
   /** Resolves when readers see the last commit. */
   #committed = Promise.resolve();
@@ -185,7 +185,8 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
   *#flushIn(thread: StateThread, slice: Slice, done: () => void, isBehind: () => boolean): Turns<void> {
     const packed = yield* withOwnBlocks(yield* packSlice(slice));
     this.#whenRedone(async () => {
-      // This writer's walk waits for the last piece, and one that begins meanwhile has passed no row.
+      // Only the present snapshot writer needs the slice's rows. One that begins during the flush has not read any row
+      // yet.
       const { writer, mark: before } = this;
       const job = { before, slice: packed, passed: writer?.passed };
       const parts = [...packed.rows, ...packed.changes.blocks];
@@ -208,7 +209,7 @@ export class GroupState extends PinnedState implements StateStorage, WalkedState
         return end;
       }
       this.#flushedPart = part;
-      // A snapshot's walk stands still during a flush, so rests could keep it from ending.
+      // No pause while a snapshot is being written: its walk waits for each flush, and might never end.
       if (!isBehind() && this.writer === undefined)
         await new Promise<void>((resolve) => this.#parts.timers.after(REST_MS, resolve));
     }

@@ -21,7 +21,7 @@ const BYTES_PER_STEP_MAX = 4 * 1024 * 1024;
 /** The changes in a page, on average. */
 const PAGE_CONTENT_BYTES = 3200;
 
-/** What a trim has to know of its slice. */
+/** The facts about a slice that decide what its commit may trim. */
 export interface TrimmingSlice {
   readonly compacted: number;
   /** The length of each row of changes that the slice adds. */
@@ -31,8 +31,8 @@ export interface TrimmingSlice {
 }
 
 /**
- * Removes some of the forgotten changes from disk as part of a slice, with the tombstones that belong to them. Moves
- * the values that keys still refer to into their rows, and counts the rows that are there afterwards.
+ * Trims the history on disk: removes some compacted changes, and their tombstones, in the commit of a slice. Moves each
+ * value that a key still refers to into that key's row, and counts the rows that are there afterwards.
  */
 export class HistoryTrim {
   readonly #stored: PinnedState;

@@ -13,7 +13,7 @@ import { mapInTurns, type Turns } from "../turn-rows.ts";
 /** Copying this much takes less than a millisecond. */
 const COPIED_BYTES_MAX = 512 * 1024;
 
-/** A slice as plain data, which another thread can take. */
+/** A slice in a form that can be sent to another thread. */
 export interface PackedSlice {
   readonly mark: Omit<StateMark, "counts">;
   /** The rows besides those in `changes`: results of `streamOf`, without checksums. */

@@ -15,7 +15,10 @@ export interface WrittenPiece extends Omit<Piece, "operations"> {
   readonly tookMs: number;
 }
 
-/** Writes a slice in several commits, each of which blocks the thread. A start takes back all but a whole slice. */
+/**
+ * Writes a slice in several commits, each of which blocks the thread. After a crash, the next start rolls an unfinished
+ * slice back.
+ */
 export class PieceWriter {
   readonly #files: StateFiles;
   readonly #clock: Pick<Clock, "nowMs">;
@@ -40,8 +43,8 @@ export class PieceWriter {
   }
 
   /**
-   * The operations that can be undone at a fair price, and their undo rows. The others wait for the last piece. Otherwise
-   * deleting large values would first need as much disk space and memory as it frees.
+   * Returns the operations whose undo rows are small enough, together with those rows. The others wait for the last
+   * piece. Otherwise deleting large values would first need as much disk space and memory as it frees.
    */
   #withUndo(operations: readonly RowOperation[], pages: number): RowOperation[] {
     const { environment, crypto } = this.#files;

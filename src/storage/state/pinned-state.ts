@@ -104,7 +104,8 @@ export class PinnedState implements AppliedState {
   }
 
   snapshotBytesMax(): number {
-    // A snapshot has each referenced value twice. A key refers to one change, which is large or takes at most half a leaf.
+    // A snapshot stores each referenced value twice, in its change and in its key's row. A key refers to one change,
+    // which is large or takes at most half a leaf.
     const { leaves, large } = this.#reading(() => this.#environment.tableBytes("events"));
     return this.bytes() + large + Math.min(leaves, (this.#mark.machine.keyCount * PAGE_BYTES) / 2);
   }

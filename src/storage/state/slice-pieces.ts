@@ -3,10 +3,10 @@ import { append } from "../../base/lists.ts";
 import type { RowOperation } from "../format/record.ts";
 import { type LmdbEnvironment, PAGE_BYTES } from "../lmdb/lmdb-environment.ts";
 
-/** Rows of these tables come at the end and go at the beginning, so neighbours share their pages. */
+/** These tables are queues: rows are added at the end and removed at the beginning, so neighbours share their pages. */
 export const QUEUES: ReadonlySet<string> = new Set(["events", "executed"]);
 
-/** Consecutive operations, and the pages that they dirty at most, roughly. */
+/** The part of a slice that one commit writes, with an upper estimate of the pages that it dirties. */
 export interface Piece {
   readonly operations: readonly RowOperation[];
   readonly pages: number;
@@ -92,7 +92,7 @@ export class SlicePieces {
         part: 1,
         isLast: true,
       };
-    // The page of the mark is still to come.
+    // Adds one for the page of the mark, which the last piece writes.
     const allPages = this.#takenPages + pages + 1;
     const piece = first.take(pagesMax);
     this.#takenPages += piece.pages;

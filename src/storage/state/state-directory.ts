@@ -116,7 +116,7 @@ function statePath({ dataDirectory }: GroupDeps, number: number): string {
 /** The state's mark. Throws when it is lost, or belongs to another node. */
 function readMark(environment: LmdbEnvironment, deps: GroupDeps): StateMark {
   const { crypto } = deps;
-  // An undo row with a damaged key would not be missed.
+  // Checks every row, because an undo row would go unnoticed if its key were damaged.
   for (const { key, value } of environment.range("meta", {}))
     if (!isIntact(crypto, key, value)) throw new Error("a record fails its checks");
   const owner = environment.get("meta", IDENTITY_KEY);

@@ -40,7 +40,7 @@ export interface FlushEnd {
   readonly blocks: readonly Uint8Array[];
 }
 
-/** The long work on a state, with what each job takes and gives. Both are plain data. */
+/** The long-running jobs on a state, with their inputs and outputs. Both can be sent between threads. */
 export interface StateJobs {
   /** Prepares a slice for `piece`. Until its last piece, no other job may read this state. */
   readonly flush: {

@@ -3,8 +3,8 @@ const ROWS_MIN = 1024;
 const BYTES_MIN = 4 * 1024 * 1024;
 
 /**
- * How many rows of forgotten changes a slice may remove: about twice what it adds, so that a backlog shrinks
- * and no slice is slow.
+ * How many rows of compacted changes a slice may remove: about twice what it adds, so that a backlog shrinks and no
+ * slice is slow.
  */
 export class TrimAllowance {
   #rows = ROWS_MIN;

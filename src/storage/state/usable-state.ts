@@ -22,9 +22,9 @@ export interface StateSource {
 }
 
 /**
- * Opens the state that the log points to, or makes one that replay completes. Undefined when only another
- * member can provide a state. The pointer then stays as it is until that has happened, so that every start
- * finds the same.
+ * Opens the state that the log points to, or makes an older one from which the log can be replayed. Undefined when only
+ * another member can provide a state. The pointer then stays as it is until that has happened, so that every start
+ * finds the same situation.
  */
 export async function openUsableState(
   deps: GroupDeps,

@@ -152,60 +152,63 @@ const slot = fc.record({
   restarts: fc.boolean(),
 });
 
-t.test("every operation does what a plain map would, in any batches, and a repeat does nothing", async () => {
-  fc.assert(
-    fc.property(fc.array(slot, { maxLength: 25 }), (slots) => {
-      const model = new Model();
-      const plain = new Bench();
-      const disk = new TestState();
-      const overlay = new Overlay(disk, 1 as Slot);
-      let other = new Machine(overlay, disk.recovered(), testCrypto);
-      let sequence = 0;
-      let stampMs = 0;
-      for (const { operations, repeats, flushes, elapsedMs, restarts } of slots) {
-        stampMs += elapsedMs;
-        const commands = operations.map((made) => command(made, { sequence: ++sequence }));
-        const all = repeats ? [...commands, ...commands.slice(0, 1)] : commands;
-        const at = plain.slot as Slot;
-        const applied = plain.apply(stampMs, ...all);
-        model.apply(at, batch(stampMs, ...all));
-        const expected = all.map(({ identity }, index) => {
-          const key = executionKey(identity.client, identity.sequence);
-          const outcome = model.executionOf(key)?.outcome;
-          const isRepeat = index >= commands.length && outcome?.kind === "result";
-          return isRepeat ? { ...outcome, repeated: true } : outcome;
-        });
-        deepStrictEqual(applied.outcomes.map(withoutMessage), expected);
-        deepStrictEqual(applied.effects.meta, model.metaAt(at + 1));
-        deepStrictEqual(contentOf(plain.state), contentOfModel(model));
-        deepStrictEqual(sorted(plain.state.expiries), sorted(model.endsAt(at + 1)));
-        deepStrictEqual(sorted(plain.state.leases), sorted(model.leasesAt(at + 1)));
-        deepStrictEqual(sorted(plain.state.principals), sorted(model.principalsAt(at + 1)));
+t.test(
+  "every operation does what a simple map would, in any batches, and a repeat does nothing",
+  async () => {
+    fc.assert(
+      fc.property(fc.array(slot, { maxLength: 25 }), (slots) => {
+        const model = new Model();
+        const steady = new Bench();
+        const disk = new TestState();
+        const overlay = new Overlay(disk, 1 as Slot);
+        let other = new Machine(overlay, disk.recovered(), testCrypto);
+        let sequence = 0;
+        let stampMs = 0;
+        for (const { operations, repeats, flushes, elapsedMs, restarts } of slots) {
+          stampMs += elapsedMs;
+          const commands = operations.map((made) => command(made, { sequence: ++sequence }));
+          const all = repeats ? [...commands, ...commands.slice(0, 1)] : commands;
+          const at = steady.slot as Slot;
+          const applied = steady.apply(stampMs, ...all);
+          model.apply(at, batch(stampMs, ...all));
+          const expected = all.map(({ identity }, index) => {
+            const key = executionKey(identity.client, identity.sequence);
+            const outcome = model.executionOf(key)?.outcome;
+            const isRepeat = index >= commands.length && outcome?.kind === "result";
+            return isRepeat ? { ...outcome, repeated: true } : outcome;
+          });
+          deepStrictEqual(applied.outcomes.map(withoutMessage), expected);
+          deepStrictEqual(applied.effects.meta, model.metaAt(at + 1));
+          deepStrictEqual(contentOf(steady.state), contentOfModel(model));
+          deepStrictEqual(sorted(steady.state.expiries), sorted(model.endsAt(at + 1)));
+          deepStrictEqual(sorted(steady.state.leases), sorted(model.leasesAt(at + 1)));
+          deepStrictEqual(sorted(steady.state.principals), sorted(model.principalsAt(at + 1)));
 
-        const again = other.apply(at, batch(stampMs, ...all));
-        deepStrictEqual(again, applied, "the same over an overlay");
-        overlay.add(again.effects);
-        for (const history of [
-          new EventHistory(plain.state, plain.machine),
-          new EventHistory(overlay, other),
-        ])
-          deepStrictEqual(changesMade(history), changesOfModel(model));
-        if (!flushes) continue;
-        overlay.seal();
-        for (
-          let slice = overlay.nextSlice((at + 1) as Slot);
-          slice;
-          slice = overlay.nextSlice((at + 1) as Slot)
-        ) {
-          disk.write(sliceRows(slice), slice.meta);
-          overlay.flushed(slice.watermark);
+          const again = other.apply(at, batch(stampMs, ...all));
+          deepStrictEqual(again, applied, "the same over an overlay");
+          overlay.add(again.effects);
+          for (const history of [
+            new EventHistory(steady.state, steady.machine),
+            new EventHistory(overlay, other),
+          ])
+            deepStrictEqual(changesMade(history), changesOfModel(model));
+          if (!flushes) continue;
+          overlay.seal();
+          for (
+            let slice = overlay.nextSlice((at + 1) as Slot);
+            slice;
+            slice = overlay.nextSlice((at + 1) as Slot)
+          ) {
+            disk.write(sliceRows(slice), slice.meta);
+            overlay.flushed(slice.watermark);
+          }
+          if (restarts) other = new Machine(overlay, disk.recovered(), testCrypto);
         }
-        if (restarts) other = new Machine(overlay, disk.recovered(), testCrypto);
-      }
-    }),
-    { numRuns: 400 },
-  );
-});
+      }),
+      { numRuns: 400 },
+    );
+  },
+);
 
 /** The model has no error messages. */
 function withoutMessage(outcome: ReturnType<Bench["one"]>) {

@@ -14,7 +14,7 @@ import {
   sealChunk,
   streamOf,
 } from "../../../src/storage/format/snapshot-chunks.ts";
-import { crypto, pattern, plain } from "../../contract/storage-fixture.ts";
+import { comparable, crypto, pattern } from "../../contract/storage-fixture.ts";
 
 function cut(rows: readonly StoredRow[]) {
   let progress = STREAM_START;
@@ -58,7 +58,7 @@ t.test("rows of every length come out of the chunks as they went in", async (t) 
         progress.chunks === contents.length &&
         progress.bytes === bytes &&
         Buffer.compare(progress.chain, chain.hash) === 0 &&
-        JSON.stringify(plain(join(contents))) === JSON.stringify(plain(rows))
+        JSON.stringify(comparable(join(contents))) === JSON.stringify(comparable(rows))
       );
     }),
     { numRuns: 60 },
@@ -69,7 +69,7 @@ t.test("rows of every length come out of the chunks as they went in", async (t) 
 t.test("a chunk is known by its number and by every bit of it", async (t) => {
   const content = pattern(500);
   const chunk = sealChunk(crypto, 3, content);
-  t.same(plain(openChunk(crypto, 3, chunk)), plain(content));
+  t.same(comparable(openChunk(crypto, 3, chunk)), comparable(content));
   t.equal(openChunk(crypto, 4, chunk), undefined);
   t.equal(openChunk(crypto, 3, chunk.subarray(0, 400)), undefined);
   for (const at of [0, 4, 8, 9, 250, chunk.length - 1]) {
@@ -84,8 +84,8 @@ t.test("the hash depends on the order of the chunks", async (t) => {
     return chain.hash;
   };
   const [one, other] = [pattern(10, 1), pattern(10, 2)];
-  t.notSame(plain(hashOf(one, other)), plain(hashOf(other, one)));
-  t.notSame(plain(hashOf(one)), plain(hashOf(one, new Uint8Array(0))));
+  t.notSame(comparable(hashOf(one, other)), comparable(hashOf(other, one)));
+  t.notSame(comparable(hashOf(one)), comparable(hashOf(one, new Uint8Array(0))));
 });
 
 t.test("a stream that ends within a row, or has a row of no table, is refused", async (t) => {

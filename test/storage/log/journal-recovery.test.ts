@@ -6,13 +6,13 @@ import { openDataDirectory } from "../../../src/storage/data-directory.ts";
 import { readIdentity, readLogOffline } from "../../../src/storage/offline/offline-log.ts";
 import {
   bal,
+  comparable,
   crypto,
   deps,
   entryAt,
   entryWrite,
   learned,
   pattern,
-  plain,
   promise,
   write,
 } from "../../contract/storage-fixture.ts";
@@ -47,8 +47,11 @@ t.test("a start and an offline reader find the commits that only the journal has
   const path = copyOf(t, crashed);
   const log = await readLogOffline(path, crypto);
   t.match(log.recovered, WHOLE);
-  t.same(plain([...log.entries()]), plain([entryAt(1, pattern(300, 1)), entryAt(2, pattern(300, 2))]));
-  t.same(plain(log.reader.read(slot(1))), plain(entryAt(1, pattern(300, 1))));
+  t.same(
+    comparable([...log.entries()]),
+    comparable([entryAt(1, pattern(300, 1)), entryAt(2, pattern(300, 2))]),
+  );
+  t.same(comparable(log.reader.read(slot(1))), comparable(entryAt(1, pattern(300, 1))));
   await log.close();
   t.match(await started(path), WHOLE);
   t.match(await started(path), WHOLE);

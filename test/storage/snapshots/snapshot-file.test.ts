@@ -12,13 +12,13 @@ import {
 import { openSnapshotSource } from "../../../src/storage/snapshots/snapshot-source.ts";
 import {
   bytesOf,
+  comparable,
   crypto,
   deps,
   flush,
   IDENTITY,
   keyRow,
   pattern,
-  plain,
   record,
   sliceOf,
 } from "../../contract/storage-fixture.ts";
@@ -70,7 +70,7 @@ t.test("a file gives back what went into it, in pieces of any size", async (t) =
   t.ok(manifest.chunks >= 3);
   for (const pieceBytes of [1000, 4096, 65_536, file.length]) {
     const [first, ...rest] = read(file, pieceBytes);
-    t.same(plain(first), plain({ kind: "manifest", manifest, savedMs: SAVED_MS }));
+    t.same(comparable(first), comparable({ kind: "manifest", manifest, savedMs: SAVED_MS }));
     t.same(
       rest.map((item) => item.kind === "chunk" && item.index),
       chunks.map((_, at) => at),
@@ -83,7 +83,7 @@ t.test("all rows are read from it, verified", async (t) => {
     for (let at = 0; at < file.length; at += 10_000) yield file.subarray(at, at + 10_000);
   }
   const source = await openSnapshotSource(crypto, pieces());
-  t.same(plain(source.manifest), plain(manifest));
+  t.same(comparable(source.manifest), comparable(manifest));
   let count = 0;
   for await (const some of source.rows()) count += some.length;
   t.equal(count, KEYS);

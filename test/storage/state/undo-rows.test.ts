@@ -13,7 +13,7 @@ import { stateBase } from "../../../src/storage/offline/offline-base.ts";
 import type { GroupState } from "../../../src/storage/state/group-state.ts";
 import { PieceWriter } from "../../../src/storage/state/piece-writer.ts";
 import { asRolledBack, rollBack } from "../../../src/storage/state/undo-rows.ts";
-import { crypto, deps, plain } from "../../contract/storage-fixture.ts";
+import { comparable, crypto, deps } from "../../contract/storage-fixture.ts";
 import { del } from "../../kv/test-state.ts";
 import { afterEachPiece, contentOf, put, setUp } from "../disk-machine.ts";
 import { scratch } from "../scratch.ts";
@@ -37,7 +37,9 @@ async function withState<Result>(
 }
 
 const storedRows = (directory: string) =>
-  withState(directory, (state) => plain(STATE_TABLES.map((table) => [...state.range(table, EVERYTHING)])));
+  withState(directory, (state) =>
+    comparable(STATE_TABLES.map((table) => [...state.range(table, EVERYTHING)])),
+  );
 
 function copyOf(t: Test, directory: string): string {
   const copy = scratch(t);
@@ -106,7 +108,7 @@ t.test("a recovery reads the state before the slice, and leaves the files as the
   const read = async (directory: string) => {
     const rows = [];
     for await (const page of stateBase(join(directory, "state-1"), mark, crypto).rows()) rows.push(...page);
-    return plain(rows);
+    return comparable(rows);
   };
   const [before, stored] = [await read(whole), await storedRows(latest)];
   for (const half of halves) deepStrictEqual(await read(half), before);

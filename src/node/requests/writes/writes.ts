@@ -11,10 +11,9 @@ import {
 import type { Clock, Crypto, Random } from "../../../base/seams.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
 import { tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
-import { encodeBindings } from "../../../kv/exactly-once/bindings.ts";
 import type { Batch, Command, Operation } from "../../../kv/command.ts";
-import { invalidReason } from "../../../kv/command.ts";
-import { addsExpiries, needsSpace } from "../../../kv/command.ts";
+import { addsExpiries, invalidReason, needsSpace } from "../../../kv/command.ts";
+import { encodeBindings } from "../../../kv/exactly-once/bindings.ts";
 import { encodeBatch } from "../../../wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
 import type { GroupClock } from "../../cluster-clock.ts";
