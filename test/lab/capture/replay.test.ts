@@ -5,7 +5,7 @@ import { replay, replayableRecords } from "../../../src/lab/capture/replay.ts";
 import { BallotCeiling } from "../../../src/paxos/ballot-ceiling.ts";
 import { recordedRun } from "./recorded-run.ts";
 
-const captures = [await recordedRun(1, 3000), await recordedRun(2, 3000)];
+const captures = [await recordedRun(1, 3000), await recordedRun(5, 3000)];
 const parts = captures.flatMap(({ parts }) => parts).map((part) => [...replayableRecords(part)]);
 
 t.test("every process of a run under faults replays, from each of its checkpoints", async (t) => {
