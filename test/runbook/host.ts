@@ -1,3 +1,4 @@
+import { strict as assert } from "node:assert";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, openSync, readFileSync } from "node:fs";
@@ -14,11 +15,14 @@ import { REPOSITORY } from "../tidy/source-files.ts";
 
 const BIN = join(REPOSITORY, "bin");
 const UDP_PORTS = [7401, 7402, 7403, 7404, 7410, 7411, 7412, 7413];
-const TCP_PORTS = [7480, 7481, 7482, 7483];
+const TCP_PORTS = [7480, 7481, 7482, 7483, 7484];
 /** The document's system paths, which are moved below the test's directory. */
 const PLACES = /(?<![\w/])\/(?:var\/lib\/kvd|etc\/kvd|tmp\/look)(?=\/|\s|$)/g;
+/** The document's machines 10.0.0.1 to 10.0.0.4, with or without their HTTP port. Here they are ports of loopback. */
+const MACHINES = /\b10\.0\.0\.([1-4])\b(:7480)?/g;
+const OTHER_HOST = /\b(?!127\.)\d+\.\d+\.\d+\.\d+\b|\.example\b/;
 /** A command that needs no shell. */
-const PLAIN = /^(kvadm|kvcli) [\w@%+=:,./ -]+$/;
+const SIMPLE = /^(kvadm|kvcli) [\w@%+=:,./ -]+$/;
 const PORT_TAKEN = EXIT_CODES.local;
 const LONG_TIMEOUT = "60s";
 const WAIT_MS_MAX = 180_000;
@@ -30,7 +34,7 @@ const HTTP_NAMED = /--(?:config|http-listen) /;
 
 /**
  * The host of a reader who follows the document: a working directory, shell variables and started nodes. Commands run
- * as written, except for their paths and ports.
+ * as written, except for their paths, addresses and ports.
  */
 export class Host {
   /** The reader's working directory. */
@@ -48,6 +52,7 @@ export class Host {
   constructor(root: string, ports: ReadonlyMap<string, number>) {
     this.#root = root;
     this.#ports = ports;
+    this.#variables["XDG_CONFIG_HOME"] = join(root, "config");
     this.work = join(root, "work");
     mkdirSync(this.work);
     process.chdir(this.work);
@@ -63,10 +68,11 @@ export class Host {
     );
   }
 
-  /** The text with this host's paths and ports in the place of the document's. */
+  /** The text with this host's paths, addresses and ports in the place of the document's. */
   here(text: string): string {
     return text
       .replace(PLACES, (place) => join(this.#root, place))
+      .replace(MACHINES, (_, number, http) => `127.0.0.1:${http === undefined ? 740 : 748}${number}`)
       .replace(/(?<=127\.0\.0\.1:)74\d\d/g, (port) => `${this.#ports.get(port) ?? port}`);
   }
 
@@ -81,12 +87,13 @@ export class Host {
 
   async #runToEnd(documented: string): Promise<Ended> {
     const text = this.here(documented);
+    assert.doesNotMatch(text, OTHER_HOST, "a command of the test stays on this host");
     const exported = /^export (\w+)=(\S+)$/.exec(text);
     if (exported !== null) {
       this.#variables[exported[1] ?? ""] = exported[2] ?? "";
       return { status: 0, stdout: "", stderr: "" };
     }
-    if (!PLAIN.test(text)) return this.#runInShell(text);
+    if (!SIMPLE.test(text)) return this.#runInShell(text);
     const [name, ...words] = text.split(/ +/);
     const terminal = new FakeTerminal(this.#variables);
     const ending = runProgram(name === "kvcli" ? KVCLI : KVADM, words, terminal);

@@ -12,27 +12,32 @@ import { rowOf, rows, treatmentOf } from "./treatments.ts";
 const textOf = (path: string): string => readFileSync(join(REPOSITORY, path), "utf8");
 const GUIDE = "docs/OPERATIONS.md";
 const TROUBLESHOOTING = "docs/TROUBLESHOOTING.md";
-/** Blanks a section that needs its own cluster, keeping line numbers. test/e2e/incident.test.ts takes its steps. */
-const withoutIncident = (text: string): string =>
-  text.replace(/^## What just happened\?.*?(?=^## )/ms, (section) => section.replace(/.+/g, ""));
-/** The commands of both documents, in the order in which a reader of both meets them. */
-const STATEMENTS = distinct(
-  [GUIDE, TROUBLESHOOTING].flatMap((path) =>
-    statementsOf(withoutIncident(textOf(path))).map((statement) => ({
-      ...statement,
-      place: `${path}:${statement.line}`,
-    })),
-  ),
-);
+const INCIDENT = /^## What just happened\?.*?(?=^## )/ms;
+const PLAIN_CLUSTER = /^## A plain cluster on one host\n.*/ms;
+
+type Placed = Statement & { readonly place: string };
+
+/** Empties every line, so that the lines after it keep their numbers. */
+const blank = (text: string): string => text.replace(/.+/g, "");
+const placed = (path: string, text: string): readonly Placed[] =>
+  statementsOf(text).map((statement) => ({ ...statement, place: `${path}:${statement.line}` }));
+
+const guide = textOf(GUIDE);
+const plainStart = guide.search(PLAIN_CLUSTER);
+/** The commands for three machines, in the order in which a reader of both documents meets them. */
+const ENCRYPTED = distinct([
+  ...placed(GUIDE, guide.slice(0, plainStart)),
+  // test/e2e/incident.test.ts takes the steps of this section, after an incident of its own.
+  ...placed(TROUBLESHOOTING, textOf(TROUBLESHOOTING).replace(INCIDENT, blank)),
+]);
+/** The last part of the guide starts another cluster. */
+const PLAIN = distinct(placed(GUIDE, blank(guide.slice(0, plainStart)) + guide.slice(plainStart)));
+const STATEMENTS = [...ENCRYPTED, ...PLAIN];
 
 const MISSING = "it has no row in test/runbook/treatments.ts, and might harm this machine";
 
 /** Does with a command what its treatment says; true: it came out as the document has it. */
-async function follow(
-  t: Test,
-  host: Host,
-  { place, text }: Statement & { readonly place: string },
-): Promise<boolean> {
+async function follow(t: Test, host: Host, { place, text }: Placed): Promise<boolean> {
   const treatment = treatmentOf(text);
   switch (treatment?.kind) {
     case undefined:
@@ -61,26 +66,31 @@ async function follow(
   }
 }
 
-async function followAll(t: Test, host: Host): Promise<boolean> {
-  for (const statement of STATEMENTS) {
+async function followAll(t: Test, host: Host, statements: readonly Placed[]): Promise<boolean> {
+  for (const statement of statements) {
     // Later commands depend on this one.
     if (!(await follow(t, host, statement))) return false;
   }
   return true;
 }
 
-t.test("the commands of the guides do what the guides say", { timeout: 600_000 }, async (t) => {
-  await withDirectory(async (directory) => {
-    const host = await Host.open(directory);
-    let isThrough = false;
-    try {
-      isThrough = await followAll(t, host);
-    } finally {
-      if (!isThrough) t.comment(host.account());
-      await host.close();
-    }
+for (const [cluster, statements] of [
+  ["three encrypted machines", ENCRYPTED],
+  ["a plain cluster", PLAIN],
+] as const) {
+  t.test(`the commands for ${cluster} do what the guides say`, { timeout: 600_000 }, async (t) => {
+    await withDirectory(async (directory) => {
+      const host = await Host.open(directory);
+      let isThrough = false;
+      try {
+        isThrough = await followAll(t, host, statements);
+      } finally {
+        if (!isThrough) t.comment(host.account());
+        await host.close();
+      }
+    });
   });
-});
+}
 
 t.test("commands that do not run here run where their row says, and every row is needed", async (t) => {
   t.ok(STATEMENTS.length >= 80, "the commands were found");

@@ -25,8 +25,61 @@ export type Treatment =
 
 const SETTINGS = "'data_dir: /var/lib/kvd/n1\\nsecurity: plain\\nhttp:\\n  listen: 127.0.0.1:7481\\n";
 const START = "kvd start --config /etc/kvd/n1.yaml";
+const FOUNDERS = ["n1", "n2", "n3"];
 
-/** Steps 2 and 3 of the plain cluster once more, as the document says, for a second and a third node. */
+/** The commands that name a machine's data directory run on n1. */
+const directoryOf = (name: string): string => `/var/lib/kvd/${name === "n1" ? "main" : name}`;
+
+/** Writes the settings of an encrypted node, with `http` as further lines of that section. */
+function configure(host: Host, name: string, http = ""): void {
+  const number = name.slice(1);
+  const listen = `listen: 127.0.0.1:740${number}\nhttp:\n  listen: 127.0.0.1:748${number}\n`;
+  writeFileSync(
+    host.here(`/etc/kvd/${name}.yaml`),
+    host.here(`data_dir: ${directoryOf(name)}\n${listen}${http}`),
+  );
+}
+
+function start(host: Host, name: string): void {
+  host.start(name, START.replace("n1", name));
+}
+
+/** What the package does at the first start of a machine that has been given a node file. */
+async function install(host: Host, name: string, file: string): Promise<void> {
+  await done(host, `mkdir -p /etc/kvd /var/lib/kvd && kvd init ${file} --data-dir ${directoryOf(name)}`);
+  configure(host, name);
+  start(host, name);
+}
+
+async function installFounders(host: Host): Promise<void> {
+  for (const name of FOUNDERS) await install(host, name, `prod/${name}.node`);
+}
+
+/** Installs the file that `kvadm member add` has written, in place of the machine's old directory. */
+function joins(name: string) {
+  return async (host: Host): Promise<void> => {
+    await done(host, `rm -rf ${directoryOf(name)}`);
+    await install(host, name, `${name}.node`);
+    await ready(host, name);
+    const isVoter = new RegExp(`^${name} .* voter `, "m");
+    await until(`${name} votes`, async () => isVoter.test((await host.run("kvadm member ls")).stdout));
+  };
+}
+
+/** Restores the other two machines like the first, and starts all three. */
+async function restoreOthers(host: Host): Promise<void> {
+  for (const name of ["n2", "n3"]) {
+    const directory = directoryOf(name);
+    await done(host, `rm -r ${directory}`);
+    await done(
+      host,
+      `kvadm snapshot restore kvd.snap --node-file restored/${name}.node --data-dir ${directory}`,
+    );
+  }
+  for (const name of FOUNDERS) start(host, name);
+}
+
+/** Repeats the steps of the plain cluster for a second and a third node, as the document says. */
 async function startOthers(host: Host): Promise<void> {
   for (const number of ["2", "3"]) {
     const theirs = (text: string) => text.replaceAll("n1", `n${number}`).replace("7481", `748${number}`);
@@ -51,24 +104,22 @@ async function ready(host: Host, ...names: readonly string[]): Promise<void> {
 /** `systemctl restart kvd` on the host of n2. */
 async function restartSecond(host: Host): Promise<void> {
   await host.stop("n2");
-  host.start("n2", START.replace("n1", "n2"));
+  start(host, "n2");
 }
 
-/** Two machines have burned, and the third is stopped. */
 async function stopAll(host: Host): Promise<void> {
-  for (const name of ["n1", "n2", "n3"]) await host.stop(name);
+  for (const name of FOUNDERS) await host.stop(name);
 }
 
-/** Gives n1 a certificate, as `http.auth: token` needs one. */
+/** Gives n1 a certificate. */
 async function secure(host: Host): Promise<void> {
-  const tls = "auth: token\\n  tls:\\n    cert: /etc/kvd/http.pem\\n    key: /etc/kvd/http.key\\n";
   writeFileSync(host.here("/etc/kvd/http.pem"), TEST_CERT);
   writeFileSync(host.here("/etc/kvd/http.key"), TEST_KEY, { mode: 0o600 });
-  await done(host, `printf ${SETTINGS}  ${tls}' > /etc/kvd/n1.yaml && cp /etc/kvd/http.pem ca.pem`);
+  writeFileSync("ca.pem", TEST_CERT);
+  configure(host, "n1", "  auth: token\n  tls:\n    cert: /etc/kvd/http.pem\n    key: /etc/kvd/http.key\n");
   await host.stop("n1");
-  host.start("n1", START);
+  start(host, "n1");
   await ready(host, "n1");
-  await done(host, "kvcli put colour green");
 }
 
 /** Checks that a removed member exits with the documented status. */
@@ -87,12 +138,12 @@ function inside(as: string): Treatment {
   return { kind: "seen", by: "test/systemd/inside.sh", as };
 }
 
-/** The README has the same commands, which this test takes from there. */
-const ENCRYPTED = {
+/** The README has the same commands, which that test takes from there. */
+const AS_IN_README: Treatment = {
   kind: "seen",
   by: "test/e2e/encrypted-cluster.test.ts",
   as: "## Three machines",
-} as const;
+};
 const RUNS: Treatment = { kind: "runs" };
 /** These go on until a key is pressed. */
 const LIVE = /^kvadm (?:status -w|top)(?: |$)/;
@@ -104,26 +155,25 @@ const HARMLESS = /^(?:kvadm|kvcli|kvd|kvlab|curl|mkdir|printf|export|until) /;
  * beginning (`...`). All others run in the test, unless they could harm this machine.
  */
 const TABLE: Readonly<Record<string, Treatment>> = {
+  // A plain cluster.
   "kvd init --cluster cluster.yaml --node n1 ...": {
     kind: "runs",
     before: (host) => done(host, "mkdir -p /var/lib/kvd"),
   },
   "kvd start --config /etc/kvd/n1.yaml": { kind: "starts", node: "n1", meanwhile: startOthers },
-  "kvadm status --group ...": { kind: "seen", by: "test/e2e/shard-verbs.test.ts", as: "status --group 2" },
-  "kvadm status": { kind: "runs", before: (host) => ready(host, "n1", "n2", "n3"), shows: /n1.*n2.*n3/s },
-  "kvcli put greeting hello ...": { kind: "runs", shows: /hello/ },
+  "kvd start --data-dir /var/lib/kvd/n4 ...": {
+    kind: "starts",
+    node: "n4",
+    meanwhile: (host) => ready(host, "n4"),
+  },
 
   // Three machines.
-  "kvadm cluster new n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --out prod": ENCRYPTED,
-  "kvadm cluster new --out": ENCRYPTED,
-  "kvd init prod/n1.node --data-dir /var/lib/kvd/main": ENCRYPTED,
-  "kvd start --data-dir /var/lib/kvd/main": ENCRYPTED,
-  "kvadm context ...": {
-    kind: "seen",
-    by: "test/cli/kvadm/verbs/context.test.ts",
-    as: 'context("use", "prod")',
-  },
-  "kvadm member add n4 10.0.0.4": { kind: "seen", by: ENCRYPTED.by, as: "member add n4" },
+  "install -m 0600 n1.node /etc/kvd/": { kind: "acted", by: installFounders },
+  "kvadm status --group ...": { kind: "seen", by: "test/e2e/shard-verbs.test.ts", as: "status --group 2" },
+  "kvadm status": { kind: "runs", before: (host) => ready(host, ...FOUNDERS), shows: /n1.*n2.*n3/s },
+  "kvcli put greeting hello ...": { kind: "runs", shows: /hello/ },
+  "kvd init prod/n1.node --data-dir /var/lib/kvd/main": AS_IN_README,
+  "kvd start --data-dir /var/lib/kvd/main": AS_IN_README,
   "kvadm cluster new n1=10.0.0.1=PUBLIC ...": {
     kind: "seen",
     by: "test/cli/shared/settings/new-node.test.ts",
@@ -187,41 +237,31 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   "kvadm is-leader n2 -q": { kind: "runs", statuses: [0, 1] },
   // The findings depend on this machine's disk and load.
   "kvadm doctor": { kind: "runs", statuses: [0, 7] },
-  "kvadm inspect /var/lib/kvd/main": {
-    kind: "runs",
-    before: (host) => done(host, "ln -s n1 /var/lib/kvd/main"),
-    shows: /n1/,
-  },
+  "kvadm inspect /var/lib/kvd/main": { kind: "runs", shows: /n1/ },
   "kvadm refetch ...": { kind: "runs", statuses: [2], shows: /not fenced/ },
   "kvadm failover --force --to n2": { kind: "runs", statuses: [0, 1], shows: /leads/ },
   // These verbs only call code that the named files test.
   "kvadm dev up": { kind: "seen", by: "test/dev/cluster.test.ts", as: "DevCluster.up" },
+  "kvadm dev chaos": { kind: "seen", by: "test/e2e/chaos.test.ts", as: '"dev", "chaos"' },
   "kvadm dev kill n1": { kind: "seen", by: "test/dev/cluster.test.ts", as: ".kill(" },
   "systemctl restart kvd": { kind: "acted", by: restartSecond },
 
   // Members.
-  "kvd start --data-dir /var/lib/kvd/n4 ...": {
-    kind: "starts",
-    node: "n4",
-    meanwhile: (host) => ready(host, "n4"),
-  },
+  "kvadm member add n4 10.0.0.4": { kind: "runs", after: joins("n4") },
   "kvadm member remove n4": { kind: "runs", after: endsRemoved("n4") },
   "kvadm member replace ...": { kind: "seen", by: "test/cli/kvadm/verbs/member.test.ts", as: '"replace"' },
   "kvadm member remove n3": { kind: "runs", after: endsRemoved("n3") },
-  "kvd init --join n3.join ...": {
-    kind: "runs",
-    after: async (host) => {
-      host.start(
-        "n3",
-        "kvd start --data-dir /var/lib/kvd/n3-new --security plain --http-listen 127.0.0.1:7483",
-      );
-      await ready(host, "n3");
-    },
-  },
+  "kvadm member add n3 10.0.0.3": { kind: "runs", after: joins("n3") },
 
   // Users and keys.
-  "curl --cacert ...": { kind: "runs", before: secure, shows: /"green"/ },
-
+  "curl --cacert ...": { kind: "runs", before: secure, shows: /"hello"/ },
+  "kvadm key rotate admin --data-dir ...": {
+    kind: "runs",
+    after: async (host) => {
+      await done(host, "cp admin.key prod/admin.key");
+      await ready(host, ...FOUNDERS);
+    },
+  },
   "kvadm cluster rotate-key": { kind: "seen", by: "test/e2e/rights.test.ts", as: '"cluster", "rotate-key"' },
   "kvadm member rotate-key n1": {
     kind: "seen",
@@ -232,10 +272,15 @@ const TABLE: Readonly<Record<string, Treatment>> = {
   // Troubleshooting. The command waits for the truncation, and reports if it does not happen.
   "kvadm compact --keep 1": { kind: "runs", shows: /^(?!.*still keeps)/s },
   "kvadm compact --history 10m": { kind: "runs", statuses: [1] },
+  "kvadm recover DIR ...": { kind: "seen", by: "test/cli/kvadm/verbs/recover.test.ts", as: '"--unsafe"' },
   "chronyc tracking": { kind: "untried", why: "it asks the service that keeps the clock of a real host" },
   "smartctl -H": { kind: "untried", why: "it asks a disk of its own" },
 
   // Backup and restore.
+  "mv /var/lib/kvd/main /var/lib/kvd/old": { kind: "runs", before: stopAll },
+  "kvadm snapshot restore kvd.snap --node-file ...": { kind: "runs", after: restoreOthers },
+  "chown -R kvd: ...": { kind: "untried", why: "it needs root, and the user kvd" },
+  "kvcli get greeting": { kind: "runs", before: (host) => ready(host, ...FOUNDERS), shows: /hello/ },
   "kvd start --data-dir /tmp/look ...": { kind: "starts", node: "look" },
   "kvadm recover /var/lib/kvd/main --dry-run": {
     kind: "runs",
