@@ -1,10 +1,10 @@
-import type { Completable } from "../../shared/program/completion.ts";
+import type { CommandTree } from "../../shared/program/command.ts";
 import { argumentsOf, placeOf } from "../../shared/words/line-place.ts";
 import { PROMPT_WORDS } from "../../shared/words/prompt-words.ts";
 import { SCRIPT_WORDS } from "../../shared/words/script-words.ts";
 
 /** The hint to show after the cursor, or an empty string. */
-export function hintOf(program: Completable, line: string): string {
+export function hintOf(program: CommandTree, line: string): string {
   const place = placeOf(program, line);
   if (place === undefined) return "";
   const { command, current } = place;
@@ -22,7 +22,7 @@ export function hintOf(program: Completable, line: string): string {
 }
 
 /** The hint for a line of one word: its arguments, once the word is a complete command. */
-function hintOfFirst(program: Completable, line: string): string {
+function hintOfFirst(program: CommandTree, line: string): string {
   const whole = placeOf(program, `${line} `);
   if (whole?.command !== undefined) return ` ${hintOf(program, `${line} `)}`;
   const word = line.trim();
@@ -30,6 +30,6 @@ function hintOfFirst(program: Completable, line: string): string {
   return usage === undefined ? "" : usage.slice(word.length);
 }
 
-function namesOf(commands: NonNullable<Completable["commands"]>): string {
+function namesOf(commands: NonNullable<CommandTree["commands"]>): string {
   return `<${commands.map(({ usage }) => usage.split(" ")[0]).join("|")}>`;
 }

@@ -1,9 +1,10 @@
 import { durationMs } from "../../../base/duration.ts";
 import { pause } from "../../../io/system-timers.ts";
+import { reportError } from "../../shared/program/error-report.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
-import { reportError, runProgram } from "../../shared/program/program.ts";
+import { runProgram } from "../../shared/program/program.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import { interrupted } from "../../shared/session/session.ts";
 import type { SharedClients } from "../../shared/session/shared-clients.ts";

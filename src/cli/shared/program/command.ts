@@ -95,6 +95,16 @@ export interface Command {
   readonly run?: (run: Run) => Promise<Result | ExitCode>;
 }
 
+/** The words that a program accepts. Parsing, suggestions and completion all read this one declaration. */
+export interface CommandTree {
+  readonly name: string;
+  readonly commands: readonly Command[];
+  /** Options of every verb. */
+  readonly options: Readonly<Record<string, Options>>;
+  /** Options that apply only when no verb is given. */
+  readonly bareOptions?: Readonly<Record<string, Options>>;
+}
+
 /** The verb without its arguments. */
 export function nameOf(command: Command): string {
   return command.usage.split(" ", 1)[0] ?? command.usage;

@@ -1,17 +1,10 @@
 import type { Options } from "yargs";
-import type { Command } from "./command.ts";
+import type { Command, CommandTree } from "./command.ts";
 import { nameOf } from "./command.ts";
 import { knownArgument, knownOption } from "./known-words.ts";
 
 export const SHELLS = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof SHELLS)[number];
-
-/** The parts of a program that completion needs. */
-export interface Completable {
-  readonly name: string;
-  readonly commands: readonly Command[];
-  readonly options: Readonly<Record<string, Options>>;
-}
 
 /** A position in the command tree: the program itself, a group or a verb. */
 interface Place {
@@ -25,12 +18,12 @@ interface Place {
 }
 
 /** Returns a script that completes the program's verbs, options and choices in `shell`. It falls back to file names. */
-export function completionScript(program: Completable, shell: Shell): string {
+export function completionScript(program: CommandTree, shell: Shell): string {
   const title = `# Completion of ${program.name} for ${shell}: source it at the start of a shell.`;
   return `${[title, ...partFor(program, shell)].join("\n")}\n`;
 }
 
-function partFor(program: Completable, shell: Shell): readonly string[] {
+function partFor(program: CommandTree, shell: Shell): readonly string[] {
   switch (shell) {
     case "bash":
       return [...candidates(program), ...bashPart(program)];
@@ -42,7 +35,7 @@ function partFor(program: Completable, shell: Shell): readonly string[] {
 }
 
 /** A shell function that prints the candidates. $1 is the word under the cursor; the preceding words follow from $2. */
-function candidates({ name, commands, options }: Completable): readonly string[] {
+function candidates({ name, commands, options }: CommandTree): readonly string[] {
   const standard = { ...STANDARD_OPTIONS, ...options };
   const root: Place = { path: "", words: wordsOf(commands), options: standard, isAsked: false };
   const places = [root, ...commands.flatMap((command) => placesOf(command, root))];
@@ -122,7 +115,7 @@ function optionValues({ path, options }: Place): readonly string[] {
     });
 }
 
-function bashPart({ name }: Completable): readonly string[] {
+function bashPart({ name }: CommandTree): readonly string[] {
   return [
     `_${name}() {`,
     // biome-ignore lint/suspicious/noTemplateCurlyInString: bash's own
@@ -135,7 +128,7 @@ function bashPart({ name }: Completable): readonly string[] {
   ];
 }
 
-function zshPart({ name }: Completable): readonly string[] {
+function zshPart({ name }: CommandTree): readonly string[] {
   return [
     `_${name}() {`,
     // biome-ignore lint/suspicious/noTemplateCurlyInString: zsh's own
@@ -150,7 +143,7 @@ function zshPart({ name }: Completable): readonly string[] {
 }
 
 /** Fish cannot share the shell function, so it asks the program for every candidate. */
-function fishPart({ name }: Completable): readonly string[] {
+function fishPart({ name }: CommandTree): readonly string[] {
   const asked = `${name} completion words -- (commandline -opc)[2..-1] (commandline -ct) 2>/dev/null`;
   return [`complete -c ${name} -a '(${asked})'`];
 }

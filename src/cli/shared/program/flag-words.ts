@@ -1,15 +1,7 @@
-import type { Options } from "yargs";
 import { YES_NO_FORMS, yesOrNo } from "../../../base/yes-no.ts";
-import type { Command } from "./command.ts";
+import type { CommandTree } from "./command.ts";
 import { commandOf } from "./command.ts";
 import { usageError } from "./program-error.ts";
-
-/** The parts of a program that declare options. */
-interface Described {
-  readonly commands: readonly Command[];
-  readonly options: Readonly<Record<string, Options>>;
-  readonly bareOptions?: Readonly<Record<string, Options>>;
-}
 
 const LONG = /^--([^=]+)=(.*)$/s;
 /** In a group of short options the last one takes the value. A number needs no `=`. */
@@ -20,7 +12,7 @@ const STANDARD_FLAGS = ["help", "h", "version"];
  * Normalizes the values of boolean options (`--dry-run=yes`, `-y=0`) to `true` or `false`. yargs reads any other
  * word as false, so a dry run would delete data. Throws a usage error for a value that is neither yes nor no.
  */
-export function withPlainFlags(program: Described, words: readonly string[]): readonly string[] {
+export function withNormalizedFlags(program: CommandTree, words: readonly string[]): readonly string[] {
   const flags = flagsOf(program, words);
   return words.map((word) => {
     const [, name = "", value = ""] = LONG.exec(word) ?? SHORT.exec(word) ?? [];
@@ -36,7 +28,7 @@ export function withPlainFlags(program: Described, words: readonly string[]): re
  * The indexes of `true` and `false` after a boolean option. Each may be the option's value or a positional
  * argument.
  */
-export function placesBehindFlags(program: Described, words: readonly string[]): ReadonlySet<number> {
+export function placesBehindFlags(program: CommandTree, words: readonly string[]): ReadonlySet<number> {
   const flags = flagsOf(program, words);
   const isFlag = (word = ""): boolean =>
     /^-[^=]*$/.test(word) && flags.has(word.replace(/^(?:--|-[A-Za-z]*(?=[A-Za-z]$))/, ""));
@@ -46,7 +38,7 @@ export function placesBehindFlags(program: Described, words: readonly string[]):
 }
 
 /** The long and short names of the called command's boolean options. */
-function flagsOf(program: Described, words: readonly string[]): ReadonlySet<string> {
+function flagsOf(program: CommandTree, words: readonly string[]): ReadonlySet<string> {
   const options = [program.options, program.bareOptions ?? {}];
   let commands = program.commands;
   for (const word of words) {

@@ -1,7 +1,6 @@
 import type { Options } from "yargs";
 import { VERSION } from "../../version.ts";
-import type { Command } from "./command.ts";
-import type { Completable } from "./completion.ts";
+import type { Command, CommandTree } from "./command.ts";
 
 export interface ManPageOptions {
   /** 1 for user commands, 8 for administration commands. */
@@ -10,7 +9,7 @@ export interface ManPageOptions {
   readonly seeAlso: readonly string[];
 }
 
-interface Documented extends Completable {
+interface Documented extends CommandTree {
   readonly describe: string;
   readonly examples: NonNullable<Command["examples"]>;
   readonly exitTable: string;

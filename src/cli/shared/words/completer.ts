@@ -1,7 +1,6 @@
 import type { Options } from "yargs";
-import type { Command } from "../program/command.ts";
+import type { Command, CommandTree } from "../program/command.ts";
 import { nameOf } from "../program/command.ts";
-import type { Completable } from "../program/completion.ts";
 import type { Known } from "../program/known-words.ts";
 import { knownArgument, knownOption } from "../program/known-words.ts";
 import { bytesOfWord } from "../syntax/word-bytes.ts";
@@ -26,7 +25,7 @@ export interface WordSource {
 }
 
 /** Completes the last word of a line: a verb, an option, a choice, an existing key or a node. */
-export async function complete(program: Completable, line: string, source: WordSource): Promise<Completion> {
+export async function complete(program: CommandTree, line: string, source: WordSource): Promise<Completion> {
   const place = placeOf(program, line);
   const { current } = place ?? {};
   if (place === undefined || current?.open !== undefined) return { candidates: [], typed: "" };
@@ -38,7 +37,7 @@ export async function complete(program: Completable, line: string, source: WordS
   return { candidates: candidates.length === 1 ? candidates.map((word) => `${word} `) : candidates, typed };
 }
 
-function wordsAt(program: Completable, place: LinePlace): readonly string[] | Known {
+function wordsAt(program: CommandTree, place: LinePlace): readonly string[] | Known {
   const { command, option, current } = place;
   const options = { ...program.options, ...command?.options };
   if (option !== undefined) return knownOption(option, place.isEncoded) ?? choicesOf(options[option] ?? {});
@@ -51,7 +50,7 @@ function wordsAt(program: Completable, place: LinePlace): readonly string[] | Kn
   return knownArgument(name, place.isEncoded) ?? choicesOf(command.positionals?.[name] ?? {});
 }
 
-function allFirstWords(program: Completable): readonly string[] {
+function allFirstWords(program: CommandTree): readonly string[] {
   return [
     ...firstWords(program.commands),
     ...PROMPT_WORDS.map(([usage]) => usage.split(" ")[0] ?? usage),

@@ -1,6 +1,5 @@
-import type { Command, Run } from "../program/command.ts";
+import type { Command, CommandTree, Run } from "../program/command.ts";
 import { Arguments } from "../program/command.ts";
-import type { Completable } from "../program/completion.ts";
 import { completionScript, SHELLS } from "../program/completion.ts";
 import { EXIT_CODES } from "../program/exit-codes.ts";
 import { bytesOfWord } from "../syntax/word-bytes.ts";
@@ -13,7 +12,7 @@ import { escapeBare, quoteBytes } from "./words.ts";
 const PLAIN_WORD = /^[\w@%+,./-]+$/;
 
 /** `completion bash|zsh|fish`, in every program. The scripts call `completion words` for dynamic candidates. */
-export function completionCommand(program: Completable): Command {
+export function completionCommand(program: CommandTree): Command {
   const command: Command = {
     usage: "completion <shell> [words..]",
     describe: "print a shell completion script",
@@ -41,7 +40,7 @@ export function completionCommand(program: Completable): Command {
   return command;
 }
 
-async function printWords(program: Completable, run: Run): Promise<void> {
+async function printWords(program: CommandTree, run: Run): Promise<void> {
   const words = run.args.texts("words");
   const before = words.slice(0, -1).map((word) => quoteBytes(bytesOfWord(word)));
   const line = [...before, escapeBare(bytesOfWord(words.at(-1) ?? ""))].join(" ");

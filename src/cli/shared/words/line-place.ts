@@ -1,6 +1,5 @@
-import type { Command } from "../program/command.ts";
+import type { Command, CommandTree } from "../program/command.ts";
 import { commandOf } from "../program/command.ts";
-import type { Completable } from "../program/completion.ts";
 import type { Token } from "./words.ts";
 import { tokensOf } from "./words.ts";
 
@@ -21,7 +20,7 @@ export interface LinePlace {
 }
 
 /** Undefined for a line that cannot be read. */
-export function placeOf(program: Completable, line: string): LinePlace | undefined {
+export function placeOf(program: CommandTree, line: string): LinePlace | undefined {
   const tokens = tokensBefore(line);
   if (tokens === undefined) return undefined;
   const isBetween = tokens.at(-1)?.end !== line.length;

@@ -252,6 +252,19 @@ t.test("an argument that is missing is named, with how the verb is used", async 
     t.match(await run(KVCLI, ...argv), { status: 2, stderr: says }, argv.join(" "));
 });
 
+t.test("a mistake is explained in the same words in every locale", async (t) => {
+  const { LC_ALL } = process.env;
+  t.teardown(() => {
+    if (LC_ALL === undefined) Reflect.deleteProperty(process.env, "LC_ALL");
+    else process.env["LC_ALL"] = LC_ALL;
+  });
+  process.env["LC_ALL"] = "de_DE.UTF-8";
+  t.match((await run(KVLAB, "replay")).stderr, /the \w+ argument is missing/);
+  t.match((await run(KVLAB, "rnu")).stderr, /unknown command 'rnu'; did you mean run\?/);
+  t.match((await run(KVLAB, "run", "--seeds")).stderr, /--seeds needs a value/);
+  t.match((await run(KVCLI, "get", "a", "-o", "xml")).stderr, /--output: 'xml' is not one of table, json/);
+});
+
 t.test("commands of other stores get the matching verb as a hint", async (t) => {
   for (const [program, argv, says] of [
     [KVCLI, ["expire", "k", "10"], /unknown command 'expire'; use: kvcli touch KEY 30s/],

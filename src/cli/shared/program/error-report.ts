@@ -1,0 +1,81 @@
+import { KvdError } from "../../../base/errors.ts";
+import { printable } from "../syntax/key-text.ts";
+import { bytesOfWord } from "../syntax/word-bytes.ts";
+import type { Terminal } from "../terminal/terminal.ts";
+import { quoteBytes } from "../words/words.ts";
+import type { CommandTree } from "./command.ts";
+import { EXIT_CODES, type ExitCode, exitCodeOf } from "./exit-codes.ts";
+import { forErrorScreen } from "./output.ts";
+import { ProgramError, READ_AGAIN } from "./program-error.ts";
+
+interface Reported {
+  readonly argv: readonly string[];
+  readonly terminal: Terminal;
+}
+
+interface Explained {
+  readonly exitCode: ExitCode;
+  readonly message: string;
+  readonly json: Readonly<Record<string, unknown>>;
+}
+
+/** Reports the error on stderr and returns its exit status. */
+export function reportError(program: CommandTree, error: unknown, { argv, terminal }: Reported): ExitCode {
+  const explained = explainError(program, error, argv);
+  const isJson = /(?:^|\s)(?:-o|--output)[= ]?jsonl?(?:\s|$)/i.test(argv.join(" "));
+  if (isJson || /^\s*jsonl?\s*$/i.test(terminal.environment["KVD_OUTPUT"] ?? "")) {
+    terminal.err(`${JSON.stringify({ error: explained.json })}\n`);
+  } else {
+    for (const line of printable(explained.message).split("\n"))
+      terminal.err(forErrorScreen(terminal, `${program.name}: ${line}\n`));
+  }
+  return explained.exitCode;
+}
+
+function explainError(program: CommandTree, error: unknown, argv: readonly string[]): Explained {
+  if (error instanceof ProgramError) {
+    const { exitCode, code, message, details } = error;
+    return { exitCode, message, json: { code, message, ...details } };
+  }
+  if (error instanceof KvdError) return explainFailure(program, error, argv);
+  const message = error instanceof Error ? error.message : String(error);
+  return { exitCode: EXIT_CODES.local, message, json: { code: "local", message } };
+}
+
+function explainFailure(program: CommandTree, error: KvdError, argv: readonly string[]): Explained {
+  const { code, outcome, retryable, message, conflict, oldest } = error.failure;
+  const { requestId } = error;
+  const json = {
+    code,
+    message,
+    outcome,
+    retryable,
+    ...(requestId === undefined ? {} : { request_id: requestId }),
+    ...(conflict === undefined ? {} : { conflict }),
+    ...(oldest === undefined ? {} : { oldest }),
+  };
+  const exitCode = exitCodeOf(error.failure);
+  if (outcome === "not_applied" || requestId === undefined) return { exitCode, message, json };
+  const doubt = `outcome unknown: ${message}`;
+  if (!retryable) return { exitCode, message: `${doubt}; ${READ_AGAIN}`, json };
+  const again = [program.name, ...withRequestId(argv, requestId).map(quote)].join(" ");
+  return { exitCode, message: `${doubt}; retry safely with: ${again}`, json };
+}
+
+/** Sets `--request-id` in a command line. It must come before any `--`, which ends the options. */
+function withRequestId(argv: readonly string[], requestId: string): readonly string[] {
+  const kept: string[] = [];
+  for (let index = 0; index < argv.length; index++) {
+    const word = argv[index] as string;
+    if (word === "--request-id") index++;
+    else if (!word.startsWith("--request-id=")) kept.push(word);
+  }
+  const end = kept.indexOf("--");
+  kept.splice(end === -1 ? kept.length : end, 0, "--request-id", requestId);
+  return kept;
+}
+
+function quote(word: string): string {
+  if (/\p{C}/u.test(word)) return quoteBytes(bytesOfWord(word));
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}

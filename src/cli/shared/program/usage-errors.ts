@@ -1,0 +1,184 @@
+import { existsSync } from "node:fs";
+import type { Argv } from "yargs";
+import { nearestName } from "../../../base/nearest.ts";
+import { type Command, type CommandTree, commandOf, nameOf } from "./command.ts";
+import { adviceFor, meantBy } from "./foreign-verbs.ts";
+import { usageError } from "./program-error.ts";
+
+/** A noncharacter of Unicode, so that it does not occur in what a user types. */
+const SEPARATOR = "\uffff";
+
+const template = (...fields: readonly string[]): string => fields.join(SEPARATOR);
+const anyNumber = (text: string) => ({ one: text, other: text });
+
+/** Replacements for the messages of yargs, by their translation keys: the kind of mistake, then its details. */
+const TEMPLATES: Readonly<Record<string, unknown>> = {
+  "Not enough non-option arguments: got %s, need at least %s": anyNumber(template("argument", "%s", "%s")),
+  "Not enough arguments following: %s": template("value", "%s"),
+  "Unknown argument: %s": anyNumber(template("unknown", "%s")),
+  "Invalid values:": "choice",
+  "Argument: %s, Given: %s, Choices: %s": template("", "%s", "%s", "%s", ""),
+};
+
+/** Makes yargs report mistakes in the form that `explainMistake` reads, whatever the user's locale is. */
+export function withMistakeTemplates(parser: Argv): Argv {
+  // The type declarations of yargs omit the plural forms.
+  return parser.updateStrings(TEMPLATES as Record<string, string>);
+}
+
+export function isArgumentMissing(mistake: string): boolean {
+  return mistake.startsWith(template("argument", ""));
+}
+
+/** Says what is wrong with a command line that yargs refused, and what was probably meant. */
+export function explainMistake(program: CommandTree, argv: readonly string[], mistake: string): string {
+  const advice = adviceFor([program.name, ...argv].join(" "));
+  if (advice !== undefined) return advice;
+  const help = helpOn(program, argv[0]);
+  const [kind = "", subject = "", given = "", choices = ""] = mistake.split(SEPARATOR);
+  switch (kind.trim()) {
+    case "argument":
+      return explainMissing(program, argv, Number(subject));
+    case "value":
+      return `${dashed(subject)} needs a value; ${help}`;
+    case "choice":
+      return `--${subject}: '${given.replace(/^"|"$/g, "")}' is not one of ${choices.replaceAll('"', "")}`;
+    case "unknown":
+      return explainUnknown(program, argv, { wanted: subject.split(", ")[0] ?? "", help });
+    default:
+      return `${mistake.replace(/\s*\n\s*/g, " ")}; ${help}`;
+  }
+}
+
+/** Throws for `help WORD` with an unknown command, for which yargs would show the general help. */
+export function refuseUnknownTopic(program: CommandTree, topic: readonly string[]): void {
+  let commands: readonly Command[] | undefined = program.commands;
+  for (const word of topic) {
+    if (commands === undefined || word.startsWith("-")) return;
+    const found: Command | undefined = commandOf(commands, word);
+    if (found === undefined) {
+      throw usageError(explainUnknown(program, topic, { wanted: word, help: helpOn(program, topic[0]) }));
+    }
+    commands = found.commands;
+  }
+}
+
+/** Points to the help of the command `word`, or of the program if there is no such command. */
+function helpOn(program: CommandTree, word = ""): string {
+  const command = commandOf(program.commands, word) === undefined ? "" : `${word} `;
+  return `see ${program.name} ${command}--help`;
+}
+
+interface Unknown {
+  readonly wanted: string;
+  readonly help: string;
+}
+
+/** The shell expands an unquoted `*` to file names. */
+const GLOB_HINT = "it names a local file: put a * in quotes, or the shell expands it";
+
+function explainUnknown(program: CommandTree, argv: readonly string[], { wanted, help }: Unknown): string {
+  const path = pathOf(program.commands, argv);
+  const command = path.at(-1);
+  if (command?.usage.includes("[command..]") === true && !argv.includes("--")) {
+    const [name = "NAME", ...others] = argv.slice(path.length);
+    return `put -- before the command: ${[program.name, ...path.map(nameOf), name, "--", ...others].join(" ")}`;
+  }
+  // After a mistyped verb, yargs complains about that verb's options first.
+  const mistyped = mistypedVerb(program, argv);
+  if (mistyped !== undefined)
+    return explainUnknownVerb(program, mistyped.path, { wanted: mistyped.word, help });
+  const isFlag = argv.some(
+    (word) => word.startsWith("-") && word.replace(/^-+/, "").split("=")[0] === wanted,
+  );
+  if (isFlag) {
+    const flags = flagNames(program);
+    if (flags.includes(wanted)) return `the option ${dashed(wanted)} does not apply to this verb; ${help}`;
+    const nearest = nearestName(wanted, flags);
+    return `unknown option ${dashed(wanted)}; ${nearest === undefined ? help : `did you mean --${nearest}?`}`;
+  }
+  if (command !== undefined && command.commands === undefined)
+    return `'${wanted}' is one argument too many: ${usageOf(program, path)}; ${existsSync(wanted) ? GLOB_HINT : help}`;
+  return explainUnknownVerb(program, path, { wanted, help });
+}
+
+/** The unknown word in the place of a verb, if any, and the groups before it. Global options may come first. */
+function mistypedVerb(
+  { commands }: CommandTree,
+  argv: readonly string[],
+): { readonly word: string; readonly path: readonly Command[] } | undefined {
+  const start = argv[0]?.startsWith("-")
+    ? argv.findIndex((word) => commandOf(commands, word) !== undefined)
+    : 0;
+  if (start === -1) return undefined;
+  const path = pathOf(commands, argv.slice(start));
+  const word = argv[start + path.length];
+  const needsVerb = path.every((group) => group.commands !== undefined);
+  return needsVerb && word !== undefined && !word.startsWith("-") ? { word, path } : undefined;
+}
+
+/** Suggests a verb of the group that `path` names, or else the nearest one of the whole program. */
+function explainUnknownVerb(
+  program: CommandTree,
+  path: readonly Command[],
+  { wanted, help }: Unknown,
+): string {
+  const meant = path.length === 0 ? meantBy(wanted, program.name) : undefined;
+  if (meant !== undefined) return `unknown command '${wanted}'; use: ${meant}`;
+  for (const paths of [allPaths(path.at(-1)?.commands ?? [], path), allPaths(program.commands)]) {
+    const nearest = nearestName(wanted.toLowerCase(), [...paths.keys()]);
+    if (nearest !== undefined)
+      return `unknown command '${wanted}'; did you mean ${nearest}? ${usageOf(program, paths.get(nearest) ?? [])}`;
+  }
+  return `unknown command '${wanted}'; ${help}`;
+}
+
+/** Names the missing argument. */
+function explainMissing(program: CommandTree, argv: readonly string[], given: number): string {
+  const path = pathOf(program.commands, argv);
+  const name = path.at(-1)?.usage.match(/(?<=<)\w+/g)?.[given] ?? "an";
+  return `${usageOf(program, path)}: the ${name} argument is missing; ${helpOn(program, argv[0])}`;
+}
+
+/** The groups and the verb that the words name, outermost first. */
+function pathOf(commands: readonly Command[], words: readonly string[]): readonly Command[] {
+  const [word = "", ...others] = words;
+  const found = commandOf(commands, word) ?? commandOf(commands, word.toLowerCase());
+  return found === undefined ? [] : [found, ...pathOf(found.commands ?? [], others)];
+}
+
+/** `kvadm dev pause <node>` */
+function usageOf({ name }: CommandTree, path: readonly Command[]): string {
+  const last = path.at(-1);
+  return [name, ...path.slice(0, -1).map(nameOf), ...(last === undefined ? [] : [last.usage])].join(" ");
+}
+
+function dashed(option: string): string {
+  return `${option.length === 1 ? "-" : "--"}${option}`;
+}
+
+function flagNames(program: CommandTree): readonly string[] {
+  const names = new Set(["help", "version", ...Object.keys({ ...program.options, ...program.bareOptions })]);
+  const visit = (commands: readonly Command[]): void => {
+    for (const command of commands) {
+      for (const name of Object.keys(command.options ?? {})) names.add(name);
+      visit(command.commands ?? []);
+    }
+  };
+  visit(program.commands);
+  return [...names];
+}
+
+/** Maps every command name and alias to its path in the command tree. */
+function allPaths(
+  commands: readonly Command[],
+  above: readonly Command[] = [],
+): Map<string, readonly Command[]> {
+  return new Map(
+    commands.flatMap((command) => {
+      const path = [...above, command];
+      const names = [nameOf(command), ...(command.aliases ?? [])];
+      return [...names.map((name) => [name, path] as const), ...allPaths(command.commands ?? [], path)];
+    }),
+  );
+}
