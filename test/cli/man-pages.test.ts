@@ -4,9 +4,8 @@ import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVCLI } from "../../src/cli/kvcli.ts";
 import { KVD } from "../../src/cli/kvd.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
-import { manPages } from "../../src/cli/man-pages.ts";
+import { manPage, manPages } from "../../src/cli/man-pages.ts";
 import type { Command } from "../../src/cli/shared/program/command.ts";
-import { manPage } from "../../src/cli/shared/program/man-page.ts";
 
 const PROGRAMS = { "kvd.8": KVD, "kvadm.8": KVADM, "kvcli.1": KVCLI, "kvlab.1": KVLAB };
 const hasGroff = spawnSync("groff", ["--version"]).status === 0;

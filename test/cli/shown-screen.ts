@@ -1,4 +1,4 @@
-import type { ScreenSize } from "../../src/cli/shared/terminal/screen.ts";
+import type { ScreenSize } from "../../src/cli/kvadm/live/screen.ts";
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what a screen is moved by
 const PIECE = /\x1b\[(?<order>[0-9;?]*[A-Za-z])|\r|\n|[\s\S]/gu;

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import t from "tap";
-import { pageHtml } from "../../src/cli/kvlab/page-html.ts";
+import { pageHtml } from "../../src/cli/kvlab/page-file.ts";
 import { HOSTILE_KEY, incident, linesOf, timelineOf } from "../view/executions.ts";
 import { CHROMIUM, NO_CHROMIUM, openBrowser } from "./browser.ts";
 

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import t from "tap";
-import { ENTER_SCREEN, LEAVE_SCREEN } from "../../src/cli/shared/terminal/screen.ts";
+import { ENTER_SCREEN, LEAVE_SCREEN } from "../../src/cli/kvadm/live/screen.ts";
 import { REPOSITORY } from "../tidy/source-files.ts";
 import { noPseudoTerminalReason, PseudoTerminal } from "./pseudo-terminal.ts";
 import { withCluster } from "./with-cluster.ts";

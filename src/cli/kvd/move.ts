@@ -9,9 +9,9 @@ import type { Command, Run } from "../shared/program/command.ts";
 import { dataDirectoryProblem } from "../shared/program/data-directory-problem.ts";
 import { usageError } from "../shared/program/program-error.ts";
 import type { Result } from "../shared/program/result.ts";
-import { formatMoved, parseMoved } from "../shared/settings/moved-text.ts";
 import { typedAddress } from "../shared/syntax/member-address.ts";
 import { memberNamed } from "../shared/syntax/named-member.ts";
+import { formatMoved, parseMoved } from "./moved-text.ts";
 
 /** `kvd move`: for a cluster whose members all changed address and cannot find each other. */
 export const moveCommand: Command = {

@@ -50,11 +50,11 @@ import type { Config } from "../shared/settings/config.ts";
 import { configOf, SETTING_OPTIONS } from "../shared/settings/config-options.ts";
 import { keysOf, refuseLostKeys } from "../shared/settings/directory-security.ts";
 import { type HttpConfig, httpOf } from "../shared/settings/http-config.ts";
-import { parseMoved } from "../shared/settings/moved-text.ts";
 import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
 import { withoutLocalhost } from "../shared/syntax/listen-address.ts";
 import { VERSION } from "../version.ts";
 import { initMissing } from "./init.ts";
+import { parseMoved } from "./moved-text.ts";
 
 /** `kvd start`: runs one node until a signal stops it. */
 export const startCommand: Command = {

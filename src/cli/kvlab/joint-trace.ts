@@ -1,14 +1,16 @@
+import { SystemCrypto } from "../../io/system-crypto.ts";
+import { protocolLines, requestLines } from "../../lab/capture/part-lines.ts";
 import type { Capture } from "../../recorder/capture.ts";
-import type { HeaderLine } from "../../recorder/trace-line.ts";
+import { type HeaderLine, TRACE_VERSION } from "../../recorder/trace-line.ts";
 import { isCaptureOrBundle, readCapture } from "../shared/capture/capture-file.ts";
-import { groupOf, withGroup } from "../shared/capture/capture-options.ts";
+import { beginMs } from "../shared/capture/coverage.ts";
+import { groupOf, withGroup } from "../shared/capture/group-option.ts";
 import type { Run } from "../shared/program/command.ts";
 import { EXIT_CODES, type ExitCode } from "../shared/program/exit-codes.ts";
 import { formatOf } from "../shared/program/output.ts";
 import { usageError } from "../shared/program/program-error.ts";
 import { printable } from "../shared/syntax/key-text.ts";
-import { captureSources } from "./capture-sources.ts";
-import { mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
+import { type LineSource, mergedLines, type PlacedLine, TraceReader } from "./trace-reader.ts";
 import { stretchOf, WHOLE_RUN } from "./transcript-options.ts";
 
 export const TRACE_FILES = {
@@ -91,4 +93,30 @@ function jointHeader(
 function restartOf(line: PlacedLine): PlacedLine {
   if (line.type !== "trace" || line.node === undefined) return line;
   return { type: "event", at: line.at, who: line.node, kind: "started", detail: line.writer };
+}
+
+/** The tapes of some captures, each as a trace. Throws a usage error if they would show a step twice. */
+function captureSources(captures: readonly Capture[]): readonly LineSource[] {
+  const processes = captures.flatMap(({ parts }) =>
+    parts.map(({ head }) => `start ${head.startCount} of ${head.node}`),
+  );
+  const twice = processes.find((one, index) => processes.indexOf(one) !== index);
+  if (twice !== undefined) throw usageError(`two of the captures hold ${twice}: open them one at a time`);
+  return captures.flatMap(sourcesOf);
+}
+
+function sourcesOf(whole: Capture): readonly LineSource[] {
+  const at = beginMs(whole);
+  const capture = { ...whole, fromMs: at };
+  const crypto = new SystemCrypto();
+  const missing = capture.missing.map(
+    ({ node: who, reason: detail }): PlacedLine => ({ type: "event", at, who, kind: "uncaptured", detail }),
+  );
+  return capture.parts.flatMap((part, index) => {
+    const { writer, members } = part.head;
+    const header: HeaderLine = { type: "trace", version: TRACE_VERSION, writer, members, at, wallMs: at };
+    const tapes: Iterator<PlacedLine>[] = [protocolLines(capture, part, crypto), requestLines(capture, part)];
+    if (index === 0) tapes.push(missing.values());
+    return tapes.map((lines) => ({ open: async () => header, next: async () => lines.next().value }));
+  });
 }

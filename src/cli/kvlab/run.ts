@@ -3,7 +3,6 @@ import { shrink } from "../../lab/shrink.ts";
 import type { Fault } from "../../lab/world/swarm-plan.ts";
 import { failureOf, type LabFailure } from "./failure.ts";
 import { SEED_MAX, type SeedRange } from "./options.ts";
-import { outcomesInOrder } from "./ordered-seeds.ts";
 import { SEED_MS_MAX, type SeedOutcome, type SeedTask, UNFINISHED } from "./seed.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
@@ -115,5 +114,40 @@ export class LabRun {
       const failure = { violated: UNFINISHED, report };
       return { ...task, faults: [], events: 0, virtualMs: 0, operations: 0, counts: new Map(), failure };
     }
+  }
+}
+
+/** How to run many seeds. */
+interface SeriesOptions<Outcome> {
+  readonly first: number;
+  /** Undefined means that the run goes on until `isOver`. */
+  readonly last: number | undefined;
+  /** How many seeds may be under way, or done and waiting for a lower one. */
+  readonly ahead: number;
+  readonly run: (seed: number) => Promise<Outcome>;
+  /** No further seed is begun once this holds. */
+  readonly isOver: () => boolean;
+}
+
+/** Yields the outcomes in the order of their seeds, even if they finish in another order. Stops at `interrupt`. */
+export async function* outcomesInOrder<Outcome>(
+  options: SeriesOptions<Outcome>,
+  interrupt: Promise<"interrupted">,
+): AsyncGenerator<Outcome> {
+  const { first, last, ahead, run, isOver } = options;
+  const started: Promise<Outcome>[] = [];
+  let next = first;
+  for (;;) {
+    while (started.length < ahead && (last === undefined || next <= last) && !isOver()) {
+      const outcome = run(next++);
+      // The promise is awaited later. Until then its rejection must not count as unhandled.
+      outcome.catch(() => undefined);
+      started.push(outcome);
+    }
+    const oldest = started.shift();
+    if (oldest === undefined) return;
+    const outcome = await Promise.race([oldest, interrupt]);
+    if (outcome === "interrupted") return;
+    yield outcome as Outcome;
   }
 }

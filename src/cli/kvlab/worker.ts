@@ -1,6 +1,5 @@
 import { parentPort } from "node:worker_threads";
-import { lessonNamed } from "./lesson-option.ts";
-import { runLessonSeed } from "./lesson-seed.ts";
+import { lessonNamed, runLessonSeed } from "./lesson.ts";
 import { runSeed, type SeedTask } from "./seed.ts";
 
 /** The thread of a worker pool that runs seeds: one task in, one outcome out. */

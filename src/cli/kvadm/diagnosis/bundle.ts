@@ -5,13 +5,13 @@ import type { Client } from "../../../client/client.ts";
 import type { Capture } from "../../../recorder/capture.ts";
 import { encodeCapture, readCapture } from "../../shared/capture/capture-file.ts";
 import { FAULT_FILES } from "../../shared/capture/fault-file.ts";
-import { gatherCapture } from "../../shared/capture/gather.ts";
 import { type ClusterProbe, probeCluster } from "../../shared/monitor/cluster-probe.ts";
 import { type Answered, answeredOf, doctorText } from "../../shared/monitor/findings.ts";
 import { groupTable, jsonGroups } from "../../shared/monitor/group-table.ts";
-import { jsonMember } from "../../shared/monitor/member-json.ts";
 import { statusTable } from "../../shared/monitor/status-table.ts";
 import { formatTable } from "../../shared/terminal/table.ts";
+import { jsonMember } from "../members/member-json.ts";
+import { gatherCapture } from "./gather-capture.ts";
 import { hostFacts, journalTail } from "./host-facts.ts";
 import { withoutSecretSettings, withoutSecrets } from "./redaction.ts";
 

@@ -1,7 +1,13 @@
 import { KvdError } from "../../../base/errors.ts";
+import type { Client } from "../../../client/client.ts";
 import type { Operator } from "../../../client/operator.ts";
 import type { Membership } from "../../../paxos/membership/membership.ts";
 import type { MemberStep, MembersView } from "../../../wire/member-messages.ts";
+import { groupsInUse, surveyGroups } from "../../shared/monitor/group-survey.ts";
+import { surveyMembers } from "../../shared/monitor/survey.ts";
+import type { Run } from "../../shared/program/command.ts";
+import type { Json, Result } from "../../shared/program/result.ts";
+import { timeoutOf } from "../../shared/session/session.ts";
 
 const LOOKS_MAX = 5;
 
@@ -31,4 +37,28 @@ export async function changeMembers(
 
 function idIn({ members }: Membership, name: string): number | undefined {
   return members.find((member) => member.name === name)?.id;
+}
+
+/** The result of a change of members. */
+export interface MemberResult extends Result {
+  readonly json: Json;
+  readonly text: string;
+}
+
+/** Runs the removal of a member, and adds to its result what follows for the groups that the member is in. */
+export async function withGroupsOf(
+  run: Run,
+  client: Client,
+  name: string,
+  remove: () => Promise<MemberResult>,
+): Promise<Result> {
+  const survey = await surveyGroups(client, await surveyMembers(client, timeoutOf(run)));
+  const groups = (survey === undefined ? [] : groupsInUse(survey))
+    .filter(({ replicas }) => replicas.some((replica) => replica.name === name))
+    .map(({ id }) => id);
+  const result = await remove();
+  if (groups.length === 0) return result;
+  const which = `${groups.length === 1 ? "group" : "groups"} ${groups.join(", ")}`;
+  const line = `the shards of ${which} ${run.args.flag("dry-run") ? "would" : "will"} move to new groups without ${name}, and have one copy less until then: see kvadm shard ls\n`;
+  return { ...result, json: { ...result.json, groups }, text: `${result.text}${line}` };
 }

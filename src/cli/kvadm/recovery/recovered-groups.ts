@@ -8,7 +8,7 @@ import type { Json } from "../../shared/program/result.ts";
 import { jsonBytes } from "../../shared/syntax/key-text.ts";
 import type { TitledLine } from "../diagnosis/state-lines.ts";
 import { showScope, showShards } from "../shards/shard-text.ts";
-import { contradictionOf, writeFirst } from "./first-course.ts";
+import { contradictionOf, writeFirst } from "./best-path.ts";
 import { type Part, type Parts, partOf, partsOf } from "./joined-snapshot.ts";
 import { lossesOf, type Recovery } from "./recovery-lines.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";

@@ -1,5 +1,4 @@
 import { gzipSync } from "node:zlib";
-import { type TarFile, tarOf } from "../../shared/files/tar.ts";
 import { WholeFile } from "../../shared/files/whole-file.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
@@ -8,6 +7,7 @@ import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { type Bundle, gatherBundle } from "../diagnosis/bundle.ts";
+import { type TarFile, tarOf } from "../diagnosis/tar.ts";
 
 /** `kvadm bundle [FILE]`: collects diagnostics for a support request. */
 export const bundleCommand: Command = {

@@ -1,17 +1,17 @@
 import { answerText, requestText } from "../../../recorder/call-text.ts";
 import type { Capture } from "../../../recorder/capture.ts";
 import { readCapture } from "../../shared/capture/capture-file.ts";
-import { captureFor, captureOptions } from "../../shared/capture/capture-options.ts";
 import { coveredMs, missingNotes } from "../../shared/capture/coverage.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { showDuration } from "../../shared/syntax/duration.ts";
+import { formatTable } from "../../shared/terminal/table.ts";
+import { captureFor, captureOptions } from "../diagnosis/gather-capture.ts";
 import { checkHistory, type HistoryVerdict, type RecordedCall } from "../diagnosis/history-check.ts";
-import { drawing } from "../diagnosis/history-drawing.ts";
+import type { Contradiction } from "../diagnosis/key-history.ts";
 
-const LAST = "5m";
 /** The leader's lease assumes the same bound for a clock. */
 const DRIFT_PPM = 5000;
 const DRIFT_PPM_MAX = 500_000;
@@ -84,4 +84,27 @@ function jsonCall(capture: Capture, { part, request, answer, fromMs, toMs }: Rec
     arrived_ms: fromMs,
     answered_ms: toMs,
   };
+}
+
+/** Characters from one arrival or answer to the next. The bars show order, and the numbers show time. */
+const STEP = 4;
+
+const LAST = "5m";
+
+/** Draws each call of a contradiction as a bar from its arrival to its answer. */
+function drawing(capture: Capture, { reason, calls }: Contradiction<RecordedCall>): string {
+  const times = calls.flatMap(({ fromMs, toMs }) => [fromMs, toMs]).sort((left, right) => left - right);
+  const [zeroMs = 0] = times;
+  const rows = calls.map(({ fromMs, toMs, part, request, answer }) => {
+    const [left, right] = [STEP * times.indexOf(fromMs), STEP * times.lastIndexOf(toMs)];
+    return [
+      part.head.node,
+      `${"·".repeat(left)}├${"─".repeat(right - left - 1)}┤`.padEnd(STEP * (times.length - 1) + 1, "·"),
+      `${(fromMs - zeroMs).toFixed(1)}..${(toMs - zeroMs).toFixed(1)}`,
+      requestText(capture, request),
+      answerText(answer),
+    ];
+  });
+  const table = formatTable(["NODE", "ORDER", "MS", "REQUEST", "ANSWER"], rows);
+  return `${new Date(zeroMs).toISOString()}: ${reason}\n${table}`;
 }

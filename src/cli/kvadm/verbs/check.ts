@@ -13,7 +13,6 @@ import {
   isSharded,
   surveyGroups,
 } from "../../shared/monitor/group-survey.ts";
-import { type Comparison, compareStates } from "../../shared/monitor/state-comparison.ts";
 import { type Surveyed, surveyMembers } from "../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -22,6 +21,7 @@ import type { Result } from "../../shared/program/result.ts";
 import { namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { formatTable } from "../../shared/terminal/table.ts";
+import { type Comparison, compareStates } from "../diagnosis/state-comparison.ts";
 import { checkHistoryCommand } from "./check-history.ts";
 
 /** The default time to wait for lagging members. */

@@ -7,7 +7,6 @@ import { DEFAULT_PORT, formatEndpoint } from "../../../client/endpoint-text.ts";
 import { verifierOf } from "../../../io/principal-token.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
 import { SystemRandom } from "../../../io/system-random.ts";
-import { writeSecretDirectory } from "../../shared/files/secret-directory.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
@@ -23,6 +22,7 @@ import {
 import { keyOf } from "../../shared/settings/node-keys-text.ts";
 import { withoutLocalhost } from "../../shared/syntax/listen-address.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../shared/syntax/member-address.ts";
+import { writeSecretDirectory } from "../secrets/secret-directory.ts";
 
 const newCommand: Command = {
   usage: "new <members..>",

@@ -1,6 +1,7 @@
+import { realpathSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import type { Client } from "../../../client/client.ts";
 import { openClient } from "../../../client/open.ts";
 import { DevCluster } from "../../../dev/cluster.ts";
@@ -8,9 +9,7 @@ import { pause } from "../../../io/system-timers.ts";
 import { statusTable } from "../../shared/monitor/status-table.ts";
 import { surveyMembers } from "../../shared/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
-import { programPath } from "../../shared/program/program-path.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { END_SIGNALS, onSignals } from "../../shared/program/signals.ts";
 import { physicalLines } from "../../shared/terminal/physical-lines.ts";
 import { columnsOf } from "../../shared/terminal/table.ts";
@@ -105,4 +104,27 @@ async function clear(dir: string): Promise<void> {
     // Interrupted before the cluster was created.
   }
   await rm(dir, { recursive: true, force: true });
+}
+
+/**
+ * Returns the command that starts the sibling program `name`: its bare name if PATH resolves to it, `bin/NAME` in a
+ * clone, and otherwise its full path.
+ */
+export function programPath(name: string, searchPath = ""): string {
+  const own = join(dirname(realpathOf(process.argv[1] ?? "") ?? ""), name);
+  const first = searchPath
+    .split(delimiter)
+    .map((directory) => realpathOf(join(directory, name)))
+    .find((found) => found !== undefined);
+  if (first === own) return name;
+  const near = join("bin", name);
+  return resolve(near) === own ? near : own;
+}
+
+function realpathOf(path: string): string | undefined {
+  try {
+    return realpathSync(path);
+  } catch {
+    return undefined;
+  }
 }

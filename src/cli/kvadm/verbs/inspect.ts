@@ -4,6 +4,7 @@ import { toHex } from "../../../base/bytes.ts";
 import { formatBallot } from "../../../base/ids.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { SystemCrypto } from "../../../io/system-crypto.ts";
+import type { Command as LoggedCommand, Operation } from "../../../kv/command.ts";
 import { ownMember } from "../../../node/members/roster.ts";
 import type { LogEntry } from "../../../paxos/log/log-reader.ts";
 import type { Membership } from "../../../paxos/membership/membership.ts";
@@ -17,6 +18,7 @@ import {
   readSnapshotsOffline,
   readStateOffline,
 } from "../../../storage/offline/offline-state.ts";
+import { decodeBatch } from "../../../wire/commands/command-codec.ts";
 import { groupName } from "../../shared/monitor/group-survey.ts";
 import { formatBytes } from "../../shared/monitor/status-table.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
@@ -26,7 +28,7 @@ import { tableText } from "../../shared/program/output.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { titledText } from "../../shared/terminal/table.ts";
-import { type SlotLine, slotLine } from "../diagnosis/slot-lines.ts";
+import { quoteBytes } from "../../shared/words/words.ts";
 import {
   snapshotFields,
   snapshotLine,
@@ -239,4 +241,48 @@ function filesOf(path: string): readonly { readonly file: string; readonly bytes
     .filter(({ stats }) => stats.isFile())
     .map(({ file, stats }) => ({ file, bytes: stats.size }))
     .toSorted((left, right) => left.file.localeCompare(right.file, "en"));
+}
+
+/** The number of operations listed for a slot. A batch may hold thousands. */
+const NAMED_MAX = 3;
+
+/** One slot of a log as it is shown. */
+interface SlotLine {
+  readonly slot: number;
+  readonly ballot: string;
+  readonly kind: string;
+  readonly bytes: number;
+  /** The number of commands; 0 unless the slot holds a batch. */
+  readonly commands: number;
+  /** A summary that names the first operations. */
+  readonly what: string;
+}
+
+export function slotLine({ slot, ballot, value }: LogEntry): SlotLine {
+  const common = { slot, ballot: formatBallot(ballot), kind: value.kind, bytes: value.bytes.length };
+  if (value.kind !== "batch") return { ...common, commands: 0, what: "" };
+  const batch = decodeBatch(value.bytes);
+  if (typeof batch === "string") return { ...common, commands: 0, what: `malformed: ${batch}` };
+  return { ...common, commands: batch.commands.length, what: whatOf(batch.commands) };
+}
+
+function whatOf(commands: readonly LoggedCommand[]): string {
+  if (commands.length === 0) return "time alone";
+  const named = commands.slice(0, NAMED_MAX).map(({ operation }) => operationText(operation));
+  const rest = commands.length - named.length;
+  return [...named, ...(rest > 0 ? [`and ${rest} more`] : [])].join("; ");
+}
+
+/** `put "app/a"`: values are left out, they may be large or secret. */
+function operationText(operation: Operation): string {
+  switch (operation.kind) {
+    case "modify":
+      return `${operation.change.kind} ${quoteBytes(operation.key)}`;
+    case "delete-range":
+      return `delete-range from ${quoteBytes(operation.start)}`;
+    case "put-all":
+      return `put-all ${operation.entries.length} keys`;
+    default:
+      return "key" in operation ? `${operation.kind} ${quoteBytes(operation.key)}` : operation.kind;
+  }
 }

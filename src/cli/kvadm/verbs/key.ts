@@ -17,12 +17,12 @@ import { tableText } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { accessOf } from "../../shared/session/cluster-access.ts";
-import { KEY_OPTIONS, keyBoundOf } from "../../shared/session/data-options.ts";
 import { endpointsOf, timeoutOf, withClient } from "../../shared/session/session.ts";
 import { readNodeKeys } from "../../shared/settings/directory-security.ts";
-import { createTokenFile, replaceTokenFile, type TokenFile } from "../../shared/settings/token-file.ts";
 import { parseDuration, showDuration } from "../../shared/syntax/duration.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { createTokenFile, replaceTokenFile, type TokenFile } from "../secrets/token-file.ts";
 
 const ID = { id: { type: "string", describe: "the principal's id" } } as const;
 const DATA_DIR = {

@@ -21,8 +21,7 @@ import { joinPlan, newKeyPair, nodeFileName } from "../../shared/settings/cluste
 import { formatNodeFile, type NodePlan, plannedMember } from "../../shared/settings/node-file.ts";
 import { memberAddress, typedAddress, warnOfUnreachable } from "../../shared/syntax/member-address.ts";
 import { memberNamed } from "../../shared/syntax/named-member.ts";
-import { changeMembers } from "../members/member-change.ts";
-import { type MemberResult, withGroupsOf } from "../members/member-groups.ts";
+import { changeMembers, type MemberResult, withGroupsOf } from "../members/member-change.ts";
 import { knownMembers, memberLines, memberRows } from "../members/member-table.ts";
 import { awaitVote, memberOfView } from "../members/promotion-wait.ts";
 import { confirmHalfDone, type Replacement } from "../members/replacement.ts";

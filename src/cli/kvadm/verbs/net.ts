@@ -1,21 +1,38 @@
 import type { Client } from "../../../client/client.ts";
+import { parseKeyLog } from "../../../daemon/key-log.ts";
+import { SystemCrypto } from "../../../io/system-crypto.ts";
 import type { NodeStatus, PeerStatus } from "../../../wire/status-messages.ts";
-import { jsonPath } from "../../shared/monitor/member-json.ts";
+import { readBytes, textIn } from "../../shared/files/text-file.ts";
 import { formatBytes } from "../../shared/monitor/status-table.ts";
 import { absenceOf, type Surveyed, surveyMembers } from "../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { formatOf, jsonLine } from "../../shared/program/output.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
+import { formatOf, jsonLine, printResult } from "../../shared/program/output.ts";
+import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
 import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { showDuration } from "../../shared/syntax/duration.ts";
-import { canShowLive, type LiveSubject, showLive } from "../../shared/terminal/live-view.ts";
 import { formatTable } from "../../shared/terminal/table.ts";
-import { decodeCommand } from "./net-decode.ts";
+import { PacketReader } from "../diagnosis/packet-lines.ts";
+import { datagramsOf } from "../diagnosis/pcap.ts";
+import { canShowLive, type LiveSubject, showLive } from "../live/live-view.ts";
+import { jsonPath } from "../members/member-json.ts";
 
 const WATCH_MS = 1_000;
 const HEADER = ["FROM", "TO", "RTT", "LOSS", "SENT", "LOST", "WINDOW", "QUEUED", "DATAGRAM", "KEYS"];
 const DROPPED = "dropped_";
+
+/** `kvadm net decode FILE`. */
+const decodeCommand: Command = {
+  usage: "decode <file>",
+  describe: "decode packets captured by tcpdump",
+  positionals: { file: { type: "string", describe: "the capture" } },
+  options: {
+    keys: { type: "string", describe: "the file written by kvd start --key-log; needed for encrypted links" },
+  },
+  examples: [["$0 net decode kvd.pcap --keys n1.secrets", "after tcpdump -i any -w kvd.pcap udp port 7400"]],
+  run: decode,
+};
 
 /** `kvadm net`: shows the paths between members and the datagrams that each dropped. */
 export const netCommand: Command = {
@@ -97,4 +114,32 @@ function jsonNode({ name, endpoint, status }: Surveyed): Json {
     return { to, up, rtt_ms: rttMs, loss, ...(path && jsonPath(path)) };
   });
   return { node: name, endpoint, answered: true, paths, dropped: Object.fromEntries(dropsOf(status)) };
+}
+
+async function decode(run: Run): Promise<ExitCode> {
+  const capture = await read(run.args.text("file"), (bytes) => [...datagramsOf(bytes)]);
+  const keys = run.args.optionalText("keys");
+  const secrets =
+    keys === undefined ? new Map() : await read(keys, (bytes) => parseKeyLog(textIn(bytes, "the key log")));
+  const reader = new PacketReader(secrets, new SystemCrypto());
+
+  for (const { wallMs, from, to, bytes } of capture) {
+    const text = reader.read(bytes, wallMs);
+    if (text === undefined) continue;
+    printResult(run, {
+      kind: "packet",
+      json: { wall_ms: wallMs, from, to, bytes: bytes.length, text },
+      text: `${new Date(wallMs).toISOString()}  ${from} > ${to}  ${bytes.length}B  ${text}\n`,
+    });
+  }
+  return EXIT_CODES.done;
+}
+
+async function read<T>(path: string, parse: (bytes: Uint8Array) => T): Promise<T> {
+  const bytes = await readBytes(path, { name: "a packet capture or a key log", bytesMax: 256 * 1024 * 1024 });
+  try {
+    return parse(bytes);
+  } catch (error) {
+    throw usageError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
+  }
 }

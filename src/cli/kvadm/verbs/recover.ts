@@ -10,7 +10,7 @@ import { printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { titledText } from "../../shared/terminal/table.ts";
-import { contradictionOf, nothingLeft, recoveryOf, writeFirst } from "../recovery/first-course.ts";
+import { contradictionOf, nothingLeft, recoveryOf, writeFirst } from "../recovery/best-path.ts";
 import { writeJoined } from "../recovery/joined-snapshot.ts";
 import {
   groupFields,

@@ -1,23 +1,31 @@
+import { toHex } from "../../../base/bytes.ts";
 import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { Client } from "../../../client/client.ts";
 import { pause } from "../../../io/system-timers.ts";
 import { disagreements } from "../../shared/monitor/findings.ts";
 import { type GroupSurvey, groupsInUse, surveyGroups } from "../../shared/monitor/group-survey.ts";
 import { groupTable, jsonGroups } from "../../shared/monitor/group-table.ts";
-import { jsonMember } from "../../shared/monitor/member-json.ts";
 import { statusTable } from "../../shared/monitor/status-table.ts";
-import type { Surveyed } from "../../shared/monitor/survey.ts";
-import { bestInformed, leaderNameOf, leaderOf, outageOf } from "../../shared/monitor/survey.ts";
+import {
+  bestInformed,
+  leaderNameOf,
+  leaderOf,
+  memberNamed,
+  outageOf,
+  type Surveyed,
+  surveyMembers,
+  whyNoLeader,
+} from "../../shared/monitor/survey.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../shared/program/output.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { withClient } from "../../shared/session/session.ts";
-import { canShowLive, type LiveSubject, showLive } from "../../shared/terminal/live-view.ts";
+import { timeoutOf, withClient } from "../../shared/session/session.ts";
 import { wrapped } from "../../shared/terminal/physical-lines.ts";
 import { columnsOf } from "../../shared/terminal/table.ts";
+import { canShowLive, type LiveSubject, showLive } from "../live/live-view.ts";
+import { jsonMember } from "../members/member-json.ts";
 import { askNamedGroup, GROUP_OPTION } from "../shards/group-option.ts";
 
 const WATCH_MS = 1_000;
@@ -141,5 +149,64 @@ function resultOf(run: Run, seen: Seen): Result {
     },
     text: textOf(seen, columnsOf(run.terminal)),
     value: `${leaderNameOf(members) ?? ""}\n`,
+  };
+}
+
+/** `kvadm leader`: status 1 if there is no leader. */
+export const leaderCommand: Command = {
+  usage: "leader",
+  describe: "show the leader",
+  examples: [
+    ["$0 leader", "n1  127.0.0.1:7400  ballot=12.1"],
+    ["$0 leader -o value", "only its name"],
+  ],
+  run: leader,
+};
+
+async function leader(run: Run): Promise<Result> {
+  const members = await withClient(run, (client) => surveyMembers(client, timeoutOf(run)));
+  const found = leaderOf(members);
+  const status = found?.status;
+  if (found === undefined || status === undefined) {
+    const message = whyNoLeader(members);
+    throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "no_leader" });
+  }
+  return {
+    kind: "leader",
+    json: {
+      node: found.name,
+      ballot: status.ballot,
+      endpoint: found.endpoint,
+      cluster_id: toHex(status.clusterId),
+      chosen: status.chosen,
+      applied: status.applied,
+    },
+    text: `${found.name}  ${found.endpoint}  ballot=${status.ballot}\n`,
+    value: `${found.name}\n`,
+  };
+}
+
+/** `kvadm is-leader [NODE]`: the answer is the exit status, 0 or 1. */
+export const isLeaderCommand: Command = {
+  usage: "is-leader [node]",
+  describe: "check whether a node is the leader: exit status 0 or 1",
+  positionals: { node: { type: "string", describe: "the node's name; by default the one that answers" } },
+  examples: [["$0 is-leader n2 -q && echo yes", "in a script"]],
+  run: isLeader,
+};
+
+async function isLeader(run: Run): Promise<Result> {
+  const wanted = run.args.optionalText("node");
+  const { members, name } = await withClient(run, async (client) => {
+    const pong = await client.ping();
+    return { members: await surveyMembers(client, timeoutOf(run)), name: wanted ?? pong.servedBy };
+  });
+  memberNamed(members, name);
+  const leads = leaderNameOf(members) === name;
+  return {
+    kind: "is_leader",
+    json: { node: name, leader: leads },
+    text: `${leads ? "yes" : "no"}\n`,
+    status: leads ? EXIT_CODES.done : EXIT_CODES.negative,
   };
 }

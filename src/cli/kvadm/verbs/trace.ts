@@ -1,7 +1,7 @@
 import type { Capture } from "../../../recorder/capture.ts";
 import { encodeCapture } from "../../shared/capture/capture-file.ts";
-import { captureFor, captureOptions, groupOf, withGroup } from "../../shared/capture/capture-options.ts";
 import { coveredMs, missingNotes } from "../../shared/capture/coverage.ts";
+import { groupOf, withGroup } from "../../shared/capture/group-option.ts";
 import { refuseExisting, WholeFile } from "../../shared/files/whole-file.ts";
 import { formatBytes } from "../../shared/monitor/status-table.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
@@ -9,6 +9,7 @@ import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { showDuration } from "../../shared/syntax/duration.ts";
 import { formatTable } from "../../shared/terminal/table.ts";
+import { captureFor, captureOptions } from "../diagnosis/gather-capture.ts";
 
 const LAST = "60s";
 

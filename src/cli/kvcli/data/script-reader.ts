@@ -1,5 +1,5 @@
 import { bytesOfWord } from "../../shared/syntax/word-bytes.ts";
-import { jsonEnd } from "../../shared/words/json-word.ts";
+import { jsonEnd } from "../../shared/words/words.ts";
 
 const ESCAPES: Readonly<Record<string, number>> = { n: 10, r: 13, t: 9, "\\": 92, '"': 34 };
 

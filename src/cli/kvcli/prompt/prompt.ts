@@ -1,30 +1,24 @@
-import type { Interface, Key } from "node:readline";
-import { createInterface } from "node:readline";
+import { createInterface, type Interface, type Key } from "node:readline";
 import { choiceOf } from "../../../base/choice.ts";
 import { yesOrNo } from "../../../base/yes-no.ts";
 import { Arguments } from "../../shared/program/command.ts";
 import { reportError } from "../../shared/program/error-report.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import { OUTPUT_FORMATS } from "../../shared/program/result.ts";
 import type { SharedClients } from "../../shared/session/shared-clients.ts";
 import { typedAddress } from "../../shared/syntax/member-address.ts";
 import type { Terminal } from "../../shared/terminal/terminal.ts";
+import { PROMPT_WORDS, SCRIPT_WORDS } from "../../shared/words/built-in-words.ts";
+import { CapturedTerminal, type CaptureOptions } from "../../shared/words/captured-terminal.ts";
 import { complete } from "../../shared/words/completer.ts";
 import { Connection, promptText } from "../../shared/words/connection.ts";
-import { PROMPT_WORDS } from "../../shared/words/prompt-words.ts";
-import { SCRIPT_WORDS } from "../../shared/words/script-words.ts";
 import { wordsOf } from "../../shared/words/words.ts";
-import { hintOf } from "./hint.ts";
-import { HintLine } from "./hint-line.ts";
-import { HISTORY_LINES_MAX, HistoryFile, historyPath } from "./history-file.ts";
-import { HistorySearch } from "./history-search.ts";
+import { LineOutput, TypedKeys } from "./editor-streams.ts";
+import { HintLine, hintOf } from "./hint.ts";
+import { HISTORY_LINES_MAX, HistoryFile, HistorySearch, historyPath } from "./history.ts";
 import { Interpreter } from "./interpreter.ts";
-import { LineOutput } from "./line-output.ts";
-import { PromptTerminal } from "./prompt-terminal.ts";
-import { TypedKeys } from "./typed-keys.ts";
 
 const RETRY_MS = 1_000;
 const USAGE_COLUMNS = 29;
@@ -328,4 +322,20 @@ function chosen<Choice extends string>(word: string | undefined, choices: readon
   const choice = choiceOf(word ?? "", choices);
   if (choice === undefined) throw usageError(`expected one of ${choices.join(", ")}`);
   return choice;
+}
+
+/** The terminal for commands typed at the prompt. Their questions go through the prompt's line editor. */
+class PromptTerminal extends CapturedTerminal {
+  override readonly isInteractive = true;
+  override readonly isShell = true;
+  readonly #ask: (question: string) => Promise<string>;
+
+  constructor(base: Terminal, options: CaptureOptions, ask: (question: string) => Promise<string>) {
+    super(base, options);
+    this.#ask = ask;
+  }
+
+  override ask(question: string): Promise<string> {
+    return this.#ask(question);
+  }
 }

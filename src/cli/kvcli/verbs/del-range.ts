@@ -7,9 +7,10 @@ import type { Arguments, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { fencedOptionsOf, keyBoundOf } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
+import { keyBoundOf } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { fencedOptionsOf } from "../data/data-options.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 /** Options that apply only to a range. */

@@ -6,15 +6,10 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES, exitCodeOf } from "../../shared/program/exit-codes.ts";
 import { ProgramError, READ_AGAIN, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
-import {
-  CONDITION_OPTIONS,
-  KEY_OPTIONS,
-  keyOf,
-  WRITE_OPTIONS,
-  writeOptionsOf,
-} from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import { CONDITION_OPTIONS, keyOf, WRITE_OPTIONS, writeOptionsOf } from "../data/data-options.ts";
 import { jsonPrevious, previousLine } from "../data/record-text.ts";
 import { deleteRange, namesRange, RANGE_GUARDS, RANGE_OPTIONS } from "./del-range.ts";
 

@@ -2,19 +2,19 @@ import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
+import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import {
-  KEY_OPTIONS,
   PAGE_OPTIONS,
   pageOf,
   READ_OPTIONS,
   REVISION_OPTION,
   readOptionsOf,
   revisionOf,
-} from "../../shared/session/data-options.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
-import { ProgressLine } from "../../shared/terminal/progress-line.ts";
+} from "../data/data-options.ts";
 import { lineOfEntry } from "../data/entry.ts";
-import { pagesUpTo } from "./pages-up-to.ts";
+import { pagesUpTo } from "../data/pages-up-to.ts";
 
 /** `kvcli export [PREFIX]`: writes keys in the format of `kvcli import`. */
 export const exportCommand: Command = {

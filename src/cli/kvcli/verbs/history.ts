@@ -3,10 +3,11 @@ import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { notFound } from "../../shared/program/program-error.ts";
-import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import { changeResult } from "../data/change-lines.ts";
+import { keyOf, READ_OPTIONS, readOptionsOf } from "../data/data-options.ts";
 
 const LIMIT_MAX = 1_000_000_000;
 

@@ -4,6 +4,9 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { tableText } from "../../shared/program/output.ts";
 import { notFound, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { showDuration } from "../../shared/syntax/duration.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
   changeOptionsOf,
   jsonFreshness,
@@ -11,10 +14,7 @@ import {
   REPEAT_OPTIONS,
   readOptionsOf,
   ttlOf,
-} from "../../shared/session/data-options.ts";
-import { withClient } from "../../shared/session/session.ts";
-import { showDuration } from "../../shared/syntax/duration.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+} from "../data/data-options.ts";
 
 const ID = { id: { type: "string", describe: "the lease's id" } } as const;
 

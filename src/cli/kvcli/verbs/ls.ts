@@ -1,26 +1,25 @@
 import { existsSync } from "node:fs";
 import type { RangeItem } from "../../../wire/reply-messages.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { namedFormat } from "../../shared/program/output.ts";
 import { usageError } from "../../shared/program/program-error.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
-  KEY_OPTIONS,
   PAGE_OPTIONS,
   pageOf,
   READ_OPTIONS,
   REVISION_OPTION,
   readOptionsOf,
   revisionOf,
-} from "../../shared/session/data-options.ts";
-import { ownPrefix, withClient } from "../../shared/session/session.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
-import { KeyTree } from "../data/key-tree.ts";
+} from "../data/data-options.ts";
+import { type ItemView, printItems } from "../data/item-lines.ts";
+import { pagesUpTo } from "../data/pages-up-to.ts";
 import { jsonMetadata } from "../data/record-text.ts";
-import type { ItemView } from "./item-lines.ts";
-import { printItems } from "./item-lines.ts";
-import { pagesUpTo } from "./pages-up-to.ts";
+
+const SEPARATOR = "/";
 
 /** `kvcli ls [PREFIX]`. */
 export const lsCommand: Command = {
@@ -105,4 +104,29 @@ function viewOf(isLong: boolean, isTree: boolean): ItemView {
 
 function longRow({ key, record }: RangeItem): readonly string[] {
   return [showKey(key), `${record.modRevision}`, `${record.version}`, `${record.value.length}`];
+}
+
+/**
+ * Renders sorted keys as a tree, split at slashes. Each folder appears once, with its contents indented by two
+ * spaces.
+ */
+export class KeyTree {
+  #path: readonly string[] = [];
+
+  /** Returns the lines that the next key adds. Keys must arrive in order. */
+  linesOf(key: string): readonly string[] {
+    const parts = key.split(SEPARATOR);
+    const folders = parts.slice(0, -1);
+    const leaf = parts.at(-1) ?? "";
+    let shared = 0;
+    while (shared < folders.length && folders[shared] === this.#path[shared]) shared++;
+    const lines = folders.slice(shared).map((name, at) => `${indent(shared + at)}${name}${SEPARATOR}`);
+    this.#path = folders;
+    // A key that ends with a slash is the folder itself.
+    return leaf === "" ? lines : [...lines, `${indent(folders.length)}${leaf}`];
+  }
+}
+
+function indent(depth: number): string {
+  return "  ".repeat(depth);
 }

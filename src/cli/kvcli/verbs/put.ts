@@ -1,18 +1,26 @@
+import { SLOT_KEYS_MAX, TXN_BYTES_MAX, TXN_OPERATIONS_MAX } from "../../../base/limits.ts";
+import { filePieces } from "../../shared/files/text-file.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
+import { withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
+import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
 import {
+  CHANGE_OPTIONS,
   CONDITION_OPTIONS,
-  KEY_OPTIONS,
+  fencedOptionsOf,
   keyOf,
   LIFETIME_OPTIONS,
   lifetimeOptionsOf,
   readValue,
   WRITE_OPTIONS,
   writeOptionsOf,
-} from "../../shared/session/data-options.ts";
-import { withClient } from "../../shared/session/session.ts";
-import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+} from "../data/data-options.ts";
+import type { Entry } from "../data/entry.ts";
 import { jsonPrevious, previousLine } from "../data/record-text.ts";
+import { FOREIGN_LEASE } from "../import/foreign-fields.ts";
 
 /** `kvcli put KEY VALUE|-|@FILE`. */
 export const putCommand: Command = {
@@ -68,4 +76,88 @@ async function put(run: Run): Promise<Result> {
     text: [`${showKey(key)}  rev=${reply.revision}  version=${reply.version}\n`, previousLine(reply)],
     value: `${reply.revision}\n`,
   };
+}
+
+/** `kvcli mput KEY=VALUE...` or `-f FILE`: all of them or none. */
+export const mputCommand: Command = {
+  usage: "mput [entries..]",
+  describe: "store several keys at once, all or none, at one revision",
+  positionals: {
+    entries: {
+      type: "string",
+      array: true,
+      describe: "KEY=VALUE; the first = ends the key; - as value reads stdin, @FILE a file",
+    },
+  },
+  options: {
+    ...KEY_OPTIONS,
+    ...CHANGE_OPTIONS,
+    file: {
+      alias: "f",
+      type: "string",
+      describe: "a file of JSON lines, or of another format that import reads; - is stdin",
+    },
+  },
+  examples: [
+    ["$0 mput a=1 b=2", "two keys at one revision"],
+    [
+      `echo '{"key":"a","value":"1"}' | $0 mput -f -`,
+      "key or key_b64, value or value_b64, and ttl_ms or lease, a line each",
+    ],
+  ],
+  run: mput,
+};
+
+async function mput(run: Run): Promise<Result> {
+  const entries = await entriesOf(run);
+  const options = fencedOptionsOf(run.args);
+  const reply = await withClient(run, (client) => client.putAll(entries, options));
+  return {
+    kind: "mput",
+    json: { count: reply.count, revision: reply.revision, served_by: reply.servedBy },
+    text: `${reply.count === 1 ? "1 key" : `${reply.count} keys`}  rev=${reply.revision}\n`,
+    value: `${reply.revision}\n`,
+  };
+}
+
+async function entriesOf(run: Run): Promise<readonly Entry[]> {
+  const typed = run.args.texts("entries");
+  const file = run.args.optionalText("file");
+  if (file !== undefined && typed.length > 0) throw usageError("entries and --file exclude each other");
+  const entries =
+    file === undefined
+      ? await Promise.all(typed.map((entry) => typedEntry(run, entry)))
+      : await entriesOfFile(run, file);
+  if (entries.length === 0) throw usageError("nothing to put; name KEY=VALUE, or a file of JSON lines by -f");
+  return entries;
+}
+
+async function entriesOfFile(run: Run, file: string): Promise<readonly Entry[]> {
+  const found: Entry[] = [];
+  const { entriesIn, warningsOf } = await import("../import/entries.ts");
+  const { entries } = await entriesIn(
+    file === "-" ? run.terminal.input() : filePieces(file),
+    warningsOf(run),
+  );
+  let bytes = 0;
+  for await (const { entry, where } of entries) {
+    const [key, value, { leaseId }] = entry;
+    if (leaseId === FOREIGN_LEASE)
+      throw usageError(
+        `${where} belongs to a lease of etcd: remove it, or use kvcli import, which leaves it out`,
+      );
+    found.push(entry);
+    bytes += key.length + value.length;
+    if (found.length > SLOT_KEYS_MAX || bytes > TXN_BYTES_MAX) {
+      const message = `${where}: the file is too large for one request, whose limit is ${TXN_OPERATIONS_MAX} keys and ${TXN_BYTES_MAX} bytes; kvcli import has none`;
+      throw new ProgramError(message, { exitCode: EXIT_CODES.refused, code: "too_large" });
+    }
+  }
+  return found;
+}
+
+async function typedEntry(run: Run, entry: string): Promise<Entry> {
+  const end = entry.indexOf("=");
+  if (end === -1) throw usageError(`'${entry}' is not KEY=VALUE`);
+  return [keyOf(run.args, entry.slice(0, end)), await readValue(run, entry.slice(end + 1)), {}];
 }

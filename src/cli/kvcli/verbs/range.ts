@@ -1,25 +1,23 @@
 import type { Options } from "yargs";
 import type { IntervalOptions } from "../../../client/options.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { usageError } from "../../shared/program/program-error.ts";
+import type { Result } from "../../shared/program/result.ts";
+import { ownPrefix, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { jsonBytes } from "../../shared/syntax/key-text.ts";
 import {
-  KEY_OPTIONS,
-  keyBoundOf,
   LIMIT_OPTION,
   limitOf,
   READ_OPTIONS,
   REVISION_OPTION,
   readOptionsOf,
   revisionOf,
-} from "../../shared/session/data-options.ts";
-import { withClient } from "../../shared/session/session.ts";
-import { jsonBytes } from "../../shared/syntax/key-text.ts";
+} from "../data/data-options.ts";
+import { type ItemView, printItems } from "../data/item-lines.ts";
+import { pagesUpTo } from "../data/pages-up-to.ts";
 import { jsonRecord, RECORD_HEADER, recordRow } from "../data/record-text.ts";
-import type { ItemView } from "./item-lines.ts";
-import { printItems } from "./item-lines.ts";
-import { pagesUpTo } from "./pages-up-to.ts";
 
 const VIEW: ItemView = {
   kinds: { all: "records", one: "record" },
@@ -75,4 +73,35 @@ export async function printRange(run: Run, interval: IntervalOptions): Promise<E
   const options = { ...interval, ...readOptionsOf(run), ...revisionOf(run.args) };
   const count = await withClient(run, (client) => printItems(run, pagesUpTo(client, options, limit), VIEW));
   return count > 0 ? EXIT_CODES.done : EXIT_CODES.negative;
+}
+
+const PAGE_KEYS = 10_000;
+
+/** `kvcli count [PREFIX]`. */
+export const countCommand: Command = {
+  usage: "count [prefix]",
+  describe: "count keys",
+  positionals: {
+    prefix: { type: "string", describe: "only keys with this prefix; by default all that you may read" },
+  },
+  options: { ...KEY_OPTIONS, ...READ_OPTIONS, ...REVISION_OPTION },
+  examples: [
+    ["$0 count app/", "counts page by page, so concurrent changes may affect the result"],
+    ["$0 count app/ --rev 41", "the exact count at revision 41"],
+  ],
+  run: count,
+};
+
+async function count(run: Run): Promise<Result> {
+  const prefixText = run.args.optionalText("prefix");
+  const named = prefixText ? keyBoundOf(run.args, prefixText) : undefined;
+  const found = await withClient(run, async (client) => {
+    let keys = 0;
+    const prefix = named ?? (await ownPrefix(run, client));
+    const asked = { prefix, ...readOptionsOf(run), ...revisionOf(run.args) };
+    const options = { ...asked, keysOnly: true, limit: PAGE_KEYS };
+    for await (const _ of client.scan(options)) keys++;
+    return keys;
+  });
+  return { kind: "count", json: { count: found }, text: `${found}\n` };
 }

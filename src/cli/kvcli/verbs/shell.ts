@@ -1,15 +1,15 @@
 import type { Options } from "yargs";
-import { byteLines } from "../../shared/files/byte-lines.ts";
+import { type ByteLine, byteLines, lineText } from "../../shared/files/byte-lines.ts";
 import { filePieces } from "../../shared/files/text-file.ts";
 import type { Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import type { Program } from "../../shared/program/program.ts";
+import { usageError } from "../../shared/program/program-error.ts";
 import { SharedClients } from "../../shared/session/shared-clients.ts";
 import { printable } from "../../shared/syntax/key-text.ts";
 import { CapturedTerminal } from "../../shared/words/captured-terminal.ts";
 import { Interpreter } from "../prompt/interpreter.ts";
 import { runPrompt } from "../prompt/prompt.ts";
-import { runScript } from "../prompt/script.ts";
 
 /** Fits a command with the largest value, fully escaped. */
 const LINE_BYTES_MAX = 8 * 1024 * 1024;
@@ -59,4 +59,42 @@ function environmentOf({ args }: Run): Readonly<Record<string, string | undefine
     if (value !== undefined) variables[`KVD_${name.toUpperCase().replace("-", "_")}`] = value;
   }
   return variables;
+}
+
+/** How much of a failed line is quoted. */
+const SHOWN_CHARACTERS = 80;
+
+interface ScriptOptions {
+  /** Prints a diagnostic. */
+  readonly say: (text: string) => void;
+  /** Continues after a failed line, unless it is a malformed part of a transaction. */
+  readonly keepGoing: boolean;
+  /** Prints each line before running it. */
+  readonly echo: boolean;
+}
+
+/** Runs a script. Returns the status of the first line that failed, or 0. */
+export async function runScript(
+  interpreter: Interpreter,
+  lines: AsyncIterable<ByteLine>,
+  { say, keepGoing, echo }: ScriptOptions,
+): Promise<ExitCode> {
+  let status: ExitCode = EXIT_CODES.done;
+  for await (const { bytes, number } of lines) {
+    const line = lineText({ bytes, number });
+    if (echo && line.trim() !== "") say(`+ ${line}`);
+    if (/^\s*(?:quit|exit)\s*$/i.test(line)) break;
+    const ended = await interpreter.run(line);
+    if (ended === EXIT_CODES.done) continue;
+    say(`line ${number} ended with status ${ended}: ${shortened(line.trim())}`);
+    if (!keepGoing || interpreter.hasRefusedTxnLine) return status === EXIT_CODES.done ? ended : status;
+    if (status === EXIT_CODES.done) status = ended;
+  }
+  if (interpreter.isInTxn)
+    throw usageError("the script ends between multi and exec: the transaction was not run");
+  return status;
+}
+
+function shortened(line: string): string {
+  return line.length > SHOWN_CHARACTERS ? `${line.slice(0, SHOWN_CHARACTERS)}...` : line;
 }

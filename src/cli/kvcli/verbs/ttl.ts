@@ -1,10 +1,18 @@
 import type { Command, Run } from "../../shared/program/command.ts";
 import { notFound } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
-import { KEY_OPTIONS, keyOf, READ_OPTIONS, readOptionsOf } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { showDuration } from "../../shared/syntax/duration.ts";
+import { KEY_OPTIONS } from "../../shared/syntax/key-options.ts";
 import { jsonBytes, showKey } from "../../shared/syntax/key-text.ts";
+import {
+  CHANGE_OPTIONS,
+  fencedOptionsOf,
+  keyOf,
+  READ_OPTIONS,
+  readOptionsOf,
+  ttlOf,
+} from "../data/data-options.ts";
 import { jsonLeaseId } from "../data/record-text.ts";
 
 /** `kvcli ttl KEY`. */
@@ -30,5 +38,35 @@ async function ttl(run: Run): Promise<Result> {
     json: { ...jsonBytes("key", key), ttl_ms: timeLeftMs ?? null, ...jsonLeaseId(record) },
     text: `${showKey(key)}  ttl=${left}${lease}\n`,
     value: `${timeLeftMs ?? -1}\n`,
+  };
+}
+
+/** `kvcli touch KEY TTL`. */
+export const touchCommand: Command = {
+  usage: "touch <key> <ttl>",
+  describe: "set a key's TTL without rewriting its value",
+  positionals: {
+    key: { type: "string", describe: "the key" },
+    ttl: { type: "string", describe: "30s, 500ms, 1h" },
+  },
+  options: { ...KEY_OPTIONS, ...CHANGE_OPTIONS },
+  examples: [["$0 touch app/worker 30s", "expires 30 seconds from now; status 1 if it is absent"]],
+  run: touch,
+};
+
+async function touch(run: Run): Promise<Result> {
+  const key = keyOf(run.args, run.args.text("key"));
+  const ttlMs = ttlOf(run.args.text("ttl"), "<ttl>");
+  const options = fencedOptionsOf(run.args);
+  const reply = await withClient(run, (client) => client.touch(key, ttlMs, options));
+  const { revision, servedBy } = reply;
+  if (!reply.touched) {
+    throw notFound(`${showKey(key)}: not found`, jsonBytes("key", key));
+  }
+  return {
+    kind: "touch",
+    json: { ...jsonBytes("key", key), ttl_ms: ttlMs, revision, served_by: servedBy },
+    text: `${showKey(key)}  ttl=${run.args.text("ttl")}\n`,
+    value: `${ttlMs}\n`,
   };
 }

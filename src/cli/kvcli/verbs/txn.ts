@@ -8,9 +8,9 @@ import type { Command, Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
-import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../../shared/session/data-options.ts";
 import { withClient } from "../../shared/session/session.ts";
 import { jsonBytes, refuseReplaced, showKey } from "../../shared/syntax/key-text.ts";
+import { CHANGE_OPTIONS, fencedOptionsOf, readValue } from "../data/data-options.ts";
 import { jsonRecord } from "../data/record-text.ts";
 import { parseTxn } from "../data/txn-text.ts";
 

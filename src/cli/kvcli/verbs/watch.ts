@@ -1,22 +1,26 @@
+import { spawn } from "node:child_process";
+import type { Stats } from "node:fs";
+import { type FileHandle, open, realpath, rename, rm, stat } from "node:fs/promises";
 import { KvdError } from "../../../base/errors.ts";
 import type { Timer } from "../../../base/seams.ts";
 import { bytesOf } from "../../../client/arguments/key-bytes.ts";
 import type { Client } from "../../../client/client.ts";
 import type { WatchOptions } from "../../../client/options.ts";
-import type { RangePage, WatchEvent } from "../../../client/replies.ts";
+import type { PutChange, RangePage, WatchEvent } from "../../../client/replies.ts";
 import type { Watch } from "../../../client/watches/watch.ts";
 import { SystemTimers } from "../../../io/system-timers.ts";
+import { local } from "../../shared/files/whole-file.ts";
 import type { Arguments, Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import { untilInterrupted } from "../../shared/program/signals.ts";
-import { KEY_OPTIONS, keyBoundOf, keyOf } from "../../shared/session/data-options.ts";
 import { interrupted, namedTimeoutOf, timeoutOf, withClient } from "../../shared/session/session.ts";
+import { KEY_OPTIONS, keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { textOf } from "../../shared/syntax/word-bytes.ts";
+import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { eventResult } from "../data/change-lines.ts";
-import { replaceFile } from "../data/replaced-file.ts";
-import { type CommandEnd, runForChange, type ToldChange } from "../exec/event-command.ts";
+import { keyOf } from "../data/data-options.ts";
 
 type RangeItem = Pick<RangePage["items"][number], "key" | "record">;
 
@@ -234,4 +238,90 @@ function endText(end: CommandEnd): string {
     case "failed":
       return `could not be run (${end.message})`;
   }
+}
+
+type ToldChange = Exclude<WatchEvent, { kind: "progress" }>;
+
+/** How a command ended: with a status, or by a signal. */
+type CommandEnd =
+  | { readonly kind: "status"; readonly status: number }
+  | { readonly kind: "signal"; readonly signal: string }
+  /** It could not be started. */
+  | { readonly kind: "failed"; readonly message: string };
+
+/**
+ * Runs a shell command for a change and waits for it. The command gets the change in its environment and the value
+ * on stdin, which is empty for a delete.
+ */
+function runForChange(command: string, change: ToldChange, terminal: Terminal): Promise<CommandEnd> {
+  const env = { ...terminal.environment, ...changeVariables(change) };
+  const child = spawn("/bin/sh", ["-c", command], { env, stdio: ["pipe", "pipe", "pipe"] });
+  child.stdout.on("data", (data: Uint8Array) => terminal.out(data));
+  child.stderr.on("data", (data: Uint8Array) => terminal.err(Buffer.from(data).toString()));
+  // The command does not have to read its input.
+  child.stdin.on("error", () => undefined);
+  child.stdin.end(change.kind === "put" ? change.record.value : undefined);
+  return new Promise((resolve) => {
+    child.on("error", (error) => resolve({ kind: "failed", message: error.message }));
+    child.on("close", (status, signal) => {
+      if (status !== null) resolve({ kind: "status", status });
+      else resolve({ kind: "signal", signal: signal ?? "unknown" });
+    });
+  });
+}
+
+/** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
+function changeVariables(change: ToldChange): Readonly<Record<string, string | undefined>> {
+  const key = textOf(change.key);
+  return {
+    KVD_EVENT: change.kind,
+    KVD_REVISION: `${change.revision}`,
+    KVD_KEY: key === undefined || key.includes("\0") ? undefined : key,
+    KVD_KEY_B64: Buffer.from(change.key).toString("base64"),
+    ...(change.kind === "put" ? putVariables(change) : { KVD_VERSION: undefined, KVD_LEASE: undefined }),
+  };
+}
+
+function putVariables({ record }: PutChange): Readonly<Record<string, string | undefined>> {
+  return {
+    KVD_VERSION: `${record.version}`,
+    KVD_LEASE: record.leaseId === 0 ? undefined : `${record.leaseId}`,
+  };
+}
+
+/** The usual mode of a new file, before the umask. */
+const NEW_MODE = 0o666;
+
+/**
+ * Replaces a file's content atomically. The file keeps its mode and owner, and a symbolic link stays a link.
+ * Rejects with a program error.
+ */
+async function replaceFile(path: string, content: Uint8Array): Promise<void> {
+  await local(path, async () => {
+    const target = await realpath(path).catch(() => path);
+    const present = await stat(target).catch(() => undefined);
+    const part = `${target}.${process.pid}.part`;
+    // In a container, an earlier process may have had the same pid.
+    await rm(part, { force: true });
+    try {
+      const file = await open(part, "wx", present === undefined ? NEW_MODE : 0o600);
+      try {
+        await file.writeFile(content);
+        if (present !== undefined) await keepAccess(file, present);
+        await file.sync();
+      } finally {
+        await file.close();
+      }
+      await rename(part, target);
+    } finally {
+      await rm(part, { force: true });
+    }
+  });
+}
+
+async function keepAccess(file: FileHandle, { mode, uid, gid }: Stats): Promise<void> {
+  const made = await file.stat();
+  if (made.uid !== uid || made.gid !== gid) await file.chown(uid, gid);
+  // Set the mode last, because chown clears some bits.
+  await file.chmod(mode & 0o7777);
 }

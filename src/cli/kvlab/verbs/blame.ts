@@ -1,15 +1,20 @@
 import { type BlameOptions, blame, type Sample } from "../../../lab/blame.ts";
+import type { TraceLine } from "../../../recorder/trace-line.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { namedFormat } from "../../shared/program/output.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { untilInterrupted } from "../../shared/program/signals.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
-import { writeBlamePage } from "../blame-page.ts";
-import { type BlameReport, blameResult } from "../blame-report.ts";
+import { type BlameReport, barOf, blameResult } from "../blame-report.ts";
+import { labRecorder } from "../lab-recorder.ts";
 import { JOBS_OPTION, jobsOf, SEED_POSITIONAL, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
-import { runSeed, SEED_MS_MAX, type SeedOutcome, type SeedTask, UNFINISHED } from "../seed.ts";
+import { runSeed, SEED_MS_MAX, type SeedOutcome, type SeedTask, titleOf, UNFINISHED } from "../seed.ts";
 import { WorkerPool } from "../worker-pool.ts";
+
+const MARKER = "blame:";
+/** A recording keeps only its last lines, so too many lines after the marker would push it out. */
+const LINES_AFTER_MAX = 150_000;
 
 const TRIALS = 8;
 const TRIALS_MAX = 1000;
@@ -111,4 +116,33 @@ function progressLog(run: Run): (text: string) => void {
   return (text) => {
     if (isWanted) run.terminal.err(`kvlab: ${text}\n`);
   };
+}
+
+/** Records the failing run, and writes a page that opens at a marker before the decisive millisecond. */
+async function writeBlamePage(page: PageFile, report: BlameReport): Promise<void> {
+  const { outcome, decisiveMs = Number.POSITIVE_INFINITY } = report;
+  const { seed, without } = outcome;
+  let linesAfter = 0;
+  const onLine = (line: TraceLine): void => {
+    if (line.at >= decisiveMs && linesAfter++ === 0) page.recording.add(markerOf(report, decisiveMs));
+    if (linesAfter <= LINES_AFTER_MAX) page.recording.add(line);
+  };
+  await runSeed({ seed, without }, labRecorder({ seed, onLine }));
+  const execution = page.recorded(`blame of ${titleOf(outcome)}`, "ms");
+  const opensAt = execution.moments.findIndex(({ kind }) => kind === MARKER);
+  const cut = linesAfter > LINES_AFTER_MAX ? ["the end of the run did not fit; kvlab replay shows it"] : [];
+  await page.writeExecution({
+    ...execution,
+    notes: [...execution.notes, ...cut],
+    ...(opensAt < 0 ? {} : { opensAt }),
+  });
+}
+
+function markerOf({ samples }: BlameReport, at: number): TraceLine {
+  const detail = [
+    "the next ms makes the failure inevitable",
+    "branches that break the same rule (#) or another (+):",
+    ...samples.map((sample) => `${barOf(sample)} from ${sample.atMs} ms`),
+  ].join("\n");
+  return { type: "event", at, who: "lab", kind: MARKER, detail };
 }

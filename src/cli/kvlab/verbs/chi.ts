@@ -13,8 +13,9 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Json, Result } from "../../shared/program/result.ts";
+import { END_SIGNALS, onSignals } from "../../shared/program/signals.ts";
+import type { Terminal } from "../../shared/terminal/terminal.ts";
 import { ChiCluster } from "../chi-cluster.ts";
-import { CloseOnExit } from "../close-on-exit.ts";
 import { readTraces } from "../joint-trace.ts";
 import { labRecorder } from "../lab-recorder.ts";
 import { SEED_MAX } from "../options.ts";
@@ -147,4 +148,54 @@ function parse(file: string, text: string): Script {
 
 async function textOf(run: Run, file: string): Promise<string> {
   return readTextOrInput(run.terminal, file, { name: "a scenario", bytesMax: 16 * 1024 * 1024 });
+}
+
+/** A resource that would outlive this process unless it is closed. */
+interface Closable {
+  close(): Promise<void>;
+}
+
+/**
+ * Closes the open resource before this process exits on a signal or on lost output. The first reason to exit
+ * decides the status; later ones are ignored.
+ */
+class CloseOnExit {
+  #open: Promise<Closable> | undefined;
+  #isEnding = false;
+  readonly #onSignal = (signal: NodeJS.Signals): void => {
+    void this.#end(() => process.kill(process.pid, signal));
+  };
+
+  /** Restores the default action of the signals. */
+  readonly release = onSignals(END_SIGNALS, this.#onSignal);
+
+  constructor(terminal: Terminal) {
+    terminal.whenOutputLost((status) => void this.#end(() => process.exit(status)));
+  }
+
+  /** Runs `act` on the resource, then closes it. Never resolves if the process is exiting by then. */
+  async use<T extends Closable, R>(opening: Promise<T>, act: (open: T) => Promise<R>): Promise<R> {
+    this.#open = opening;
+    try {
+      const open = await opening;
+      return await act(open).finally(() => open.close());
+    } finally {
+      // The caller would go on to open the next resource.
+      if (this.#isEnding) await new Promise(() => undefined);
+      this.#open = undefined;
+    }
+  }
+
+  /** Waits for a resource that is still opening, closes it, and exits. */
+  async #end(exit: () => void): Promise<void> {
+    if (this.#isEnding) return;
+    this.#isEnding = true;
+    try {
+      await (await this.#open)?.close();
+    } catch {
+      // The process exits even if opening or closing failed.
+    }
+    this.release();
+    exit();
+  }
 }

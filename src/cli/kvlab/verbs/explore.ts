@@ -9,7 +9,7 @@ import { untilInterrupted } from "../../shared/program/signals.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { type Explorable, type Exploration, KVD_EXPLORABLES, LESSON_EXPLORABLES } from "../explorables.ts";
 import { type Explored, exploredResult, listResult, seconds } from "../explore-report.ts";
-import { LESSON_NAMES, refuseOptions, scenarioNamed } from "../lesson-option.ts";
+import { LESSON_NAMES, refuseOptions, scenarioNamed } from "../lesson.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
 
 const STATES = 300_000;

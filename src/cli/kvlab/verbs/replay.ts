@@ -1,13 +1,13 @@
+import { closeSync, openSync, writeSync } from "node:fs";
 import type { Lesson } from "../../../lab/lessons/lesson.ts";
 import { storyOf } from "../../../lab/lessons/lesson-story.ts";
 import { storyExecution, storyText } from "../../../lab/model/story.ts";
 import { Transcript, type TranscriptOptions } from "../../../lab/report/transcript.ts";
 import { WindowLines } from "../../../lab/report/window.ts";
-import type { TraceLine } from "../../../recorder/trace-line.ts";
-import { GROUP_OPTION, groupOf } from "../../shared/capture/capture-options.ts";
+import { encodeTraceLine, type TraceLine } from "../../../recorder/trace-line.ts";
+import { GROUP_OPTION, groupOf } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
-import type { ExitCode } from "../../shared/program/exit-codes.ts";
-import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { EXIT_CODES, type ExitCode } from "../../shared/program/exit-codes.ts";
 import { formatOf, printResult } from "../../shared/program/output.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Result, Text } from "../../shared/program/result.ts";
@@ -15,12 +15,10 @@ import { onSignals } from "../../shared/program/signals.ts";
 import { namesFile, replayCapture } from "../capture-replay.ts";
 import { failureOf, failureText } from "../failure.ts";
 import { labRecorder } from "../lab-recorder.ts";
-import { LESSON_OPTION, lessonOf } from "../lesson-option.ts";
-import { runLessonSeed } from "../lesson-seed.ts";
+import { LESSON_OPTION, lessonOf, runLessonSeed } from "../lesson.ts";
 import { SEED_POSITIONAL, SHARDS_OPTION, seedOf, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { htmlOption, PageFile } from "../page-file.ts";
 import { runSeed, type SeedOutcome, titleOf } from "../seed.ts";
-import { openTrace } from "../trace-sink.ts";
 import { stretchOf, TRANSCRIPT_OPTIONS, WHOLE_RUN, widthOf } from "../transcript-options.ts";
 
 /** The default length of the transcript. Most causes of a failure lie within it. */
@@ -162,5 +160,33 @@ function jsonOf(outcome: SeedOutcome): Readonly<Record<string, unknown>> {
     counts: Object.fromEntries(counts),
     violated: failure?.violated ?? null,
     report: failure?.report ?? null,
+  };
+}
+
+interface TraceSink {
+  add(line: TraceLine): void;
+  close(): void;
+}
+
+const CHUNK_CHARACTERS = 1 << 20;
+
+/** Writes every line to the file. Without a path it discards them. */
+function openTrace(path: string | undefined): TraceSink {
+  if (path === undefined) return { add: () => undefined, close: () => undefined };
+  const file = openSync(path, "w");
+  let chunk = "";
+  const flush = (): void => {
+    writeSync(file, chunk);
+    chunk = "";
+  };
+  return {
+    add: (line) => {
+      chunk += encodeTraceLine(line);
+      if (chunk.length >= CHUNK_CHARACTERS) flush();
+    },
+    close: () => {
+      flush();
+      closeSync(file);
+    },
   };
 }

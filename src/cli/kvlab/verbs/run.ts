@@ -6,7 +6,7 @@ import { namedFormat, printForPeople, printResult } from "../../shared/program/o
 import { untilInterrupted } from "../../shared/program/signals.ts";
 import { ProgressLine } from "../../shared/terminal/progress-line.ts";
 import { failureText, type LabFailure } from "../failure.ts";
-import { LESSON_OPTION, lessonOf } from "../lesson-option.ts";
+import { LESSON_OPTION, lessonOf } from "../lesson.ts";
 import { JOBS_OPTION, jobsOf, parseSeedRange, SHARDS_OPTION, WITHOUT_OPTION, withoutOf } from "../options.ts";
 import { LabRun, type LabRunPlan } from "../run.ts";
 import { coverageText, progressText, summaryText } from "../summary.ts";

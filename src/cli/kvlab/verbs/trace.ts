@@ -1,5 +1,5 @@
 import { Transcript } from "../../../lab/report/transcript.ts";
-import { GROUP_OPTION } from "../../shared/capture/capture-options.ts";
+import { GROUP_OPTION } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import type { ExitCode } from "../../shared/program/exit-codes.ts";
 import { printResult } from "../../shared/program/output.ts";

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { GROUP_OPTION } from "../../shared/capture/capture-options.ts";
+import { GROUP_OPTION } from "../../shared/capture/group-option.ts";
 import type { Command, Run } from "../../shared/program/command.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";

@@ -1,7 +1,14 @@
 import type { Options } from "yargs";
-import type { Command, CommandTree } from "./command.ts";
-import { nameOf } from "./command.ts";
-import { knownArgument, knownOption } from "./known-words.ts";
+import { type Command, type CommandTree, nameOf } from "./command.ts";
+
+/** Arguments and options that name keys or key prefixes. */
+const KEY_ARGUMENTS = ["key", "keys", "prefix", "start", "end"];
+const KEY_OPTIONS = ["prefix", "range", "after"];
+const NODE_ARGUMENTS = ["node", "nodes"];
+const NODE_OPTIONS = ["to"];
+
+/** The kinds of names that completion can fetch from a cluster. */
+export type Known = "keys" | "nodes";
 
 export const SHELLS = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof SHELLS)[number];
@@ -168,4 +175,16 @@ function flagsOf(options: Readonly<Record<string, Options>>): readonly string[] 
 function dashed(name: string, { alias }: Options): readonly string[] {
   const names = [name, ...(alias === undefined ? [] : [alias].flat())];
   return names.map((text) => (text.length === 1 ? `-${text}` : `--${text}`));
+}
+
+/** The kind of name that this argument takes, if a cluster can list such names. */
+export function knownArgument(name: string, isEncoded = false): Known | undefined {
+  if (KEY_ARGUMENTS.includes(name) && !isEncoded) return "keys";
+  return NODE_ARGUMENTS.includes(name) ? "nodes" : undefined;
+}
+
+/** Like `knownArgument`, for an option's value. */
+export function knownOption(name: string, isEncoded = false): Known | undefined {
+  if (KEY_OPTIONS.includes(name) && !isEncoded) return "keys";
+  return NODE_OPTIONS.includes(name) ? "nodes" : undefined;
 }

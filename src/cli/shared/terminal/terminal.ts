@@ -1,10 +1,22 @@
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
-import type { ExitCode } from "../program/exit-codes.ts";
-import { EXIT_CODES } from "../program/exit-codes.ts";
-import { keysOf } from "./keys.ts";
+import { EXIT_CODES, type ExitCode } from "../program/exit-codes.ts";
 import { inputPieces } from "./standard-input.ts";
+
+/** Names of control keys and escape sequences. */
+const NAMED: Readonly<Record<string, string>> = {
+  "\x03": "ctrl-c",
+  "\x1a": "ctrl-z",
+  "\x1b[C": "right",
+  "\x1bOC": "right",
+  "\x1b[D": "left",
+  "\x1bOD": "left",
+};
+
+// A cursor or function key as terminals send them, or one character.
+// biome-ignore lint/suspicious/noControlCharactersInRegex: keys send control characters
+const KEY = /\x1b(?:\[[0-9;?]*[ -/]*[@-~]|O[@-~])|[\s\S]/gu;
 
 /** A program's environment and standard streams. Tests supply their own. */
 export interface Terminal {
@@ -121,4 +133,9 @@ export function processTerminal(program: string): Terminal {
       });
     },
   };
+}
+
+/** Splits terminal input into keys: a plain character, or `left`, `right`, `ctrl-c`, `ctrl-z`. */
+export function keysOf(typed: string): readonly string[] {
+  return (typed.match(KEY) ?? []).map((key) => NAMED[key] ?? key);
 }

@@ -1,13 +1,12 @@
 import type { Options } from "yargs";
 import type { Command, CommandTree } from "../program/command.ts";
 import { nameOf } from "../program/command.ts";
-import type { Known } from "../program/known-words.ts";
-import { knownArgument, knownOption } from "../program/known-words.ts";
+import type { Known } from "../program/completion.ts";
+import { knownArgument, knownOption } from "../program/completion.ts";
 import { bytesOfWord } from "../syntax/word-bytes.ts";
+import { firstWords, PROMPT_WORDS } from "./built-in-words.ts";
 import type { LinePlace } from "./line-place.ts";
 import { argumentsOf, placeOf } from "./line-place.ts";
-import { PROMPT_WORDS } from "./prompt-words.ts";
-import { firstWords } from "./script-words.ts";
 import { escapeBare } from "./words.ts";
 
 /** Candidates for the word under the cursor. All of them start with `typed`. */

@@ -1,6 +1,5 @@
 import { usageError } from "../program/program-error.ts";
 import { bytesOfWord, wordOfByte, wordOfBytes } from "../syntax/word-bytes.ts";
-import { jsonEnd } from "./json-word.ts";
 
 /** One word of a line, with its position and quoting. */
 export interface Token {
@@ -129,4 +128,31 @@ function escapeOf(character: string): string {
   const letter = Object.keys(ESCAPES).find((name) => ESCAPES[name] === character);
   if (letter !== undefined) return `\\${letter}`;
   return [...bytesOfWord(character)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
+}
+
+/**
+ * The index just past the JSON object or array at `start`; undefined if there is no valid one. Callers treat
+ * it as one literal word, because shell quoting would strip its quotes.
+ */
+export function jsonEnd(text: string, start: number): number | undefined {
+  let depth = 0;
+  let isInString = false;
+  for (let at = start; at < text.length; at++) {
+    const character = text[at] as string;
+    if (isInString && character === "\\") at++;
+    else if (character === '"') isInString = !isInString;
+    else if (!isInString && "{[".includes(character)) depth++;
+    else if (!isInString && "}]".includes(character) && --depth === 0)
+      return isJson(text.slice(start, at + 1)) ? at + 1 : undefined;
+  }
+  return undefined;
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import type { Readable } from "node:stream";
 import type { Test } from "tap";
 import t from "tap";
-import { programPath } from "../../../../src/cli/shared/program/program-path.ts";
+import { programPath } from "../../../../src/cli/kvadm/verbs/demo.ts";
 import { DevCluster } from "../../../../src/dev/cluster.ts";
 import { identify } from "../../../../src/dev/process-identity.ts";
 

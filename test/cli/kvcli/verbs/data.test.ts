@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
 import { failoverCommand } from "../../../../src/cli/kvadm/verbs/failover.ts";
-import { leaderCommand } from "../../../../src/cli/kvadm/verbs/leader.ts";
+import { leaderCommand } from "../../../../src/cli/kvadm/verbs/status.ts";
 import { KVADM } from "../../../../src/cli/kvadm.ts";
 import { delCommand } from "../../../../src/cli/kvcli/verbs/del.ts";
 import { lsCommand } from "../../../../src/cli/kvcli/verbs/ls.ts";

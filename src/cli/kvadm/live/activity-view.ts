@@ -1,0 +1,107 @@
+import { type Activity, activityOf } from "../../shared/monitor/activity.ts";
+import type { GroupSurvey } from "../../shared/monitor/group-survey.ts";
+import { type GroupRates, groupRates, groupTable } from "../../shared/monitor/group-table.ts";
+import type { Surveyed } from "../../shared/monitor/survey.ts";
+import { showDuration } from "../../shared/syntax/duration.ts";
+import { activityText, COLUMN_HELP, SORT_TITLES } from "./activity-table.ts";
+import type { LiveSubject } from "./live-view.ts";
+
+/** The periods that `+` and `-` step through. */
+const PERIODS_MS: readonly number[] = [500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000];
+
+const HELP = `s, right   sort by the next column, which then has a *; after the last one by name again
+left       sort by the previous column
++ -        refresh less often, more often
+?          show or hide this help
+
+Figures cover the time between two samples; - means unknown.
+A request counts at the node that its client asked.
+
+${COLUMN_HELP}`;
+
+type SurveyGroups = (members: readonly Surveyed[]) => Promise<GroupSurvey | undefined>;
+
+interface GroupActivity {
+  readonly survey: GroupSurvey;
+  readonly rates: GroupRates;
+  readonly atMs: number;
+}
+
+/** The live view of `kvadm top`: the members' activity between consecutive samples. */
+export class ActivityView implements LiveSubject {
+  readonly #survey: () => Promise<readonly Surveyed[]>;
+  readonly #surveyGroups: SurveyGroups | undefined;
+  #groups: GroupActivity | undefined;
+  #periodMs: number;
+  #seen: readonly Surveyed[] = [];
+  #activity: Activity | undefined;
+  #sortedBy = 0;
+  #page: "activity" | "help" = "activity";
+
+  constructor(survey: () => Promise<readonly Surveyed[]>, periodMs: number, surveyGroups?: SurveyGroups) {
+    this.#surveyGroups = surveyGroups;
+    this.#survey = survey;
+    this.#periodMs = periodMs;
+  }
+
+  get periodMs(): number {
+    return this.#periodMs;
+  }
+
+  get keys(): string {
+    return `s sort  + - every ${showDuration(this.#periodMs)}  ? help`;
+  }
+
+  /** The latest activity. Undefined before the first sample. */
+  get activity(): Activity | undefined {
+    return this.#activity;
+  }
+
+  /** The same for the groups. Undefined in a cluster that has only home. */
+  get groups(): GroupActivity | undefined {
+    return this.#groups;
+  }
+
+  async look(): Promise<void> {
+    const members = await this.#survey();
+    this.#activity = activityOf(this.#seen, members);
+    this.#seen = members;
+    const [before, atMs] = [this.#groups, performance.now()];
+    const survey = await this.#surveyGroups?.(members);
+    const rates = before && survey && groupRates(before.survey, survey, atMs - before.atMs);
+    this.#groups = survey && { survey, rates: rates ?? new Map(), atMs };
+  }
+
+  text(columns: number): string {
+    if (this.#page === "help") return HELP;
+    if (this.#activity === undefined) return "";
+    const nodes = activityText(this.#activity, { columns, sortedBy: SORT_TITLES[this.#sortedBy] ?? "" });
+    const groups = this.#groups;
+    return groups === undefined ? nodes : `${nodes}\n${groupTable(groups.survey, columns, groups.rates)}`;
+  }
+
+  onKey(key: string): void {
+    switch (key) {
+      case "?":
+        this.#page = this.#page === "help" ? "activity" : "help";
+        break;
+      case "s":
+      case "right":
+        this.#sortBy(1);
+        break;
+      case "left":
+        this.#sortBy(-1);
+        break;
+      case "+":
+        this.#periodMs = PERIODS_MS.find((ms) => ms > this.#periodMs) ?? this.#periodMs;
+        break;
+      case "-":
+        this.#periodMs = PERIODS_MS.findLast((ms) => ms < this.#periodMs) ?? this.#periodMs;
+        break;
+    }
+  }
+
+  #sortBy(step: number): void {
+    this.#sortedBy = (this.#sortedBy + step + SORT_TITLES.length) % SORT_TITLES.length;
+  }
+}

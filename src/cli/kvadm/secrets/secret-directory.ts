@@ -1,0 +1,56 @@
+import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { makeDirectories } from "../../../dev/make-directories.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError } from "../../shared/program/program-error.ts";
+
+/**
+ * Writes secret files (mode 0600) into a new or empty directory (mode 0700), atomically and durably. Rejects with a
+ * ProgramError.
+ */
+export async function writeSecretDirectory(
+  directory: string,
+  files: ReadonlyMap<string, string>,
+): Promise<void> {
+  const path = resolve(directory);
+  await refuseFull(directory);
+  const part = `${path}.${process.pid}.part`;
+  try {
+    makeDirectories(dirname(path));
+    await mkdir(part, { mode: 0o700 });
+    for (const [name, text] of files)
+      await writeFile(join(part, name), text, { flag: "wx", mode: 0o600, flush: true });
+    // Keep the secrets out of git.
+    await writeFile(join(part, ".gitignore"), "*\n", { mode: 0o600, flush: true });
+    await syncDirectory(part);
+    await rename(part, path);
+    await syncDirectory(dirname(path));
+  } catch (error) {
+    await rm(part, { recursive: true, force: true });
+    throw cannotWrite(directory, error);
+  }
+}
+
+/** Never overwrite: an old key may be the only copy. */
+async function refuseFull(directory: string): Promise<void> {
+  const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return [];
+    throw cannotWrite(directory, error);
+  });
+  if (names.length === 0) return;
+  const message = `'${directory}' is not empty (${names[0]}): name another directory; existing files are never overwritten`;
+  throw new ProgramError(message, { exitCode: EXIT_CODES.local, code: "exists" });
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const handle = await open(path, "r");
+  await handle.sync();
+  await handle.close();
+}
+
+function cannotWrite(path: string, cause: unknown): ProgramError {
+  const reason =
+    (cause as NodeJS.ErrnoException).code ?? (cause instanceof Error ? cause.message : "unknown error");
+  const message = `cannot write to '${path}': ${reason}; choose a writable location with enough space`;
+  return new ProgramError(message, { exitCode: EXIT_CODES.local, code: "file", cause });
+}

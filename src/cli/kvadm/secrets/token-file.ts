@@ -1,0 +1,52 @@
+import { rename, rm, writeFile } from "node:fs/promises";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { ProgramError } from "../../shared/program/program-error.ts";
+
+/** Only its owner may read it. */
+const MODE = 0o600;
+
+/** A file with one token, written before the cluster learns of the token. */
+export interface TokenFile {
+  readonly path: string;
+  /** Call when the cluster has accepted the token. Gives the file its final name. */
+  keep(): Promise<void>;
+  /** Call when the cluster has refused the token. Removes the file. */
+  discard(): Promise<void>;
+}
+
+/** Writes a token to a new file of mode 0600. Throws a ProgramError when there is one already. */
+export async function createTokenFile(path: string, token: string): Promise<TokenFile> {
+  await write(path, token);
+  return { path, keep: async () => undefined, discard: () => rm(path, { force: true }) };
+}
+
+/** Writes the token to a temporary file. `keep` then replaces the old file atomically. */
+export async function replaceTokenFile(path: string, token: string): Promise<TokenFile> {
+  const fresh = `${path}.new`;
+  await write(fresh, token);
+  return {
+    path: fresh,
+    keep: () => rename(fresh, path).catch((error: unknown) => Promise.reject(cannotWrite(path, error))),
+    discard: () => rm(fresh, { force: true }),
+  };
+}
+
+async function write(path: string, token: string): Promise<void> {
+  try {
+    await writeFile(path, `${token}\n`, { flag: "wx", mode: MODE, flush: true });
+  } catch (error) {
+    throw cannotWrite(path, error);
+  }
+}
+
+function cannotWrite(path: string, cause: unknown): ProgramError {
+  const errno = (cause as NodeJS.ErrnoException).code ?? "unknown error";
+  const exitCode = EXIT_CODES.local;
+  return errno === "EEXIST"
+    ? new ProgramError(`'${path}' exists already; remove it or name another`, {
+        exitCode,
+        code: "exists",
+        cause,
+      })
+    : new ProgramError(`cannot write '${path}': ${errno}`, { exitCode, code: "file", cause });
+}

@@ -1,0 +1,247 @@
+import type { Options } from "yargs";
+import { EMPTY_BYTES, prefixEnd } from "../../../base/bytes.ts";
+import { choiceOf } from "../../../base/choice.ts";
+import { KvdError } from "../../../base/errors.ts";
+import { TTL_MS_MAX, TTL_MS_MIN, VALUE_BYTES_MAX } from "../../../base/limits.ts";
+import { keyAfter } from "../../../client/arguments/key-bytes.ts";
+import { parseRequestId } from "../../../client/arguments/request-id.ts";
+import type {
+  ChangeOptions,
+  FencedOptions,
+  IntervalOptions,
+  LifetimeOptions,
+  ReadLevel,
+  ReadOptions,
+  WriteOptions,
+} from "../../../client/options.ts";
+import type { FreshAnswer } from "../../../client/replies.ts";
+import { invalidKeyReason } from "../../../kv/arguments/invalid-reasons.ts";
+import { type InputKind, readBytes, readInput } from "../../shared/files/text-file.ts";
+import type { Arguments, Run } from "../../shared/program/command.ts";
+import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
+import { usageError } from "../../shared/program/program-error.ts";
+import type { Json } from "../../shared/program/result.ts";
+import { parseDuration } from "../../shared/syntax/duration.ts";
+import { keyBoundOf } from "../../shared/syntax/key-options.ts";
+import { refuseReplaced } from "../../shared/syntax/key-text.ts";
+import { bytesOfWord } from "../../shared/syntax/word-bytes.ts";
+
+const LIMIT_MAX = 1_000_000_000;
+
+/** From strongest to weakest. */
+const READ_LEVELS: readonly ReadLevel[] = ["linearizable", "sequential", "stale"];
+
+export const READ_OPTIONS: Readonly<Record<string, Options>> = {
+  consistency: {
+    type: "string",
+    choices: READ_LEVELS,
+    describe: "sequential and stale may lag behind, and need no leader; or KVD_CONSISTENCY [linearizable]",
+  },
+  "max-staleness": {
+    type: "string",
+    describe: "with stale: the maximum age of the data, such as 2s",
+  },
+  "min-revision": { type: "string", describe: "wait until the node has reached this revision" },
+};
+
+/** For reads that support past revisions. */
+export const REVISION_OPTION: Readonly<Record<string, Options>> = {
+  rev: { type: "string", describe: "read at this revision, if it is still retained" },
+};
+
+export const LIMIT_OPTION: Readonly<Record<string, Options>> = {
+  limit: { type: "string", describe: "at most this many keys" },
+};
+
+/** For verbs that scan a prefix. */
+export const PAGE_OPTIONS: Readonly<Record<string, Options>> = {
+  ...LIMIT_OPTION,
+  after: { type: "string", describe: "only keys after this one, which need not exist" },
+};
+
+export const REPEAT_OPTIONS: Readonly<Record<string, Options>> = {
+  "request-id": {
+    type: "string",
+    describe: "CLIENT:SEQUENCE:DEADLINE of an earlier try whose outcome is unknown",
+  },
+};
+
+export const FENCE_OPTION: Readonly<Record<string, Options>> = {
+  fence: {
+    type: "string",
+    describe: "write only while the lock KEY:TOKEN is held; otherwise status 1",
+  },
+};
+
+/** For verbs that change keys. */
+export const CHANGE_OPTIONS: Readonly<Record<string, Options>> = { ...REPEAT_OPTIONS, ...FENCE_OPTION };
+
+export const CONDITION_OPTIONS: Readonly<Record<string, Options>> = {
+  "if-rev": {
+    type: "string",
+    describe: "only if the key was last changed at this revision; 0 means absent",
+  },
+  "if-value": { type: "string", describe: "only if the key has exactly this value; @FILE reads a file" },
+};
+
+export const LIFETIME_OPTIONS: Readonly<Record<string, Options>> = {
+  ttl: { type: "string", describe: "delete the key after this time: 30s, 500ms, 1h" },
+  lease: { type: "string", describe: "delete the key when this lease ends" },
+  "keep-ttl": {
+    type: "boolean",
+    describe: "keep an existing key's TTL or lease; --ttl then applies only to a new key",
+  },
+};
+
+/** For read-modify-write verbs. */
+export const NEW_TTL_OPTION: Readonly<Record<string, Options>> = {
+  ttl: {
+    type: "string",
+    describe: "the TTL if this creates the key: 30s, 1h; an existing key keeps its own",
+  },
+};
+
+export const WRITE_OPTIONS: Readonly<Record<string, Options>> = {
+  ...CHANGE_OPTIONS,
+  prev: { type: "boolean", describe: "also show the record that was replaced" },
+};
+
+/** Parses a key. Throws for an invalid one before anything is sent. */
+export function keyOf(args: Arguments, text: string): Uint8Array {
+  const key = keyBoundOf(args, text);
+  const invalid = invalidKeyReason(key);
+  if (invalid !== undefined) throw new KvdError(invalid);
+  return key;
+}
+
+/** The freshness that the options and the environment ask for. */
+export function readOptionsOf(run: Run): Omit<ReadOptions, "timeoutMs" | "signal"> {
+  const consistency = levelOf(run);
+  const staleness = run.args.optionalText("max-staleness");
+  if (staleness !== undefined && consistency !== "stale")
+    throw usageError(`--max-staleness requires --consistency stale, not ${consistency}`);
+  const minRevision = run.args.integer("min-revision", 0, Number.MAX_SAFE_INTEGER);
+  return {
+    consistency,
+    ...(staleness === undefined ? {} : { maxStalenessMs: parseDuration(staleness, "--max-staleness") }),
+    ...(minRevision === undefined ? {} : { minRevision }),
+  };
+}
+
+/** The revision given by `--rev`, if any. */
+export function revisionOf(args: Arguments): { readonly revision?: number } {
+  const revision = args.integer("rev", 1, Number.MAX_SAFE_INTEGER);
+  return revision === undefined ? {} : { revision };
+}
+
+function levelOf(run: Run): ReadLevel {
+  const text =
+    run.args.optionalText("consistency") ?? run.terminal.environment["KVD_CONSISTENCY"] ?? "linearizable";
+  const level = choiceOf(text, READ_LEVELS);
+  if (level !== undefined) return level;
+  throw usageError(`KVD_CONSISTENCY: '${text}' is not one of ${READ_LEVELS.join(", ")}`);
+}
+
+/** The weakest consistency among the answers, and the greatest staleness if all of them report one. */
+export function jsonFreshness(...answers: readonly FreshAnswer[]): Json {
+  const levels = answers.map(({ level }) => READ_LEVELS.indexOf(level));
+  const ages = answers.map(({ stalenessMs }) => stalenessMs);
+  const known = ages.filter((ageMs) => ageMs !== undefined);
+  return {
+    consistency: READ_LEVELS[Math.max(...levels)],
+    ...(known.length === 0 || known.length < ages.length ? {} : { staleness_ms: Math.max(...known) }),
+  };
+}
+
+export function changeOptionsOf(args: Arguments): ChangeOptions {
+  const text = args.optionalText("request-id");
+  if (text === undefined) return {};
+  const requestId = parseRequestId(text);
+  if (requestId === undefined)
+    throw usageError(`--request-id: '${text}' is not CLIENT:SEQUENCE:DEADLINE; CLIENT is 32 hex digits`);
+  return { requestId };
+}
+
+/** Like `changeOptionsOf`, plus the lock given by `--fence`. */
+export function fencedOptionsOf(args: Arguments): FencedOptions {
+  const text = args.optionalText("fence");
+  if (text === undefined) return changeOptionsOf(args);
+  const colon = text.lastIndexOf(":");
+  const token = text.slice(colon + 1);
+  if (colon < 1 || !/^[1-9]\d{0,14}$/.test(token)) throw usageError(`--fence: '${text}' is not KEY:TOKEN`);
+  const fence = { key: keyOf(args, text.slice(0, colon)), token: Number(token) };
+  return { ...changeOptionsOf(args), fence };
+}
+
+/** Parses `--ttl`, `--lease` and `--keep-ttl`. */
+export function lifetimeOptionsOf(args: Arguments): LifetimeOptions {
+  const ttl = args.optionalText("ttl");
+  const leaseId = args.integer("lease", 1, Number.MAX_SAFE_INTEGER);
+  if (ttl !== undefined && leaseId !== undefined)
+    throw usageError("--ttl and --lease exclude each other; name one");
+  const keepTtl = args.flag("keep-ttl");
+  if (keepTtl && leaseId !== undefined)
+    throw usageError("--keep-ttl and --lease exclude each other; name one");
+  if (ttl !== undefined || keepTtl) return { ...newTtlOf(args), ...(keepTtl ? { keepTtl } : {}) };
+  return leaseId === undefined ? {} : { leaseId };
+}
+
+/** Parses `--ttl`, if it is given. */
+export function newTtlOf(args: Arguments): { readonly ttlMs?: number } {
+  const ttl = args.optionalText("ttl");
+  return ttl === undefined ? {} : { ttlMs: ttlOf(ttl, "--ttl") };
+}
+
+/** Returns whole ms. `where` names the option in error messages. */
+export function ttlOf(text: string, where: string): number {
+  return parseDuration(text, where, { msMin: TTL_MS_MIN, msMax: TTL_MS_MAX });
+}
+
+export async function writeOptionsOf(run: Run): Promise<WriteOptions> {
+  const { args } = run;
+  const ifRevision = args.integer("if-rev", 0, Number.MAX_SAFE_INTEGER);
+  const ifValue = args.optionalText("if-value");
+  const named = ["if-absent", "if-rev", "if-value"].filter((name) => args.has(name));
+  if (named.length > 1) throw usageError(`--${named.join(" and --")} exclude each other; name one`);
+  return {
+    ...fencedOptionsOf(args),
+    previous: args.flag("prev"),
+    ...(args.flag("if-absent") ? { ifAbsent: true } : {}),
+    ...(ifRevision === undefined ? {} : { ifRevision }),
+    ...(ifValue === undefined ? {} : { ifValue: await readValue(run, ifValue) }),
+  };
+}
+
+/** Infinity when `--limit` is not given. */
+export function limitOf(args: Arguments): number {
+  return args.integer("limit", 1, LIMIT_MAX) ?? Number.POSITIVE_INFINITY;
+}
+
+/** The interval that `[prefix]` and `--after` name together, and `--limit`. `own` stands in for an absent or empty prefix. */
+export function pageOf(
+  args: Arguments,
+  own: Uint8Array = EMPTY_BYTES,
+): IntervalOptions & { readonly limit: number } {
+  const text = args.optionalText("prefix");
+  const first = text ? keyBoundOf(args, text) : own;
+  const after = args.optionalText("after");
+  const limit = limitOf(args);
+  if (after === undefined) return { prefix: first, limit };
+  const from = keyAfter(keyBoundOf(args, after));
+  const end = prefixEnd(first);
+  return {
+    start: Buffer.compare(from, first) > 0 ? from : first,
+    ...(end === undefined ? {} : { end }),
+    limit,
+  };
+}
+
+const VALUE: InputKind = { name: "a value", bytesMax: VALUE_BYTES_MAX, exitCode: EXIT_CODES.refused };
+
+/** The bytes of a value as it was typed: the text itself, stdin for `-`, or a file's content for `@FILE`. */
+export async function readValue(run: Run, text: string): Promise<Uint8Array> {
+  if (text === "-") return readInput(run.terminal, VALUE);
+  if (text.startsWith("@")) return readBytes(text.slice(1), VALUE);
+  refuseReplaced(text, "pass such a value as @FILE, or as - on stdin");
+  return bytesOfWord(text);
+}

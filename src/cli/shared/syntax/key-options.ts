@@ -1,0 +1,18 @@
+import type { Options } from "yargs";
+import type { Arguments } from "../program/command.ts";
+import { KEY_ENCODINGS, type KeyEncoding, parseKey } from "./key-text.ts";
+
+export const KEY_OPTIONS: Readonly<Record<string, Options>> = {
+  "key-encoding": {
+    alias: "k",
+    type: "string",
+    choices: KEY_ENCODINGS,
+    describe: "how keys are typed: utf8 as they are, escaped with \\xHH, hex or base64 [utf8]",
+  },
+};
+
+/** A prefix, or an end of a range; it may be empty. */
+export function keyBoundOf(args: Arguments, text: string): Uint8Array {
+  const encoding = KEY_ENCODINGS.find((name) => name === args.optionalText("key-encoding"));
+  return parseKey(text, encoding ?? ("utf8" satisfies KeyEncoding));
+}
