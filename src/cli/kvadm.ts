@@ -28,7 +28,7 @@ import { GLOBAL_OPTIONS } from "./shared/session/global-options.ts";
 import { processTerminal } from "./shared/terminal/terminal.ts";
 
 const TASKS = {
-  "See how the cluster is": [
+  "Check the state of the cluster": [
     statusCommand,
     topCommand,
     netCommand,

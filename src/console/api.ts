@@ -87,7 +87,7 @@ export class ApiError extends Error {
   }
 }
 
-/** A refusal by the page itself. */
+/** An error for a request that the page refuses without asking the node. */
 export function refusal(detail: string): ApiError {
   return new ApiError({ code: "bad_request", detail, outcome: "not_applied", retryable: false });
 }
@@ -211,7 +211,7 @@ export class Api {
     }
   }
 
-  /** Like `watch`, but begins with the changes of the last revisions, as far as a revision can name them. */
+  /** Like `watch`, but starts a few revisions in the past if it can. */
   async *watchRecent(prefix: Uint8Array, signal: AbortSignal): AsyncGenerator<Watched> {
     const path = pathOf("/v1/kv", { prefix, limit: 1, keys_only: true });
     const { revision } = await this.#json<{ revision: number }>(path);
@@ -239,7 +239,7 @@ export class Api {
       const path = pathOf("/v1/kv", { prefix: write.key, confirm: write.keys.length });
       await this.#json(path, { method: "DELETE", headers }).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.problem.code !== "cross_shard") throw error;
-        // An id belongs to one group. The count still keeps a repeat from deleting a folder that has changed.
+        // A request id is valid in only one group. The expected count still stops a retry from deleting a changed folder.
         return this.#json(path, { method: "DELETE" });
       });
     } else await this.#json("/v1/txn", { method: "POST", headers, body: JSON.stringify(txnOf(write)) });
@@ -318,7 +318,7 @@ function txnOf(write: Exclude<Write, { kind: "delete-folder" }>): object {
 async function* eventsOf({ body }: Response): Pages<Partial<Record<"event" | "id" | "data", string>>> {
   const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
   for (let rest = ""; ; ) {
-    // A connection that has died without a word would stay open for hours.
+    // Without this timer, a connection whose peer has vanished would stay open for hours.
     const silence = setTimeout(() => void reader?.cancel(), SILENCE_MS);
     const chunk = (await reader?.read().finally(() => clearTimeout(silence)))?.value;
     if (chunk === undefined) return;

@@ -1,4 +1,4 @@
-/** Everything that the debugger shows, as plain data. Moments, lanes and states refer to each other by index. */
+/** Everything that the debugger shows, as JSON data. Moments, lanes and states refer to each other by index. */
 export interface Execution {
   readonly title: string;
   /** The unit of all times. A counter-example has an order of steps, but no clock. */
@@ -12,7 +12,7 @@ export interface Execution {
   /** At least one, in the order of time. A cause always comes before its effect. */
   readonly moments: readonly Moment[];
   readonly states: readonly NodeState[];
-  /** The moment at which the page opens, if not at the one that the story is about. */
+  /** The moment at which the page opens. By default it is the one that the summary describes. */
   readonly opensAt?: number;
 }
 

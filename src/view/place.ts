@@ -17,7 +17,7 @@ export function fragmentOf({ cursor, why, filter }: Place): string {
   return `#${new URLSearchParams(Object.entries(fields).filter(([, value]) => value !== ""))}`;
 }
 
-/** Reads a fragment. Without a valid moment the cursor is at `opensAt`, or at what happened. */
+/** Reads a fragment. Without a valid moment the cursor is at `opensAt`, or at the moment that the summary describes. */
 export function placeOf(fragment: string, timeline: Timeline): Place {
   const fields = new URLSearchParams(fragment.replace(/^#/, ""));
   const text = (name: string): string => fields.get(name) ?? "";

@@ -18,7 +18,7 @@ export interface Story {
   readonly moment: number;
 }
 
-/** Tells of the first violation, else of the last election, else of the first fault. */
+/** Describes the first violation, or else the last election, or else the first fault. */
 export function storyOf(timeline: Timeline): Story {
   const told = (index: number): string =>
     `${timeline.who(index)} ${timeline.moment(index).title}`.replace(/^world |\.$/g, "");

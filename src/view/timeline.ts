@@ -71,7 +71,7 @@ export class Timeline {
     return this.#arrivalsBySender.get(index) ?? [];
   }
 
-  /** The class of a ballot's colour. Colours are dealt in turn, so successive ballots differ. */
+  /** The class of a ballot's colour. Colours are assigned in rotation, so successive ballots differ. */
   colourOf(ballot: string): string {
     return `ballot-${this.#colours.get(ballot) ?? "none"}`;
   }

@@ -23,7 +23,7 @@ import {
 import { isForExisting } from "../shared/settings/node-file.ts";
 import { formatNodeKeys } from "../shared/settings/node-keys-text.ts";
 
-/** `kvd init`: creates a node's data directory, which a plain start never does. */
+/** `kvd init`: creates a node's data directory, which `kvd start` does only with `--init`. */
 export const initCommand: Command = {
   usage: "init [file]",
   describe: "create a node's data directory",

@@ -168,7 +168,7 @@ async function start(run: Run): Promise<ExitCode> {
   process.exit(EXIT_CODES.done);
 }
 
-/** The figures that the node keeps reading from files. While it cannot, it goes on with the last ones. */
+/** The disk and machine figures that the node polls from files. If a read fails, the node uses the previous value. */
 function gauges(
   directory: string,
   machine: () => ReadonlyMap<string, number>,
@@ -207,7 +207,7 @@ function survivable<Given extends readonly unknown[], Result>(
   };
 }
 
-/** Other members repair such records. A node without any would otherwise stand still without a word. */
+/** Logs damaged records. Other members normally repair them; a single node would stall with nothing in its log. */
 function warnOfDamage(log: Log, storage: Storage): void {
   for (const group of [GROUP_ZERO, ...storage.groups]) {
     const { damaged } = storage.recoverLog(group);

@@ -77,7 +77,7 @@ function conclusion({ outcome, samples, decisiveMs, isInterrupted }: BlameReport
   );
 }
 
-/** Draws the shares of a sample. Only a sample without an escape fills the bar. */
+/** Draws the shares of a sample. The bar is full only if every branch of the sample failed. */
 export function barOf({ trials, same, other }: Sample): string {
   const columns = (count: number): number => Math.floor((count * BAR_COLUMNS) / trials);
   return "#"

@@ -34,7 +34,7 @@ export interface ExploreOptions extends Bounds {
 
 export interface Exploration extends Searched<BrokenPath<unknown>> {
   /** The work done, as fields of JSON and as the text of `--verbose`. */
-  readonly effort: { readonly json: Json; readonly text: string };
+  readonly statistics: { readonly json: Json; readonly text: string };
   /** The ways to show the counter-example, if there is one. */
   readonly shown?: {
     transcript(columns: number): string;
@@ -64,13 +64,13 @@ function explorableOf(model: ModelScenario): Explorable {
 
 function* exploreModel(model: ModelScenario, bounds: Bounds): Slices<Exploration> {
   const { transitions, ...searched } = yield* searchModel(model, bounds);
-  const effort = { json: { transitions }, text: `${transitions} transitions` };
-  if (searched.end.kind !== "broken") return { ...searched, effort };
+  const statistics = { json: { transitions }, text: `${transitions} transitions` };
+  if (searched.end.kind !== "broken") return { ...searched, statistics };
   const { steps, broken } = searched.end.counterExample;
   const story = model.describe(steps);
   return {
     ...searched,
-    effort,
+    statistics,
     shown: {
       transcript: (columns) => storyText(story, columns),
       execution: (title) => storyExecution(story, title, broken),
@@ -86,17 +86,17 @@ function* exploreGroup(scenario: Scenario, { hasTimers, ...options }: ExploreOpt
     isReduced: true,
   });
   const { transitions, memberStates, messages, runs, beyond, ...searched } = yield* search.slices();
-  const effort = {
+  const statistics = {
     json: { transitions, member_states: memberStates, messages, protocol_runs: runs, beyond_bounds: beyond },
     text:
       `${transitions} transitions, ${memberStates} member states, ${messages} messages, ${runs} runs of the ` +
       `protocol, ${beyond} steps beyond the bounds, ${search.symmetryOrder} names for each state`,
   };
-  if (searched.end.kind !== "broken") return { ...searched, effort };
+  if (searched.end.kind !== "broken") return { ...searched, statistics };
   const { counterExample } = searched.end;
   return {
     ...searched,
-    effort,
+    statistics,
     shown: {
       transcript: (columns) => transcript(search.table, counterExample.steps, columns),
       execution(title, page) {

@@ -28,7 +28,7 @@ export function listResult(scenarios: readonly Explorable[]): Result {
 
 /** The end of one search, with its counter-example. */
 export function exploredResult({ args, terminal }: Run, explored: Explored): Result {
-  const { name, states, depth, end, effort, shown, realMs } = explored;
+  const { name, states, depth, end, statistics, shown, realMs } = explored;
   const rate = Math.round((states / Math.max(realMs, 1)) * 1000);
   const columns = terminal.isOutputTty ? terminal.outputColumns() : COLUMNS;
   return {
@@ -36,7 +36,7 @@ export function exploredResult({ args, terminal }: Run, explored: Explored): Res
     json: jsonOf(explored),
     text: () => [
       `${name}: ${states} states, depth ${depth}, ${rate} states/s: ${endText(explored)}\n`,
-      args.flag("verbose") ? `  ${effort.text}, ${seconds(realMs)}\n` : "",
+      args.flag("verbose") ? `  ${statistics.text}, ${seconds(realMs)}\n` : "",
       shown === undefined ? "" : `\n${shown.transcript(columns)}\n`,
       end.kind === "broken" ? `BROKEN ${end.counterExample.broken.message}\n\n` : "",
     ],
@@ -50,22 +50,22 @@ function endText({ end, depth }: Exploration): string {
     case "depth-reached":
       return `searched to its depth of ${depth}, nothing broken`;
     case "states-reached":
-      return `stopped at the bound on states; everything up to depth ${depth} was looked at, nothing broken`;
+      return `stopped at the bound on states; everything up to depth ${depth} was searched, nothing broken`;
     case "interrupted":
-      return `interrupted; everything up to depth ${depth} was looked at, nothing broken`;
+      return `interrupted; everything up to depth ${depth} was searched, nothing broken`;
     case "broken":
       return `BROKEN after ${end.counterExample.steps.length} steps`;
   }
 }
 
-function jsonOf({ name, end, states, depth, effort, realMs }: Explored): Json {
+function jsonOf({ name, end, states, depth, statistics, realMs }: Explored): Json {
   const broken = end.kind === "broken" ? end.counterExample : undefined;
   return {
     scenario: name,
     end: end.kind.replace("-", "_"),
     states,
     depth,
-    ...effort.json,
+    ...statistics.json,
     real_ms: Math.round(realMs),
     rule: broken?.broken.rule ?? null,
     violation: broken?.broken.message ?? null,

@@ -43,7 +43,7 @@ export async function runSeed(task: SeedTask, observer?: SimulationObserver): Pr
   const result = await (task.hasShards ? simulateShards : simulate)({
     ...task,
     ...FULL_RUN,
-    // A run that omits faults on purpose needs no minimum of them.
+    // A run that omits faults on purpose is not required to reach the minimum number of faults.
     ...(task.without.length === 0 ? {} : { faultKindsMin: 0 }),
     crypto: new SystemCrypto(),
     settle: settledPromises,

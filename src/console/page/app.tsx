@@ -101,7 +101,7 @@ function Header({ view, health }: { readonly view: Place["view"]; readonly healt
 
 function healthOf({ value: report, problem }: Polled<ClusterReport>): Health {
   if (problem !== undefined) return { tone: "critical", text: "No contact" };
-  if (report === undefined) return { tone: "plain", text: "Connecting" };
+  if (report === undefined) return { tone: "neutral", text: "Connecting" };
   if (report.outage !== undefined) return { tone: "critical", text: "Unavailable" };
   const alarms = report.findings.filter(({ severity }) => severity !== "advice");
   const [worst] = alarms;

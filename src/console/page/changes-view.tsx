@@ -53,7 +53,7 @@ function Stream({ prefix, isPaused }: { readonly prefix: Uint8Array; readonly is
   return (
     <>
       <p class="bar">
-        <span class={state === "Live" ? "pill good" : "pill plain"}>{state}</span>
+        <span class={state === "Live" ? "pill good" : "pill neutral"}>{state}</span>
         <span class="muted">
           {counted(count, "change")}
           {count > rows.length && `, the last ${rows.length} shown`}

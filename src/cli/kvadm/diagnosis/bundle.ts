@@ -115,9 +115,9 @@ async function addCluster({ withClient, timeoutMs }: BundleOptions, add: Add): P
 }
 
 function shareable(capture: Capture): Uint8Array {
-  const plain = capture.parts.find(({ head }) => head.keys === "plain");
-  if (plain !== undefined)
-    throw new Error(`${plain.head.node} records plain keys, and a bundle holds no keys`);
+  const unhashed = capture.parts.find(({ head }) => head.keys === "plain");
+  if (unhashed !== undefined)
+    throw new Error(`${unhashed.head.node} records plain keys, and a bundle holds no keys`);
   return encodeCapture(capture);
 }
 
@@ -171,8 +171,8 @@ function defaultConfigs(): readonly string[] {
 
 /** `etc-kvd-kvd.yaml` for `/etc/kvd/kvd.yaml`. */
 function nameFor(path: string): string {
-  const plain = path.replaceAll(/[^\w.-]+/g, "-").replace(/^[-.]+/, "");
-  return plain.slice(-60) || "file";
+  const safe = path.replaceAll(/[^\w.-]+/g, "-").replace(/^[-.]+/, "");
+  return safe.slice(-60) || "file";
 }
 
 function tailOf(path: string): string {

@@ -1,5 +1,5 @@
 /** The placeholder for redacted text. */
-export const STRUCK_OUT = "(struck out)";
+export const REDACTED = "(struck out)";
 
 const KEY_BLOCK = /-----BEGIN [^-\n]+-----[\s\S]*?(?:-----END [^-\n]+-----|$)/g;
 /** A principal's token: an id, a dot and 43 characters of base64url. */
@@ -10,10 +10,10 @@ const BEARER = /\b(bearer|basic)\s+\S+/gi;
 /** Redacts secrets that have a recognizable form: PEM keys, tokens, and passwords in URLs. */
 export function withoutSecrets(text: string): string {
   return text
-    .replace(KEY_BLOCK, STRUCK_OUT)
-    .replace(TOKEN, STRUCK_OUT)
-    .replace(USER_IN_URL, `$1${STRUCK_OUT}@`)
-    .replace(BEARER, `$1 ${STRUCK_OUT}`);
+    .replace(KEY_BLOCK, REDACTED)
+    .replace(TOKEN, REDACTED)
+    .replace(USER_IN_URL, `$1${REDACTED}@`)
+    .replace(BEARER, `$1 ${REDACTED}`);
 }
 
 /** Matches a name that suggests a secret, up to its value. Repetitions are bounded to keep matching linear. */
@@ -34,7 +34,7 @@ export function withoutSecretSettings(text: string): string {
     const found = SECRET_NAME.exec(line);
     isWithin = found !== null;
     depth = indent;
-    kept.push(found === null ? line : `${line.slice(0, found.index + found[0].length)}${STRUCK_OUT}`);
+    kept.push(found === null ? line : `${line.slice(0, found.index + found[0].length)}${REDACTED}`);
   }
   return kept.join("\n");
 }

@@ -9,36 +9,36 @@ import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { WrongDigestError, writeRecovered } from "./recovered-snapshot.ts";
 import type { Recovery } from "./recovery-lines.ts";
-import { type Course, lastWriteOf, type RecoveryPlan } from "./recovery-plan.ts";
+import { lastWriteOf, type RecoveryPath, type RecoveryPlan } from "./recovery-plan.ts";
 import { type Job, withScratch } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
 const BACKUP_ADVICE = "restore the last backup with 'kvadm snapshot restore'";
 
-export function recoveryOf(plan: RecoveryPlan, course: Course): Recovery {
-  return { plan, course, lastWrite: lastWriteOf(plan, course) };
+export function recoveryOf(plan: RecoveryPlan, path: RecoveryPath): Recovery {
+  return { plan, path, lastWrite: lastWriteOf(plan, path) };
 }
 
-/** Writes the first course whose base is intact. Refuses a course that recovers less than the plan promised. */
-export async function writeFirst(
+/** Writes the best recovery path whose base is intact. Refuses one that recovers less than the plan promised. */
+export async function writeBestPath(
   run: Run,
   plan: RecoveryPlan,
   file: string,
   job: Job,
 ): Promise<{ readonly recovery: Recovery; readonly manifest: SnapshotManifest }> {
   const reasons: string[] = [];
-  const [best] = plan.courses;
-  for (const course of plan.courses) {
-    if (course.end < (best?.end ?? course.end)) throw shortened(reasons, course, best?.end ?? course.end);
+  const [best] = plan.paths;
+  for (const path of plan.paths) {
+    if (path.end < (best?.end ?? path.end)) throw shortened(reasons, path, best?.end ?? path.end);
     try {
-      return { recovery: recoveryOf(plan, course), manifest: await write(run, { plan, course, file }, job) };
+      return { recovery: recoveryOf(plan, path), manifest: await write(run, { plan, path, file }, job) };
     } catch (error) {
       const isUnsound =
         error instanceof UnsoundBaseError ||
         error instanceof SnapshotFileError ||
         error instanceof WrongDigestError;
       if (!isUnsound) throw error;
-      const reason = `cannot begin with ${course.base.title}: ${error.message}`;
+      const reason = `cannot begin with ${path.base.title}: ${error.message}`;
       run.terminal.err(`kvadm: ${reason}\n`);
       reasons.push(reason);
     }
@@ -48,7 +48,7 @@ export async function writeFirst(
 
 function write(
   run: Run,
-  { plan, course, file }: { readonly plan: RecoveryPlan; readonly course: Course; readonly file: string },
+  { plan, path, file }: { readonly plan: RecoveryPlan; readonly path: RecoveryPath; readonly file: string },
   job: Job,
 ): Promise<SnapshotManifest> {
   const deps = {
@@ -60,7 +60,7 @@ function write(
       return process.exit(EXIT_CODES.local);
     },
   };
-  return withScratch(file, (scratch) => writeRecovered({ ...plan, course }, { ...deps, scratch }));
+  return withScratch(file, (scratch) => writeRecovered({ ...plan, path }, { ...deps, scratch }));
 }
 
 export function nothingLeft({ survivors }: RecoveryPlan): ProgramError {
@@ -68,7 +68,7 @@ export function nothingLeft({ survivors }: RecoveryPlan): ProgramError {
   return damaged(`no state is left to recover from (${faults.join("; ")}): ${BACKUP_ADVICE}`);
 }
 
-function shortened(reasons: readonly string[], { base, end }: Course, planned: number): ProgramError {
+function shortened(reasons: readonly string[], { base, end }: RecoveryPath, planned: number): ProgramError {
   return damaged(
     `${reasons.join("; ")}; the next best recovery begins with ${base.title} and ends at slot ${end}, not ${planned}: ` +
       `${BACKUP_ADVICE}, or recover from a copy of the directory with the damaged parts removed`,

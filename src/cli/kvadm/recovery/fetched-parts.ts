@@ -51,7 +51,7 @@ export async function fetchParts(first: SnapshotStream, scratch: string, fetchin
   return parts;
 }
 
-/** Lets a batch end before it rejects, so that nothing writes to the scratch directory afterwards. */
+/** If one fetch fails, waits for the rest of its batch, so that nothing writes to the scratch directory afterwards. */
 async function inBatches<Item>(
   items: readonly Item[],
   fetch: (item: Item) => Promise<Part>,

@@ -76,7 +76,7 @@ export async function writeJoined(
   }
 }
 
-/** The map keeps its targets, so that a restore can say how the keys were spread. */
+/** The map keeps each shard's target group, so that a restore can print how the keys were sharded. */
 function joinedMeta({ home, others }: Parts): MachineMeta {
   const machines = [home, ...others].map(({ manifest }) => manifest.machine);
   const revision = Math.max(...machines.map((machine) => machine.revision));

@@ -8,7 +8,7 @@ import type { Json } from "../../shared/program/result.ts";
 import { jsonBytes } from "../../shared/syntax/key-text.ts";
 import type { TitledLine } from "../diagnosis/state-lines.ts";
 import { showScope, showShards } from "../shards/shard-text.ts";
-import { contradictionOf, writeFirst } from "./best-path.ts";
+import { contradictionOf, writeBestPath } from "./best-path.ts";
 import { type Part, type Parts, partOf, partsOf } from "./joined-snapshot.ts";
 import { lossesOf, type Recovery } from "./recovery-lines.ts";
 import { planRecovery, type RecoveryPlan } from "./recovery-plan.ts";
@@ -47,7 +47,7 @@ export async function recoverGroups(
     const file = join(scratch, `part-${id}`);
     const onProgress: Job["onProgress"] = (fraction, what) =>
       job.onProgress(fraction, `${groupName(id)}: ${what}`);
-    const { recovery, manifest } = await writeFirst(run, own, file, { ...job, onProgress });
+    const { recovery, manifest } = await writeBestPath(run, own, file, { ...job, onProgress });
     return { recovery, part: partOf(id, file, manifest) };
   };
   const home = await recoverOne(GROUP_ZERO, plan);
@@ -60,7 +60,7 @@ export async function recoverGroups(
     const survivors = replicas.filter(({ log }) => log.group === id);
     try {
       const own = survivors.length === 0 ? undefined : planRecovery(survivors);
-      const found = own === undefined || own.courses.length === 0 ? undefined : await recoverOne(id, own);
+      const found = own === undefined || own.paths.length === 0 ? undefined : await recoverOne(id, own);
       if (used.includes(id) || (found?.part.ownedShards.held.length ?? 0) > 0)
         others.push({ id, survivors, recovery: found?.recovery });
       if (found !== undefined) parts.push(found.part);
@@ -87,7 +87,7 @@ export function groupLines({ others, parts: { cover } }: RecoveredGroups): reado
         groupName(id),
         recovery === undefined
           ? "no state is left"
-          : `begins with ${recovery.course.base.title}, up to slot ${recovery.course.end - 1}`,
+          : `begins with ${recovery.path.base.title}, up to slot ${recovery.path.end - 1}`,
       ],
       ...faultsOf(survivors).map((fault) => ["", fault] as const),
       ...possibleLosses(recovery).map((loss) => ["may be lost", loss] as const),
@@ -112,8 +112,8 @@ export function groupFields({ others, parts: { cover } }: RecoveredGroups): Json
     groups: others.map(({ id, survivors, recovery }) => ({
       group: id,
       nodes: survivors.map(({ name }) => name),
-      base: recovery?.course.base.title ?? null,
-      end: recovery?.course.end ?? null,
+      base: recovery?.path.base.title ?? null,
+      end: recovery?.path.end ?? null,
       faults: faultsOf(survivors),
       may_be_lost: possibleLosses(recovery),
     })),

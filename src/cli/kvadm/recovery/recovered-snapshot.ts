@@ -12,11 +12,11 @@ import type { Identity, Storage } from "../../../storage/storage.ts";
 import type { WholeFile } from "../../shared/files/whole-file.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
-import type { Course } from "./recovery-plan.ts";
+import type { RecoveryPath } from "./recovery-plan.ts";
 import { type Job, writeSnapshot } from "./snapshot-job.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
-export interface RecoveryDeps extends Job {
+export interface RecoveryJob extends Job {
   readonly crypto: Crypto;
   /** An empty temporary directory. It needs twice the size of the state. */
   readonly scratch: string;
@@ -31,43 +31,43 @@ export class WrongDigestError extends Error {
   override readonly name = "WrongDigestError";
 }
 
-/** The selected course and its inputs. */
-export interface Taken {
-  readonly course: Course;
+/** The selected recovery path, and the logs that it replays. */
+export interface RecoveryInput {
+  readonly path: RecoveryPath;
   readonly salvage: Salvage;
   readonly survivors: readonly StoppedNode[];
 }
 
 /**
- * Builds a state from the course's base, replays the logs to its end, and writes a snapshot to the file. Rejects
+ * Builds a state from the path's base, replays the logs to its end, and writes a snapshot to the file. Rejects
  * with UnsoundBaseError or SnapshotFileError if the base is damaged, and with UnequalValuesError or
  * WrongDigestError if the logs contradict it or each other.
  */
-export async function writeRecovered(taken: Taken, deps: RecoveryDeps): Promise<SnapshotManifest> {
-  const { crypto, scratch, signal, fatal } = deps;
-  const [first] = taken.survivors;
-  assert(first !== undefined, "a course has a directory");
-  const founding = watched(taken.course.base.founding, deps);
+export async function writeRecovered(input: RecoveryInput, job: RecoveryJob): Promise<SnapshotManifest> {
+  const { crypto, scratch, signal, fatal } = job;
+  const [first] = input.survivors;
+  assert(first !== undefined, "a path has a directory");
+  const founding = watched(input.path.base.founding, job);
   await initDataDirectory(scratch, foundingIdentity(first.log.identity), crypto, { founding });
   const storage = await openDataDirectory(scratch, { crypto, timers: new SystemTimers(), fatal });
   try {
-    await replay(storage, taken, deps);
+    await replay(storage, input, job);
     const manifest = await writtenSnapshot(storage);
     signal.throwIfAborted();
-    await writeSnapshot({ manifest, chunks: chunksOf(storage, manifest) }, await deps.createFile(), deps);
+    await writeSnapshot({ manifest, chunks: chunksOf(storage, manifest) }, await job.createFile(), job);
     return manifest;
   } finally {
     await storage.close();
   }
 }
 
-/** The scratch directory borrows this member's identity, and keeps any group's state in the place of home's. It is never started as a node. */
+/** The scratch directory needs an identity, so it borrows this member's. It stores every group as home, and never runs as a node. */
 function foundingIdentity({ clusterId, node, incarnation, genesis, joined }: Identity) {
   const founding = { clusterId, node, incarnation, genesis };
   return joined === undefined ? founding : { ...founding, joined };
 }
 
-function watched(founding: FoundingState, { onProgress, signal }: RecoveryDeps): FoundingState {
+function watched(founding: FoundingState, { onProgress, signal }: RecoveryJob): FoundingState {
   const { keyCount } = founding.mark.machine;
   return {
     mark: founding.mark,
@@ -85,11 +85,11 @@ function watched(founding: FoundingState, { onProgress, signal }: RecoveryDeps):
 
 async function replay(
   storage: Storage,
-  { course, salvage, survivors }: Taken,
-  deps: RecoveryDeps,
+  { path, salvage, survivors }: RecoveryInput,
+  job: RecoveryJob,
 ): Promise<void> {
-  const { crypto, onProgress, signal } = deps;
-  const { mark } = course.base.founding;
+  const { crypto, onProgress, signal } = job;
+  const { mark } = path.base.founding;
   const chain = new ChainDigest(crypto);
   let { digest } = mark;
   const check = (at: number): void => {
@@ -104,14 +104,14 @@ async function replay(
       group: survivors[0]?.log.group ?? GROUP_ZERO,
       state: storage.state(GROUP_ZERO),
       valueAt: (at) => salvage.read(at),
-      end: course.end,
+      end: path.end,
       crypto,
       timers: new SystemTimers(),
       onApplied: (at, value) => {
         signal.throwIfAborted();
         digest = chain.extend(digest, at, value);
         check(offsetSlot(at, 1));
-        const slots = course.end - mark.watermark;
+        const slots = path.end - mark.watermark;
         const done = at + 1 - mark.watermark;
         onProgress(done / slots, `${done} of ${slots} slots applied`);
       },

@@ -2,22 +2,22 @@ import { toHex } from "../../../base/bytes.ts";
 import { formatEndpoint } from "../../../client/endpoint-text.ts";
 import { memberOf } from "../../../paxos/membership/membership-step.ts";
 import type { TitledLine } from "../diagnosis/state-lines.ts";
-import type { Course, LastWrite, RecoveryPlan } from "./recovery-plan.ts";
+import type { LastWrite, RecoveryPath, RecoveryPlan } from "./recovery-plan.ts";
 import { isAmong } from "./recovery-plan.ts";
 import type { StoppedNode } from "./stopped-nodes.ts";
 
-/** A plan, the selected course, and the time of its last batch. */
+/** A plan, the selected path, and the time of its last batch. */
 export interface Recovery {
   readonly plan: RecoveryPlan;
-  readonly course: Course;
+  readonly path: RecoveryPath;
   readonly lastWrite: LastWrite | undefined;
 }
 
 /** Describes a recovery as JSON. */
 export function recoveryFields(recovery: Recovery): Readonly<Record<string, unknown>> {
-  const { plan, course, lastWrite } = recovery;
+  const { plan, path, lastWrite } = recovery;
   const { survivors, membership } = plan;
-  const { base, chosen, end, stop, beyond, chosenBeyond, doubtful } = course;
+  const { base, chosen, end, stop, beyond, chosenBeyond, doubtful } = path;
   return {
     cluster_id: toHex(survivors[0]?.log.identity.clusterId ?? new Uint8Array(0)),
     directories: survivors.map(({ path, name, log: { identity, recovered }, faults }) => ({
@@ -54,9 +54,9 @@ export function recoveryFields(recovery: Recovery): Readonly<Record<string, unkn
 
 /** Describes a recovery as text. */
 export function recoveryLines(recovery: Recovery): readonly TitledLine[] {
-  const { plan, course, lastWrite } = recovery;
+  const { plan, path, lastWrite } = recovery;
   const { survivors, membership } = plan;
-  const { base, chosen, end } = course;
+  const { base, chosen, end } = path;
   const { watermark, machine } = base.founding.mark;
   return [
     ["cluster", toHex(survivors[0]?.log.identity.clusterId ?? new Uint8Array(0))],
@@ -96,10 +96,10 @@ function acceptedText(chosen: number, end: number): string {
 }
 
 /** One line for each kind of possible loss. A sound majority has every acknowledged write. */
-export function lossesOf({ plan, course }: Recovery): readonly string[] {
+export function lossesOf({ plan, path }: Recovery): readonly string[] {
   if (plan.majority !== undefined) return [];
   const names = plan.survivors.map(({ name }) => name).join(" and ");
-  const { chosen, end, stop, beyond, chosenBeyond, doubtful } = course;
+  const { chosen, end, stop, beyond, chosenBeyond, doubtful } = path;
   const losses = [`writes that a majority without ${names} acknowledged from slot ${end} on, however many`];
   for (const { name, log } of plan.survivors)
     if (log.loss !== undefined)
@@ -109,13 +109,13 @@ export function lossesOf({ plan, course }: Recovery): readonly string[] {
       `writes that such a majority acknowledged in ${slotsText(chosen, end)}, where a later leader put another value`,
     );
   if (stop === "gap")
-    losses.push(`${beyond} slots beyond slot ${end}, which no directory has: they were made on top of it`);
+    losses.push(`${beyond} slots beyond slot ${end}, which no directory has: they depend on that slot`);
   if (stop === "damaged")
-    losses.push(`slot ${end}, whose record cannot be read, and ${beyond} slots beyond, made on top of it`);
+    losses.push(`slot ${end}, whose record cannot be read, and ${beyond} slots beyond, which depend on it`);
   if (chosenBeyond > 0) losses.push(`for certain: ${chosenBeyond} chosen slots from slot ${end} on`);
   if (doubtful.length > 0)
     losses.push(
-      `what a damaged record held in slots ${doubtful.join(" ")}: another directory's value is taken`,
+      `what a damaged record held in slots ${doubtful.join(" ")}: the value from another directory is used instead`,
     );
   return losses;
 }

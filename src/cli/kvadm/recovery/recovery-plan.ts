@@ -8,7 +8,7 @@ import { MEMBERSHIP_CODEC } from "../../../wire/members/membership-codec.ts";
 import type { Base, StoppedNode } from "./stopped-nodes.ts";
 
 /** A base state, and how far the logs can be replayed from it. */
-export interface Course extends Reach {
+export interface RecoveryPath extends Reach {
   readonly base: Base;
 }
 
@@ -24,8 +24,8 @@ export interface LastWrite {
 export interface RecoveryPlan {
   readonly survivors: readonly StoppedNode[];
   readonly salvage: Salvage;
-  /** Best first: the course that reaches furthest with the least replay. Empty if nothing can be recovered. */
-  readonly courses: readonly Course[];
+  /** Best first: the path that reaches furthest with the least replay. Empty if nothing can be recovered. */
+  readonly paths: readonly RecoveryPath[];
   /** The lost cluster's membership, as far as the directories know it. */
   readonly membership: Membership;
   /** The voters with intact directories, if they form a majority. Starting them is then enough. */
@@ -35,10 +35,10 @@ export interface RecoveryPlan {
 export function planRecovery(survivors: readonly StoppedNode[]): RecoveryPlan {
   const salvage = new Salvage(survivors.map(({ log: { recovered, reader } }) => ({ recovered, reader })));
   const isUnused = survivors.every(({ log }) => log.recovered.end === slot(1));
-  const courses = survivors
+  const paths = survivors
     .flatMap(({ bases }) => bases)
-    .map((base): Course => ({ ...salvage.reach(base.founding.mark.watermark), base }))
-    // An empty state is not a recovery of a cluster that was in use.
+    .map((base): RecoveryPath => ({ ...salvage.reach(base.founding.mark.watermark), base }))
+    // If the cluster was in use, a path that ends in the empty state recovers nothing.
     .filter(({ end }) => end > slot(1) || isUnused)
     .toSorted((left, right) => right.end - left.end || watermarkOf(right) - watermarkOf(left));
   const membership = membershipOf(survivors, salvage);
@@ -47,7 +47,7 @@ export function planRecovery(survivors: readonly StoppedNode[]): RecoveryPlan {
   const answering = voters.filter((voter) => isAmong(sound, voter));
   const isMajority = answering.length > voters.length / 2;
   const majority = isMajority ? answering.map(({ name }) => name) : undefined;
-  return { survivors, salvage, courses, membership, majority };
+  return { survivors, salvage, paths, membership, majority };
 }
 
 export function isAmong(survivors: readonly StoppedNode[], { id }: Member): boolean {
@@ -55,7 +55,7 @@ export function isAmong(survivors: readonly StoppedNode[], { id }: Member): bool
 }
 
 /** The time of the last batch in the logs, or else of the state. Undefined if cluster time never started. */
-export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: Course): LastWrite | undefined {
+export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: RecoveryPath): LastWrite | undefined {
   for (let at = slot(end - 1); isHeld(salvage, at); at = offsetSlot(at, -1)) {
     const value = salvage.read(at);
     const batch = value.kind === "batch" ? decodeBatch(value.bytes) : undefined;
@@ -65,8 +65,8 @@ export function lastWriteOf({ salvage }: RecoveryPlan, { base, end }: Course): L
   return timeMs === 0 ? undefined : { wallMs: undefined, stampMs: timeMs };
 }
 
-/** Whether home has a map of shards at the end of the course. */
-export function hasMap({ salvage }: RecoveryPlan, { base, end }: Course): boolean {
+/** Whether home has a map of shards at the end of the path. */
+export function hasMap({ salvage }: RecoveryPlan, { base, end }: RecoveryPath): boolean {
   const { watermark, machine } = base.founding.mark;
   if (machine.sharding !== undefined) return true;
   for (let at = watermark; at < end; at = offsetSlot(at, 1)) {
@@ -83,7 +83,7 @@ function isHeld(salvage: Salvage, at: Slot): boolean {
   return at > 0 && (kind === "chosen" || kind === "accepted");
 }
 
-function watermarkOf({ base }: Course): Slot {
+function watermarkOf({ base }: RecoveryPath): Slot {
   return base.founding.mark.watermark;
 }
 

@@ -99,7 +99,7 @@ function shardsAt(copies: readonly Copy[], prefix: Uint8Array): ShardSet {
   return scopes.reduce((all, { shards }) => all | shards, 0n);
 }
 
-/** Spares each key a test against every other group. */
+/** Whether two states may hold the same key. Testing this once saves a test of each key against every other group. */
 function mayOverlap(left: Copy, right: Copy): boolean {
   const overlap = (one: Scope, other: Scope): boolean =>
     equalBytes(one.prefix, other.prefix)

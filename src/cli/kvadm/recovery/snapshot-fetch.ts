@@ -25,7 +25,7 @@ export interface Fetching {
   readonly run: Run;
   readonly client: Client;
   readonly job: Job;
-  /** An existing snapshot will do if it has every change older than this; 0: it must have all. */
+  /** An existing snapshot is reused if it has every change older than this. With 0 it must have all changes. */
   readonly maxAgeMs: number;
 }
 
@@ -73,7 +73,7 @@ function bestOf({ id, members }: AskedGroup): Surveyed {
   }
   const leader = leaderOf(members);
   const least = appliedOf(first) - LAG_SLOTS_MAX;
-  // Spare the leader.
+  // Prefer a follower, because a snapshot would slow the leader down.
   return answering.find((member) => member !== leader && appliedOf(member) >= least) ?? first;
 }
 

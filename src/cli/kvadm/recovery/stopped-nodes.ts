@@ -53,7 +53,7 @@ export async function openStoppedNodes(paths: readonly string[], crypto: Crypto)
     for (const path of paths.map((one) => resolve(one))) {
       const log = await openLog(path, crypto, closing);
       const survivor = await survivorOf(path, log, crypto);
-      for (const other of survivors) refuseStrangers(other, survivor);
+      for (const other of survivors) requireOneCluster(other, survivor);
       survivors.push(survivor);
       for (const other of log.others) replicas.push(await survivorOf(path, other, crypto));
     }
@@ -131,7 +131,7 @@ async function basesOf(
 }
 
 /** The directories must belong to different members of one cluster: one of two copies would be stale. */
-function refuseStrangers(one: StoppedNode, other: StoppedNode): void {
+function requireOneCluster(one: StoppedNode, other: StoppedNode): void {
   const [left, right] = [one.log.identity, other.log.identity];
   if (!equalBytes(left.clusterId, right.clusterId))
     throw usageError(

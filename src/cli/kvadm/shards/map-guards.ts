@@ -1,28 +1,28 @@
 import { GROUP_ZERO } from "../../../base/ids.ts";
 import type { ShardMap } from "../../../kv/shards/map.ts";
 import type { ShardView } from "../../../wire/clients/shard-codec.ts";
-import { groupName, groupSurvey, wayOut } from "../../shared/monitor/group-survey.ts";
+import { groupName, groupSurvey, lostMajorityAdvice } from "../../shared/monitor/group-survey.ts";
 import type { Surveyed } from "../../shared/monitor/survey.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
 import { ProgramError } from "../../shared/program/program-error.ts";
 import { dueMoves, showMove } from "./moves.ts";
 
-/** An older node would end when it finds a change of the map in its log. */
+/** An older node would exit when it finds a change of the map in its log. */
 export function refuseOlderNodes(members: readonly Surveyed[]): void {
   const older = members.filter(
     ({ status }) => status !== undefined && !status.measures?.figures.has("groups_max"),
   );
   if (older.length > 0)
     throw unsafe(
-      `the kvd of ${namesOf(older)} is too old for shards and would stop: upgrade every member first`,
+      `the kvd version on ${namesOf(older)} is too old for shards and would stop: upgrade every member first`,
     );
 }
 
-/** The same for the repairs of the map. A silent member exits when it returns, until it is upgraded. */
+/** A node older than 0.3.0 exits at a repair of the map. One that does not answer now will exit until it is upgraded. */
 export function refuseNodesWithoutRepairs(members: readonly Surveyed[]): void {
   const older = members.filter(({ status }) => /^0\.[12]\./.test(status?.version ?? ""));
   if (older.length > 0)
-    throw unsafe(`the kvd of ${namesOf(older)} is older than 0.3.0 and would stop: upgrade it first`);
+    throw unsafe(`the kvd version on ${namesOf(older)} is older than 0.3.0 and would stop: upgrade it first`);
 }
 
 /** Refuses a new map that needs nodes which do not answer. */
@@ -34,7 +34,7 @@ export function refuseUnreachable(before: ShardView, map: ShardMap, members: rea
     throw unsafe(
       `no answer from ${namesOf(silent)}, whose kvd may be too old for shards: start or remove every silent member first`,
     );
-  // The operator must be able to take back a plan that is stuck, so moves that were due before do not count.
+  // Check only the moves that this change adds. Otherwise the operator could not undo a plan that is stuck.
   const known = new Set(dueMoves(before.map).map(showMove));
   const moving = dueMoves(map).flatMap((move) => (known.has(showMove(move)) ? [] : [move.from, move.to]));
   for (const group of groupSurvey({ ...before, map }, members).groups) {
@@ -44,7 +44,7 @@ export function refuseUnreachable(before: ShardView, map: ShardMap, members: rea
       throw unsafe(`no answer from ${away}: a new group needs members that answer`);
     if (!hasMajority && moving.includes(id))
       throw unsafe(
-        `${groupName(id)} has no majority, and its move would hold up all others: ${id === GROUP_ZERO ? `start ${away} first` : wayOut(before.map, group)}`,
+        `${groupName(id)} has no majority, and its move would hold up all others: ${id === GROUP_ZERO ? `start ${away} first` : lostMajorityAdvice(before.map, group)}`,
       );
   }
 }

@@ -10,7 +10,12 @@ import {
   shardsByGroup,
 } from "../../../kv/shards/map.ts";
 import { shardsIn } from "../../../kv/shards/shard.ts";
-import { type GroupSurvey, groupName, groupSurvey, wayOut } from "../../shared/monitor/group-survey.ts";
+import {
+  type GroupSurvey,
+  groupName,
+  groupSurvey,
+  lostMajorityAdvice,
+} from "../../shared/monitor/group-survey.ts";
 import { surveyMembers } from "../../shared/monitor/survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { EXIT_CODES } from "../../shared/program/exit-codes.ts";
@@ -26,7 +31,7 @@ const POLL_MS = 200;
 /** The time-out of each poll. */
 const ASK_MS = 5_000;
 
-/** A group that is without a majority for less than this may only be restarting, or not needed. */
+/** A missing majority is reported only after this long: the group may be restarting, or the move may not need it. */
 const NOTE_MS = 3_000;
 /** Without `--timeout`, the wait for such a group ends after this long. */
 const STUCK_MS = 30_000;
@@ -64,7 +69,7 @@ export function jsonMove({ prefix, shards, from, to }: DueMove): Json {
 export function moveProgress({ map, groups }: GroupSurvey): string | undefined {
   const { move } = map;
   if (move === undefined) return undefined;
-  if (isLost(map, move.to) && !hasSwitched(map)) return `calling off the move of ${showMove(move)}`;
+  if (isLost(map, move.to) && !hasSwitched(map)) return `cancelling the move of ${showMove(move)}`;
   const copied = groups.find(({ id }) => id === move.to)?.best?.copiedKeys ?? 0;
   return `moving ${showMove(move)}: ${hasSwitched(map) ? "deleting the old copy" : `${copied} keys copied`}`;
 }
@@ -122,7 +127,7 @@ function obstacleOf(survey: GroupSurvey | undefined, start: ShardMap): string | 
   const late = isTooLate
     ? "it is too late to cancel once the source group has released the shards, and "
     : "";
-  return `${late}the move waits for ${groupName(down.id)}, which has no majority: ${wayOut(survey.map, down)}`;
+  return `${late}the move waits for ${groupName(down.id)}, which has no majority: ${lostMajorityAdvice(survey.map, down)}`;
 }
 
 function misplaced({ prefixes }: ShardMap): number {

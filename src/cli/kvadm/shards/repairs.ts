@@ -3,7 +3,7 @@ import type { GroupId } from "../../../base/ids.ts";
 import { groupOf, hasSwitched, isLost, type ShardMap, shardsByGroup } from "../../../kv/shards/map.ts";
 import { changedMap, type MapChange } from "../../../kv/shards/map-change.ts";
 import { lossPlan } from "../../../kv/shards/plans.ts";
-import { groupName, type SurveyedGroup, wayOut } from "../../shared/monitor/group-survey.ts";
+import { groupName, lostMajorityAdvice, type SurveyedGroup } from "../../shared/monitor/group-survey.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
@@ -24,7 +24,7 @@ export function cancelMoves(run: Run): Promise<Result> {
     const source = groups.find(({ id }) => id === move?.from && !isLost(map, id) && !hasSwitched(map));
     if (source?.hasMajority === false)
       throw unsafe(
-        `only its source group can cancel the move, and ${groupName(source.id)} has no majority: ${wayOut(map, source)}`,
+        `only its source group can cancel the move, and ${groupName(source.id)} has no majority: ${lostMajorityAdvice(map, source)}`,
       );
     const waiting = dueMoves(map).filter(({ from }) => !isLost(map, from));
     if (waiting.length === 0 && source === undefined) return [];
@@ -40,7 +40,7 @@ export function loseGroups(run: Run, ids: readonly GroupId[], verb: "recover" | 
     let { map } = layout;
     const repairs: Repair[] = [];
     for (const id of new Set(ids)) {
-      // A repeated command only waits.
+      // The map already has this change, so repeating the command only waits for the moves.
       if (isLost(map, knownGroup(map, id)) && verb === "recover") continue;
       const repair = lossOf({ ...layout, map }, id, verb);
       repairs.push(repair);
@@ -73,17 +73,17 @@ function lossOf({ map, groups, nodes, available }: Layout, id: GroupId, verb: "r
     );
   const survivor = nodes.find(({ name }) => verb === "recover" && name === best?.name);
   const { move } = map;
-  const isCalledOff = move?.to === id && !hasSwitched(map);
+  const isCancelled = move?.to === id && !hasSwitched(map);
   return {
     changes: lossPlan(map, group, survivor?.id, available),
     steps: [
       `declare group ${id} lost: it never serves again, and its members delete its data`,
-      ...(isCalledOff ? [`call off the move of ${showMove(move)}; the source group keeps its keys`] : []),
+      ...(isCancelled ? [`cancel the move of ${showMove(move)}; the source group keeps its keys`] : []),
     ],
     losses: [
       ...owned.map((shards) => lossText(shards, surveyed, best?.name, verb)),
-      // Only a client whose map is from before an earlier move asks the target group before home names it.
-      ...(isCalledOff && map.past.some(({ from, shards }) => from === id && (shards & move.shards) !== 0n)
+      // If the target group owned these shards before, a client with an old map may already have written to it.
+      ...(isCancelled && map.past.some(({ from, shards }) => from === id && (shards & move.shards) !== 0n)
         ? [`writes to ${showScope(move)} that group ${id} took at the very end of the move`]
         : []),
     ],

@@ -12,6 +12,7 @@ import { captureFor, captureOptions } from "../diagnosis/gather-capture.ts";
 import { checkHistory, type HistoryVerdict, type RecordedCall } from "../diagnosis/history-check.ts";
 import type { Contradiction } from "../diagnosis/key-history.ts";
 
+const LAST = "5m";
 /** The leader's lease assumes the same bound for a clock. */
 const DRIFT_PPM = 5000;
 const DRIFT_PPM_MAX = 500_000;
@@ -88,8 +89,6 @@ function jsonCall(capture: Capture, { part, request, answer, fromMs, toMs }: Rec
 
 /** Characters from one arrival or answer to the next. The bars show order, and the numbers show time. */
 const STEP = 4;
-
-const LAST = "5m";
 
 /** Draws each call of a contradiction as a bar from its arrival to its answer. */
 function drawing(capture: Capture, { reason, calls }: Contradiction<RecordedCall>): string {

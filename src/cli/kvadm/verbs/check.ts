@@ -97,7 +97,7 @@ async function scrub(run: Run, { id, operator, members }: AskedGroup, endMs: num
       });
     if (answer !== undefined) return member;
     const why = "a node that finds damage exits, and repairs its state at the next start; see its log";
-    print(run, { note: `kvadm: ${member.name} fell silent while it verified ${rows}: ${why}\n` });
+    print(run, { note: `kvadm: ${member.name} stopped answering while it verified ${rows}: ${why}\n` });
     return { ...member, status: undefined };
   };
   return Promise.all(members.map(scrubOne));
@@ -150,7 +150,7 @@ async function askOne(
   };
 }
 
-/** A permission error is not silence: it ends the command. */
+/** Treats a failed request as a missing answer, except that a permission error ends the command. */
 function noAnswer(error: unknown): undefined {
   if (error instanceof KvdError && error.failure.code === "forbidden") throw error;
 }

@@ -61,7 +61,7 @@ function settingsResult(run: Run, leaseMs: number): Result {
 }
 
 function leaseOf(text: string): number {
-  // A bare 0 may be meant as a time.
+  // The user may mean 0 as a duration, without its unit.
   if (text !== "0" && yesOrNo(text) === false) return 0;
   const ms = durationMs(text) ?? 0;
   if (Number.isInteger(ms) && ms >= LEASE_MS_MIN && ms <= LEASE_MS_MAX) return ms;

@@ -102,7 +102,7 @@ export const devCommand: Command = {
       options: {
         dir: {
           ...DIR["dir"],
-          describe: "the cluster's directory [that of dev up if it runs, else a temporary one]",
+          describe: "the cluster's directory [the one of a running dev up, or else a temporary one]",
         },
         ...NODES,
         ...ENCRYPTED,

@@ -48,7 +48,7 @@ async function failover(run: Run): Promise<ExitCode> {
       throw usageError(`no member is called '${to}'; the members are ${names.join(", ")}`);
     }
     if (run.args.flag("force")) return force(run, client, to);
-    if (run.args.flag("dry-run")) return tellHandOver(run, client, to);
+    if (run.args.flag("dry-run")) return describeHandOver(run, client, to);
     if (to === "" && names.length === 1) {
       const message = `${names[0]} is the only member and remains the leader; add another with kvadm member add`;
       throw new ProgramError(message, { exitCode: EXIT_CODES.negative, code: "only_member" });
@@ -123,7 +123,7 @@ async function force(run: Run, client: Client, to: string): Promise<string | und
   return undefined;
 }
 
-async function tellHandOver(run: Run, client: Client, to: string): Promise<undefined> {
+async function describeHandOver(run: Run, client: Client, to: string): Promise<undefined> {
   const { operator, members } = await askNamedGroup(run, client);
   const leader = leaderOf(members);
   const outage = outageOf(members);
@@ -161,7 +161,7 @@ type Reach =
   | { readonly kind: "away"; readonly why: string };
 
 /** The two sides of a hand-over, and the timeout of the survey that found them. */
-interface Succession {
+interface HandOverSides {
   readonly leader: Surveyed;
   /** The name of a member, which is not the leader. */
   readonly to: string;
@@ -172,7 +172,7 @@ interface Succession {
 async function lookAtReach(
   client: Pick<Client, "status">,
   members: readonly Surveyed[],
-  { leader, to, timeoutMs }: Succession,
+  { leader, to, timeoutMs }: HandOverSides,
 ): Promise<Reach> {
   const isSilent = members.some(({ name, status }) => name === to && status === undefined);
   // A shorter survey does not prove that the member is silent.

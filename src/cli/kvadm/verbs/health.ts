@@ -51,7 +51,7 @@ function healthTable(members: readonly Surveyed[], findings: readonly Finding[])
   ]);
   const rows = [...subjects].map((subject) => {
     const own = findings.filter((finding) => finding.subject === subject);
-    // `cluster ok` above a group without a leader would mislead.
+    // Do not print `cluster ok` while one of the groups has no leader.
     return [
       subject === "cluster" && isSharded(members) ? "home" : subject,
       own.length === 0 ? "ok" : (own[0]?.severity ?? ""),

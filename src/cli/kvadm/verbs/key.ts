@@ -52,7 +52,7 @@ export const keyCommand: Command = {
         format: {
           type: "string",
           choices: FORMATS,
-          describe: "1 for clients older than 0.3.0; a backup gives the rights of such a key [2]",
+          describe: "1 for clients older than 0.3.0; anyone with a backup can use such a key [2]",
         },
         out: {
           type: "string",
@@ -247,7 +247,7 @@ interface Doubt {
   readonly file: TokenFile | undefined;
 }
 
-/** The secret is gone unless a file holds it, so the same request cannot be made again. */
+/** Explains an unknown outcome. The request cannot be repeated, because its secret is lost unless a file holds it. */
 function doubtful(error: KvdError, { id, verb, file }: Doubt): ProgramError {
   const { code, message, outcome } = error.failure;
   const advice =
@@ -281,7 +281,7 @@ function tokenResult({ id, format, token, out, verb }: Handed): Result {
         : "",
       format === 1
         ? {
-            note: `kvadm: this key has format 1, so a backup gives its rights; once the nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
+            note: `kvadm: this key has format 1, so anyone with a backup can use its rights; once the nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
           }
         : "",
     ],

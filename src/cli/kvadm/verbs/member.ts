@@ -222,14 +222,18 @@ async function add(run: Run): Promise<ExitCode> {
   if (isLearner && args.flag("wait"))
     throw usageError("--wait cannot be used with --learner: it waits until the node votes");
   return withClient(run, async (client) => {
-    await letIn(run, client, { kind: "add", name, address, vote: !isLearner });
+    await addAndWriteFile(run, client, { kind: "add", name, address, vote: !isLearner });
     if (args.flag("wait") && !args.flag("dry-run")) await awaitVote(run, client, name);
     return EXIT_CODES.done;
   });
 }
 
 /** Adds a member, unless it already exists without a vote, and writes its node file. */
-async function letIn(run: Run, client: Client, step: Extract<MemberStep, { kind: "add" }>): Promise<void> {
+async function addAndWriteFile(
+  run: Run,
+  client: Client,
+  step: Extract<MemberStep, { kind: "add" }>,
+): Promise<void> {
   const dryRun = run.args.flag("dry-run");
   // A client with a token is talking to an encrypted cluster.
   const pair = (await tokenOf(run)) === undefined ? undefined : newKeyPair(new SystemRandom());
@@ -335,7 +339,7 @@ async function replace(run: Run): Promise<Result | ExitCode> {
     if (!isHere(fresh)) {
       if (!isHere(old)) throw usageError(`no member is called '${old}': there is nothing to replace`);
       const address = await addressOf(run, args.text("address"));
-      await letIn(run, client, { kind: "add", name: fresh, address, vote: true });
+      await addAndWriteFile(run, client, { kind: "add", name: fresh, address, vote: true });
       if (args.flag("dry-run")) return EXIT_CODES.done;
     } else {
       if (args.has("address")) {

@@ -10,7 +10,7 @@ import { printResult } from "../../shared/program/output.ts";
 import { ProgramError, usageError } from "../../shared/program/program-error.ts";
 import type { Result } from "../../shared/program/result.ts";
 import { titledText } from "../../shared/terminal/table.ts";
-import { contradictionOf, nothingLeft, recoveryOf, writeFirst } from "../recovery/best-path.ts";
+import { contradictionOf, nothingLeft, recoveryOf, writeBestPath } from "../recovery/best-path.ts";
 import { writeJoined } from "../recovery/joined-snapshot.ts";
 import {
   groupFields,
@@ -57,7 +57,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
   const { survivors, replicas, close } = await openStoppedNodes(args.texts("data-dirs"), new SystemCrypto());
   try {
     const plan = planRecovery(survivors);
-    const [best] = plan.courses;
+    const [best] = plan.paths;
     if (best === undefined) throw nothingLeft(plan);
     if (replicas.length > 0 || hasMap(plan, best)) return await recoverSharded(run, plan, replicas);
     if (isDryRun || file === undefined) {
@@ -67,7 +67,7 @@ async function recover(run: Run): Promise<Result | ExitCode> {
     }
     refuseMajority(plan);
     refuseUnasked(run, file);
-    const { recovery, manifest } = await runJob(run, "written", (job) => writeFirst(run, plan, file, job));
+    const { recovery, manifest } = await runJob(run, "written", (job) => writeBestPath(run, plan, file, job));
     return resultOf(recovery, { file, manifest });
   } catch (error) {
     throw contradictionOf(error, survivors);

@@ -117,7 +117,7 @@ function create(run: Run): Promise<Result> {
   return editMap(run, (layout) => {
     const present = targetGroups(entryFor(layout.map.prefixes, prefix) ?? { targets: [] }).length;
     if (present === 0) return spread(run, layout, { prefix, groups });
-    // A repeated command only waits.
+    // The map already has this change, so repeating the command only waits for the moves.
     if (present === groups) return [];
     throw usageError(
       `${showKey(prefix)} is sharded already; change its ${present} groups with kvadm shard rebalance`,

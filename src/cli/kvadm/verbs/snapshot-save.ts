@@ -38,9 +38,9 @@ export const saveSnapshot: Command = {
 
 interface Saved {
   readonly manifest: SnapshotManifest;
-  /** The node that gave home's keys. */
+  /** The node that sent the snapshot of home. */
   readonly node: string;
-  /** The groups besides home that gave keys. */
+  /** The other groups whose keys are in the snapshot. */
   readonly groups: readonly GroupId[];
 }
 

@@ -89,7 +89,7 @@ function textOf(seen: Seen, columns: number): string {
   return [...tables, wrapped(`${verdict}: ${reason}\n`, columns)].join("\n");
 }
 
-/** How the cluster is. It is degraded while it serves although a member is silent or has an alarm. */
+/** The cluster's overall state. It is degraded if it still serves, but a member does not answer or has an alarm. */
 function verdictOn({ members, groups }: Seen): {
   readonly verdict: "healthy" | "degraded" | "unavailable" | "diverged";
   readonly reason: string;

@@ -74,12 +74,13 @@ export function entryOfFields(fields: Readonly<Record<string, unknown>>, where: 
 function flawIn(fields: Readonly<Record<string, unknown>>): string {
   const unknown = Object.keys(fields).find((name) => !FIELDS.some((field) => field.name === name));
   if (unknown !== undefined) return `has an unknown field '${unknown}'; the fields are ${FIELD_NAMES}`;
-  for (const [plain, encoded] of [
+  for (const [literal, encoded] of [
     ["key", "key_b64"],
     ["value", "value_b64"],
   ] as const) {
-    const isPlain = plain in fields;
-    if (isPlain === encoded in fields) return `needs ${plain} or ${encoded}${isPlain ? ", not both" : ""}`;
+    const isLiteral = literal in fields;
+    if (isLiteral === encoded in fields)
+      return `needs ${literal} or ${encoded}${isLiteral ? ", not both" : ""}`;
   }
   const wrong = FIELDS.find(({ name, schema }) => name in fields && !schema.safeParse(fields[name]).success);
   return wrong === undefined ? "is not an entry" : `has a ${wrong.name} that is not ${wrong.is}`;

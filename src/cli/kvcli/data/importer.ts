@@ -152,7 +152,7 @@ export class Importer {
     if (record !== undefined || this.#pretended.has(name)) return false;
     if (this.#pretended.size === REMEMBERED_KEYS_MAX) return true;
     if (this.#pretended.set(name, digestOf(value)).size === REMEMBERED_KEYS_MAX)
-      warn(`a dry run notices a repeat only of the first ${REMEMBERED_KEYS_MAX} new keys`);
+      warn(`a dry run detects duplicates only among the first ${REMEMBERED_KEYS_MAX} new keys`);
     return true;
   }
 

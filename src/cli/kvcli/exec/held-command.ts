@@ -77,7 +77,7 @@ async function runGuarded(
   // It is awaited once the command has ended.
   report.catch(() => undefined);
   // Before the command starts, because this process may be killed or stopped right after that.
-  const stopTelling = tellTime(command, tell);
+  const stopSending = sendDeadlines(command, tell);
   const onLost = (): void => tell({ kind: "lost" });
   command.lost.addEventListener("abort", onLost, { once: true });
   command.interruption.each((name) => tell({ kind: "signal", name }));
@@ -93,7 +93,7 @@ async function runGuarded(
     const { isOverdue, leftovers } = await report;
     return { status, isOverdue, leftovers };
   } finally {
-    stopTelling();
+    stopSending();
     command.lost.removeEventListener("abort", onLost);
   }
 }
@@ -110,7 +110,7 @@ function started({ words, environment }: HeldCommand, mark: string, terminal: Te
 }
 
 /** Sends the guard the lease's deadline, now and after each extension, until the returned function is called. */
-function tellTime({ heldForMs }: HeldCommand, tell: (order: GuardOrder) => void): () => void {
+function sendDeadlines({ heldForMs }: HeldCommand, tell: (order: GuardOrder) => void): () => void {
   const ttlMs = heldForMs();
   const marginMs = Math.min(ttlMs * MARGIN_SHARE, MARGIN_MS_MAX);
   let toldMs = 0;

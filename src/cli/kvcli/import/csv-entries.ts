@@ -225,7 +225,7 @@ function fieldsOf(
   for (const [index, cell] of cells.entries()) {
     const column = COLUMNS.get(columns[index] ?? "");
     if (column === "ttl_ms") {
-      // `60.000` is sixty thousand in many countries, so only plain digits count as a number.
+      // `60.000` is sixty thousand in many countries, so a number may consist only of digits.
       if (cell !== "") fields[column] = /^\d+(?:\.00?)?$/.test(cell) ? Number(cell) : cell;
     } else if (column !== undefined) fields[column] = cell;
     else if (cell !== "")

@@ -27,7 +27,7 @@ export interface FoundEntry {
   readonly where: string;
 }
 
-export interface Intake {
+export interface ImportSource {
   readonly format: ImportFormat;
   readonly entries: AsyncIterable<FoundEntry> | FoundEntry[];
 }
@@ -49,7 +49,7 @@ export async function entriesIn(
   pieces: AsyncIterable<Uint8Array>,
   warn: Warn,
   format?: ImportFormat,
-): Promise<Intake> {
+): Promise<ImportSource> {
   const source = utf8Pieces(pieces);
   const taken: Uint8Array[] = [];
   const found = format ?? formatOf(await headOf(source, taken));

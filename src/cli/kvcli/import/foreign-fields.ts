@@ -3,7 +3,7 @@ import { printJson } from "../../../kv/arguments/json-text.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 
 /** Metadata in kvd's own output, which an import ignores. */
-const TOLD = [
+const KVD_METADATA = [
   "kind",
   "v",
   "revision",
@@ -16,7 +16,7 @@ const TOLD = [
   "staleness_ms",
 ];
 /** Metadata in the output of `consul kv export` and of Consul's HTTP API. */
-const TOLD_BY_CONSUL = [
+const CONSUL_METADATA = [
   "flags",
   "lockindex",
   "createindex",
@@ -26,7 +26,7 @@ const TOLD_BY_CONSUL = [
   "partition",
 ];
 
-/** What Consul keeps with a key and kvd does not, with the value that says nothing. */
+/** Fields of Consul that kvd cannot store, each with its default value and the warning for any other. */
 const LOST_FROM_CONSUL = [
   ["flags", 0, "Consul's flags are not imported"],
   ["session", "", "the key is held by a session of Consul, and becomes permanent"],
@@ -61,19 +61,20 @@ export function ownFields(
   const from = origin ?? originOf([...fields.keys()], where);
   if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
   if (from === "etcd") return etcdFields(fields);
-  // kvd's own output always names a revision or a result. Without one, `version` or `kind` is the user's.
+  // kvd's own output always has a revision or a result. Without one, a `version` or `kind` field is the user's data.
   if (!["revision", "mod_revision", "found"].some((name) => fields.has(name)))
-    for (const name of TOLD) if (fields.has(name)) warn(`${where}: the field '${name}' is not imported`);
+    for (const name of KVD_METADATA)
+      if (fields.has(name)) warn(`${where}: the field '${name}' is not imported`);
   const isLeased = isGiven(fields.get("lease"));
   const own = [...fields].filter(
     ([name, value]) =>
-      !TOLD.includes(name) &&
+      !KVD_METADATA.includes(name) &&
       (isGiven(value) || !["lease", "ttl_ms"].includes(name)) &&
       // A leased key's TTL belongs to its lease.
       !(name === "ttl_ms" && isLeased && fields.has("version")),
   );
   return Object.fromEntries(
-    own.map(([name, value]) => [name, name === "value" ? textOf(value) : plain(value)]),
+    own.map(([name, value]) => [name, name === "value" ? textOf(value) : nativeOf(value)]),
   );
 }
 
@@ -92,12 +93,12 @@ function originOf(names: readonly string[], where: string): Origin {
 function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<Record<string, unknown>> {
   const own = [...fields].map(([name, value]) => [name.toLowerCase(), value] as const);
   for (const [field, usual, loss] of LOST_FROM_CONSUL)
-    if (own.some(([name, value]) => name === field && (plain(value) || usual) !== usual)) warn(loss);
+    if (own.some(([name, value]) => name === field && (nativeOf(value) || usual) !== usual)) warn(loss);
   return Object.fromEntries(
     own
-      .filter(([name]) => !TOLD_BY_CONSUL.includes(name))
+      .filter(([name]) => !CONSUL_METADATA.includes(name))
       .map(([name, value]) =>
-        name === "value" ? ["value_b64", isGiven(value) ? plain(value) : ""] : [name, plain(value)],
+        name === "value" ? ["value_b64", isGiven(value) ? nativeOf(value) : ""] : [name, nativeOf(value)],
       ),
   );
 }
@@ -105,12 +106,12 @@ function consulFields(fields: ReadonlyMap<string, Json>, warn: Warn): Readonly<R
 /** etcd omits empty values. */
 function etcdFields(fields: ReadonlyMap<string, Json>): Readonly<Record<string, unknown>> {
   const lease = fields.get("lease");
-  const others = [...fields].filter(([name]) => !["key", "value", "lease", ...TOLD].includes(name));
+  const others = [...fields].filter(([name]) => !["key", "value", "lease", ...KVD_METADATA].includes(name));
   return {
-    ...Object.fromEntries(others.map(([name, value]) => [name, plain(value)])),
-    key_b64: plain(fields.get("key")),
-    value_b64: plain(fields.get("value")) ?? "",
-    ...(isGiven(lease) && Number(plain(lease)) !== 0 ? { lease: FOREIGN_LEASE } : {}),
+    ...Object.fromEntries(others.map(([name, value]) => [name, nativeOf(value)])),
+    key_b64: nativeOf(fields.get("key")),
+    value_b64: nativeOf(fields.get("value")) ?? "",
+    ...(isGiven(lease) && Number(nativeOf(lease)) !== 0 ? { lease: FOREIGN_LEASE } : {}),
   };
 }
 
@@ -121,10 +122,10 @@ function isGiven(value: Json | undefined): boolean {
 /** Converts a value other than a string or null to its JSON text. */
 function textOf(value: Json): unknown {
   const isString = value.kind === "scalar" && value.text.startsWith('"');
-  if (isString || !isGiven(value)) return plain(value);
+  if (isString || !isGiven(value)) return nativeOf(value);
   return Buffer.from(printJson(value)).toString();
 }
 
-function plain(value: Json | undefined): unknown {
+function nativeOf(value: Json | undefined): unknown {
   return value === undefined ? undefined : JSON.parse(Buffer.from(printJson(value)).toString());
 }

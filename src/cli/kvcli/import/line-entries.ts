@@ -6,7 +6,7 @@ import type { Warn } from "./foreign-fields.ts";
 const COMMENT = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 /** The name, and the value: in quotes, where it may span lines, or the rest of the line. */
 const SETTING = /[^\S\n]*(?:export[^\S\n]+)?([^\s=#'"]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|[^\n#]*)/y;
-/** By the value's first character, what the shell interprets and dotenv does not, or the other way round. */
+/** The syntax that a shell and dotenv read differently, by the value's first character. */
 const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /[$`]|\\[\\nr\n]/, "`": /^/ };
 const SHELL_SYNTAX = /[\s$`\\'";&|<>()]|(?:^|:)~/;
 
@@ -27,7 +27,7 @@ export function entriesOfEnv(text: string, warn: Warn): readonly Entry[] {
       if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
       if ((READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(written.trimEnd()))
         warn(
-          `${where}: a shell would read ${key} differently from dotenv, as which it is imported; single quotes avoid that`,
+          `${where}: a shell would read ${key} differently from dotenv; it is imported as dotenv reads it; single quotes avoid that`,
         );
       entries.set(key, entryOfFields({ key, value: envValue(written.trimEnd()) }, where));
     }

@@ -4,7 +4,7 @@ import { PROMPT_WORDS, SCRIPT_WORDS } from "../../shared/words/built-in-words.ts
 import { argumentsOf, placeOf } from "../../shared/words/line-place.ts";
 
 const GREY = "\x1b[90m";
-const PLAIN = "\x1b[39m";
+const DEFAULT_COLOUR = "\x1b[39m";
 const CLEAR_BEHIND = "\x1b[K";
 const SAVE_CURSOR = "\x1b7";
 const RESTORE_CURSOR = "\x1b8";
@@ -87,6 +87,6 @@ export class HintLine {
     // A hint that wraps could not be erased.
     if (hint === "" || rows > 0 || hint.length > room) return;
     this.#isShown = true;
-    process.stdout.write(`${SAVE_CURSOR}${GREY}${hint}${PLAIN}${RESTORE_CURSOR}`);
+    process.stdout.write(`${SAVE_CURSOR}${GREY}${hint}${DEFAULT_COLOUR}${RESTORE_CURSOR}`);
   }
 }

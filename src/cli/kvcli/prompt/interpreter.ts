@@ -18,7 +18,7 @@ import { checkTxnLine, parseTxn } from "../data/txn-text.ts";
 const REPEATS_MAX = 1_000_000;
 
 type Mode =
-  | { readonly kind: "plain" }
+  | { readonly kind: "commands" }
   /** `lines` is the text after `then`. */
   | { readonly kind: "txn"; readonly condition: string; readonly lines: string[] };
 
@@ -34,7 +34,7 @@ export interface InterpreterOptions {
  */
 export class Interpreter {
   readonly #options: InterpreterOptions;
-  #mode: Mode = { kind: "plain" };
+  #mode: Mode = { kind: "commands" };
   #interrupt = new AbortController();
   #hasRefusedTxnLine = false;
 
@@ -63,7 +63,7 @@ export class Interpreter {
 
   /** Discards an open transaction. */
   discard(): void {
-    this.#mode = { kind: "plain" };
+    this.#mode = { kind: "commands" };
   }
 
   async run(line: string): Promise<ExitCode> {

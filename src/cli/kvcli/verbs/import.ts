@@ -59,7 +59,7 @@ async function importKeys(run: Run): Promise<Result> {
   const { entriesIn, warningsOf } = await import("../import/entries.ts");
   const warn = warningsOf(run);
   const { entries, format } = await entriesIn(piecesOf(run), warn, formatOption(run));
-  // A document is in memory, so it need not stop half way.
+  // A document is already in memory, so check all its entries before writing any.
   if (Array.isArray(entries)) for (const { entry, where } of entries) refuseInvalid(entry, where);
   const tally = await withClient(run, async (client) => {
     const importer = new Importer(client, { mode, isDryRun, change, warn });

@@ -145,11 +145,7 @@ export function numberOf(text: string): bigint {
 }
 
 /** Applies a read-modify-write to the key on the command line. */
-async function runModify(
-  run: Run,
-  modification: Modification,
-  byDefault: OutputFormat,
-): Promise<Result> {
+async function runModify(run: Run, modification: Modification, byDefault: OutputFormat): Promise<Result> {
   const key = keyOf(run.args, run.args.text("key"));
   const format = formatOf(run, byDefault);
   const previous = run.args.flag("prev");

@@ -70,7 +70,7 @@ async function watch(run: Run): Promise<ExitCode> {
   const options = watchOptionsOf(run);
   const until = (signal: AbortSignal): Promise<void> =>
     withClient(run, async (client) => {
-      void tellAhead(run, client, { options, signal });
+      void warnOfFutureStart(run, client, { options, signal });
       const watch = beginsNow(run.args)
         ? await watchAfterPresent(run, client, { options, signal })
         : client.watch({ ...options, signal });
@@ -115,7 +115,7 @@ function watchOptionsOf(run: Run): WatchOptions {
   };
 }
 
-/** Without this line, a watch that is cut off would look like one whose keys do not change. */
+/** Warns when the watch loses its connection. Otherwise it would look as if the keys did not change. */
 export function warnOfOutage({ args, terminal }: Run, { message }: KvdError): void {
   if (!args.flag("quiet")) terminal.err(`kvcli: changes are delayed: ${message}; still trying\n`);
 }
@@ -135,7 +135,7 @@ async function watchAfterPresent(run: Run, client: Client, { options, signal }: 
   const tell = async ({ key, record }: RangeItem): Promise<void> => {
     const revision = record.modRevision;
     const change = { kind: "put", key, revision, previousRevision: 0, record } as const;
-    await tellChange(run, { ...change, previous: undefined, endsRevision: true }, { signal });
+    await reportChange(run, { ...change, previous: undefined, endsRevision: true }, { signal });
   };
   const { key, prefix = "" } = options;
   const how = { timeoutMs: timeoutOf(run), signal };
@@ -146,7 +146,7 @@ async function watchAfterPresent(run: Run, client: Client, { options, signal }: 
   }
   const watch = client.watch({ ...options, signal });
   const revision = (await watch.started) - 1;
-  // Groups share no revision to read at. A key that has changed since the watch began is left to the watch.
+  // Groups have no common revision to read at. Skip keys that changed since the watch began: it will report them.
   const past = revision === 0 || watch.cursor !== undefined ? {} : { revision };
   for await (const item of client.scan({ prefix, ...past, ...how }))
     if (item.record.modRevision < (await watch.firstRevisionOf(item.key))) await tell(item);
@@ -154,7 +154,7 @@ async function watchAfterPresent(run: Run, client: Client, { options, signal }: 
 }
 
 /** Warns about a future start revision, which is probably a mistake. */
-async function tellAhead(
+async function warnOfFutureStart(
   run: Run,
   client: Client,
   { options: { from, key, prefix = "" }, signal }: Present,
@@ -186,7 +186,7 @@ async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void
   );
   for await (const event of watch) {
     const { cursor } = watch;
-    await tellChange(run, event, { signal, cursor, before });
+    await reportChange(run, event, { signal, cursor, before });
     before = cursor;
     if (event.kind !== "progress" && event.endsRevision && run.args.flag("once")) return;
   }
@@ -197,14 +197,14 @@ async function follow(run: Run, watch: Watch, signal: AbortSignal): Promise<void
   });
 }
 
-interface Telling {
+interface Reporting {
   readonly signal: AbortSignal;
   /** The cursors after and before the event, if the watch has any. */
   readonly cursor?: string | undefined;
   readonly before?: string | undefined;
 }
 
-async function tellChange(run: Run, event: WatchEvent, telling: Telling): Promise<void> {
+async function reportChange(run: Run, event: WatchEvent, telling: Reporting): Promise<void> {
   const command = run.args.optionalText("exec");
   const file = run.args.optionalPath("write");
   if (file !== undefined && event.kind === "put") await replaceFile(file, event.record.value);
@@ -215,11 +215,11 @@ async function tellChange(run: Run, event: WatchEvent, telling: Telling): Promis
   await run.terminal.flushed();
 }
 
-interface Told extends Telling {
-  readonly change: ToldChange;
+interface Reported extends Reporting {
+  readonly change: CommandInput;
 }
 
-async function execute(run: Run, command: string, { change, signal, before }: Told): Promise<void> {
+async function execute(run: Run, command: string, { change, signal, before }: Reported): Promise<void> {
   const end = await runForChange(command, change, run.terminal);
   // A command ended by Ctrl-C has not failed.
   if (signal.aborted || (end.kind === "status" && end.status === 0)) return;
@@ -240,7 +240,7 @@ function endText(end: CommandEnd): string {
   }
 }
 
-type ToldChange = Exclude<WatchEvent, { kind: "progress" }>;
+type CommandInput = Exclude<WatchEvent, { kind: "progress" }>;
 
 /** How a command ended: with a status, or by a signal. */
 type CommandEnd =
@@ -253,7 +253,7 @@ type CommandEnd =
  * Runs a shell command for a change and waits for it. The command gets the change in its environment and the value
  * on stdin, which is empty for a delete.
  */
-function runForChange(command: string, change: ToldChange, terminal: Terminal): Promise<CommandEnd> {
+function runForChange(command: string, change: CommandInput, terminal: Terminal): Promise<CommandEnd> {
   const env = { ...terminal.environment, ...changeVariables(change) };
   const child = spawn("/bin/sh", ["-c", command], { env, stdio: ["pipe", "pipe", "pipe"] });
   child.stdout.on("data", (data: Uint8Array) => terminal.out(data));
@@ -271,7 +271,7 @@ function runForChange(command: string, change: ToldChange, terminal: Terminal): 
 }
 
 /** `KVD_KEY` is omitted if an environment variable cannot hold the key. */
-function changeVariables(change: ToldChange): Readonly<Record<string, string | undefined>> {
+function changeVariables(change: CommandInput): Readonly<Record<string, string | undefined>> {
   const key = textOf(change.key);
   return {
     KVD_EVENT: change.kind,

@@ -46,13 +46,13 @@ export const labBlameCommand: Command = {
   run: blameSeed,
 };
 
-interface Effort extends Pick<BlameOptions, "trials" | "withinMs"> {
+interface SearchLimits extends Pick<BlameOptions, "trials" | "withinMs"> {
   readonly threads: number;
 }
 
 async function blameSeed(run: Run): Promise<Result> {
   const task = { seed: seedOf(run), without: withoutOf(run) };
-  const effort = {
+  const limits = {
     trials: run.args.integer("trials", 1, TRIALS_MAX) ?? TRIALS,
     withinMs: run.args.integer("within", 0, WITHIN_MS_MAX) ?? WITHIN_MS,
     threads: jobsOf(run),
@@ -60,7 +60,7 @@ async function blameSeed(run: Run): Promise<Result> {
   // Refuse a bad KVD_OUTPUT before the work begins.
   namedFormat(run);
   const page = await PageFile.wanted(run);
-  const report = await investigate(run, await runSeed(task), effort);
+  const report = await investigate(run, await runSeed(task), limits);
   if (report.outcome.failure === undefined) page?.say("no page was written, because the seed passes");
   else if (page !== undefined && !report.isInterrupted) await writeBlamePage(page, report);
   return blameResult(report);
@@ -70,7 +70,7 @@ async function blameSeed(run: Run): Promise<Result> {
 async function investigate(
   run: Run,
   outcome: SeedOutcome,
-  { threads, ...effort }: Effort,
+  { threads, ...limits }: SearchLimits,
 ): Promise<BlameReport> {
   const { seed, without, failure, virtualMs } = outcome;
   const samples: Sample[] = [];
@@ -84,7 +84,7 @@ async function investigate(
   log(`seed ${seed} fails at ${virtualMs.toFixed(0)} ms; branching from earlier times`);
   let runs = 0;
   const options: BlameOptions = {
-    ...effort,
+    ...limits,
     violated: failure.violated,
     failedMs: virtualMs,
     run: async (branch) => {

@@ -50,7 +50,7 @@ export async function readCapture(path: string): Promise<Capture> {
   };
 }
 
-/** A file that begins like something else is not read on, since its first bytes decide the message. */
+/** Stops reading if the file does not begin like a capture, because its first bytes are enough for the error message. */
 async function captureBytes(path: string): Promise<Uint8Array> {
   const isFile = (await stat(path).catch(() => undefined))?.isFile() === true;
   if (isFile)

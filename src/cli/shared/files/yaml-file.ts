@@ -20,7 +20,7 @@ export interface YamlText {
 /** No-break spaces from web pages and word processors, in the indentation or after a colon. */
 const FOREIGN_BLANK = /[\u00a0\u202f]/g;
 const LEADING_BLANKS = /(?:^|:)[^\S\n]+/gm;
-/** More problems than this help no reader, and explaining one reads the text again. */
+/** Report at most this many problems: more would not help, and explaining each one parses the text again. */
 const PROBLEMS_MAX = 20;
 
 /** Parses YAML, and explains syntax errors without the parser's jargon. */
@@ -41,7 +41,7 @@ export function readYaml(saved: string): YamlText {
   return { document, lineOf, problems: [...repeats, ...marksFor(text)].slice(0, PROBLEMS_MAX) };
 }
 
-/** The offsets of the keys that their map has already. */
+/** The offsets of duplicate keys. */
 function repeatedKeys(document: Document.Parsed): readonly number[] {
   const offsets: number[] = [];
   visit(document, {

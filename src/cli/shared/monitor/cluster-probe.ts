@@ -65,7 +65,7 @@ export async function endpointFindings(client: Client): Promise<readonly Finding
         evidence: `${endpoint} ${obstacle.text}`,
         consequence: isRefusal
           ? "if the endpoints name two clusters, a command goes to the first one that lets it in"
-          : "a command may wait for it before it asks another",
+          : "a command may lose time on this endpoint before it tries the next",
         remedy: "name only members of one cluster in --endpoints, KVD_ENDPOINTS or the context",
       },
     ];

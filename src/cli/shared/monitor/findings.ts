@@ -72,11 +72,11 @@ function serviceFindings(members: readonly Surveyed[], isEnough: boolean): reado
   const outage = outageOf(members);
   if (outage === undefined) return [];
   if (answeredOf(members).length === 0) {
-    const consequence = "the cluster may well serve others";
+    const consequence = "the cluster may still be serving other clients";
     const remedy = "repeat it on a member's host, or with a longer --timeout";
     return [{ severity: "warning", subject: "cluster", evidence: outage, consequence, remedy }];
   }
-  // Silence towards this host is no reason to give a member up while another one has a link to it.
+  // A member that does not answer this host still counts as running if another member has a link to it.
   const isLinked = members.some(({ name, status }) => !status && members.some((one) => linkOf(one, name)));
   const start = "start the members that do not answer: systemctl status kvd; journalctl -u kvd";
   const recover = "if the disks of a majority are lost for good, kvadm recover salvages the remaining data";
@@ -100,7 +100,8 @@ function silent(member: Surveyed, isEnough: boolean): Finding {
       subject: name,
       evidence: `it runs and answers ${reachedBy}, but this host gets ${evidence}`,
       consequence: "it takes part in the cluster, but its own state cannot be checked from here",
-      remedy: "add an address of it that this host reaches to --endpoints, or repeat this on a member's host",
+      remedy:
+        "add to --endpoints an address at which this host can reach it, or repeat this on a member's host",
     };
   return {
     severity: "warning",

@@ -5,8 +5,8 @@ import {
   type GroupSurvey,
   groupName,
   groupsInUse,
+  lostMajorityAdvice,
   type SurveyedGroup,
-  wayOut,
 } from "./group-survey.ts";
 import { shardCount } from "./group-table.ts";
 
@@ -22,11 +22,11 @@ export function groupFindings(survey: GroupSurvey | undefined): readonly Finding
 
 function outage(map: ShardMap, group: SurveyedGroup): readonly Finding[] {
   const { id, hasMajority, leader } = group;
-  // Without any report, its members run but this host cannot reach them.
+  // If no member reported on the group, they are running but this host cannot reach them.
   const isUnseen = hasMajority && group.best === undefined;
   if ((leader !== undefined || isUnseen) && !isLost(map, id)) return [];
   const [evidence, remedy] = !hasMajority
-    ? [`no majority: no answer from ${awayNames(group)}`, wayOut(map, group)]
+    ? [`no majority: no answer from ${awayNames(group)}`, lostMajorityAdvice(map, group)]
     : isLost(map, id)
       ? ["it was declared lost", "the cluster moves its shards by itself; kvadm shard ls shows the move"]
       : [

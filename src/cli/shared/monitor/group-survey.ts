@@ -59,7 +59,7 @@ export function awayNames({ replicas }: SurveyedGroup): string {
 }
 
 /** What an operator can do about a group besides home that has no majority. */
-export function wayOut(map: ShardMap, group: SurveyedGroup): string {
+export function lostMajorityAdvice(map: ShardMap, group: SurveyedGroup): string {
   const { id, best } = group;
   const away = awayNames(group);
   const isCancellable = dueTo(map, id) && groupOf(map, id)?.isLost !== true;
@@ -67,7 +67,7 @@ export function wayOut(map: ShardMap, group: SurveyedGroup): string {
   const verb = best === undefined && !isEmpty ? "abandon" : "recover";
   return [
     away === "" ? "" : `start ${away}; `,
-    isCancellable ? "or call off the moves with kvadm shard cancel; " : "",
+    isCancellable ? "or cancel the moves with kvadm shard cancel; " : "",
     `if the members are gone for good, kvadm group ${verb} ${id} shows what would be lost, and asks`,
   ].join("");
 }
@@ -93,7 +93,7 @@ export function isSharded(members: readonly Surveyed[]): boolean {
   return members.some(({ status }) => status?.groups !== undefined);
 }
 
-/** Wakes no group. Undefined when there is only home, or when home cannot serve the map. */
+/** Surveys the groups without waking idle ones. Undefined when there is only home, or when home cannot serve the map. */
 export async function surveyGroups(
   client: Client,
   members: readonly Surveyed[],

@@ -16,7 +16,7 @@ const RESERVES_MIN = 2;
 const FILLING_MS_MIN = 10 * 60_000;
 /** A trend is extrapolated to at most this multiple of the observed time. */
 const FILLING_TIMES_MAX = 24;
-/** A weekend, and time to do something about it. */
+/** Long enough to cover a weekend, and still leave time to act. */
 const FULL_SOON_MS = 72 * 3_600_000;
 /** A snapshot is due every period. After this many, and outside of a pause, something is preventing it. */
 const SNAPSHOT_PERIODS_MAX = 20;

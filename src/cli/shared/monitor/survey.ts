@@ -77,7 +77,7 @@ async function askWitnesses(client: Client, members: readonly Surveyed[]): Promi
   const measured = await Promise.allSettled(
     witnesses.map(({ address }) => client.operator.measurePaths(address, limits)),
   );
-  // Only an admin may have paths measured. For others the links have to do.
+  // Only an admin may have paths measured. For other users, rely on whether the links are up.
   const isForbidden = measured.some(
     (one) =>
       one.status === "rejected" && one.reason instanceof KvdError && one.reason.failure.code === "forbidden",
@@ -180,7 +180,8 @@ export function leaderNameOf(members: readonly Surveyed[]): string | undefined {
 export function whyNoLeader(members: readonly Surveyed[]): string {
   const name = leaderNameOf(members);
   return (
-    outageOf(members) ?? `${name} leads, but this host cannot reach it: add an address of it to --endpoints`
+    outageOf(members) ??
+    `${name} leads, but this host cannot reach it: add a reachable address for it to --endpoints`
   );
 }
 
@@ -207,7 +208,7 @@ export function outageOf(members: readonly Surveyed[]): string | undefined {
   const voters = votersOf(members);
   const answered = voters.filter(isRunning).length;
   if (members.every(({ status }) => status === undefined))
-    return "no member sent its status in time, so this host cannot tell how the cluster is";
+    return "no member sent its status in time, so this host cannot tell the cluster's state";
   const answering = `${answered} of ${voters.length} voters answer`;
   const isNew = members.every(({ status }) => status?.measures?.figures.get("founded") !== 1);
   if (isNew && members.some(({ status }) => status?.measures?.figures.get("founded") === 0)) {

@@ -1,5 +1,5 @@
 /** Maps commands of redis-cli, etcdctl, consul, the shell and kvd's other programs to their equivalents here. */
-const MEANT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const EQUIVALENTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   kvcli: {
     auth: "kvcli --key-file FILE ...",
     cat: "kvcli get KEY",
@@ -74,13 +74,13 @@ const MEANT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 /** Returns the equivalent of another program's command, if one is known. */
 export function meantBy(word: string, program: string): string | undefined {
-  const known = MEANT[program] ?? {};
+  const known = EQUIVALENTS[program] ?? {};
   const name = word.toLowerCase();
   return Object.hasOwn(known, name) ? known[name] : undefined;
 }
 
 /** Arguments and options of other tools, after a verb that kvcli has too. */
-const HABITS: readonly (readonly [line: RegExp, advice: string])[] = [
+const FOREIGN_SYNTAX: readonly (readonly [line: RegExp, advice: string])[] = [
   [
     /^kvcli (?:set|put) \S+ \S.* (?:[EP]X \d+|NX|KEEPTTL)$/i,
     "write EX, NX and KEEPTTL as --ttl 10s, --if-absent and --keep-ttl",
@@ -98,5 +98,5 @@ const HABITS: readonly (readonly [line: RegExp, advice: string])[] = [
 
 /** Advice for a refused command line that follows another tool's syntax. */
 export function adviceFor(line: string): string | undefined {
-  return HABITS.find(([pattern]) => pattern.test(line))?.[1];
+  return FOREIGN_SYNTAX.find(([pattern]) => pattern.test(line))?.[1];
 }

@@ -54,7 +54,7 @@ export async function tokenOf(run: Run): Promise<string | undefined> {
   return keyFile && formatToken(readKeyFile(keyFile[1]));
 }
 
-/** A client that gets the file reads it again after a rotation. A pipe can be read only once, so it gets the token. */
+/** Gives the client the path of the key file, so that it notices a rotation. For a pipe, which can be read only once, gives the token. */
 export async function keyOptionsOf(run: Run): Promise<{ readonly key?: string; readonly keyFile?: string }> {
   const [, path] = (await accessOf(run)).keyFile ?? [];
   if (path === undefined) return {};

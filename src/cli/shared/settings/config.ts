@@ -293,9 +293,9 @@ function readFile(
       problems.push({ text: `${path}:${line}: ${explainUnknown(name)}`, line });
       continue;
     }
-    const isPlain = isScalar(value) && value.value !== null;
+    const hasScalar = isScalar(value) && value.value !== null;
     given.set(name, {
-      value: isPlain ? scalarValue(value) : document.createNode(value).toJSON(),
+      value: hasScalar ? scalarValue(value) : document.createNode(value).toJSON(),
       origin: `${path}:${line}`,
       line,
     });

@@ -101,7 +101,7 @@ export function plannedMember({ genesis, joined, node }: Omit<NodePlan, "cluster
   return member;
 }
 
-/** Whether it gives keys to a node that became a member without any, and so has a directory already. */
+/** Whether the file adds keys to an existing node of a plain cluster, which already has a data directory. */
 export function isForExisting(plan: NodePlan): boolean {
   return plan.keys !== undefined && plannedMember(plan).key === undefined;
 }

@@ -57,8 +57,8 @@ function simpleEscape(letter: string | undefined, text: string): string {
 /** Formats a key on one line with unprintable bytes escaped. The `escaped` encoding reads it back. */
 export function showKey(bytes: Uint8Array): string {
   const text = textOf(bytes);
-  const isPlain = text !== undefined && !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\\]/u.test(text);
-  if (isPlain) return text;
+  const isPrintable = text !== undefined && !/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\\]/u.test(text);
+  if (isPrintable) return text;
   let shown = "";
   for (const byte of bytes) {
     if (byte === 0x5c) shown += "\\\\";

@@ -135,7 +135,7 @@ export function processTerminal(program: string): Terminal {
   };
 }
 
-/** Splits terminal input into keys: a plain character, or `left`, `right`, `ctrl-c`, `ctrl-z`. */
+/** Splits terminal input into keys: a single character, or `left`, `right`, `ctrl-c`, `ctrl-z`. */
 export function keysOf(typed: string): readonly string[] {
   return (typed.match(KEY) ?? []).map((key) => NAMED[key] ?? key);
 }

@@ -9,7 +9,7 @@ import { Connection } from "./connection.ts";
 import { escapeBare, quoteBytes } from "./words.ts";
 
 /** Words that need no quoting. Others are not offered, because each shell quotes differently. */
-const PLAIN_WORD = /^[\w@%+,./-]+$/;
+const UNQUOTED_WORD = /^[\w@%+,./-]+$/;
 
 /** `completion bash|zsh|fish`, in every program. The scripts call `completion words` for dynamic candidates. */
 export function completionCommand(program: CommandTree): Command {
@@ -52,7 +52,7 @@ async function printWords(program: CommandTree, run: Run): Promise<void> {
   const source = new Connection({ args: new Arguments(accessIn(words)), terminal, argv: [] });
   const { candidates } = await complete(program, line, source);
   for (const word of candidates.map((candidate) => candidate.trimEnd()))
-    if (PLAIN_WORD.test(word)) run.terminal.out(`${word}\n`);
+    if (UNQUOTED_WORD.test(word)) run.terminal.out(`${word}\n`);
 }
 
 /** The names and spellings of the options that select a cluster. */

@@ -56,5 +56,5 @@ function pathClass(one: MemberReport, other: MemberReport, leader: string | unde
   const reaches = ({ paths }: MemberReport, { name }: MemberReport) =>
     paths.some(({ to, up }) => up && to === name);
   if (!reaches(one, other) || !reaches(other, one)) return "critical";
-  return one.name === leader || other.name === leader ? "good" : "plain";
+  return one.name === leader || other.name === leader ? "good" : "neutral";
 }

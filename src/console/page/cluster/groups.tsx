@@ -29,7 +29,9 @@ export function Groups({ groups }: { readonly groups: readonly GroupReport[] }):
                 <strong>{group.name}</strong> <small class="muted">{group.members.join(", ")}</small>
               </th>
               <td class="role">
-                <span class={`pill ${group.leader === undefined ? "critical" : "plain"}`}>{group.state}</span>
+                <span class={`pill ${group.leader === undefined ? "critical" : "neutral"}`}>
+                  {group.state}
+                </span>
               </td>
               {COLUMNS.map(([label, of]) => (
                 <td key={label} data-label={label}>

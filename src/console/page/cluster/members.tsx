@@ -17,8 +17,8 @@ const COLUMNS = Object.entries<(figures: MemberFigures) => string>({
 
 const TONES: Readonly<Record<string, string>> = {
   leader: "good",
-  follower: "plain",
-  learner: "plain",
+  follower: "neutral",
+  learner: "neutral",
   "no answer": "critical",
 };
 

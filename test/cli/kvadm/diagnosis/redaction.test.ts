@@ -1,6 +1,6 @@
 import t from "tap";
 import {
-  STRUCK_OUT,
+  REDACTED,
   withoutSecretSettings,
   withoutSecrets,
 } from "../../../../src/cli/kvadm/diagnosis/redaction.ts";
@@ -12,8 +12,8 @@ t.test("text that looks like a secret is removed everywhere", async (t) => {
   const text = `a ${token} b\n${pem}\nhttp://me:pw@host/x\nAuthorization: Bearer abc.def\n`;
   const shown = withoutSecrets(text);
   for (const secret of [token, "MIIabc", "me:pw", "abc.def"]) t.notMatch(shown, secret);
-  t.match(shown, `a ${STRUCK_OUT} b`);
-  t.match(shown, `http://${STRUCK_OUT}@host/x`);
+  t.match(shown, `a ${REDACTED} b`);
+  t.match(shown, `http://${REDACTED}@host/x`);
   t.notMatch(withoutSecrets("-----BEGIN PRIVATE KEY-----\ncut off here"), "cut off");
 });
 
@@ -34,9 +34,9 @@ t.test("settings with secret-like names lose their values", async (t) => {
     ["tls: { cert: /a, key: /b }", "tls: { cert: /a, key: "],
     ["http.tls.key: /etc/k.pem", "http.tls.key: "],
   ];
-  for (const [line, name] of cases) t.equal(withoutSecretSettings(line), `${name}${STRUCK_OUT}`);
+  for (const [line, name] of cases) t.equal(withoutSecretSettings(line), `${name}${REDACTED}`);
   const block = "key: |\n  first\n\n  second\nlisten: here";
-  t.equal(withoutSecretSettings(block), `key: ${STRUCK_OUT}\nlisten: here`);
+  t.equal(withoutSecretSettings(block), `key: ${REDACTED}\nlisten: here`);
 });
 
 t.test("a line without end costs no more than its length", async (t) => {

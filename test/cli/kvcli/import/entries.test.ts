@@ -12,11 +12,11 @@ async function read(text: string | Uint8Array, format?: ImportFormat) {
     for (let at = 5; at < bytes.length; at += 50_000) yield bytes.subarray(at, at + 50_000);
   }
   warnings.length = 0;
-  const intake = await entriesIn(pieces(), (warning) => warnings.push(warning), format);
+  const source = await entriesIn(pieces(), (warning) => warnings.push(warning), format);
   const found: string[] = [];
-  for await (const { entry } of intake.entries)
+  for await (const { entry } of source.entries)
     found.push(`${Buffer.from(entry[0])}=${Buffer.from(entry[1])}`);
-  return { format: intake.format, found };
+  return { format: source.format, found };
 }
 
 const ETCD = `{"header":{"revision":4},"kvs":[{"key":"YQ==","create_revision":2,"mod_revision":2,"version":1,"value":"MQ=="}],"count":1}`;

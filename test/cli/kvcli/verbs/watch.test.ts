@@ -39,13 +39,13 @@ async function kvcli(...argv: string[]) {
 }
 
 /** The revision that the changes of a test come after. */
-async function standing(): Promise<number> {
+async function currentRevision(): Promise<number> {
   const { stdout } = await kvcli("put", "mark", "1", "-o", "value");
   return Number(stdout);
 }
 
 t.test("changes are printed from a revision on, one per line", async (t) => {
-  const from = `${(await standing()) + 1}`;
+  const from = `${(await currentRevision()) + 1}`;
   await kvcli("put", "app/a", "one");
   await kvcli("mput", "app/b=x", "app/c=two words");
   await kvcli("del", "app/a");
@@ -71,7 +71,7 @@ t.test("a watch hears of what happens after it began", async (t) => {
 });
 
 t.test("a command is run for each change, and its failure ends the watch", async (t) => {
-  const from = `${(await standing()) + 1}`;
+  const from = `${(await currentRevision()) + 1}`;
   await kvcli("put", "-k", "escaped", "x/\\xff", "bytes");
   await kvcli("put", "x/t", "text");
   await kvcli("del", "x/t");
@@ -129,7 +129,7 @@ t.test("a watch and an observer end when their time is up", async (t) => {
 });
 
 t.test("a watch from a revision that is not reached says so", async (t) => {
-  const at = await standing();
+  const at = await currentRevision();
   const [ahead, next] = await Promise.all(
     [at + 2, at + 1].map((from) => kvcli("watch", "mark", "--from", `${from}`, "--timeout", "2s")),
   );
