@@ -31,7 +31,7 @@ import { expectBody } from "./calls/exchange.ts";
 import type { LinksDeps } from "./calls/links.ts";
 import { atKey, nodeAt, type Target } from "./calls/target.ts";
 import { Writer } from "./calls/writer.ts";
-import { deleteInSteps } from "./delete-in-steps.ts";
+import { deleteInSteps } from "./ranges/delete-in-steps.ts";
 import { lockName } from "./locks/contenders.ts";
 import type { HeldLease } from "./locks/held-lease.ts";
 import { Leadership } from "./locks/leadership.ts";
@@ -67,7 +67,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
-import { Ranges } from "./ranges.ts";
+import { Ranges } from "./ranges/ranges.ts";
 import type {
   Answered,
   Claim,
@@ -94,7 +94,7 @@ import type {
   TxnReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
-import { SpreadDelete } from "./spread/spread-delete.ts";
+import { SpreadDelete } from "./ranges/spread-delete.ts";
 import { walkHistory } from "./watches/history.ts";
 import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";

@@ -1,31 +1,43 @@
+import swagger from "@fastify/swagger";
+import swaggerUi from "@fastify/swagger-ui";
 import { setMaxListeners } from "node:events";
 import { Server as TlsServer } from "node:https";
-import type { Histogram } from "node:perf_hooks";
-import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { fastify } from "fastify";
+import { type Histogram } from "node:perf_hooks";
+import { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import { toHex } from "../base/bytes.ts";
-import type { Address, Crypto, Random, Timers } from "../base/seams.ts";
-import type { Client } from "../client/client.ts";
+import { type Address, type Crypto, type Random, type Timers } from "../base/seams.ts";
+import { type Client } from "../client/client.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
-import type { Authenticate, Principal } from "./access/access.ts";
-import { ANONYMOUS } from "./access/access.ts";
-import { refuseConnection } from "./access/connection-refusal.ts";
-import { refuseForeignHost } from "./access/foreign-host.ts";
-import { OWN_ORIGIN_ONLY, refuseForeignOrigin } from "./access/foreign-origin.ts";
-import { answerPlainHttp } from "./access/plain-on-tls.ts";
-import { refuseHead, refuseIndirectBody } from "./access/request-head.ts";
-import { addDocsPage } from "./docs-page.ts";
+import { type Authenticate, type Principal, ANONYMOUS } from "./access/access.ts";
+import { refuseConnection, answerPlainHttp } from "./access/connection-refusal.ts";
+import { refuseForeignHost, OWN_ORIGIN_ONLY, refuseForeignOrigin, refuseHead, refuseIndirectBody } from "./access/request-guards.ts";
 import { ConditionalError, clusterHeaders, exchange, send } from "./exchange.ts";
 import { HttpError, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
 import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./http/problem.ts";
-import type { Route } from "./http/route.ts";
+import { type Route } from "./http/route.ts";
 import { type ConsoleSource, consoleRoutes } from "./monitoring/console-routes.ts";
-import type { HealthOptions } from "./monitoring/health-routes.ts";
+import { type HealthOptions } from "./monitoring/health-routes.ts";
 import { ProcessMetrics } from "./monitoring/process-metrics.ts";
-import { documentRoute } from "./openapi.ts";
+import { documentRoute, openApiDocument } from "./openapi.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
 import { boundedServer, type ServerOptions, type TlsPair } from "./server.ts";
+
+/**
+ * The policy of `/docs`: the page loads nothing from other hosts, and does not insist on TLS, which may be off. Its
+ * styles are set by scripts.
+ */
+const DOCS_POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self' 'unsafe-inline'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+].join("; ");
+
 
 /** More than Node accepts in the head of a request, so that the router sets no limit of its own. */
 const PATH_CHARACTERS_MAX = 65_536;
@@ -205,4 +217,11 @@ function unknownRoute(routes: readonly Route[], request: FastifyRequest): HttpEr
 /** Returns `http://127.0.0.1:7480` and the like. */
 export function urlOf(address: Address, { tls }: Pick<ServerOptions, "tls">): string {
   return `${tls === undefined ? "http" : "https"}://${formatEndpoint(address)}`;
+}
+
+/** Serves the OpenAPI document as a page at `/docs`; all that it loads comes from this node. */
+function addDocsPage(app: FastifyInstance, options: HealthOptions): void {
+  // The document is made from the routes here; the plugin hands it to the page.
+  app.register(swagger, { mode: "static", specification: { document: openApiDocument(options) as never } });
+  app.register(swaggerUi, { routePrefix: "/docs", staticCSP: DOCS_POLICY, uiConfig: { validatorUrl: null } });
 }

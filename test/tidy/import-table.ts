@@ -108,7 +108,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
     files: ["src/storage/storage.ts"],
   },
   client: {
-    rooms: ["arguments", "calls", "spread", "watches", "locks"],
+    rooms: ["arguments", "calls", "ranges", "watches", "locks"],
     folders: ["base", "kv", "transport", "wire"],
     exceptions: { "src/client/open.ts": { folders: ["io"] } },
   },

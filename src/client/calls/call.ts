@@ -1,12 +1,16 @@
-import type { ErrorCode, Failure } from "../../base/errors.ts";
-import { failure } from "../../base/errors.ts";
-import type { GroupId } from "../../base/ids.ts";
-import { GROUP_ZERO } from "../../base/ids.ts";
-import type { Reply } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
-import type { KnownNode } from "./directory.ts";
-import type { Target } from "./target.ts";
-import type { Named } from "./writer.ts";
+import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
+import { type GroupId, GROUP_ZERO } from "../../base/ids.ts";
+import { type Reply } from "../../wire/reply-messages.ts";
+import { type Request } from "../../wire/request-messages.ts";
+import { type KnownNode } from "./directory.ts";
+import { type Target } from "./target.ts";
+import { type Named } from "./writer.ts";
+import { type Random } from "../../base/seams.ts";
+
+const BACK_OFF_BASE_MS = 10;
+/** Elections take a few hundred ms: waiting longer than this would only add to an outage. */
+const BACK_OFF_MS_MAX = 250;
+
 
 export type CallPhase =
   /** Waits for a link to a suitable node. */
@@ -136,4 +140,13 @@ export function timeUp(call: Call, reason: string): Failure {
   if (last !== undefined)
     return { ...last, outcome: "not_applied", message: `${last.message} (${within})${hint}` };
   return failure("unavailable", "not_applied", `no answer ${within}${reason}${hint}`);
+}
+
+/**
+ * How long to wait before attempt number `attempt` (1 is the second try): exponential with full jitter,
+ * so that clients which failed together do not come back together. In [1, 250] ms.
+ */
+export function backOffMs(attempt: number, random: Random): number {
+  const ceiling = Math.min(BACK_OFF_MS_MAX, BACK_OFF_BASE_MS * 2 ** Math.min(attempt, 10));
+  return 1 + random.below(ceiling);
 }

@@ -11,7 +11,7 @@ import { encodeRequest } from "../../wire/client-codec.ts";
 import { routedPayload } from "../../wire/clients/shard-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import { LINEARIZABLE } from "../../wire/request-messages.ts";
-import { backOffMs } from "./back-off.ts";
+import { backOffMs } from "./call.ts";
 import type { Call, CallOptions } from "./call.ts";
 import { newCall, PARKED, SETTLED, timeUp, verdict } from "./call.ts";
 import { ClusterTime } from "./cluster-time.ts";

@@ -21,7 +21,7 @@ import type { HelloReply } from "../../wire/members/hello-messages.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
-import { Patience } from "./patience.ts";
+import { Patience } from "./leader-timeout-scale.ts";
 
 type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 

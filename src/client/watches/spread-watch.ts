@@ -9,9 +9,9 @@ import { groupOf } from "../../kv/shards/map.ts";
 import { pause } from "../calls/pause.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
-import { formatCursor } from "../spread/watch-cursor.ts";
-import type { Lane, WatchPosition } from "../spread/watch-position.ts";
-import { advanced, lanesOf, nextRevisionOf, placedMarks } from "../spread/watch-position.ts";
+import { formatCursor } from "./watch-cursor.ts";
+import type { Lane, WatchPosition } from "./watch-position.ts";
+import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
 import type { WatchDeps, WatchPage, WatchPlan } from "./watch-poll.ts";
 import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
 

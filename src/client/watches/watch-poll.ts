@@ -6,7 +6,7 @@ import type { EventItem, ReplyBody } from "../../wire/reply-messages.ts";
 import type { Consistency, Request, Routing, WatchRequest } from "../../wire/request-messages.ts";
 import type { WatchOptions } from "../options.ts";
 import type { KeyChange, WatchEvent } from "../replies.ts";
-import type { WatchPosition } from "../spread/watch-position.ts";
+import type { WatchPosition } from "./watch-position.ts";
 
 /** How long a node waits for a change before it reports progress. */
 export const WAIT_MS = 5_000;

@@ -7,7 +7,7 @@ import { bytesOf, intervalOf, keyAfter } from "../arguments/key-bytes.ts";
 import { misuse, positiveRevision } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import type { WatchOptions } from "../options.ts";
-import { parseCursor } from "../spread/watch-cursor.ts";
+import { parseCursor } from "./watch-cursor.ts";
 import { Watch } from "./watch.ts";
 import type { WatchDeps } from "./watch-poll.ts";
 

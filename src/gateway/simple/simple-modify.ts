@@ -4,7 +4,7 @@ import { VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { Modification } from "../../client/arguments/operations.ts";
 import { withStoredValue } from "../../client/stored-value.ts";
 import { json, REPLAYED } from "../http/answer.ts";
-import { askedFields } from "../http/asked-fields.ts";
+import { askedFields } from "./request-fields.ts";
 import { CHANGE_PARAMETERS, KEY, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, refusal } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";

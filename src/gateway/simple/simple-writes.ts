@@ -2,7 +2,7 @@ import { SLOT_KEYS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits
 import type { LifetimeOptions } from "../../client/options.ts";
 import { type Json, parseJson } from "../../kv/arguments/json-text.ts";
 import { json } from "../http/answer.ts";
-import { askedFields, namesAny } from "../http/asked-fields.ts";
+import { askedFields, namesAny } from "./request-fields.ts";
 import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
 import {

@@ -1,4 +1,4 @@
-import { CHANGE, changeFields } from "../http/changes.ts";
+import { CHANGE, changeFields } from "./changes.ts";
 import { READ_PARAMETERS } from "../http/common-parameters.ts";
 import { historyKey } from "../http/item-path.ts";
 import { touchKey } from "../http/keys.ts";

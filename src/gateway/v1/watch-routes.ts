@@ -2,7 +2,7 @@ import type { KvdError } from "../../base/errors.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import type { WatchOptions } from "../../client/options.ts";
 import type { Watch } from "../../client/watches/watch.ts";
-import { CHANGE, type Change, watchedFields } from "../http/changes.ts";
+import { CHANGE, type Change, watchedFields } from "./changes.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";

@@ -1,5 +1,5 @@
 import type { Address, Crypto, Random } from "../../base/seams.ts";
-import { isSameSecret } from "./secrets.ts";
+import { isSameSecret } from "./keyring.ts";
 
 export const COOKIE_BYTES = 16;
 /** A cookie is good for at least this long, and twice that at most. */

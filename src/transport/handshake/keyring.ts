@@ -1,4 +1,5 @@
-import type { KeyPair } from "../../base/seams.ts";
+import { type KeyPair } from "../../base/seams.ts";
+
 
 export type { KeyPair } from "../../base/seams.ts";
 
@@ -44,3 +45,10 @@ export type Remote =
   | { readonly kind: "principal"; readonly id: string; readonly secret: Uint8Array };
 
 export const UNPROVEN: Remote = { kind: "unproven" };
+
+/** Compares in constant time. */
+export function isSameSecret(left: Uint8Array, right: Uint8Array): boolean {
+  let difference = left.length ^ right.length;
+  for (let at = 0; at < left.length; at++) difference |= (left[at] as number) ^ (right[at] as number);
+  return difference === 0;
+}

@@ -20,7 +20,7 @@ import {
 } from "./handshake.ts";
 import type { Credentials, Keyring, Remote } from "./keyring.ts";
 import { IK_PSK2, IN_PSK0, NN_PSK0, NoiseHandshake } from "./noise.ts";
-import { isSameSecret } from "./secrets.ts";
+import { isSameSecret } from "./keyring.ts";
 
 /**
  * The handshake of an encrypted link. The hello, HELLO_BYTES long:

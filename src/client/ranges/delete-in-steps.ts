@@ -1,14 +1,14 @@
-import { hasCode, KvdError } from "../base/errors.ts";
-import { SLOT_KEYS_MAX } from "../base/limits.ts";
-import type { Extent } from "../kv/arguments/operation-parts.ts";
-import type { OperationOf, Result } from "../kv/command.ts";
-import { fenced } from "./arguments/fence.ts";
-import { intervalOf } from "./arguments/key-bytes.ts";
-import { misuse, refuseUnfit, wholeNumber } from "./arguments/misuse.ts";
-import { DELETE_RANGE_NAMES } from "./arguments/option-names.ts";
-import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "./options.ts";
-import type { Answered, DeleteRangeReply } from "./replies.ts";
-import type { SpreadDelete } from "./spread/spread-delete.ts";
+import { hasCode, KvdError } from "../../base/errors.ts";
+import { SLOT_KEYS_MAX } from "../../base/limits.ts";
+import type { Extent } from "../../kv/arguments/operation-parts.ts";
+import type { OperationOf, Result } from "../../kv/command.ts";
+import { fenced } from "../arguments/fence.ts";
+import { intervalOf } from "../arguments/key-bytes.ts";
+import { misuse, refuseUnfit, wholeNumber } from "../arguments/misuse.ts";
+import { DELETE_RANGE_NAMES } from "../arguments/option-names.ts";
+import type { ChangeOptions, DeleteRangeOptions, RequestOptions } from "../options.ts";
+import type { Answered, DeleteRangeReply } from "../replies.ts";
+import type { SpreadDelete } from "./spread-delete.ts";
 
 type StepReply = Extract<Result, { kind: "delete-range" }> & Answered;
 

@@ -1,8 +1,8 @@
 import type { KeyChange, WatchEvent } from "../../client/replies.ts";
 import type { KeyRecord } from "../../kv/key-record.ts";
-import { headOf, itemOf } from "./keys.ts";
-import { octetsField } from "./octets.ts";
-import { COUNT, object, octets, orNull, TEXT } from "./schemas.ts";
+import { headOf, itemOf } from "../http/keys.ts";
+import { octetsField } from "../http/octets.ts";
+import { COUNT, object, octets, orNull, TEXT } from "../http/schemas.ts";
 
 /** A change of a key, as history and watch report it. */
 export const CHANGE = object({

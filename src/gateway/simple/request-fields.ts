@@ -1,7 +1,7 @@
-import { badRequest } from "./http-error.ts";
-import { formText, isForm, JsonFields, jsonBody, mediaType } from "./json-fields.ts";
-import { type Parameter, Parameters } from "./parameters.ts";
-import type { Input } from "./route.ts";
+import { badRequest } from "../http/http-error.ts";
+import { formText, isForm, JsonFields, jsonBody, mediaType } from "../http/json-fields.ts";
+import { type Parameter, Parameters } from "../http/parameters.ts";
+import type { Input } from "../http/route.ts";
 
 /** Whether the query has one of these parameters, plain or in base64. */
 export function namesAny({ query }: Pick<Input, "query">, declared: readonly Parameter[]): boolean {

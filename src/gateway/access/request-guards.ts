@@ -1,0 +1,117 @@
+import { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import { badRequest, HttpError } from "../http/http-error.ts";
+
+const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
+
+
+/** For every answer. They keep a page of another origin from loading it as a script, a style or an image. */
+export const OWN_ORIGIN_ONLY = {
+  "X-Content-Type-Options": "nosniff",
+  "Cross-Origin-Resource-Policy": "same-origin",
+} as const;
+
+/** The files of the console and of `/docs`. They hold no data, and any site may link to them. */
+const PAGE_FILE = /^\/(?:|docs(?:\/[^?]*)?|console\/\w+\.(?:js|css|svg))(?:\?|$)/;
+
+
+/** Node joins repeated headers into one value, which would mean something different from either. */
+const ONCE = ["Host", "Idempotency-Key", "Kvd-Fence"] as const;
+
+/**
+ * Throws a 400 for a head that HTTP/1 parsers accept although it is ambiguous: a proxy and this server could read it
+ * differently.
+ */
+export function refuseHead({
+  httpVersion,
+  rawHeaders,
+}: Pick<IncomingMessage, "httpVersion" | "rawHeaders">): void {
+  if (httpVersion !== "1.1" && httpVersion !== "1.0")
+    throw badRequest(`HTTP/${httpVersion} is not supported; use HTTP/1.1`);
+  const names = rawHeaders.filter((_, index) => index % 2 === 0).map((name) => name.toLowerCase());
+  for (const name of ONCE) {
+    const count = names.filter((one) => one === name.toLowerCase()).length;
+    if (count > 1) throw badRequest(`the header ${name} is given twice; it can have only one value`);
+  }
+  if (!names.includes("host") && httpVersion === "1.1") throw badRequest("the header Host is missing");
+}
+
+/** The headers that name an encoding of the body, with the values under which it arrives here as it was meant. */
+const UNENCODED = {
+  "content-encoding": /^(?:identity)?$/i,
+  // Node undoes only `chunked`.
+  "transfer-encoding": /^chunked$/i,
+  "content-transfer-encoding": /^(?:binary|[78]bit)$/i,
+} as const;
+
+/** Throws if the body is a part, an encoding or an envelope of what the sender means. It would be stored as it is. */
+export function refuseIndirectBody(headers: IncomingHttpHeaders): void {
+  // RFC 9110, 14.5.
+  if (headers["content-range"] !== undefined)
+    throw badRequest(
+      "Content-Range: a value cannot be written in parts; send all of it, without this header",
+    );
+  for (const [name, unencoded] of Object.entries(UNENCODED)) {
+    const encoding = headers[name];
+    if (encoding !== undefined && !unencoded.test(`${encoding}`))
+      throw unsupported(`the body must not be encoded as ${encoding}; send it as it is`);
+  }
+  if (/^multipart\/(?:form-data|byteranges)/i.test(headers["content-type"] ?? ""))
+    throw unsupported(
+      "a multipart body is not taken apart here; send the content itself, as curl --data-binary @FILE does",
+    );
+}
+
+function unsupported(message: string): HttpError {
+  return new HttpError(415, "unsupported_media_type", message);
+}
+
+/**
+ * Refuses requests for a host name that a listener without tokens does not have. DNS rebinding makes the name
+ * of a web page resolve to loopback, so that a browser takes the page and this node for one origin. The name
+ * in Host is what gives that away. `listen` is the host that the gateway listens on; undefined when a token
+ * is needed anyway.
+ */
+export function refuseForeignHost({ host }: IncomingHttpHeaders, listen: string | undefined): void {
+  if (listen === undefined) return;
+  // HTTP/1.0 requests may lack the header, but then they do not name this host either.
+  if (host === undefined) throw badRequest("the header Host is missing; it is needed while http.auth is off");
+  const name = nameOf(host);
+  if (name === listen || (name !== undefined && LOOPBACK.test(name))) return;
+  const why = "no token is needed here (http.auth: off)";
+  const names = `localhost, 127.0.0.1, [::1] or ${listen}`;
+  const message = `the Host ${host.slice(0, 60)} is not served: ${why}, so a request must name ${names}`;
+  throw new HttpError(403, "forbidden", message);
+}
+
+/** The host without its port, and without the brackets of an IPv6 address. */
+function nameOf(host: string): string | undefined {
+  const [, address, name] = /^(?:\[([^[\]]+)\]|([^:[\]]+))(?::\d*)?$/.exec(host.toLowerCase()) ?? [];
+  return address ?? name;
+}
+
+/**
+ * Refuses requests that a page of another origin makes a browser send. No such page has permission, since there
+ * is no CORS here. But a browser asks for that only before it shows an answer: it sends a plain POST anyway,
+ * also to a loopback address, and it runs whatever a script element loads.
+ *
+ * Sec-Fetch-Site is the browser's own verdict, so it holds behind a proxy, too. Browsers send it only over HTTPS and to
+ * loopback. Without it, Origin has to match Host.
+ */
+export function refuseForeignOrigin({ url = "", headers }: Pick<IncomingMessage, "url" | "headers">): void {
+  const { origin, host, "sec-fetch-site": site = "none" } = headers;
+  if (site === "same-origin" || PAGE_FILE.test(url)) return;
+  if (site !== "none") throw forbidden("a page of another origin may not send requests here");
+  if (origin === undefined || hostOf(origin) === host) return;
+  throw forbidden(
+    `a page of ${origin.slice(0, 60)} may not send requests here; ` +
+      "if that is a proxy for this node, let it serve HTTPS or pass on the Host header",
+  );
+}
+
+function forbidden(message: string): HttpError {
+  return new HttpError(403, "forbidden", message);
+}
+
+function hostOf(origin: string): string | undefined {
+  return /^https?:\/\/([^/]+)$/.exec(origin)?.[1];
+}
