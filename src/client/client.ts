@@ -38,8 +38,8 @@ import { Leadership } from "./locks/leadership.ts";
 import { Leases } from "./locks/leases.ts";
 import type { Lock } from "./locks/lock.ts";
 import { lockRequests } from "./locks/lock-requests.ts";
-import { Locks, type LocksDeps } from "./locks/locks.ts";
-import { type ObserveDeps, observeHolder } from "./locks/observe.ts";
+import { Locks, type LockRequests } from "./locks/locks.ts";
+import { type ObserveRequests, observeHolder } from "./locks/observe.ts";
 import { Operator } from "./operator.ts";
 import type {
   Bytes,
@@ -100,7 +100,7 @@ import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
 
 /** The rights of a restricted view, and the parts that it shares with its parent client. */
-interface Limits {
+interface Restriction {
   readonly rights: Rights;
   readonly dispatcher: Dispatcher;
   readonly writer: Writer;
@@ -119,10 +119,10 @@ export class Client {
   readonly #caller: Caller;
   readonly #clock: Clock;
   readonly #options: ClientOptions;
-  readonly #deps: LinksDeps;
+  readonly #system: LinksDeps;
   /** Undefined for an unrestricted client. */
   readonly #rights: Rights | undefined;
-  readonly #lockRequests: LocksDeps & ObserveDeps;
+  readonly #lockRequests: LockRequests & ObserveRequests;
   readonly #locks: Locks;
   readonly #leases: Leases;
   readonly #watches: Watches;
@@ -132,30 +132,30 @@ export class Client {
   /** The map of shards. */
   readonly shards: Shards;
 
-  /** Takes ownership of `deps.network`. */
-  constructor(options: ClientOptions, deps: LinksDeps, limits?: Limits) {
+  /** Takes ownership of `system.network`. */
+  constructor(options: ClientOptions, system: LinksDeps, limits?: Restriction) {
     assert(options.endpoints.length > 0, "a client needs at least one endpoint");
     this.#options = options;
-    this.#deps = deps;
-    this.#clock = deps.clock;
+    this.#system = system;
+    this.#clock = system.clock;
     this.#rights = limits?.rights;
-    this.#dispatcher = limits?.dispatcher ?? new Dispatcher(options.endpoints, deps, options.onlyEndpoints);
-    this.#writer = limits?.writer ?? new Writer(deps.random.bytes(16), this.#dispatcher.time, deps.clock);
-    const { clock } = deps;
+    this.#dispatcher = limits?.dispatcher ?? new Dispatcher(options.endpoints, system, options.onlyEndpoints);
+    this.#writer = limits?.writer ?? new Writer(system.random.bytes(16), this.#dispatcher.time, system.clock);
+    const { clock } = system;
     const [dispatcher, writer] = [this.#dispatcher, this.#writer];
     this.#caller = new Caller({ dispatcher, writer, clock, options, rights: limits?.rights });
-    this.operator = new Operator(this.#caller, deps.timers);
-    this.shards = new Shards(this.#caller, dispatcher.directory, deps);
-    this.#ranges = new Ranges({ ...deps, caller: this.#caller, dispatcher });
+    this.operator = new Operator(this.#caller, system.timers);
+    this.shards = new Shards(this.#caller, dispatcher.directory, system);
+    this.#ranges = new Ranges({ ...system, caller: this.#caller, dispatcher });
     this.#watches = new Watches({
       ask: async ({ request, routing, ...poll }) =>
         expectBody(await this.#ask({ ...REPLICA, ...routing }, request, poll), "events"),
       map: () => dispatcher.directory.shards.map,
-      timers: deps.timers,
+      timers: system.timers,
       token: () => this.#dispatcher.token,
       timeoutMs: this.#caller.timeoutMs,
     });
-    const { timers } = deps;
+    const { timers } = system;
     const token = (): Slot => dispatcher.token;
     this.#leases = new Leases({ caller: this.#caller, token, rights: limits?.rights, clock, timers });
     this.#lockRequests = lockRequests(this, {
@@ -173,7 +173,7 @@ export class Client {
    */
   limitedTo(rights: Rights): Client {
     const limits = { rights, dispatcher: this.#dispatcher, writer: this.#writer };
-    return new Client(this.#options, this.#deps, limits);
+    return new Client(this.#options, this.#system, limits);
   }
 
   /** The members as last reported by a node; empty before the first reply. */
@@ -181,7 +181,9 @@ export class Client {
     return this.#dispatcher.directory.members;
   }
 
-  /** The addresses that this client was given or has learned, and what it knows to stand in the way of each. */
+  /**
+   * The addresses that this client was given or has learned, each with the reason why it is unusable, if one is known.
+   */
   get contacts(): readonly Contact[] {
     const { directory } = this.#dispatcher;
     return [...directory.nodes()].map((node) => {
@@ -228,7 +230,7 @@ export class Client {
       step: (make, stepOptions) => this.#change(make, stepOptions),
       spread: (how) =>
         new SpreadDelete(
-          { ...this.#deps, caller: this.#caller, shards: this.shards, ranges: this.#ranges },
+          { ...this.#system, caller: this.#caller, shards: this.shards, ranges: this.#ranges },
           how,
         ),
     });
@@ -343,8 +345,8 @@ export class Client {
       return past.revision === undefined ? current : { ...current, ...past };
     };
     const target = atKey(readTarget(options), keyBytes);
-    const isPlain = past.revision === undefined && consistency(this.#dispatcher.token) === LINEARIZABLE;
-    const reply = await (isPlain
+    const isCurrentLinearizable = past.revision === undefined && consistency(this.#dispatcher.token) === LINEARIZABLE;
+    const reply = await (isCurrentLinearizable
       ? this.#caller.get(target, keyBytes, options)
       : this.#ask(target, request, options));
     const { record, timeLeftMs } = expectBody(reply, "record");

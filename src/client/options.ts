@@ -196,7 +196,7 @@ export interface WatchOptions extends IntervalOptions {
   readonly key?: Bytes;
   /** The first revision to report; by default the next one. */
   readonly from?: number;
-  /** Goes on where a watch of the same keys had this `cursor`. A watch over a sharded prefix needs it instead of `from`. */
+  /** Resumes a watch of the same keys from its `cursor`. A watch over a sharded prefix needs it instead of `from`. */
   readonly cursor?: string;
   /** How the current revision is read when `from` is omitted. `sequential` needs no leader. */
   readonly consistency?: "linearizable" | "sequential";

@@ -23,19 +23,22 @@ import type { Bytes, RequestOptions } from "./options.ts";
 
 const LOOK_MS = 100;
 
-/** Makes the changes that an operator wants of this map. It is called again when the map has changed meanwhile. */
+/**
+ * Computes the changes that an operator wants to make to this map. It is called again when the map has changed
+ * meanwhile.
+ */
 export type MapPlan = (view: ShardView) => readonly MapChange[];
 
 /** Reads and changes the map of shards. */
 export class Shards {
   readonly #caller: Caller;
   readonly #directory: Directory;
-  readonly #deps: Pick<LinksDeps, "clock" | "timers">;
+  readonly #system: Pick<LinksDeps, "clock" | "timers">;
 
-  constructor(caller: Caller, directory: Directory, deps: Pick<LinksDeps, "clock" | "timers">) {
+  constructor(caller: Caller, directory: Directory, system: Pick<LinksDeps, "clock" | "timers">) {
     this.#caller = caller;
     this.#directory = directory;
-    this.#deps = deps;
+    this.#system = system;
   }
 
   /** The present map, and the nodes of the cluster. */
@@ -59,7 +62,7 @@ export class Shards {
     refuseUnfit("option", options, REQUEST_NAMES);
     const deadline = new Deadline(
       { ...options, timeoutMs: options.timeoutMs ?? this.#caller.timeoutMs },
-      this.#deps,
+      this.#system,
     );
     try {
       for (;;) {
@@ -83,18 +86,20 @@ export class Shards {
     );
   }
 
-  /** Resolves when every shard is where it should be. Only `signal` limits the wait; `timeoutMs` is for each look. */
+  /**
+   * Resolves when every shard is where it should be. Only `signal` limits the wait; `timeoutMs` applies to each poll.
+   */
   async settled(options: RequestOptions = {}): Promise<ShardMap> {
     for (;;) {
       const { map } = await this.view(options);
       if (map.move === undefined && map.prefixes.every((prefix) => misplacedCount(prefix) === 0)) return map;
-      await pause(this.#deps.timers, LOOK_MS, options.signal);
+      await pause(this.#system.timers, LOOK_MS, options.signal);
     }
   }
 
   /** The administrative requests of one group. */
   operator(group: GroupId): Operator {
-    return new Operator(this.#caller.in(group), this.#deps.timers);
+    return new Operator(this.#caller.in(group), this.#system.timers);
   }
 
   /** Undefined when the map has changed since it was read. */

@@ -52,7 +52,7 @@ export async function openHttpService(config: HttpConfig, options: HttpServiceOp
   const tls = config.tls && readTls(config.tls);
   const client = await openClient({
     endpoints: [address],
-    // No other node knows the key.
+    // Only the local node knows the gateway's key, so the client must not contact the others.
     ...(key !== undefined && { key, onlyEndpoints: true }),
   });
   const timers = new SystemTimers();

@@ -7,7 +7,7 @@ import type { Timers } from "../base/seams.ts";
 const WAITING_BYTES_MAX = 1024 * 1024;
 const RETRY_MS = 100;
 
-export interface LogOutputDeps {
+export interface LogOutputOptions {
   readonly timers: Timers;
   /** Used if the descriptor cannot be reopened, as with the journal's socket. */
   readonly fallback: (line: string) => void;
@@ -18,19 +18,19 @@ export interface LogOutputDeps {
  * terminal, or when a pipe's reader stops.
  */
 export class LogOutput {
-  readonly #deps: LogOutputDeps;
+  readonly #options: LogOutputOptions;
   readonly #file: number | undefined;
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #dropped = 0;
 
-  constructor(descriptor: number, deps: LogOutputDeps) {
-    this.#deps = deps;
+  constructor(descriptor: number, options: LogOutputOptions) {
+    this.#options = options;
     this.#file = reopened(descriptor);
   }
 
   write(line: string): void {
-    if (this.#file === undefined) return this.#deps.fallback(line);
+    if (this.#file === undefined) return this.#options.fallback(line);
     const bytes = Buffer.from(line);
     if (this.#waitingBytes + bytes.length > WAITING_BYTES_MAX) {
       this.#dropped++;
@@ -68,7 +68,7 @@ export class LogOutput {
       }
       const taken = written(file, first);
       if (taken === undefined) {
-        this.#deps.timers.after(RETRY_MS, () => this.#flush(file));
+        this.#options.timers.after(RETRY_MS, () => this.#flush(file));
         return;
       }
       this.#waitingBytes -= taken;

@@ -13,7 +13,7 @@ import { TraceFile } from "./trace-file.ts";
 /** Wall time is recorded at this interval, because clocks drift and can be set. */
 const CLOCK_EVERY_MS = 10_000;
 
-export interface NodeTraceDeps {
+export interface NodeTraceOptions {
   readonly clock: Clock;
   readonly crypto: Pick<Crypto, "crc32">;
   readonly log: Log;
@@ -21,17 +21,17 @@ export interface NodeTraceDeps {
 
 /** Records a node's protocol steps and log events in a file. */
 export class NodeTrace {
-  readonly #deps: NodeTraceDeps;
+  readonly #options: NodeTraceOptions;
   readonly #node: string;
   readonly #steps: StepTrace;
   readonly #file: TraceFile;
   #clockMs: number;
 
   /** Throws a ProgramError when the file cannot be opened. */
-  constructor(path: string, identity: Identity, deps: NodeTraceDeps) {
-    const { clock, crypto, log } = deps;
+  constructor(path: string, identity: Identity, options: NodeTraceOptions) {
+    const { clock, crypto, log } = options;
     const { members } = identity.joined ?? identity.genesis;
-    this.#deps = deps;
+    this.#options = options;
     this.#node = members.find(({ id }) => id === identity.node)?.name ?? `${identity.node}`;
     this.#steps = new StepTrace({ node: this.#node, crypto });
     this.#file = open(path, {
@@ -51,9 +51,10 @@ export class NodeTrace {
   }
 
   readonly onStep = (step: Step): void => {
-    const at = this.#deps.clock.nowMs();
+    const at = this.#options.clock.nowMs();
     const { view, nowMs } = step;
-    // The protocol's clock is behind the node's by the group's rests. Rounding drops the step's own duration.
+    // The protocol's clock stops while the group rests, so convert to the node's clock. Rounding removes the time that
+    // the step itself took.
     const leaseUntilMs =
       view.leaseUntilMs && view.leaseUntilMs + Math.round((at - nowMs) / TICK_MS) * TICK_MS;
     const text = this.#steps.encode({ ...step, view: { ...view, leaseUntilMs } }, at);
@@ -64,9 +65,9 @@ export class NodeTrace {
 
   /** Writes to both the node's log and the trace. */
   readonly log: Log = (level, event, fields) => {
-    this.#deps.log(level, event, fields);
+    this.#options.log(level, event, fields);
 
-    const at = this.#deps.clock.nowMs();
+    const at = this.#options.clock.nowMs();
     this.#file.add({ type: "event", at, who: this.#node, kind: event, detail: JSON.stringify(fields) });
   };
 
@@ -82,13 +83,13 @@ export class NodeTrace {
   #tellClock(at: number): void {
     if (at - this.#clockMs < CLOCK_EVERY_MS) return;
     this.#clockMs = at;
-    this.#file.add({ type: "clock", at, wallMs: this.#deps.clock.wallMs() });
+    this.#file.add({ type: "clock", at, wallMs: this.#options.clock.wallMs() });
   }
 }
 
-function open(path: string, deps: ConstructorParameters<typeof TraceFile>[1]): TraceFile {
+function open(path: string, options: ConstructorParameters<typeof TraceFile>[1]): TraceFile {
   try {
-    return new TraceFile(path, deps);
+    return new TraceFile(path, options);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? "unknown error";
     throw new ProgramError(`cannot write the trace '${path}': ${code}`, {

@@ -58,7 +58,7 @@ export function principalsFile(directory: string, log: Log): PrincipalsFile {
   };
 }
 
-/** The text of the copy in a data directory. */
+/** The content of the file that keeps a copy of the principals. */
 function formatPrincipals(principals: CopiedPrincipals): string {
   const rows = [...principals].map(([id, { role, prefix, verifier }]) => {
     return { id, role, prefix: toHex(prefix), verifier: toHex(verifier) };

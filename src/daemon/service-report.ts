@@ -23,7 +23,7 @@ export type ReportedStatus = Pick<
   "name" | "role" | "serving" | "leader" | "chosen" | "applied" | "alarms"
 >;
 
-export interface ServiceReportDeps {
+export interface ServiceReportOptions {
   readonly manager: ServiceManager;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -41,16 +41,16 @@ type Phase =
  * It needs no majority for that, because restarting it would not bring the others back.
  */
 export class ServiceReport {
-  readonly #deps: ServiceReportDeps;
+  readonly #options: ServiceReportOptions;
   #phase: Phase = { kind: "opening" };
   #extendedAtMs: number;
   #text: string | undefined;
   #textAtMs = 0;
 
   /** Starts extending the start timeout and pinging the watchdog. */
-  constructor(deps: ServiceReportDeps) {
-    this.#deps = deps;
-    const { manager, timers, clock } = deps;
+  constructor(options: ServiceReportOptions) {
+    this.#options = options;
+    const { manager, timers, clock } = options;
     this.#extendedAtMs = clock.nowMs();
     this.#extend();
     this.#say("opening the data directory");
@@ -65,14 +65,14 @@ export class ServiceReport {
   /** Call once the node listens. `status` is then polled every second. */
   listening(status: () => ReportedStatus): void {
     const { chosen, applied } = status();
-    this.#phase = { kind: "replaying", target: chosen, applied, movedAtMs: this.#deps.clock.nowMs() };
+    this.#phase = { kind: "replaying", target: chosen, applied, movedAtMs: this.#options.clock.nowMs() };
     this.#look(status());
-    this.#deps.timers.every(LOOK_MS, () => this.#look(status()));
+    this.#options.timers.every(LOOK_MS, () => this.#look(status()));
   }
 
   stopping(): void {
     this.#phase = { kind: "stopping" };
-    this.#deps.manager.notify("STOPPING=1");
+    this.#options.manager.notify("STOPPING=1");
     this.#say("handing over and closing");
   }
 
@@ -83,7 +83,7 @@ export class ServiceReport {
       case "stopping":
         return;
       case "replaying": {
-        const nowMs = this.#deps.clock.nowMs();
+        const nowMs = this.#options.clock.nowMs();
         if (status.applied > phase.applied) {
           phase.applied = status.applied;
           phase.movedAtMs = nowMs;
@@ -97,7 +97,7 @@ export class ServiceReport {
         this.#phase = { kind: "ready" };
         // Send the status first, so that it is visible when `systemctl start` returns.
         this.#say(textOf(status));
-        return this.#deps.manager.notify("READY=1");
+        return this.#options.manager.notify("READY=1");
       }
       case "ready":
         return this.#sayInTime(textOf(status));
@@ -107,20 +107,20 @@ export class ServiceReport {
   }
 
   #extend(): void {
-    this.#extendedAtMs = this.#deps.clock.nowMs();
-    this.#deps.manager.notify(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1000}`);
+    this.#extendedAtMs = this.#options.clock.nowMs();
+    this.#options.manager.notify(`EXTEND_TIMEOUT_USEC=${EXTENSION_MS * 1000}`);
   }
 
   /** Sends a changed text, at most once per TEXT_MS. */
   #sayInTime(text: string): void {
-    if (this.#deps.clock.nowMs() - this.#textAtMs >= TEXT_MS) this.#say(text);
+    if (this.#options.clock.nowMs() - this.#textAtMs >= TEXT_MS) this.#say(text);
   }
 
   #say(text: string): void {
     if (text === this.#text) return;
     this.#text = text;
-    this.#textAtMs = this.#deps.clock.nowMs();
-    this.#deps.manager.notify(`STATUS=${text}`);
+    this.#textAtMs = this.#options.clock.nowMs();
+    this.#options.manager.notify(`STATUS=${text}`);
   }
 }
 

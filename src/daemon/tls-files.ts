@@ -62,7 +62,7 @@ export function watchTls(
   });
 }
 
-/** Changes with every change of either file. */
+/** A text that changes whenever either file does. */
 function marksOf({ cert, key }: TlsPaths): string {
   return [cert, key]
     .map(statsOf)

@@ -10,7 +10,7 @@ const CHUNK = 256 * 1024;
 const FLUSH_MS = 100;
 const LINE_FEED = 0x0a;
 
-export interface TraceFileDeps {
+export interface TraceFileOptions {
   /** The clock for timestamps, in ms. */
   readonly nowMs: () => number;
   /** Called when a write fails. Tracing then stops. */
@@ -22,7 +22,7 @@ export interface TraceFileDeps {
  * recorded.
  */
 export class TraceFile {
-  readonly #deps: TraceFileDeps;
+  readonly #options: TraceFileOptions;
   readonly #file: number;
   readonly #waitingMax: number;
   #waiting: string[] = [];
@@ -33,8 +33,8 @@ export class TraceFile {
   #isBroken = false;
 
   /** Throws when the file cannot be opened. */
-  constructor(path: string, deps: TraceFileDeps, waitingMax = WAITING_MAX) {
-    this.#deps = deps;
+  constructor(path: string, options: TraceFileOptions, waitingMax = WAITING_MAX) {
+    this.#options = options;
     this.#waitingMax = waitingMax;
     this.#file = openSync(path, "a+");
     this.#endLine();
@@ -106,7 +106,7 @@ export class TraceFile {
     if (this.#dropped === 0) return;
     const count = this.#dropped;
     this.#dropped = 0;
-    this.#push(encodeTraceLine({ type: "dropped", at: this.#deps.nowMs(), count }));
+    this.#push(encodeTraceLine({ type: "dropped", at: this.#options.nowMs(), count }));
   }
 
   #startWrite(): void {
@@ -139,6 +139,6 @@ export class TraceFile {
     this.#writing = undefined;
     this.#isBroken = true;
     this.#take();
-    this.#deps.onTrouble(error instanceof Error ? error : new Error(String(error)));
+    this.#options.onTrouble(error instanceof Error ? error : new Error(String(error)));
   }
 }

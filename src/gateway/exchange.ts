@@ -17,7 +17,7 @@ import { touchKey } from "./http/keys.ts";
 import { Parameters } from "./http/parameters.ts";
 import type { Answer, Context, Input, Method, Route } from "./http/route.ts";
 
-export interface ExchangeDeps {
+export interface RequestScope {
   readonly client: Client;
   /** Fires when the gateway stops, so that streams end. */
   readonly stopping: AbortSignal;
@@ -30,18 +30,18 @@ export interface ExchangeDeps {
 const NO_BODY = new Uint8Array();
 
 /** Handles one request, from its head to its answer. Throws errors that `problemOf` explains. */
-export async function exchange(found: Route, request: FastifyRequest, deps: ExchangeDeps): Promise<Answer> {
+export async function exchange(found: Route, request: FastifyRequest, scope: RequestScope): Promise<Answer> {
   const route = isHistoryPath(restOf(request)) ? (found.history ?? found) : found;
   const input = inputOf(route, request);
   const plan = route.plan(input);
   // The sender relies on its condition, so a write must not ignore it.
   if (route.access === "write" && plan.conditional !== true)
     refuseConditions(input, "only PUT and DELETE of /v1/kv/KEY do, and /v1/txn has compares");
-  for (const touch of plan.touches) refuseAccess(deps.principal, touch);
-  const identity = idempotencyIdentity(input.headers["idempotency-key"], deps.principal.id, deps.crypto);
+  for (const touch of plan.touches) refuseAccess(scope.principal, touch);
+  const identity = idempotencyIdentity(input.headers["idempotency-key"], scope.principal.id, scope.crypto);
   const fence = fenceOf(route, input.headers["kvd-fence"]);
-  if (fence !== undefined) refuseAccess(deps.principal, touchKey("read", fence.key));
-  const context = contextOf(input, deps, {
+  if (fence !== undefined) refuseAccess(scope.principal, touchKey("read", fence.key));
+  const context = contextOf(input, scope, {
     ...(identity === undefined ? {} : { identity }),
     ...(fence === undefined ? {} : { fence }),
   });
@@ -86,21 +86,21 @@ function restOf(request: FastifyRequest): string {
   return segmentsOf(request)["*"] ?? "";
 }
 
-function contextOf(input: Input, deps: ExchangeDeps, change: FencedOptions): Context {
+function contextOf(input: Input, scope: RequestScope, change: FencedOptions): Context {
   const timeoutMs = input.query.duration("timeout", TIMEOUT_MS_MAX);
   const timeLimit = timeoutMs === undefined ? {} : { timeoutMs };
   const gone = new AbortController();
-  deps.reply.raw.once("close", () => gone.abort());
+  scope.reply.raw.once("close", () => gone.abort());
   const timing: RequestOptions = { ...timeLimit, signal: gone.signal };
-  const { principal } = deps;
+  const { principal } = scope;
   const ending = new AbortController();
   const end = (): void => ending.abort();
-  deps.stopping.addEventListener("abort", end, { signal: gone.signal });
+  scope.stopping.addEventListener("abort", end, { signal: gone.signal });
   principal.whenRevoked(end, gone.signal);
   return {
-    client: principal.rights === undefined ? deps.client : deps.client.limitedTo(principal.rights),
+    client: principal.rights === undefined ? scope.client : scope.client.limitedTo(principal.rights),
     rights: principal.rights,
-    timers: deps.timers,
+    timers: scope.timers,
     timing,
     // A change continues after its caller disconnects: aborting it would only make its outcome unknown.
     change: { ...timeLimit, ...change },

@@ -51,7 +51,7 @@ export interface GatewayOptions extends HealthOptions, ServerOptions {
   readonly loopDelays?: Histogram;
 }
 
-export interface GatewayDeps {
+export interface GatewayServices {
   /** The gateway does not close it. */
   readonly client: Client;
   readonly timers: Timers;
@@ -67,31 +67,31 @@ export interface GatewayDeps {
 /** The HTTP interface of one node: everything goes through a client of the cluster. */
 export class Gateway {
   readonly #app: FastifyInstance;
-  readonly #deps: GatewayDeps;
+  readonly #services: GatewayServices;
   readonly #stopping = new AbortController();
   readonly #principals = new WeakMap<FastifyRequest, Principal>();
 
-  constructor(options: GatewayOptions, deps: GatewayDeps) {
-    this.#deps = deps;
+  constructor(options: GatewayOptions, services: GatewayServices) {
+    this.#services = services;
     // Every open request listens to this signal. Node would warn of a leak from the eleventh on.
     setMaxListeners(0, this.#stopping.signal);
     const metrics = new ProcessMetrics();
     if (options.loopDelays !== undefined) metrics.watchProcess(options.loopDelays);
     const processMetrics = () => metrics.text();
     const routes = [...allRoutes({ ...options, processMetrics }), documentRoute(options)];
-    if (deps.consoleSource !== undefined) routes.push(...consoleRoutes(options, deps.consoleSource));
+    if (services.consoleSource !== undefined) routes.push(...consoleRoutes(options, services.consoleSource));
     this.#app = fastify({
       serverFactory: (onRequest) => boundedServer(onRequest, options),
       exposeHeadRoutes: false,
       rewriteUrl: ({ url }) => protectedUrl(url ?? "/"),
       routerOptions: { maxParamLength: PATH_CHARACTERS_MAX },
-      genReqId: () => toHex(deps.random.bytes(8)),
-      clientErrorHandler: (error, socket) => refuseConnection(error, socket, deps.timers),
+      genReqId: () => toHex(services.random.bytes(8)),
+      clientErrorHandler: (error, socket) => refuseConnection(error, socket, services.timers),
       frameworkErrors: (error, request, reply) => this.#refuse(error, request, reply),
     });
     const { server } = this.#app;
     if (server instanceof TlsServer)
-      answerPlainHttp(server, (error, connection) => refuseConnection(error, connection, deps.timers));
+      answerPlainHttp(server, (error, connection) => refuseConnection(error, connection, services.timers));
     this.#app.removeAllContentTypeParsers();
     this.#app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => done(null, body));
     this.#app.setErrorHandler((error, request, reply) => this.#refuse(error, request, reply));
@@ -106,7 +106,8 @@ export class Gateway {
     this.#app.addHook(
       "onResponse",
       async ({ method, routeOptions: { url } }, { statusCode, elapsedTime }) => {
-        // A watch waits for changes, and a survey for dead members. Their times would distort the latencies.
+        // A watch waits for changes, and the console's survey waits for dead members to time out. Their durations would
+        // distort the latencies.
         if (url === undefined || url === "/v1/watch" || url === "/console/cluster") return;
         metrics.answered({ method, path: url, status: statusCode, elapsedMs: elapsedTime });
       },
@@ -137,7 +138,7 @@ export class Gateway {
    */
   async close(): Promise<void> {
     this.#stopping.abort();
-    const cut = this.#deps.timers.after(STOP_MS, () => this.#app.server.closeAllConnections());
+    const cut = this.#services.timers.after(STOP_MS, () => this.#app.server.closeAllConnections());
     await this.#app.close();
     cut.cancel();
   }
@@ -150,10 +151,10 @@ export class Gateway {
       bodyLimit: Math.max(1, route.bodyBytesMax),
       onRequest: async (request) => this.#admit(route, request),
       handler: async (request, reply) => {
-        const { client, crypto, timers } = this.#deps;
+        const { client, crypto, timers } = this.#services;
         const principal = this.#principals.get(request) as Principal;
-        const deps = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers };
-        const answer = await exchange(route, request, deps);
+        const scope = { client, stopping: this.#stopping.signal, principal, reply, crypto, timers };
+        const answer = await exchange(route, request, scope);
         return send(reply.header("Kvd-Request-Id", request.id), answer, client);
       },
     });
@@ -164,7 +165,7 @@ export class Gateway {
     // These routes expose no stored data. Probes have no token, and must work while authentication is
     // unavailable.
     if (route.access === "none") return void this.#principals.set(request, ANONYMOUS);
-    const { authenticate } = this.#deps;
+    const { authenticate } = this.#services;
     const admission = await authenticate({
       headers: request.headers,
       encrypted: request.protocol === "https",
@@ -183,10 +184,10 @@ export class Gateway {
     const mayRepeat = "idempotency-key" in request.headers && !["GET", "HEAD"].includes(request.method);
     const refusal = this.#problem(error, request);
     const problem = mayRepeat ? doubtful(refusal) : refusal;
-    if (problem.status === 500) this.#deps.onFault(error);
+    if (problem.status === 500) this.#services.onFault(error);
     return reply
       .code(problem.status)
-      .headers({ ...clusterHeaders(this.#deps.client), ...problem.headers, "Kvd-Request-Id": request.id })
+      .headers({ ...clusterHeaders(this.#services.client), ...problem.headers, "Kvd-Request-Id": request.id })
       .type(PROBLEM_TYPE)
       .send(`${JSON.stringify(problem.body)}\n`);
   }

@@ -121,10 +121,10 @@ function headerParameters({ document, access, fence }: Route): readonly object[]
 
 function queryParameters(parameter: Parameter): readonly object[] {
   const { name, describe } = parameter;
-  const plain = { name, in: "query", description: describe, schema: parameterSchema(parameter) };
-  if (parameter.kind !== "bytes") return [plain];
+  const asText = { name, in: "query", description: describe, schema: parameterSchema(parameter) };
+  if (parameter.kind !== "bytes") return [asText];
   const encoded = { type: "string", contentEncoding: "base64" };
-  return [plain, { name: `${name}_b64`, in: "query", description: `${name}, in base64`, schema: encoded }];
+  return [asText, { name: `${name}_b64`, in: "query", description: `${name}, in base64`, schema: encoded }];
 }
 
 function parameterSchema(parameter: Parameter): Schema {

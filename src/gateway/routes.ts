@@ -1,9 +1,9 @@
 import type { Method, Route } from "./http/route.ts";
 import { healthRoutes } from "./monitoring/health-routes.ts";
 import { type MetricsOptions, metricsRoute } from "./monitoring/metrics-route.ts";
-import { SEED_MODIFY } from "./simple/simple-modify.ts";
-import { SEED_READS } from "./simple/simple-reads.ts";
-import { SEED_WRITES } from "./simple/simple-writes.ts";
+import { SIMPLE_MODIFY } from "./simple/simple-modify.ts";
+import { SIMPLE_READS } from "./simple/simple-reads.ts";
+import { SIMPLE_WRITES } from "./simple/simple-writes.ts";
 import { ITEM_PATCH } from "./v1/item-patch.ts";
 import { ITEM_READ } from "./v1/item-reads.ts";
 import { ITEM_WRITES } from "./v1/item-writes.ts";
@@ -18,9 +18,9 @@ const ITEMS: readonly Route[] = [ITEM_READ, ...ITEM_WRITES, ITEM_PATCH, ...RANGE
 /** Every route, as data. */
 export function allRoutes(options: MetricsOptions): readonly Route[] {
   return [
-    ...SEED_READS,
-    ...SEED_WRITES,
-    SEED_MODIFY,
+    ...SIMPLE_READS,
+    ...SIMPLE_WRITES,
+    SIMPLE_MODIFY,
     ...ITEMS,
     ...LEASE_ROUTES,
     ...LOCK_ROUTES,

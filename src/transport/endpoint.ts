@@ -12,7 +12,7 @@ import { type Greeting, isRefusal, type Opening } from "./handshake/handshake.ts
 import type { Credentials, Remote } from "./handshake/keyring.ts";
 import { openPlain } from "./handshake/plain-handshake.ts";
 import { Reception } from "./handshake/reception.ts";
-import { isPrincipalsHello, openSealed, type SealedDeps } from "./handshake/sealed-handshake.ts";
+import { isPrincipalsHello, openSealed, type HandshakeCrypto } from "./handshake/sealed-handshake.ts";
 import { Link, type LinkContext, type LinkPeer } from "./link.ts";
 import { AckBlock } from "./packets/ack-ranges.ts";
 import { KEY_LIFETIME } from "./packets/cipher-protection.ts";
@@ -62,11 +62,11 @@ interface Ending {
 /** All links of one socket. Pure: datagrams, ticks and their times are arguments. */
 export class Endpoint implements TransportService {
   readonly #options: EndpointOptions;
-  readonly #deps: EndpointDeps;
+  readonly #services: EndpointDeps;
   readonly #context: LinkContext;
   /** Shared by all plain links. */
   readonly #checksum: Protection;
-  readonly #sealing: SealedDeps;
+  readonly #sealing: HandshakeCrypto;
   readonly #drops = new Drops();
   readonly #byId = new Map<LinkId, Link>();
   readonly #byConnection = new Map<number, Link>();
@@ -84,15 +84,15 @@ export class Endpoint implements TransportService {
   #tickedMs = Number.NEGATIVE_INFINITY;
   #wasLate = false;
 
-  constructor(options: EndpointOptions, deps: EndpointDeps) {
+  constructor(options: EndpointOptions, services: EndpointDeps) {
     this.#options = options;
-    this.#deps = deps;
-    this.#checksum = new ChecksumProtection(deps.crypto);
-    this.#sealing = { keyLifetime: KEY_LIFETIME, ...deps, checksum: this.#checksum };
+    this.#services = services;
+    this.#checksum = new ChecksumProtection(services.crypto);
+    this.#sealing = { keyLifetime: KEY_LIFETIME, ...services, checksum: this.#checksum };
     this.#context = {
-      transmit: deps.transmit,
-      random: deps.random,
-      handler: deps.handler,
+      transmit: services.transmit,
+      random: services.random,
+      handler: services.handler,
       drops: this.#drops,
       buffer: new Uint8Array(DATAGRAM_BYTES_MAX),
       ackBlock: new AckBlock(),
@@ -102,16 +102,16 @@ export class Endpoint implements TransportService {
       idleTimeoutMs: options.idleTimeoutMs,
       messageBytesMax: options.messageBytesMax,
       unfragmentedBytes: options.unfragmentedBytes ?? (() => DATAGRAM_BYTES_SAFE),
-      fragmentedPackets: deps.fragmentedPackets ?? (() => 0),
+      fragmentedPackets: services.fragmentedPackets ?? (() => 0),
       stalledUntilMs: Number.NEGATIVE_INFINITY,
     };
     this.#reception = new Reception({
-      handler: deps.handler,
+      handler: services.handler,
       drops: this.#drops,
       sealing: this.#sealing,
       hasRoom: ({ replaces, isReserved }) => this.#hasRoom(isReserved === true, replaces.length),
       newConnection: () => this.#newConnection(),
-      greeting: (connection, body) => this.#greeting(connection, body, deps.keyring !== undefined),
+      greeting: (connection, body) => this.#greeting(connection, body, services.keyring !== undefined),
       peer: (greeting, from, proven) =>
         this.#peer(greeting, from, { ...proven, mayMove: proven.remote.kind === "principal" }),
     });
@@ -204,7 +204,7 @@ export class Endpoint implements TransportService {
       if (attempt.takeEcho(nowMs)) this.#explain(attempt.id, attempt.to);
       if (!attempt.isExpired(nowMs)) continue;
       this.#attempts.delete(attempt.connection);
-      this.#deps.handler.onDown(attempt.id, "no_answer", EMPTY_BYTES);
+      this.#services.handler.onDown(attempt.id, "no_answer", EMPTY_BYTES);
     }
     const isSweep = nowMs - this.#sweptMs >= SWEEP_MS;
     if (isSweep) this.#sweptMs = nowMs;
@@ -217,10 +217,10 @@ export class Endpoint implements TransportService {
   }
 
   flush(nowMs: number): void {
-    this.#reception.flush(this.#deps.transmit);
+    this.#reception.flush(this.#services.transmit);
     for (const attempt of this.#attempts.values()) {
       const hello = attempt.due(nowMs);
-      if (hello !== undefined) this.#deps.transmit(attempt.to, hello);
+      if (hello !== undefined) this.#services.transmit(attempt.to, hello);
     }
     for (let left = this.#flushable.length; left > 0; left--) {
       const link = this.#flushable.shift() as Link;
@@ -248,9 +248,12 @@ export class Endpoint implements TransportService {
     if (sinceMs > LATE_TICK_MS && sinceMs < Number.POSITIVE_INFINITY) this.#context.stalledUntilMs = nowMs;
   }
 
-  /** Asks why nothing, or nothing large, comes from an address. The next tick tells the handler. */
+  /**
+   * Sends echoes to find out why an address sends no packets, or no large ones. The next tick reports the cause to the
+   * handler.
+   */
   #explain(id: LinkId, to: Address): void {
-    const { probe } = this.#deps;
+    const { probe } = this.#services;
     if (probe !== undefined)
       explainSilence(to, probe, this.#checksum, (cause) => this.#silences.set(id, cause));
   }
@@ -259,7 +262,7 @@ export class Endpoint implements TransportService {
     for (const [id, cause] of this.#silences) {
       this.#silences.delete(id);
       const isCurrent = this.#byId.has(id) ? cause === "narrow_path" : this.#attemptOf(id) !== undefined;
-      if (isCurrent) this.#deps.handler.onSilence?.(id, cause);
+      if (isCurrent) this.#services.handler.onSilence?.(id, cause);
     }
   }
 
@@ -316,7 +319,7 @@ export class Endpoint implements TransportService {
     }
     this.#reception.remember(halfOpen);
     const link = this.#addLink({ id: this.#newLinkId(), connection }, halfOpen.peer, nowMs);
-    this.#deps.handler.onUp(link.id, halfOpen.hello, from, false);
+    this.#services.handler.onUp(link.id, halfOpen.hello, from, false);
     // The handler may have closed it at once.
     return this.#byConnection.get(connection);
   }
@@ -329,7 +332,7 @@ export class Endpoint implements TransportService {
     if (answer === undefined) return this.#drops.count("reply_malformed");
     const { greeting } = answer;
     this.#attempts.delete(attempt.connection);
-    if (isRefusal(greeting)) return this.#deps.handler.onDown(attempt.id, "refused", greeting.body);
+    if (isRefusal(greeting)) return this.#services.handler.onDown(attempt.id, "refused", greeting.body);
     const peer = this.#peer(greeting, from, { ...answer, mayMove: false });
     const link = this.#addLink(attempt, peer, nowMs);
     const roundTripMs = attempt.roundTripMs(nowMs);
@@ -339,7 +342,7 @@ export class Endpoint implements TransportService {
     link.allowEchoes();
     // Proves to the responder that its reply arrived.
     link.ping();
-    this.#deps.handler.onUp(link.id, greeting.body, from, true);
+    this.#services.handler.onUp(link.id, greeting.body, from, true);
   }
 
   #onHint(datagram: Uint8Array): void {
@@ -348,7 +351,7 @@ export class Endpoint implements TransportService {
     const attempt = this.#attempts.get(receiverOf(datagram));
     if (attempt === undefined) return this.#drops.count("reply_unexpected");
     this.#attempts.delete(attempt.connection);
-    this.#deps.handler.onDown(attempt.id, "hint", detail);
+    this.#services.handler.onDown(attempt.id, "hint", detail);
   }
 
   #onCookie(datagram: Uint8Array): void {
@@ -371,7 +374,7 @@ export class Endpoint implements TransportService {
   #bringDown(link: Link, reason: DownReason): void {
     this.#forget(link);
     link.end();
-    this.#deps.handler.onDown(link.id, reason, EMPTY_BYTES);
+    this.#services.handler.onDown(link.id, reason, EMPTY_BYTES);
   }
 
   #forget(link: Link): void {
@@ -385,7 +388,7 @@ export class Endpoint implements TransportService {
     if (this.#endings.length === 0) return;
     const endings = this.#endings;
     this.#endings = [];
-    for (const { id, reason } of endings) this.#deps.handler.onDown(id, reason, EMPTY_BYTES);
+    for (const { id, reason } of endings) this.#services.handler.onDown(id, reason, EMPTY_BYTES);
   }
 
   #wantsFlush(link: Link): void {
@@ -427,7 +430,7 @@ export class Endpoint implements TransportService {
     return { address, connection: sender, ...sizes, remote, protection, mayMove };
   }
 
-  /** Whether the table takes one more link, once `leaving` links have left it. */
+  /** Whether one more link fits after `leaving` links have been closed. */
   #hasRoom(isReserved: boolean, leaving: number): boolean {
     return isReserved || this.#byId.size - leaving < this.#options.linksMax;
   }
@@ -439,7 +442,7 @@ export class Endpoint implements TransportService {
   /** Ids are random, so that forged packets and those for an earlier process find no link. 0 is reserved. */
   #newConnection(): number {
     for (;;) {
-      const connection = readU32(this.#deps.random.bytes(4), 0);
+      const connection = readU32(this.#services.random.bytes(4), 0);
       if (connection === 0 || this.#byConnection.has(connection)) continue;
       if (this.#attempts.has(connection) || this.#reception.has(connection)) continue;
       return connection;

@@ -201,7 +201,10 @@ export class Link {
     return !this.#sent.isSkipUnanswered;
   }
 
-  /** Call with the size of each new packet from the peer's address. An unproven one gets a challenge that is no longer. */
+  /**
+   * Call with the size of each new packet from the peer's address. If that address is unproven, it gets a challenge of
+   * at most this size.
+   */
   challenge(receivedBytes: number): void {
     if (this.isProven || receivedBytes < CHALLENGE_BYTES) return;
     this.#isChallengeDue = true;
@@ -377,7 +380,7 @@ export class Link {
     if (this.#probes === 0) this.#probingSinceMs = nowMs;
     this.#probes += isIdle ? IDLE_PROBE_WEIGHT : 1;
     this.#probeMs = nowMs;
-    // The path may drop only large packets, so above the safe size hearing the peer proves nothing.
+    // Above the safe size, packets from the peer do not show that the path works: it may drop only the large ones.
     const silentSinceMs = this.#size.isFound
       ? this.#probingSinceMs
       : Math.max(this.#heardMs, this.#probingSinceMs);
@@ -385,7 +388,7 @@ export class Link {
     for (let count = 0; count < PROBE_PACKETS; count++) {
       const packet = this.#sent.oldestCarrier();
       if (packet === undefined) break;
-      // The packet stays in flight, so that a late acknowledgement still gives a round-trip sample.
+      // The packet still counts as in flight, so that a late acknowledgement still gives a round-trip sample.
       this.#retransmit(packet);
       packet.carryNothing();
     }

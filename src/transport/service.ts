@@ -61,7 +61,10 @@ export interface LinkHandler {
    */
   onPayload(link: LinkId, payload: Uint8Array): void;
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void;
-  /** Echoes have shown why a handshake gets no answer, or a link no large packet. Both go on. The cause can be forged. */
+  /**
+   * Reports why a handshake gets no answer, or why a link gets no large packets. Neither is ended, because the echoes
+   * that show the cause can be forged.
+   */
   onSilence?(link: LinkId, cause: Silence): void;
 }
 
@@ -87,7 +90,7 @@ export interface EndpointDeps {
   readonly crypto: Crypto;
   /** Hands one datagram to the network; the buffer is reused after the call. */
   readonly transmit: (to: Address, datagram: Uint8Array) => void;
-  /** Absent, nobody asks why a handshake gets no answer. */
+  /** Sends the echoes that find out why a handshake gets no answer. Without it, no cause is reported. */
   readonly probe?: Probe | undefined;
   /** How many packets this machine has split into IP fragments so far. */
   readonly fragmentedPackets?: ((to: Address) => number) | undefined;
@@ -101,7 +104,7 @@ export interface EndpointDeps {
 }
 
 /** Makes the transport of one socket; `Endpoint` is the one that speaks the protocol on the wire. */
-export type TransportFactory = (options: EndpointOptions, deps: EndpointDeps) => TransportService;
+export type TransportFactory = (options: EndpointOptions, services: EndpointDeps) => TransportService;
 
 /** Measurements of one link's path. Times in ms. */
 export interface LinkStats {
@@ -135,10 +138,10 @@ export interface TransportService {
   /** Never retransmitted; dropped when the link is not up or the payload does not fit one packet. Takes ownership of `payload`. */
   sendDatagram(link: LinkId, payload: Uint8Array): void;
   /**
-   * Delivered once unless withdrawn or the link goes down; not ordered among messages. False (and
-   * nothing queued) when the link is not up, the message is too long, or the link's queue is full.
-   * `payload` must not change until delivered: the same array may be given to several links. A message about the same
-   * epoch and position as one that is still on its way is a repeat: it is not sent, and true is the answer.
+   * Delivered once unless withdrawn or the link goes down; not ordered among messages. False (and nothing queued) when
+   * the link is not up, the message is too long, or the link's queue is full. `payload` must not change until
+   * delivered: the same array may be given to several links. A message about the same epoch and position as one that is
+   * still on its way is a repeat: it is not sent again, and the call returns true.
    */
   sendMessage(link: LinkId, payload: Uint8Array, about?: Withdrawable, urgency?: Urgency): boolean;
   /** The next flush sends this many padded packets of the safe size, to measure loss and round trip. */

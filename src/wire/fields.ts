@@ -74,7 +74,7 @@ export function refuseCrowded(reader: protobuf.Reader, fieldsMax: number): void 
   }
 }
 
-/** Replaces the schema's empty Buffer for an absent field, because the rest of kvd uses only plain arrays. */
+/** Replaces the schema's empty Buffer for an absent field, because the rest of kvd uses only Uint8Array. */
 export function bytesField(value: Uint8Array | null | undefined): Uint8Array {
   return value === null || value === undefined || value.length === 0 ? EMPTY_BYTES : value;
 }

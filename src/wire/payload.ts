@@ -126,7 +126,7 @@ export function decodeBytes<T extends object>(
   try {
     return decode(new protobuf.Reader(bytes));
   } catch (error) {
-    // The protobuf reader throws plain errors for truncated input, bad tags and bad text.
+    // The protobuf reader throws errors of no particular class for truncated input, bad tags and bad text.
     return error instanceof MalformedError ? error.message : `not protobuf: ${String(error)}`;
   }
 }

@@ -17,7 +17,10 @@ export interface Freshness {
   readonly ageMs?: number;
 }
 
-/** A voter's word that it has promised no ballot above its leader's, in a membership where two voters are a quorum. */
+/**
+ * A vote for a quorum read: the voter has promised no ballot above `ballot`. Nodes vote only where two voters are a
+ * quorum, so the leader's vote and one that matches it confirm the read.
+ */
 export interface ReadVote {
   readonly ballot: Ballot;
   readonly epoch: number;
@@ -72,16 +75,16 @@ export type ReplyBody =
   | { readonly kind: "leases"; readonly leases: readonly LeaseItem[]; readonly more: boolean }
   /** Ascending by id. */
   | { readonly kind: "principals"; readonly principals: readonly PrincipalItem[] }
-  /** `nextKey`: where a range with a scope goes on. Such a page may be empty although there is more. */
+  /** `nextKey`: where the next page of a range with a scope starts. Such a page may be empty although there is more. */
   | {
       readonly kind: "range";
       readonly items: readonly RangeItem[];
       readonly more: boolean;
       readonly nextKey?: Uint8Array;
     }
-  /** An encoded `ShardView` or `CopyPage`; empty when there is nothing to tell. */
+  /** An encoded `ShardView` or `CopyPage`; empty if the client's map is current, or there is no page. */
   | { readonly kind: "shards"; readonly content: Uint8Array }
-  /** In the order in which they were made. The next request names `next` as `from`, and `skip`. */
+  /** In the order in which they were made. To continue, send `next` as `from`, together with `skip`. */
   | {
       readonly kind: "events";
       readonly events: readonly EventItem[];
@@ -91,7 +94,7 @@ export type ReplyBody =
   /** Newest first. */
   | { readonly kind: "history"; readonly events: readonly EventItem[]; readonly more: boolean }
   | { readonly kind: "status"; readonly status: NodeStatus }
-  /** `prefix`: that of the principal that asks, if it has one. */
+  /** `prefix`: the key prefix to which the asking principal is confined, if any. */
   | { readonly kind: "pong"; readonly vote?: ReadVote; readonly prefix?: Uint8Array }
   | { readonly kind: "handed-over"; readonly to: string }
   /** The node drops the slots below this one as soon as its state on disk covers them. */

@@ -2,7 +2,7 @@ import type protobuf from "protobufjs/minimal.js";
 import { keyAccess } from "../kv/access/key-access.ts";
 import { adminRefusal, keyRefusal, type Rights, strangerRefusal } from "../kv/access/rights.ts";
 import type { KeyInterval } from "../kv/key-record.ts";
-import { readAsked, readTimed } from "./clients/common-fields.ts";
+import { readIdOnly, readTimed } from "./clients/common-fields.ts";
 import { historyBody, readAge, readHistory, readWatch, watchBody } from "./clients/history-fields.ts";
 import { getBody, rangeBody, readGet, readMutate, readRangeRequest } from "./clients/key-fields.ts";
 import { leasesBody, readLeases } from "./clients/lease-fields.ts";
@@ -82,7 +82,7 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
   watch: converted(TYPE.watchRequest, [kvd.WatchRequest, watchBody], readWatch, readsInterval),
   // A principal with a prefix sees only its own leases: see `leaseOwner`.
   leases: converted(TYPE.leasesRequest, [kvd.LeasesRequest, leasesBody], readLeases, strangerRefusal),
-  status: direct(TYPE.statusRequest, kvd.StatusRequest, readAsked("status"), strangerRefusal),
+  status: direct(TYPE.statusRequest, kvd.StatusRequest, readIdOnly("status"), strangerRefusal),
   map: direct(TYPE.mapRequest, kvd.MapRequest, readMapRequest, strangerRefusal),
   "copy-page": converted(
     TYPE.copyPageRequest,
@@ -91,14 +91,14 @@ export const REQUESTS: { readonly [Kind in Request["kind"]]: Declaration<Request
     adminRefusal,
   ),
   ping: converted(TYPE.pingRequest, [kvd.PingRequest, pingBody], readPing, allowed),
-  cancel: direct(TYPE.cancelRequest, kvd.CancelRequest, readAsked("cancel"), allowed),
+  cancel: direct(TYPE.cancelRequest, kvd.CancelRequest, readIdOnly("cancel"), allowed),
   principals: converted(
     TYPE.principalsRequest,
     [kvd.PrincipalsRequest, principalsBody],
     readPrincipals,
     adminRefusal,
   ),
-  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readAsked("measure"), adminRefusal),
+  measure: direct(TYPE.measureRequest, kvd.MeasureRequest, readIdOnly("measure"), adminRefusal),
   members: direct(TYPE.membersRequest, kvd.MembersRequest, readTimed("members"), adminRefusal),
   "change-members": converted(
     TYPE.changeMembersRequest,

@@ -88,7 +88,7 @@ export interface NodeStatus {
   readonly groups?: readonly GroupStatus[];
 }
 
-/** One group as one of its members sees it. Asking for it wakes no group. */
+/** One group as one of its members sees it. A status request does not wake a resting group. */
 export interface GroupStatus {
   readonly id: GroupId;
   /** The leader's name; empty when none is known. A resting group names its last leader. */
@@ -99,8 +99,8 @@ export interface GroupStatus {
   /** Includes the keys of a move that the group does not serve yet, or no longer serves. */
   readonly keys: number;
   readonly stateBytes: number;
-  /** The reads and writes that this member has taken since it started. */
+  /** The reads and writes that this member has received since it started. */
   readonly requests: number;
-  /** The keys that the group has taken in the move under way. */
+  /** The keys that the group has copied as the target of the current move. */
   readonly copiedKeys: number;
 }

@@ -2,7 +2,7 @@ import { toHex } from "../../src/base/bytes.ts";
 import { failure, KvdError } from "../../src/base/errors.ts";
 import { contenderOf } from "../../src/client/locks/contenders.ts";
 import { HeldLease } from "../../src/client/locks/held-lease.ts";
-import { Locks, type LocksDeps } from "../../src/client/locks/locks.ts";
+import { Locks, type LockRequests } from "../../src/client/locks/locks.ts";
 
 interface Stored {
   readonly key: Uint8Array;
@@ -32,7 +32,7 @@ export class LockBench {
     return new Locks(this.deps());
   }
 
-  deps(): LocksDeps {
+  deps(): LockRequests {
     const after = (delayMs: number, action: () => void) => {
       const timer = { atMs: this.nowMs + delayMs, action };
       this.#timers.push(timer);
@@ -58,7 +58,7 @@ export class LockBench {
         this.stored.set(toHex(key), { key, value, leaseId, createRevision: this.revision });
         return this.revision;
       },
-      stand: async ({ key, value, leaseId }) => {
+      enqueue: async ({ key, value, leaseId }) => {
         this.#refuse();
         this.revision += 1;
         const token = this.stored.get(toHex(key))?.createRevision ?? this.revision;

@@ -11,7 +11,7 @@ export interface Asked {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface Told {
+export interface ReplyMetadata {
   readonly status: number;
   readonly headers: Readonly<Record<string, unknown>>;
   readonly text: string;
@@ -20,7 +20,7 @@ export interface Told {
   readonly json: Readonly<Record<string, unknown>>;
 }
 
-export type Ask = (line: string, asked?: Asked) => Promise<Told>;
+export type Ask = (line: string, asked?: Asked) => Promise<ReplyMetadata>;
 
 export interface Simulated {
   /** `ask("GET /kv/keys")`. */
@@ -70,7 +70,7 @@ export function simulatedGateway(t: Test, authenticate: Authenticate = admitAnon
     const response = await world.resolve(gateway.app.inject(options).then((answer) => answer));
     const isJson =
       /^application\/(?:problem\+)?json/.test(String(response.headers["content-type"])) && method !== "HEAD";
-    const json = isJson ? (JSON.parse(response.body) as Told["json"]) : {};
+    const json = isJson ? (JSON.parse(response.body) as ReplyMetadata["json"]) : {};
     const { statusCode, headers: told, body: text, rawPayload } = response;
     const undocumented = undocumentedStatus(method, url, statusCode);
     if (undocumented !== undefined) t.fail(`not in the OpenAPI document: ${undocumented}`);

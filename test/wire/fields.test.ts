@@ -40,7 +40,7 @@ t.test("words are numbered from one, so that a missing field is invalid", async 
   }
 });
 
-t.test("an absent array of bytes is a plain empty one", async (t) => {
+t.test("an absent array of bytes is an empty Uint8Array", async (t) => {
   for (const absent of [undefined, null, Buffer.alloc(0)]) {
     t.equal(Object.getPrototypeOf(fields.bytesField(absent)), Uint8Array.prototype);
   }

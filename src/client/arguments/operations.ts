@@ -14,14 +14,14 @@ export type Modification =
   | { readonly op: "append" | "prepend" | "set-if-absent" | "json-merge"; readonly argument: Bytes }
   | { readonly op: "cas"; readonly expected: Bytes; readonly argument: Bytes };
 
-/** Stands for options that the caller has left out. */
+/** The default for omitted options. Its identity lets a put skip the work of reading them. */
 export const NO_OPTIONS = Object.freeze({});
 
 export function putOperation(key: Bytes, value: Bytes, options: PutOptions): OperationOf<"put"> {
   const previous = options.previous ?? false;
-  const plain = { kind: "put", key: bytesOf(key), value: bytesOf(value), previous } as const;
+  const put = { kind: "put", key: bytesOf(key), value: bytesOf(value), previous } as const;
   // Spreading takes a call into V8's runtime, even when there is nothing to spread.
-  return options === NO_OPTIONS ? plain : { ...plain, ...conditionOf(options), ...lifetimeOf(options) };
+  return options === NO_OPTIONS ? put : { ...put, ...conditionOf(options), ...lifetimeOf(options) };
 }
 
 export function deleteOperation(key: Bytes, options: WriteOptions): OperationOf<"delete"> {

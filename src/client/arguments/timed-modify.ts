@@ -6,7 +6,7 @@ import type { Modification } from "./operations.ts";
 import { MODIFY_NAMES } from "./option-names.ts";
 import type { TxnDo, TxnRequest } from "./txn.ts";
 
-/** These may leave a record as it is. */
+/** These modifications may leave a record unchanged. */
 const IDLE: readonly Modification["op"][] = ["max", "min", "set-if-absent"];
 
 interface Timed {

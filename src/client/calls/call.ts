@@ -4,7 +4,7 @@ import { type Reply } from "../../wire/reply-messages.ts";
 import { type Request } from "../../wire/request-messages.ts";
 import { type KnownNode } from "./directory.ts";
 import { type Target } from "./target.ts";
-import { type Named } from "./writer.ts";
+import { type IdOptions } from "./writer.ts";
 import { type Random } from "../../base/seams.ts";
 
 const BACK_OFF_BASE_MS = 10;
@@ -29,7 +29,7 @@ export type CallPhase =
 /** Describes a call. Times are in ms on the client's monotonic clock. */
 export interface CallOptions {
   readonly target: Target;
-  /** Whether it changes data: then a lost attempt leaves the outcome unknown. */
+  /** Whether the call changes data. If so, an attempt without an answer leaves the outcome unknown. */
   readonly changes: boolean;
   readonly timeoutMs: number;
   readonly giveUpMs: number;
@@ -101,22 +101,23 @@ const ANSWERS_OF_THE_LOG: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
  * that outcome, or if the answer from the log says so.
  */
 export function verdict(call: Call, refusal: Failure): Failure {
-  // A read changes nothing, whatever became of it.
+  // A read changes nothing, so its outcome is never unknown.
   if (!call.options.changes) return { ...refusal, outcome: "not_applied" };
   if (ANSWERS_OF_THE_LOG.has(refusal.code) || !call.isDoubtful) return refusal;
   return { ...refusal, outcome: "unknown" };
 }
 
-/** These refusals follow from the request's content, so every attempt has met them. */
+/** These refusals depend only on the request's content, so every attempt was refused in the same way. */
 const ANSWERS_TO_THE_CONTENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>(["bad_request", "too_large"]);
 
 /**
- * The final failure of a change whose id came from the caller. An earlier call with that id may have been executed,
- * whatever became of this one.
+ * The final failure of a change whose id came from the caller. An earlier call with that id may have been executed even
+ * if this one was refused.
  */
-export function verdictOnRepeat(final: Failure, { requestId, identity }: Named): Failure {
+export function verdictOnRepeat(final: Failure, { requestId, identity }: IdOptions): Failure {
   if (requestId === undefined && identity === undefined) return final;
-  // A chosen identity gets a new deadline in each call, so another call's may not have passed.
+  // With a chosen identity each call gets its own deadline, so an expiry does not rule out that another call is
+  // executed.
   const isOfAllCalls =
     final.code === "expired"
       ? identity === undefined

@@ -13,7 +13,7 @@ import type { ChangeOptions, ClientOptions } from "../options.ts";
 import type { Answered } from "../replies.ts";
 import { type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
-import { type AskOptions, Change, type ExchangeDeps, expectBody, Get, Question } from "./exchange.ts";
+import { type AskOptions, Change, type ExchangeContext, expectBody, Get, Question } from "./exchange.ts";
 import type { Target } from "./target.ts";
 import { executorOf } from "./target.ts";
 import type { Writer } from "./writer.ts";
@@ -26,7 +26,7 @@ const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
 const TIME_AGE_MS_MAX = 60_000;
 
-export interface CallerDeps {
+export interface ClientSession {
   readonly dispatcher: Dispatcher;
   readonly writer: Writer;
   readonly clock: Clock;
@@ -41,18 +41,18 @@ export interface CallerDeps {
 export class Caller {
   /** The default time-out of a request. */
   readonly timeoutMs: number;
-  readonly #deps: CallerDeps;
-  readonly #exchangeDeps: ExchangeDeps;
+  readonly #session: ClientSession;
+  readonly #exchangeDeps: ExchangeContext;
   #refreshing: Promise<void> | undefined;
 
-  constructor(deps: CallerDeps) {
-    this.#deps = deps;
-    this.timeoutMs = deps.options.timeoutMs ?? TIMEOUT_MS;
-    const { dispatcher, writer } = deps;
+  constructor(session: ClientSession) {
+    this.#session = session;
+    this.timeoutMs = session.options.timeoutMs ?? TIMEOUT_MS;
+    const { dispatcher, writer } = session;
     this.#exchangeDeps = {
       dispatcher,
       writer,
-      principal: deps.rights?.id.slice(0, ID_CHARACTERS_MAX),
+      principal: session.rights?.id.slice(0, ID_CHARACTERS_MAX),
       timeoutMs: this.timeoutMs,
       refreshTime: () => this.#refreshTime(),
     };
@@ -60,7 +60,7 @@ export class Caller {
 
   /** A caller whose requests all go to this group, and end with `moved` if it does not have their keys. */
   in(group: GroupId): Caller {
-    return new Caller({ ...this.#deps, group });
+    return new Caller({ ...this.#session, group });
   }
 
   /** Asks for something that needs no request id. */
@@ -68,7 +68,7 @@ export class Caller {
     return this.#ask(new Question(this.#exchangeDeps, this.#inGroup(target), options, request));
   }
 
-  /** Like `ask`, for a linearizable get of the present. */
+  /** Like `ask`, for a linearizable get of the current value. */
   get(target: Target, key: Uint8Array, options: AskOptions): Promise<Reply> {
     return this.#ask(new Get(this.#exchangeDeps, this.#inGroup(target), options, key));
   }
@@ -88,14 +88,14 @@ export class Caller {
   }
 
   #ask(question: Question | Get): Promise<Reply> {
-    const { rights, clock } = this.#deps;
+    const { rights, clock } = this.#session;
     const forbidden = rights && forbiddenRequest(rights, question.request(1, 1));
     return forbidden === undefined ? question.run(clock.nowMs()) : Promise.reject(new KvdError(forbidden));
   }
 
   /** Throws for an invalid or forbidden operation. */
   #change(wanted: Operation, options: ChangeOptions): Promise<Result & Answered> {
-    const { rights, dispatcher, clock } = this.#deps;
+    const { rights, dispatcher, clock } = this.#session;
     refuseUnfitChangeOptions(options, wanted.kind);
     const operation = rights === undefined ? wanted : narrowed(rights, wanted);
     const refused = invalidReason(operation) ?? (rights && forbiddenChange(rights, operation));
@@ -107,18 +107,18 @@ export class Caller {
 
   async #runWithNewTime(operation: Operation, options: ChangeOptions): Promise<Result & Answered> {
     await this.#refreshTime();
-    return this.#run(operation, options, this.#deps.clock.nowMs());
+    return this.#run(operation, options, this.#session.clock.nowMs());
   }
 
   #run(operation: Operation, options: ChangeOptions, nowMs: number): Promise<Result & Answered> {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
-    const repeatableMs = this.#deps.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
-    const mutation = this.#deps.writer.begin(operation, repeatableMs, options);
+    const repeatableMs = this.#session.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
+    const mutation = this.#session.writer.begin(operation, repeatableMs, options);
     return new Change(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(nowMs);
   }
 
   #inGroup(target: Target): Target {
-    const { group } = this.#deps;
+    const { group } = this.#session;
     return group === undefined ? target : { ...target, group };
   }
 
@@ -128,9 +128,9 @@ export class Caller {
       .then((reply) => {
         const { status } = expectBody(reply, "status");
         // A node that knows a leader has that leader's time.
-        this.#deps.dispatcher.time.learn(
+        this.#session.dispatcher.time.learn(
           status.timeMs,
-          this.#deps.clock.nowMs(),
+          this.#session.clock.nowMs(),
           status.leader !== undefined,
         );
       })

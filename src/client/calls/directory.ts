@@ -66,7 +66,7 @@ export class Directory {
   /** The nodes that the caller named. */
   readonly seeds: readonly KnownNode[];
   #onlySeeds = false;
-  /** The map as it was fetched last. A client fetches it when a node first answers `moved`. */
+  /** The cached shard map. A client fetches it when a node first answers `moved`. */
   shards: ShardView = { map: EMPTY_MAP, nodes: [] };
   readonly #groupLeaders = new Map<GroupId, KnownNode | undefined>();
 
@@ -119,7 +119,10 @@ export class Directory {
     return node;
   }
 
-  /** The node that a hint names. A link to it counts more than the hint's address, which may be out of this client's reach. */
+  /**
+   * The node that a hint names. Prefers a linked node of that name to the hint's address, which this client may be
+   * unable to reach.
+   */
   named(hint: LeaderHint): KnownNode {
     for (const node of this.#nodes.values())
       if (node.name === hint.name && node.phase.kind === "up") return node;
@@ -127,13 +130,14 @@ export class Directory {
   }
 
   /**
-   * Whether every node refuses this client. Each has said so twice: one that is behind may not know of a new key yet.
+   * Whether every node refuses this client. Each must have refused twice, because a node that lags may not know a new
+   * key yet.
    */
   get isClosed(): boolean {
     return [...this.#nodes.values()].every(({ refusals }) => refusals >= REFUSALS_MIN);
   }
 
-  /** Takes the content of an answer to a request for the map. */
+  /** Stores the shard map from the reply to a map request. */
   learnMap(content: Uint8Array): void {
     const view = decodeShape(SHARD_VIEW, content);
     if (typeof view === "string" || view.map.epoch < this.shards.map.epoch) return;
@@ -151,7 +155,7 @@ export class Directory {
     else this.#groupLeaders.set(group, node);
   }
 
-  /** The node is not known to lead any group any more. */
+  /** Forgets the node as the leader of every group. */
   depose(node: KnownNode): void {
     for (const group of [GROUP_ZERO, ...this.#groupLeaders.keys()])
       if (this.leaderOf(group) === node) this.setLeader(group, undefined);

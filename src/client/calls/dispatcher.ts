@@ -24,13 +24,13 @@ import { MOVED_RETRY_MS } from "./sections.ts";
 
 /** Requests that may wait for an answer at once; more are refused here, before they cost memory. */
 export const OUTSTANDING_MAX = 65_536;
-/** Outstanding calls are looked over this often: one timer for all of them. */
+/** One timer checks the time-outs of all outstanding calls at this interval. */
 const SWEEP_MS = 50;
 /** A tick this late means that the process itself was held up. */
 const LATE_TICK_MS = 90;
 /** Without calls, ticks only keep the links alive. */
 const REST_MS = 250;
-/** Without links they do nothing. */
+/** A client without links has no work for ticks. */
 const UNLINKED_REST_MS = 60_000;
 /** An attempt that a live node leaves unanswered this long is retried elsewhere. The time-out doubles each time. */
 const ATTEMPT_TIMEOUT_MS = 2_000;
@@ -38,7 +38,7 @@ const ATTEMPT_TIMEOUT_MS = 2_000;
 const FORWARD_TIMEOUT_MS = 500;
 const REDIRECTS_MAX = 2;
 
-/** Replica reads in one sweep from which a link to every member pays. */
+/** With this many replica reads in one sweep, it is worth opening a link to every member. */
 const SPREAD_READS_MIN = 4;
 
 /** Sends each call to a node that can answer it, and retries until it is answered or times out. */
@@ -47,7 +47,7 @@ export class Dispatcher implements LinksHandler {
   readonly time = new ClusterTime();
   readonly links: Links;
   readonly quorumReads: QuorumReads;
-  readonly #deps: LinksDeps;
+  readonly #system: LinksDeps;
   readonly #random: Random;
   readonly #ticker: Ticker;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
@@ -67,15 +67,15 @@ export class Dispatcher implements LinksHandler {
   token = 0 as Slot;
 
   /** With `onlySeeds`, the client contacts only the seeds, and none of the nodes that they name. */
-  constructor(seeds: readonly Address[], deps: LinksDeps, onlySeeds = false) {
+  constructor(seeds: readonly Address[], system: LinksDeps, onlySeeds = false) {
     this.directory = new Directory(seeds, onlySeeds);
-    this.#deps = deps;
-    this.#random = deps.random;
-    this.links = new Links({ directory: this.directory, time: this.time, handler: this }, deps);
+    this.#system = system;
+    this.#random = system.random;
+    this.links = new Links({ directory: this.directory, time: this.time, handler: this }, system);
     const { directory } = this;
-    this.quorumReads = new QuorumReads({ clock: deps.clock, directory, start: (call) => this.start(call) });
-    this.#lastSweepMs = deps.clock.nowMs();
-    this.#ticker = new Ticker(deps, (lateMs) => this.#tick(lateMs));
+    this.quorumReads = new QuorumReads({ clock: system.clock, directory, start: (call) => this.start(call) });
+    this.#lastSweepMs = system.clock.nowMs();
+    this.#ticker = new Ticker(system, (lateMs) => this.#tick(lateMs));
     this.#ticker.start();
   }
 
@@ -93,7 +93,7 @@ export class Dispatcher implements LinksHandler {
     this.#ticker.wake();
     this.#unsettled += 1;
     if (options.target.kind === "replica") this.#replicaReads += 1;
-    this.#dispatch(call, this.#deps.clock.nowMs());
+    this.#dispatch(call, this.#system.clock.nowMs());
     this.links.onRequest(options.changes);
     return call;
   }
@@ -138,12 +138,12 @@ export class Dispatcher implements LinksHandler {
   }
 
   onOpen(): void {
-    this.#dispatchParked(this.#deps.clock.nowMs());
+    this.#dispatchParked(this.#system.clock.nowMs());
   }
 
   onLost(node: KnownNode): void {
     if (this.#isClosed) return;
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#system.clock.nowMs();
     const unanswered: Call[] = [];
     for (const [id, call] of this.#attempts.entries()) {
       if (call.phase.kind === "sent" && call.phase.id === id && call.phase.node === node)
@@ -193,7 +193,7 @@ export class Dispatcher implements LinksHandler {
       node,
       node.phase.link,
       encodeRequest({ kind: "cancel", id, group }),
-      this.#deps.clock.nowMs(),
+      this.#system.clock.nowMs(),
     );
   }
 
@@ -228,7 +228,7 @@ export class Dispatcher implements LinksHandler {
       this.#backOff(call, node.fullUntilMs);
       return;
     }
-    // The node's silence counts from here, because no prompt answer was due before.
+    // Start measuring the node's silence now: until this request, it owed us no immediate answer.
     if (node.outstanding === node.longPolls) node.quietSinceMs = nowMs;
     node.outstanding += 1;
     if (waitMs > 0) node.longPolls += 1;
@@ -258,7 +258,7 @@ export class Dispatcher implements LinksHandler {
   #onFailure(call: Call, refusal: Failure, node: KnownNode): void {
     if (refusal.outcome === "unknown") call.isDoubtful = true;
     const isMoved = refusal.code === "moved";
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#system.clock.nowMs();
     if (isMoved) this.#fetchMap(nowMs);
     if (
       !refusal.retryable ||
@@ -271,7 +271,7 @@ export class Dispatcher implements LinksHandler {
     call.lastFailure = refusal;
     call.avoid = node;
     if (isMoved) return this.#backOff(call, nowMs + MOVED_RETRY_MS);
-    // A group that no node reaches may have been replaced.
+    // If no node reaches the group, the map may have changed, so fetch it again.
     if (call.group !== GROUP_ZERO && call.retries > 0) this.#fetchMap(nowMs);
     const leader = this.directory.leaderOf(call.group);
     if (
@@ -308,7 +308,7 @@ export class Dispatcher implements LinksHandler {
         for (const call of this.#backingOff)
           if (call.phase.kind === "backing-off" && call.lastFailure?.code === "moved")
             call.phase = { kind: "backing-off", untilMs: 0 };
-        this.#wakeBackedOff(this.#deps.clock.nowMs());
+        this.#wakeBackedOff(this.#system.clock.nowMs());
       },
       fail: () => {
         this.#isFetchingMap = false;
@@ -347,7 +347,7 @@ export class Dispatcher implements LinksHandler {
   }
 
   #tick(lateMs: number): void {
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#system.clock.nowMs();
     this.#wasLate = lateMs > LATE_TICK_MS && !this.#wasLate;
     if (this.#wasLate) {
       // Datagrams that arrived meanwhile must be read before a node counts as silent.

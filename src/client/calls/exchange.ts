@@ -9,7 +9,7 @@ import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import type { Round } from "./quorum-reads.ts";
 import type { Target } from "./target.ts";
-import type { Mutation, Named, Writer } from "./writer.ts";
+import type { Mutation, IdOptions, Writer } from "./writer.ts";
 
 export interface AskOptions extends RequestOptions {
   /** For how long the node may wait before it answers; 0 by default. */
@@ -21,10 +21,10 @@ export interface AskOptions extends RequestOptions {
 }
 
 /** The parts of a client that its exchanges use. */
-export interface ExchangeDeps {
+export interface ExchangeContext {
   readonly dispatcher: Dispatcher;
   readonly writer: Writer;
-  /** For whom a restricted view writes. A node believes only its own HTTP interface. */
+  /** The principal for which a restricted view writes. A node accepts this only from its own HTTP gateway. */
   readonly principal: string | undefined;
   /** The default time-out of a request. */
   readonly timeoutMs: number;
@@ -34,7 +34,10 @@ export interface ExchangeDeps {
 
 const ABORTED = "aborted by the caller";
 
-/** Ties a call to its caller's promise and abort signal. As closures, this took a third of a put's memory. */
+/**
+ * Ties a call to its caller's promise and abort signal. It is a class because closures would take a third of the memory
+ * that a put allocates.
+ */
 abstract class Exchange<Answer> implements CallOptions {
   abstract readonly changes: boolean;
   readonly target: Target;
@@ -42,16 +45,16 @@ abstract class Exchange<Answer> implements CallOptions {
   readonly waitMs: number;
   readonly lastingCode: ErrorCode | undefined;
   giveUpMs = 0;
-  protected readonly deps: ExchangeDeps;
+  protected readonly context: ExchangeContext;
   readonly #signal: AbortSignal | undefined;
   #onAbort: (() => void) | undefined;
   #promise: { resolve(answer: Answer): void; reject(error: KvdError): void } | undefined;
   #call: Call | undefined;
 
-  constructor(deps: ExchangeDeps, target: Target, options: AskOptions) {
-    this.deps = deps;
+  constructor(context: ExchangeContext, target: Target, options: AskOptions) {
+    this.context = context;
     this.target = target;
-    this.timeoutMs = options.timeoutMs ?? deps.timeoutMs;
+    this.timeoutMs = options.timeoutMs ?? context.timeoutMs;
     this.waitMs = options.waitMs ?? 0;
     this.lastingCode = options.lastingCode;
     this.#signal = options.signal;
@@ -73,11 +76,11 @@ abstract class Exchange<Answer> implements CallOptions {
 
   protected start(): void {
     if (this.#signal?.aborted === true) this.fail(failure("timeout", "not_applied", ABORTED));
-    else this.#call = this.deps.dispatcher.start(this);
+    else this.#call = this.context.dispatcher.start(this);
   }
 
   protected abort(): void {
-    if (this.#call !== undefined) this.deps.dispatcher.abandon(this.#call, ABORTED);
+    if (this.#call !== undefined) this.context.dispatcher.abandon(this.#call, ABORTED);
   }
 
   protected end(outcome: Answer | KvdError): void {
@@ -97,8 +100,8 @@ export class Question extends Exchange<Reply> {
   readonly changes: boolean;
   readonly request: CallOptions["request"];
 
-  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, request: CallOptions["request"]) {
-    super(deps, target, options);
+  constructor(context: ExchangeContext, target: Target, options: AskOptions, request: CallOptions["request"]) {
+    super(context, target, options);
     this.changes = options.changes ?? false;
     this.request = request;
   }
@@ -112,16 +115,19 @@ export class Question extends Exchange<Reply> {
   }
 }
 
-/** A linearizable get of the present. With a round it first tries a stale one, which that round may confirm. */
+/**
+ * A linearizable get of the current value. During quorum reads it first sends a stale get, and accepts the value if the
+ * round confirms it.
+ */
 export class Get extends Exchange<Reply> {
   readonly changes = false;
   readonly #key: Uint8Array;
   #round: Round | undefined;
 
-  constructor(deps: ExchangeDeps, target: Target, options: AskOptions, key: Uint8Array) {
-    super(deps, target, options);
+  constructor(context: ExchangeContext, target: Target, options: AskOptions, key: Uint8Array) {
+    super(context, target, options);
     this.#key = key;
-    this.#round = deps.dispatcher.quorumReads.join();
+    this.#round = context.dispatcher.quorumReads.join();
   }
 
   request(id: number, timeoutMs: number): Request {
@@ -132,7 +138,7 @@ export class Get extends Exchange<Reply> {
   settle(reply: Reply): void {
     const round = this.#round;
     if (round === undefined) return this.end(reply);
-    const { quorumReads } = this.deps.dispatcher;
+    const { quorumReads } = this.context.dispatcher;
     if (!round.hasEnded) return quorumReads.waitFor(round, this.giveUpMs, () => this.settle(reply));
     const { id, body, applied, revision, leader, servedBy } = reply;
     if (round.confirms(applied))
@@ -142,7 +148,10 @@ export class Get extends Exchange<Reply> {
     this.start();
   }
 
-  /** While its value waits for the round, it has no call to abandon. Only its first end counts. */
+  /**
+   * While the value waits for its round there is no call to abandon, so the promise is rejected directly. A later
+   * result is ignored.
+   */
   protected override abort(): void {
     super.abort();
     this.fail(failure("timeout", "not_applied", ABORTED));
@@ -157,24 +166,25 @@ export class Get extends Exchange<Reply> {
 export class Change extends Exchange<Result & Answered> {
   readonly changes = true;
   readonly #mutation: Mutation;
-  readonly #named: Named;
+  readonly #named: IdOptions;
 
-  constructor(deps: ExchangeDeps, target: Target, options: AskOptions & Named, mutation: Mutation) {
-    super(deps, target, options);
+  constructor(context: ExchangeContext, target: Target, options: AskOptions & IdOptions, mutation: Mutation) {
+    super(context, target, options);
     this.#mutation = mutation;
     this.#named = options;
   }
 
   request(id: number, timeoutMs: number): Request {
-    return this.deps.writer.request(this.#mutation, id, timeoutMs, this.deps.principal);
+    return this.context.writer.request(this.#mutation, id, timeoutMs, this.context.principal);
   }
 
   settle(reply: Reply): void {
     const { body } = reply;
-    this.deps.writer.finish(this.#mutation, "answered");
+    this.context.writer.finish(this.#mutation, "answered");
     if (body.kind !== "result" || body.result.kind !== this.#mutation.operation.kind)
       return this.end(surprising(reply));
-    // The result was decoded for this caller, so it can be extended in place. A copy took a tenth of a put's time.
+    // The result was decoded for this caller, so it can be extended in place. A copy would take a tenth of a put's
+    // time.
     const answer = body.result as Result & { servedBy: string; repeated?: true };
     answer.servedBy = reply.servedBy;
     if (body.repeated !== undefined) answer.repeated = body.repeated;
@@ -182,7 +192,7 @@ export class Change extends Exchange<Result & Answered> {
   }
 
   fail(final: Failure): void {
-    const { writer, refreshTime } = this.deps;
+    const { writer, refreshTime } = this.context;
     if (writer.canDateAnew(this.#mutation, final)) return void refreshTime().then(() => this.start());
     writer.finish(this.#mutation, final.outcome);
     // The deadline may have come from a wrong estimate of cluster time, so refresh the estimate.

@@ -5,10 +5,10 @@ const FACTOR_MAX = 4;
 const LASTS_MS = 10_000;
 
 /**
- * A leader that falls silent and still leads afterwards was overloaded, not dead, and each new handshake would add to its
- * load. So each such silence doubles the time that its next one may last. A change of the leader ends that.
+ * Scales the time after which a silent leader counts as dead. A leader that still leads after a time-out was only
+ * overloaded, and reconnecting would add to its load. So each time-out doubles the next one, until the leader changes.
  */
-export class Patience {
+export class LeaderTimeoutScale {
   #leader: KnownNode | undefined;
   #factor = 1;
   #untilMs = 0;

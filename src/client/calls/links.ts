@@ -21,7 +21,7 @@ import type { HelloReply } from "../../wire/members/hello-messages.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import type { Directory, KnownNode } from "./directory.ts";
-import { Patience } from "./leader-timeout-scale.ts";
+import { LeaderTimeoutScale } from "./leader-timeout-scale.ts";
 
 type Welcome = Extract<HelloReply, { kind: "welcome" }>;
 
@@ -35,14 +35,14 @@ const WAITING = { probeMs: 500, silenceMs: 1_300 };
 const REOPEN_MS = 200;
 /** A host whose name is not known is looked up again after this long. */
 const UNKNOWN_HOST_MS = 1_000;
-/** A node that said no is not likely to change its mind soon. */
+/** A node that has refused this client is not tried again before this, since it would probably refuse again. */
 const REFUSED_MS = 2_000;
 /** How long to wait before sending to a link whose queue was full. */
 const FULL_MS = 10;
 const OTHER_CLUSTER =
   "belongs to another cluster than the one that this client has used; if the cluster was restored or made anew, start the client again";
 const PROBE = encodeRequest({ kind: "ping", id: 0 });
-/** A burst of requests leaves in parts of this length. */
+/** A burst of requests is flushed in parts of this many. */
 const PART = 64;
 /**
  * The length of a burst's first part. It is short for reads, because the node is idle until it arrives. Changes gain
@@ -90,12 +90,12 @@ export class Links implements LinkHandler {
   readonly #directory: Directory;
   readonly #time: ClusterTime;
   readonly #handler: LinksHandler;
-  readonly #deps: LinksDeps;
+  readonly #system: LinksDeps;
   readonly #transport: TransportService;
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
-  readonly #patience = new Patience();
-  /** Nodes that may be older than 0.3.0. Those take the verifier of any key as its whole proof. */
+  readonly #timeoutScale = new LeaderTimeoutScale();
+  /** Nodes that may be older than 0.3.0. They authenticate a client by its verifier alone, without a key pair. */
   readonly #mayBeOlder = new Set<KnownNode>();
   #credentials: Credentials | undefined;
   #isFlushDue = false;
@@ -107,21 +107,21 @@ export class Links implements LinkHandler {
   /** The code of a call that fails because all nodes refuse this client. */
   refusalCode: "forbidden" | "foreign_cluster" = "forbidden";
 
-  constructor(options: LinksOptions, deps: LinksDeps) {
+  constructor(options: LinksOptions, system: LinksDeps) {
     this.#directory = options.directory;
     this.#time = options.time;
     this.#handler = options.handler;
-    this.#deps = deps;
-    this.#credentials = deps.credentials;
-    const { network, openTransport, random, crypto } = deps;
-    this.#names = new HostNames(deps.lookup);
+    this.#system = system;
+    this.#credentials = system.credentials;
+    const { network, openTransport, random, crypto } = system;
+    this.#names = new HostNames(system.lookup);
     this.#transport = openTransport(
       {
         receiveBufferBytes: network.receiveBufferBytes,
         linksMax: LINKS_MAX,
         messageBytesMax: MESSAGE_BYTES_MAX,
         isSameHost: isLoopback,
-        unfragmentedBytes: deps.unfragmentedBytes,
+        unfragmentedBytes: system.unfragmentedBytes,
         idleTimeoutMs: IDLE_TIMEOUT_MS,
       },
       { random, crypto, transmit: (to, datagram) => network.send(to, datagram), handler: this },
@@ -134,7 +134,7 @@ export class Links implements LinkHandler {
   }
 
   open(node: KnownNode): void {
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#system.clock.nowMs();
     const at = this.#names.at(node.address, () => this.#onNameFound(node));
     if (at === undefined) {
       node.phase = { kind: "closed", notBeforeMs: nowMs + UNKNOWN_HOST_MS };
@@ -164,17 +164,17 @@ export class Links implements LinkHandler {
    */
   onRequest(changes: boolean): void {
     const further = ++this.#requestsOfTurn - (changes ? FIRST_CHANGES : FIRST_READS);
-    if (further >= 0 && further % PART === 0) this.#transport.flush(this.#deps.clock.nowMs());
+    if (further >= 0 && further % PART === 0) this.#transport.flush(this.#system.clock.nowMs());
   }
 
   flushSoon(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
-    this.#deps.timers.soon(() => {
+    this.#system.timers.soon(() => {
       this.#handler.onFlush();
       this.#isFlushDue = false;
       this.#requestsOfTurn = 0;
-      this.#transport.flush(this.#deps.clock.nowMs());
+      this.#transport.flush(this.#system.clock.nowMs());
     });
   }
 
@@ -185,7 +185,7 @@ export class Links implements LinkHandler {
 
   /** Probes the links that have been quiet while an answer is due, and gives up on the silent ones. */
   watchSilence(nowMs: number): void {
-    this.#patience.tick(this.#directory.leader, nowMs);
+    this.#timeoutScale.tick(this.#directory.leader, nowMs);
     for (const node of this.#directory.nodes()) {
       if (node.phase.kind !== "up" || node.outstanding === 0) continue;
       const { link } = node.phase;
@@ -193,8 +193,8 @@ export class Links implements LinkHandler {
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
-      if (quietMs >= Math.max(silenceMs, this.#patience.factorFor(node) * PRESSING.silenceMs, 8 * rttMs)) {
-        this.#patience.onSilent(node, nowMs);
+      if (quietMs >= Math.max(silenceMs, this.#timeoutScale.factorFor(node) * PRESSING.silenceMs, 8 * rttMs)) {
+        this.#timeoutScale.onSilent(node, nowMs);
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);
       } else if (quietMs >= probeMs && nowMs - node.probedMs >= probeMs) {
@@ -215,8 +215,8 @@ export class Links implements LinkHandler {
   close(): void {
     for (const link of this.#byLink.keys()) this.#transport.close(link);
     this.#byLink.clear();
-    this.#transport.flush(this.#deps.clock.nowMs());
-    this.#deps.network.close();
+    this.#transport.flush(this.#system.clock.nowMs());
+    this.#system.network.close();
   }
 
   admit(): Admission {
@@ -226,7 +226,7 @@ export class Links implements LinkHandler {
   onUp(link: LinkId, body: Uint8Array): void {
     const node = this.#byLink.get(link);
     if (node === undefined) return;
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#system.clock.nowMs();
     const reply = decodeHelloReply(body);
     if (typeof reply === "string" || reply.kind !== "welcome" || !this.#isOurCluster(reply)) {
       this.#noteRefusal(node, typeof reply === "string" ? "is not a kvd node" : "belongs to another cluster");
@@ -263,7 +263,7 @@ export class Links implements LinkHandler {
     if (reason === "hint" && !isForeign && this.#takeNewKey()) return;
     const isWorthRetry = !this.#mayBeOlder.delete(node) && this.#isOlder(reason, detail);
     if (isWorthRetry) this.#mayBeOlder.add(node);
-    // A node closes a link that has reached its greatest age, and takes the next one at once.
+    // A node closes a link that has reached its maximum age, and accepts a new one at once.
     if (isWorthRetry || reason === "closed_by_peer") return this.#forget(node, link, 0);
     if (reason === "no_answer" || reason === "silent") this.#names.doubt(node.address);
     if (reason === "refused") this.#noteRefusal(node, `refused: ${refusalText(detail)}`);
@@ -273,7 +273,7 @@ export class Links implements LinkHandler {
     const isRefusal = reason === "refused" || (reason === "hint" && detail[0] !== HINT.noPrincipalsYet);
     if (isRefusal) node.refusals++;
     if (isRefusal) this.refusalCode = isForeign ? "foreign_cluster" : "forbidden";
-    this.#forget(node, link, this.#deps.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
+    this.#forget(node, link, this.#system.clock.nowMs() + (isRefusal ? REFUSED_MS : REOPEN_MS));
   }
 
   onSilence(link: LinkId, cause: Silence): void {
@@ -291,7 +291,7 @@ export class Links implements LinkHandler {
    * principal is ignored, because the cluster would not recognise its repeats.
    */
   #takeNewKey(): boolean {
-    const [old, read] = [this.#credentials, this.#deps.readCredentials?.()];
+    const [old, read] = [this.#credentials, this.#system.readCredentials?.()];
     if (old?.kind !== "principal" || read?.kind !== "principal") return false;
     if (read.id !== old.id || equalBytes(read.secret, old.secret)) return false;
     this.#credentials = read;
@@ -312,7 +312,10 @@ export class Links implements LinkHandler {
     return isWithoutPair ? { ...credentials, pair: undefined } : credentials;
   }
 
-  /** Whether this is how an older node refuses a key pair. Forging it gains nothing: a newer node insists on the pair. */
+  /**
+   * Whether this is how an older node refuses a key pair. Forging this refusal cannot downgrade a link, because a newer
+   * node still requires the key pair.
+   */
   #isOlder(reason: DownReason, detail: Uint8Array): boolean {
     const credentials = this.#credentials;
     const hasPair = credentials?.kind === "principal" && credentials.pair !== undefined;
@@ -340,7 +343,7 @@ export class Links implements LinkHandler {
   }
 
   #onDatagram(datagram: Uint8Array, from: Address): void {
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#system.clock.nowMs();
     const node = this.#directory.at(from);
     if (node !== undefined) node.quietSinceMs = nowMs;
     this.#transport.receive(datagram, from, nowMs);

@@ -5,28 +5,37 @@ import type { CallOptions } from "./call.ts";
 import type { Directory } from "./directory.ts";
 import type { Target } from "./target.ts";
 
-/** A link to a follower pays for a client that makes this many gets within `OFTEN_MS`. */
+/**
+ * Quorum reads need a link to a follower, which is worth opening for a client that makes this many gets within
+ * `OFTEN_MS`.
+ */
 export const GETS_MIN = 16;
 const OFTEN_MS = 2_000;
 /** After a failed round or trial, gets are left to the leader for this long. Each further failed trial doubles it. */
 export const PAUSE_MS = 1_000;
 export const PAUSE_MS_MAX = 16_000;
-/** With more requests under way, the leader's rounds overlap with the client's work, while a question waits for the turn's end. */
+/**
+ * With more requests in flight, ordinary reads are faster: the leader confirms them while the client works, whereas the
+ * pings of a quorum read leave only at the end of the turn.
+ */
 export const UNDER_WAY_MAX = 96;
 /** About the time after which a silent leader's reads go elsewhere. */
 const PING_MS = 400;
 const LEADER: Target = { kind: "leader" };
 
-export interface QuorumReadsDeps {
+export interface QuorumReadsHost {
   readonly clock: Pick<Clock, "nowMs">;
   readonly directory: Pick<Directory, "leader" | "others" | "shards">;
   readonly start: (call: CallOptions) => void;
 }
 
-/** One question to the leader and a follower, for the gets that began before it. */
+/**
+ * One pair of pings, to the leader and to a follower. Their votes confirm the gets that began before the pings were
+ * sent.
+ */
 export class Round {
   readonly openedMs: number;
-  /** When it ends without a quorum. */
+  /** The time at which the round is given up. */
   giveUpMs = Number.POSITIVE_INFINITY;
   /** Undefined once the round has ended. */
   #waiting: (() => void)[] | undefined = [];
@@ -68,10 +77,10 @@ export class Round {
  * has reached this index is linearizable. `docs/internals/PROTOCOL.md`, *Reads*, says why.
  */
 export class QuorumReads {
-  readonly #deps: QuorumReadsDeps;
+  readonly #host: QuorumReadsHost;
   /** Undefined while gets are left to the leader. */
   #follower: Target | undefined;
-  /** Its question has not left yet. */
+  /** The round that new gets join. Its pings have not been sent yet. */
   #open: Round | undefined;
   /** The rounds for which a value waits. */
   readonly #awaited = new Set<Round>();
@@ -83,23 +92,23 @@ export class QuorumReads {
   #pausedUntilMs = 0;
   #trials = 0;
 
-  constructor(deps: QuorumReadsDeps) {
-    this.#deps = deps;
+  constructor(host: QuorumReadsHost) {
+    this.#host = host;
   }
 
   /** Call when a linearizable get begins. Undefined when it has to ask the leader in the ordinary way. */
   join(): Round | undefined {
     if (++this.#gets === GETS_MIN) this.#review();
     if (this.#follower === undefined || this.#late !== undefined) return undefined;
-    this.#open ??= new Round(this.#deps.clock.nowMs());
+    this.#open ??= new Round(this.#host.clock.nowMs());
     return this.#open;
   }
 
   /** Call when a value has come before the end of its round. `onEnd` runs by `giveUpMs` at the latest. */
   waitFor(round: Round, giveUpMs: number, onEnd: () => void): void {
     // A stalled node must not cost much more than the second round trip that it saves.
-    const patientMs = 2 * this.#deps.clock.nowMs() - round.openedMs;
-    round.giveUpMs = Math.min(round.giveUpMs, patientMs, giveUpMs);
+    const limitMs = 2 * this.#host.clock.nowMs() - round.openedMs;
+    round.giveUpMs = Math.min(round.giveUpMs, limitMs, giveUpMs);
     round.onEnd(onEnd);
     this.#awaited.add(round);
   }
@@ -107,10 +116,10 @@ export class QuorumReads {
   /** Leaves gets to the leader for a while. Call when a value was older than the index of its round. */
   pause(): void {
     this.#follower = undefined;
-    this.#pausedUntilMs = this.#deps.clock.nowMs() + this.#pauseMs;
+    this.#pausedUntilMs = this.#host.clock.nowMs() + this.#pauseMs;
   }
 
-  /** Call before the requests of a turn leave. A get that begins later must not share this question. */
+  /** Call before the requests of a turn leave. A get that begins later must join a new round. */
   ask(): void {
     const [round, follower] = [this.#open, this.#follower];
     if (round === undefined) return;
@@ -144,20 +153,23 @@ export class QuorumReads {
 
   /** Begins or ends quorum reads, by how busy the client is. */
   #review(): void {
-    const { clock, directory } = this.#deps;
+    const { clock, directory } = this.#host;
     const nowMs = clock.nowMs();
     const isOften = nowMs - this.#countedMs < OFTEN_MS;
     [this.#gets, this.#countedMs] = [0, nowMs];
     const { leader, shards } = directory;
     if (leader !== undefined && leader.outstanding - leader.longPolls > UNDER_WAY_MAX) this.pause();
-    // Only home's replies say how far they have applied.
+    // Quorum reads need the applied slot, which only the replies of the home group carry.
     else if (!isOften || shards.map.prefixes.length > 0) this.#follower = undefined;
     else if (this.#follower === undefined && nowMs >= this.#pausedUntilMs) this.#try();
   }
 
-  /** No get waits for a trial. The leader comes first, so that a refused client opens no further link. */
+  /**
+   * Tests whether both nodes vote, without delaying any get. Pings the leader first, so that a client that is refused
+   * opens no second link.
+   */
   #try(): void {
-    const others = this.#deps.directory.others;
+    const others = this.#host.directory.others;
     const address = others[this.#trials++ % others.length]?.address;
     if (address === undefined) return;
     this.pause();
@@ -173,11 +185,11 @@ export class QuorumReads {
   }
 
   #ping(target: Target, done: (vote: ReadVote | undefined) => void): void {
-    this.#deps.start({
+    this.#host.start({
       target,
       changes: false,
       timeoutMs: PING_MS,
-      giveUpMs: this.#deps.clock.nowMs() + PING_MS,
+      giveUpMs: this.#host.clock.nowMs() + PING_MS,
       request: (id) => ({ kind: "ping", id, wantsVote: true }),
       settle: ({ body }) => done(body.kind === "pong" ? body.vote : undefined),
       fail: () => done(undefined),
@@ -185,7 +197,7 @@ export class QuorumReads {
   }
 }
 
-/** The leader's index, if the other one follows it in the same membership (I28). */
+/** The leader's index, if the follower has voted for the same ballot in the same membership (I28). */
 function indexOf(leader: ReadVote, follower: ReadVote): Slot | undefined {
   const isQuorum =
     follower.index === undefined && follower.ballot === leader.ballot && follower.epoch === leader.epoch;

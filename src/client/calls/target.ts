@@ -31,7 +31,10 @@ export function atKey({ kind }: { readonly kind: "leader" | "replica" }, key: Ui
   return { kind, group: (map) => ownerOf(map, key) };
 }
 
-/** The leader of the group that executes an operation. Home judges one that spans tags, since the map may be old. */
+/**
+ * The leader of the group that executes an operation. An operation that spans tags goes to the home group, which
+ * decides by the current map.
+ */
 export function executorOf(operation: Operation): Target {
   const group = (map: ShardMap): GroupId => {
     if (map.prefixes.length === 0) return GROUP_ZERO;

@@ -9,14 +9,14 @@ import type { ChangeOptions, ChosenIdentity } from "../options.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 import { SequenceWindow } from "./sequence-window.ts";
 
-/** The options with which a caller gives a change its id. */
-export type Named = Pick<ChangeOptions, "requestId" | "identity">;
+/** The options by which a caller supplies the id of a change. */
+export type IdOptions = Pick<ChangeOptions, "requestId" | "identity">;
 
 /** The state of a change across its attempts. The first attempt fixes its id and its bytes. */
 export interface Mutation {
   readonly operation: Operation;
   readonly repeatableMs: number;
-  /** Undefined when the caller named the request. */
+  /** Undefined when the caller supplied the request id. */
   readonly sequence: number | undefined;
   readonly chosen: ChosenIdentity | undefined;
   id: RequestId | undefined;
@@ -38,8 +38,8 @@ export class Writer {
     this.#clock = clock;
   }
 
-  /** `repeatableMs` counts unless the options name the request. */
-  begin(operation: Operation, repeatableMs: number, { requestId, identity }: Named): Mutation {
+  /** `repeatableMs` is ignored if the options supply the request id. */
+  begin(operation: Operation, repeatableMs: number, { requestId, identity }: IdOptions): Mutation {
     const isOwn = requestId === undefined && identity === undefined;
     return {
       operation,

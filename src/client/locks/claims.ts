@@ -5,24 +5,24 @@ import { bytesOf } from "../arguments/key-bytes.ts";
 import type { ClaimOptions, RequestOptions } from "../options.ts";
 import type { Claim } from "../replies.ts";
 import { contenderKey } from "./contenders.ts";
-import { type LockQueue, type LockQueueDeps, type NewContender, waitingFor } from "./lock-queue.ts";
+import { type LockQueue, type QueueRequests, type NewContender, waitingFor } from "./lock-queue.ts";
 
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
 const LEAVE_MS = 2_000;
 /** The default timeout. */
 const TIMEOUT_MS = 5_000;
 
-export interface ClaimsDeps extends LockQueueDeps {
+export interface ClaimRequests extends QueueRequests {
   readonly clock: Clock;
   readonly timers: Timers;
   /** Creates the key, or takes over the one that this lease already has. */
-  readonly stand: (entry: NewContender, options: RequestOptions) => Promise<Standing>;
+  readonly enqueue: (entry: NewContender, options: RequestOptions) => Promise<QueuePosition>;
   /** Deletes the key if it was changed last at this revision. */
   readonly leave: (key: Uint8Array, revision: number, options: RequestOptions) => Promise<void>;
 }
 
 /** A key in the queue: created at `token`, last changed at `revision`. */
-export interface Standing {
+export interface QueuePosition {
   readonly token: number;
   readonly revision: number;
 }
@@ -37,11 +37,11 @@ export async function claimPlace(
   wanted: { readonly name: Uint8Array; readonly leaseId: number },
   options: ClaimOptions,
   queue: LockQueue,
-  deps: ClaimsDeps,
+  requests: ClaimRequests,
 ): Promise<Claim | undefined> {
   const { name, leaseId } = wanted;
   const { waitMs = 0, timeoutMs = TIMEOUT_MS } = options;
-  const deadline = new Deadline({ ...options, timeoutMs: waitMs + timeoutMs }, deps);
+  const deadline = new Deadline({ ...options, timeoutMs: waitMs + timeoutMs }, requests);
   const key = contenderKey(name, leaseId);
   const ended = new AbortController();
   const lost = new AbortController();
@@ -49,8 +49,8 @@ export async function claimPlace(
     deadline.check(waitingFor(name));
     // This request ignores the abort signal, so that the place is known and can be given up below.
     const entry = { key, value: bytesOf(options.value ?? ""), leaseId };
-    const { token, revision } = await deps.stand(entry, { timeoutMs });
-    if (waitMs > 0) void whenLost(deps.whenDeleted(key, revision + 1, ended.signal), lost);
+    const { token, revision } = await requests.enqueue(entry, { timeoutMs });
+    if (waitMs > 0) void whenLost(requests.whenDeleted(key, revision + 1, ended.signal), lost);
     const lease = {
       lost: lost.signal,
       get isHeld() {
@@ -58,9 +58,9 @@ export async function claimPlace(
       },
     };
     const leave = (): Promise<void> =>
-      deps.leave(key, revision, { timeoutMs: LEAVE_MS }).catch(() => undefined);
+      requests.leave(key, revision, { timeoutMs: LEAVE_MS }).catch(() => undefined);
     const over = new AbortController();
-    const timer = deps.timers.after(waitMs, () => over.abort());
+    const timer = requests.timers.after(waitMs, () => over.abort());
     if (waitMs === 0) over.abort();
     const turn = await queue
       .turn({ name, key, token, lease, leave }, deadline, over.signal)

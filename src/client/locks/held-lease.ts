@@ -14,7 +14,7 @@ const RETRIES_PER_TTL = 20;
 const KEEP_ALIVE_MS_MAX = 60_000;
 const RETRY_MS_MAX = 10_000;
 
-export interface HeldLeaseDeps {
+export interface LeaseRenewal {
   readonly leaseId: number;
   readonly ttlMs: number;
   /** Sends one keep-alive. Rejects with a KvdError. */
@@ -30,7 +30,7 @@ export interface HeldLeaseDeps {
  */
 export class HeldLease {
   readonly leaseId: number;
-  readonly #deps: HeldLeaseDeps;
+  readonly #lease: LeaseRenewal;
   readonly #lost = new AbortController();
   #reliableUntilMs: number;
   #renewal: Timer;
@@ -38,12 +38,12 @@ export class HeldLease {
   #isStopped = false;
 
   /** `sentMs` is when the last confirmed keep-alive was sent. */
-  constructor(deps: HeldLeaseDeps, sentMs: number) {
-    this.leaseId = deps.leaseId;
+  constructor(lease: LeaseRenewal, sentMs: number) {
+    this.leaseId = lease.leaseId;
     // The lease runs out while this machine is suspended, too.
-    this.#deps = { ...deps, clock: new SuspensionClock(deps.clock) };
-    this.#reliableUntilMs = sentMs + deps.ttlMs * RELIABLE_SHARE;
-    this.#renewal = this.#renewAfter(deps.ttlMs / KEEP_ALIVES_PER_TTL);
+    this.#lease = { ...lease, clock: new SuspensionClock(lease.clock) };
+    this.#reliableUntilMs = sentMs + lease.ttlMs * RELIABLE_SHARE;
+    this.#renewal = this.#renewAfter(lease.ttlMs / KEEP_ALIVES_PER_TTL);
     this.#deadline = this.#awaitDeadline();
   }
 
@@ -56,13 +56,13 @@ export class HeldLease {
   get isHeld(): boolean {
     if (this.#isStopped) return false;
     // After a pause of the process, this may run before the timers fire.
-    if (this.#deps.clock.nowMs() >= this.#reliableUntilMs) this.#lose(unconfirmed(this.leaseId));
+    if (this.#lease.clock.nowMs() >= this.#reliableUntilMs) this.#lose(unconfirmed(this.leaseId));
     return !this.#lost.signal.aborted;
   }
 
   /** How long the lease is certain to last without another keep-alive, in ms; 0 once it is lost. */
   get heldForMs(): number {
-    return this.isHeld ? this.#reliableUntilMs - this.#deps.clock.nowMs() : 0;
+    return this.isHeld ? this.#reliableUntilMs - this.#lease.clock.nowMs() : 0;
   }
 
   /** Stops the keep-alives and lets the lease expire. Idempotent. */
@@ -73,16 +73,16 @@ export class HeldLease {
   }
 
   #renewAfter(delayMs: number): Timer {
-    return this.#deps.timers.after(delayMs, () => this.#renew());
+    return this.#lease.timers.after(delayMs, () => this.#renew());
   }
 
   #awaitDeadline(): Timer {
-    const leftMs = Math.max(0, this.#reliableUntilMs - this.#deps.clock.nowMs());
-    return this.#deps.timers.after(leftMs, () => this.#lose(unconfirmed(this.leaseId)));
+    const leftMs = Math.max(0, this.#reliableUntilMs - this.#lease.clock.nowMs());
+    return this.#lease.timers.after(leftMs, () => this.#lose(unconfirmed(this.leaseId)));
   }
 
   #renew(): void {
-    const { clock, ttlMs, keepAlive } = this.#deps;
+    const { clock, ttlMs, keepAlive } = this.#lease;
     const sentMs = clock.nowMs();
     keepAlive(Math.max(1, Math.min(this.#reliableUntilMs - sentMs, KEEP_ALIVE_MS_MAX))).then(
       () => {

@@ -13,7 +13,7 @@ import type { ChangeOptions, GrantOptions, LeasesOptions, ReadOptions } from "..
 import type { GrantReply, KeepAliveReply, LeaseReply, LeasesPage, RevokeReply } from "../replies.ts";
 import { HeldLease } from "./held-lease.ts";
 
-export interface LeasesDeps {
+export interface LeaseSource {
   readonly caller: Caller;
   /** The highest applied slot that this client has seen. */
   readonly token: () => Slot;
@@ -31,31 +31,31 @@ interface Page {
 
 /** The leases of the cluster, and those that this client keeps alive. */
 export class Leases {
-  readonly #deps: LeasesDeps;
+  readonly #source: LeaseSource;
   #held: HeldLease[] = [];
 
-  constructor(deps: LeasesDeps) {
-    this.#deps = deps;
+  constructor(source: LeaseSource) {
+    this.#source = source;
   }
 
   grant(options: GrantOptions): Promise<GrantReply> {
-    return this.#deps.caller.change(() => {
+    return this.#source.caller.change(() => {
       const { ttlMs, leaseId = 0 } = options;
       return { kind: "lease-grant", leaseId, ttlMs };
     }, options);
   }
 
   keepAlive(leaseId: number, options: ChangeOptions): Promise<KeepAliveReply> {
-    return this.#deps.caller.change(() => ({ kind: "lease-keep-alive", leaseId }), options);
+    return this.#source.caller.change(() => ({ kind: "lease-keep-alive", leaseId }), options);
   }
 
   revoke(leaseId: number, options: ChangeOptions): Promise<RevokeReply> {
-    return this.#deps.caller.change(() => ({ kind: "lease-revoke", leaseId }), options);
+    return this.#source.caller.change(() => ({ kind: "lease-revoke", leaseId }), options);
   }
 
   /** Waits for one keep-alive, then keeps the lease alive until it is stopped. */
   async keep(leaseId: number): Promise<HeldLease> {
-    const sentMs = this.#deps.clock.nowMs();
+    const sentMs = this.#source.clock.nowMs();
     const { ttlMs } = await this.keepAlive(leaseId, {});
     return this.hold({ leaseId, ttlMs }, sentMs);
   }
@@ -65,7 +65,7 @@ export class Leases {
     const keepAlive = async (timeoutMs: number): Promise<void> => {
       await this.keepAlive(leaseId, { timeoutMs });
     };
-    const { clock, timers } = this.#deps;
+    const { clock, timers } = this.#source;
     const held = new HeldLease({ leaseId, ttlMs, keepAlive, clock, timers }, sentMs);
     this.#held = [...this.#held.filter((other) => other.isHeld), held];
     return held;
@@ -98,7 +98,7 @@ export class Leases {
     });
     const { leases, more, ...answered } = page;
     const found = leases.find(({ id }) => id === leaseId);
-    const { rights } = this.#deps;
+    const { rights } = this.#source;
     if (found === undefined || rights === undefined) return { ...answered, lease: found };
     if (this.#owner() !== undefined && found.owner !== this.#owner())
       return { ...answered, lease: undefined };
@@ -106,7 +106,7 @@ export class Leases {
   }
 
   async #page(options: ReadOptions, { from, limit, keysMax = 0 }: Page): Promise<LeasesPage> {
-    const { caller, token } = this.#deps;
+    const { caller, token } = this.#source;
     const consistency = consistencyOf(options, READ_NAMES.leases);
     const request = (id: number, timeoutMs: number): Request => {
       return { kind: "leases", id, timeoutMs, from, limit, keysMax, consistency: consistency(token()) };
@@ -118,7 +118,7 @@ export class Leases {
 
   /** The principal whose leases this client sees; undefined if it sees all. */
   #owner(): string | undefined {
-    const { rights } = this.#deps;
+    const { rights } = this.#source;
     return rights && leaseOwner(rights);
   }
 }

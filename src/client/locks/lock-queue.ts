@@ -20,7 +20,7 @@ export interface NewContender {
   readonly leaseId: number;
 }
 
-export interface LockQueueDeps {
+export interface QueueRequests {
   readonly timers: Timers;
   /** `keysOnly`: without their values. */
   readonly contenders: (
@@ -53,10 +53,10 @@ export type Turn =
  * predecessor, so a release wakes exactly one.
  */
 export class LockQueue {
-  readonly #deps: LockQueueDeps;
+  readonly #requests: QueueRequests;
 
-  constructor(deps: LockQueueDeps) {
-    this.#deps = deps;
+  constructor(requests: QueueRequests) {
+    this.#requests = requests;
   }
 
   /**
@@ -90,7 +90,7 @@ export class LockQueue {
       if (!lease.isHeld) return { kind: "lost" };
       try {
         const options = { ...deadline.request, keysOnly: true };
-        const { found, revision } = await this.#deps.contenders(name, options);
+        const { found, revision } = await this.#requests.contenders(name, options);
         const queue = inOrder(found);
         const index = queue.findIndex((contender) => contender.token === token);
         if (index === -1) return { kind: "lost" };
@@ -101,7 +101,7 @@ export class LockQueue {
       } catch (error) {
         deadline.check(waitingFor(name));
         if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
-        await new Promise<void>((resolve) => void this.#deps.timers.after(PAUSE_MS, resolve));
+        await new Promise<void>((resolve) => void this.#requests.timers.after(PAUSE_MS, resolve));
       }
     }
   }
@@ -113,7 +113,7 @@ export class LockQueue {
     for (const signal of signals) signal.addEventListener("abort", end, { once: true });
     try {
       if (signals.some(({ aborted }) => aborted)) return;
-      await this.#deps.whenDeleted(turn.key, turn.revision + 1, either.signal);
+      await this.#requests.whenDeleted(turn.key, turn.revision + 1, either.signal);
     } catch (error) {
       // The history was compacted. The caller reads the queue again.
       if (!(error instanceof KvdError) || error.failure.code !== "compacted") throw error;

@@ -20,12 +20,12 @@ import type {
   RevokeReply,
   WatchEvent,
 } from "../replies.ts";
-import type { Standing } from "./claims.ts";
+import type { QueuePosition } from "./claims.ts";
 import { type Contender, contenderInterval, contenderOf } from "./contenders.ts";
 import type { HeldLease } from "./held-lease.ts";
 import type { NewContender } from "./lock-queue.ts";
-import type { LocksDeps } from "./locks.ts";
-import type { ObserveDeps } from "./observe.ts";
+import type { LockRequests } from "./locks.ts";
+import type { ObserveRequests } from "./observe.ts";
 
 /** The client methods that locks use. */
 export interface LockClient {
@@ -46,7 +46,7 @@ export interface LockMeans {
 }
 
 /** Builds the requests of locks and elections on top of a client. */
-export function lockRequests(client: LockClient, means: LockMeans): LocksDeps & ObserveDeps {
+export function lockRequests(client: LockClient, means: LockMeans): LockRequests & ObserveRequests {
   const { clock, timers, hold } = means;
   return {
     clock,
@@ -59,7 +59,7 @@ export function lockRequests(client: LockClient, means: LockMeans): LocksDeps & 
       const { createRevision } = await client.put(key, value, { ...options, leaseId, ifAbsent: true });
       return createRevision;
     },
-    stand: (entry, options) => stand(client, entry, options),
+    enqueue: (entry, options) => enqueue(client, entry, options),
     leave: async (key, revision, options) => {
       await client.delete(key, { ...options, ifRevision: revision });
     },
@@ -88,11 +88,11 @@ export function lockRequests(client: LockClient, means: LockMeans): LocksDeps & 
  * Creates the key, or rewrites it if this lease owns it. Taking over another lease's key would jump the
  * queue.
  */
-async function stand(
+async function enqueue(
   client: LockClient,
   { key, value, leaseId }: NewContender,
   options: RequestOptions,
-): Promise<Standing> {
+): Promise<QueuePosition> {
   let before: number | undefined;
   for (;;) {
     try {

@@ -3,7 +3,7 @@ import type { Bytes, Fence } from "../options.ts";
 import type { HeldLease } from "./held-lease.ts";
 
 /** The key and lease behind a lock. */
-export interface LockDeps {
+export interface AcquiredKey {
   readonly name: Bytes;
   readonly key: Uint8Array;
   readonly token: number;
@@ -27,18 +27,18 @@ export class Lock {
   /** Greater than the token of every earlier holder. */
   readonly token: number;
   readonly leaseId: number;
-  readonly #deps: LockDeps;
+  readonly #acquired: AcquiredKey;
   readonly #lost = new AbortController();
   readonly #stop = new AbortController();
   #phase: Phase = { kind: "held" };
 
-  constructor(deps: LockDeps) {
-    this.name = deps.name;
-    this.key = deps.key;
-    this.token = deps.token;
-    this.leaseId = deps.held.leaseId;
-    this.#deps = deps;
-    const { lost } = deps.held;
+  constructor(acquired: AcquiredKey) {
+    this.name = acquired.name;
+    this.key = acquired.key;
+    this.token = acquired.token;
+    this.leaseId = acquired.held.leaseId;
+    this.#acquired = acquired;
+    const { lost } = acquired.held;
     if (lost.aborted) this.#lose(lost.reason);
     lost.addEventListener("abort", () => this.#lose(lost.reason), { once: true });
     void this.#watchKey();
@@ -51,12 +51,12 @@ export class Lock {
 
   /** Whether the lock is certain to be held right now, by this process's clock. */
   get isHeld(): boolean {
-    return this.#phase.kind === "held" && this.#deps.held.isHeld && !this.#lost.signal.aborted;
+    return this.#phase.kind === "held" && this.#acquired.held.isHeld && !this.#lost.signal.aborted;
   }
 
   /** How long it is certain to last without contact to the cluster, in ms; 0 once it is lost. */
   get heldForMs(): number {
-    return this.isHeld ? this.#deps.held.heldForMs : 0;
+    return this.isHeld ? this.#acquired.held.heldForMs : 0;
   }
 
   /** Makes a write conditional on holding this lock. */
@@ -72,9 +72,9 @@ export class Lock {
     if (this.#phase.kind === "released") return;
     this.#phase = { kind: "released" };
     this.#stop.abort();
-    this.#deps.held.stop();
+    this.#acquired.held.stop();
     try {
-      await this.#deps.revoke();
+      await this.#acquired.revoke();
     } catch (error) {
       if (!(error instanceof KvdError) || error.failure.code !== "lease_not_found") throw error;
     }
@@ -83,7 +83,7 @@ export class Lock {
   /** Notices a deleted key or a revoked lease without waiting for the next keep-alive. */
   async #watchKey(): Promise<void> {
     try {
-      if (!(await this.#deps.whenDeleted(this.#stop.signal))) return;
+      if (!(await this.#acquired.whenDeleted(this.#stop.signal))) return;
     } catch {
       // The watch failed. The keep-alives still detect a lost lease.
       return;
@@ -95,7 +95,7 @@ export class Lock {
   #lose(reason: unknown): void {
     if (this.#phase.kind === "released" || this.#lost.signal.aborted) return;
     this.#stop.abort();
-    this.#deps.held.stop();
+    this.#acquired.held.stop();
     this.#lost.abort(reason);
   }
 }

@@ -5,7 +5,7 @@ import { bytesOf } from "../arguments/key-bytes.ts";
 import { wholeNumber } from "../arguments/misuse.ts";
 import type { Bytes, ClaimOptions, LockOptions, ReadOptions, RequestOptions } from "../options.ts";
 import type { Claim, LockReply } from "../replies.ts";
-import { type ClaimsDeps, claimPlace } from "./claims.ts";
+import { type ClaimRequests, claimPlace } from "./claims.ts";
 import { contenderKey, inOrder, lockName } from "./contenders.ts";
 import type { HeldLease } from "./held-lease.ts";
 import { Lock } from "./lock.ts";
@@ -16,7 +16,7 @@ const TTL_MS = 15_000;
 const LEAVE_MS = 2_000;
 
 /** The requests that locks are made of; all reject with a KvdError. */
-export interface LocksDeps extends ClaimsDeps {
+export interface LockRequests extends ClaimRequests {
   readonly clock: Clock;
   /** Grants a lease and keeps it alive. */
   readonly holdNew: (ttlMs: number, options: RequestOptions) => Promise<HeldLease>;
@@ -32,18 +32,18 @@ interface OwnPlace extends Place {
 
 /** Locks as queues of keys that live as long as their leases. */
 export class Locks {
-  readonly #deps: LocksDeps;
+  readonly #requests: LockRequests;
   readonly #queue: LockQueue;
 
-  constructor(deps: LocksDeps) {
-    this.#deps = deps;
-    this.#queue = new LockQueue(deps);
+  constructor(requests: LockRequests) {
+    this.#requests = requests;
+    this.#queue = new LockQueue(requests);
   }
 
   /** Waits for the lock. Rejects on timeout or abort. */
   async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
     const bytes = lockName(name);
-    const deadline = new Deadline(options, this.#deps);
+    const deadline = new Deadline(options, this.#requests);
     try {
       for (;;) {
         const place = await this.#enter(bytes, options, deadline);
@@ -59,7 +59,7 @@ export class Locks {
   /** Takes the lock if it is free; otherwise returns undefined. */
   async tryLock(name: Bytes, options: LockOptions = {}): Promise<Lock | undefined> {
     const bytes = lockName(name);
-    const deadline = new Deadline(options, this.#deps);
+    const deadline = new Deadline(options, this.#requests);
     try {
       const place = await this.#enter(bytes, options, deadline);
       const turn = await this.#queue.turn(place, deadline, AbortSignal.abort());
@@ -72,12 +72,12 @@ export class Locks {
   /** Takes the lock with a lease that the caller keeps alive. Undefined if it stays taken. */
   claim(name: Bytes, leaseId: number, options: ClaimOptions): Promise<Claim | undefined> {
     const wanted = { name: lockName(name), leaseId: wholeNumber(leaseId, "a lease's id") };
-    return claimPlace(wanted, options, this.#queue, this.#deps);
+    return claimPlace(wanted, options, this.#queue, this.#requests);
   }
 
   /** Returns the holder and the number of waiters. */
   async holder(name: Bytes, options: ReadOptions): Promise<LockReply> {
-    const { found, revision } = await this.#deps.contenders(lockName(name), { ...options, keysOnly: false });
+    const { found, revision } = await this.#requests.contenders(lockName(name), { ...options, keysOnly: false });
     const [holder, ...waiters] = inOrder(found);
     return { holder, waiters: waiters.length, revision };
   }
@@ -86,21 +86,21 @@ export class Locks {
   async #enter(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
     deadline.check(waitingFor(name));
     try {
-      return await this.#stand(name, options, deadline);
+      return await this.#enqueue(name, options, deadline);
     } catch (error) {
       deadline.check(waitingFor(name));
       throw notEntered(error);
     }
   }
 
-  async #stand(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
-    const lease = await this.#deps.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
+  async #enqueue(name: Uint8Array, options: LockOptions, deadline: Deadline): Promise<OwnPlace> {
+    const lease = await this.#requests.holdNew(options.ttlMs ?? TTL_MS, deadline.request);
     const { leaseId } = lease;
     const key = contenderKey(name, leaseId);
     const value = bytesOf(options.value ?? "");
     const leave = (): Promise<void> => this.#leave(lease);
     try {
-      const token = await this.#deps.create({ key, value, leaseId }, deadline.request);
+      const token = await this.#requests.create({ key, value, leaseId }, deadline.request);
       return { name, key, token, lease, leave };
     } catch (error) {
       await leave();
@@ -108,9 +108,9 @@ export class Locks {
     }
   }
 
-  /** `revision` is one at which the place held the lock. */
+  /** `revision` is a revision at which this contender held the lock. */
   #lockAt(name: Bytes, { key, token, lease }: OwnPlace, revision: number): Lock {
-    const { whenDeleted, revoke } = this.#deps;
+    const { whenDeleted, revoke } = this.#requests;
     return new Lock({
       name,
       key,
@@ -123,7 +123,7 @@ export class Locks {
 
   async #leave(held: HeldLease): Promise<void> {
     held.stop();
-    await this.#deps.revoke(held.leaseId, { timeoutMs: LEAVE_MS }).catch(() => undefined);
+    await this.#requests.revoke(held.leaseId, { timeoutMs: LEAVE_MS }).catch(() => undefined);
   }
 }
 

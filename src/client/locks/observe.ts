@@ -3,9 +3,9 @@ import { KvdError } from "../../base/errors.ts";
 import type { ObserveOptions, WatchOptions } from "../options.ts";
 import type { Holder, WatchEvent } from "../replies.ts";
 import { type Contender, contenderInterval, contenderOf, inOrder } from "./contenders.ts";
-import type { LocksDeps } from "./locks.ts";
+import type { LockRequests } from "./locks.ts";
 
-export interface ObserveDeps extends Pick<LocksDeps, "contenders"> {
+export interface ObserveRequests extends Pick<LockRequests, "contenders"> {
   readonly watch: (options: WatchOptions) => AsyncIterable<WatchEvent>;
 }
 
@@ -16,25 +16,25 @@ export interface ObserveDeps extends Pick<LocksDeps, "contenders"> {
 export async function* observeHolder(
   name: Uint8Array,
   options: ObserveOptions,
-  deps: ObserveDeps,
+  requests: ObserveRequests,
 ): AsyncGenerator<Holder | undefined, void, undefined> {
   const { signal } = options;
   const until = signal === undefined ? {} : { signal };
   let told: Holder | undefined | "nothing" = "nothing";
   while (signal?.aborted !== true) {
-    const { found, revision } = await deps.contenders(name, { ...until, keysOnly: false });
-    const standing = new Map(found.map((contender) => [toHex(contender.key), contender]));
-    const [first] = inOrder(standing.values());
+    const { found, revision } = await requests.contenders(name, { ...until, keysOnly: false });
+    const queue = new Map(found.map((contender) => [toHex(contender.key), contender]));
+    const [first] = inOrder(queue.values());
     if (told === "nothing" || !isSame(told, first)) {
       told = first;
       yield first;
     }
     try {
-      for await (const event of deps.watch({ ...bounded(name), from: revision + 1, ...options })) {
+      for await (const event of requests.watch({ ...bounded(name), from: revision + 1, ...options })) {
         if (event.kind === "progress") continue;
-        note(name, event, standing);
+        note(name, event, queue);
         if (!event.endsRevision) continue;
-        const [holder] = inOrder(standing.values());
+        const [holder] = inOrder(queue.values());
         if (isSame(told, holder)) continue;
         told = holder;
         yield holder;
@@ -55,13 +55,13 @@ function bounded(name: Uint8Array): Pick<WatchOptions, "start" | "end"> {
 function note(
   name: Uint8Array,
   event: Exclude<WatchEvent, { kind: "progress" }>,
-  standing: Map<string, Contender>,
+  queue: Map<string, Contender>,
 ): void {
   const id = toHex(event.key);
   const contender =
     event.kind === "delete" ? undefined : contenderOf(name, { key: event.key, record: event.record });
-  if (contender === undefined) standing.delete(id);
-  else standing.set(id, contender);
+  if (contender === undefined) queue.delete(id);
+  else queue.set(id, contender);
 }
 
 function isSame(left: Holder | undefined, right: Holder | undefined): boolean {

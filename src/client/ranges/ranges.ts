@@ -24,11 +24,14 @@ import type { Answered, FreshAnswer, RangePage } from "../replies.ts";
 
 const PAGE_KEYS = 1_000;
 const PAGE_BYTES = 1024 * 1024;
-/** Each group is asked for more than its share of a page, because a page ends where the first group's part does. */
+/**
+ * Each group is asked for more than its share of a page, because the merged page has to end at the lowest key at which
+ * any group's answer ends.
+ */
 const SHARE_MARGIN = 1.25;
 const SHARE_KEYS_MIN = 8;
 
-export interface RangesDeps {
+export interface RangeSource {
   readonly caller: Caller;
   readonly dispatcher: Pick<Dispatcher, "token" | "directory">;
   readonly clock: Clock;
@@ -52,14 +55,14 @@ interface Stretch {
 
 /** Reads pages of ranges, and merges those of several groups in the order of keys. */
 export class Ranges {
-  readonly #deps: RangesDeps;
+  readonly #source: RangeSource;
 
-  constructor(deps: RangesDeps) {
-    this.#deps = deps;
+  constructor(source: RangeSource) {
+    this.#source = source;
   }
 
   async page(options: RangeOptions): Promise<RangePage> {
-    const { caller, dispatcher, clock } = this.#deps;
+    const { caller, dispatcher, clock } = this.#source;
     const consistency = consistencyOf(options, READ_NAMES.range);
     const interval = intervalOf(options);
     const fixed = { ...revisionOf(options), keysOnly: options.keysOnly ?? false };
@@ -80,7 +83,8 @@ export class Ranges {
     const endMs = clock.nowMs() + (options.timeoutMs ?? caller.timeoutMs);
     const { map } = dispatcher.directory.shards;
     const location = locate(map.prefixes, interval);
-    // Home says whether a range is sharded, and refuses a revision that would not mean the same in all of it.
+    // A read with a revision goes to the home group, which refuses it for a sharded range, because each group counts its
+    // own revisions.
     const namesRevision = options.revision !== undefined || (options.minRevision ?? 0) > 0;
     if (location.kind === "home" || (location.kind === "spread" && namesRevision)) {
       try {
@@ -91,7 +95,7 @@ export class Ranges {
         if (!hasCode(error, "moved")) throw error;
       }
     }
-    const deadline = new Deadline({ ...options, timeoutMs: Math.ceil(endMs - clock.nowMs()) }, this.#deps);
+    const deadline = new Deadline({ ...options, timeoutMs: Math.ceil(endMs - clock.nowMs()) }, this.#source);
     return this.#merged(options, size, { read, deadline }).finally(() => deadline.end());
   }
 
@@ -129,7 +133,7 @@ export class Ranges {
     { limit, bytesMax }: PageSize,
     { read, deadline }: { readonly read: ReadShare; readonly deadline: Deadline },
   ): Promise<Stretch | undefined> {
-    const { map } = this.#deps.dispatcher.directory.shards;
+    const { map } = this.#source.dispatcher.directory.shards;
     const [section = interval, following] = sectionsOf(map.prefixes, interval);
     const shares = sharesOf(map, section);
     const part = SHARE_MARGIN / shares.length;
@@ -152,13 +156,13 @@ export class Ranges {
     } catch (error) {
       deadline.check("the groups of this range have not all answered");
       if (!hasCode(error, "moved")) throw error;
-      await pause(this.#deps.timers, MOVED_RETRY_MS, deadline.signal);
+      await pause(this.#source.timers, MOVED_RETRY_MS, deadline.signal);
       return undefined;
     }
   }
 }
 
-/** A merged page is as fresh as its oldest part. It has the revision of its first part, which is home's if it begins there. */
+/** A merged page is as fresh as its oldest part. It reports the revision of its first part. */
 function together(first: Answered & FreshAnswer, other: FreshAnswer): Answered & FreshAnswer {
   if (other.level === "linearizable") return first;
   if (first.level === "linearizable") return { ...first, level: other.level, stalenessMs: other.stalenessMs };

@@ -17,7 +17,7 @@ import type { Ranges } from "./ranges.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
 
-export interface SpreadDeleteDeps {
+export interface SpreadDeleteSource {
   readonly caller: Caller;
   readonly shards: Pick<Shards, "view">;
   readonly ranges: Pick<Ranges, "page">;
@@ -29,14 +29,14 @@ export interface SpreadDeleteDeps {
 export class SpreadDelete {
   /** The keys that are known to be deleted. */
   count = 0;
-  readonly #deps: SpreadDeleteDeps;
+  readonly #source: SpreadDeleteSource;
   readonly #deadline: Deadline;
   #last: Answered = { revision: 0, servedBy: "" };
   #isDoubtful = false;
 
-  constructor(deps: SpreadDeleteDeps, options: RequestOptions) {
-    this.#deps = deps;
-    this.#deadline = new Deadline(options, deps);
+  constructor(source: SpreadDeleteSource, options: RequestOptions) {
+    this.#source = source;
+    this.#deadline = new Deadline(options, source);
   }
 
   /** Deletes the first `limit` keys. If `isExact`, it counts first and refuses another number; that is not atomic. */
@@ -65,7 +65,7 @@ export class SpreadDelete {
     limit: number,
   ): Promise<{ count: number; nextKey?: Uint8Array }> {
     for (let count = 0, start = first; ; ) {
-      const page = await this.#deps.ranges.page({
+      const page = await this.#source.ranges.page({
         ...this.#deadline.request,
         start,
         ...(end && { end }),
@@ -82,7 +82,7 @@ export class SpreadDelete {
   }
 
   async #delete(interval: KeyInterval, limit: number): Promise<void> {
-    const { shards, timers } = this.#deps;
+    const { shards, timers } = this.#source;
     for (let left: readonly Section[] = [interval]; left.length > 0; ) {
       const { map } = await shards.view(this.#deadline.request);
       const sections = left.flatMap((section) =>
@@ -118,7 +118,7 @@ export class SpreadDelete {
       scope === undefined
         ? { kind: "delete-range", start, end, extent: { kind: "up-to", keys: limit } }
         : { kind: "delete-shards", start, end, limit, scope: encodeShape(SCOPE, scope) };
-    const reply = await this.#deps.caller
+    const reply = await this.#source.caller
       .in(group)
       .change<typeof operation.kind>(() => operation, this.#deadline.request);
     this.#last = reply;

@@ -12,7 +12,7 @@ import type { WatchEvent } from "../replies.ts";
 import { formatCursor } from "./watch-cursor.ts";
 import type { Lane, WatchPosition } from "./watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
-import type { WatchDeps, WatchPage, WatchPlan } from "./watch-poll.ts";
+import type { WatchSource, WatchPage, WatchPlan } from "./watch-poll.ts";
 import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
 
 /** After this many `moved` answers in a row with no move under way, assume that the map has dropped a needed move. */
@@ -31,14 +31,17 @@ interface LanePoll {
  */
 export class SpreadWatch {
   readonly #plan: WatchPlan;
-  readonly #deps: WatchDeps;
+  readonly #source: WatchSource;
   readonly #signal: AbortSignal;
   /** In the order in which they were begun, so that no busy group starves another. */
   readonly #polls = new Map<string, LanePoll>();
   #position: WatchPosition;
   /** The lane whose page is being read, and the revision at which that page ends. */
   #reading: { readonly lane: Lane; readonly next: number } | undefined;
-  /** A lane whose page ended within a revision. It goes on before all others, so that revisions stay whole. */
+  /**
+   * A lane whose page ended within a revision. It is read before all others, so that the events of one revision stay
+   * together.
+   */
   #unfinished: { readonly lane: Lane; readonly skip: number } | undefined;
   #needsCursor: boolean;
   #movedInARow = 0;
@@ -47,18 +50,18 @@ export class SpreadWatch {
   /** `from` is the revision that the watch had reached in home. It is ignored if the plan has a position. */
   constructor(
     plan: WatchPlan,
-    deps: WatchDeps,
+    source: WatchSource,
     { from, signal }: { readonly from: number; readonly signal: AbortSignal },
   ) {
     this.#plan = plan;
-    this.#deps = deps;
+    this.#source = source;
     this.#signal = signal;
     this.#position = plan.position ?? [{ start: plan.start, end: plan.end, from }];
     this.#needsCursor = plan.position !== undefined;
     signal.addEventListener("abort", () => this.#keepOnly(new Map()), { once: true });
   }
 
-  /** Undefined while all keys have one tag, so that a revision says where the watch stands. */
+  /** Undefined while all keys have one tag, because a revision is then enough to resume the watch. */
   get cursor(): string | undefined {
     return this.#needsCursor ? formatCursor(this.#position) : undefined;
   }
@@ -71,7 +74,7 @@ export class SpreadWatch {
   /** Resolves to the first events, once every group has said where the watch begins. Rejects after the plan's time-out. */
   async first(): Promise<readonly WatchEvent[]> {
     let isLate = false;
-    const timer = this.#deps.timers.after(this.#plan.timeoutMs, () => {
+    const timer = this.#source.timers.after(this.#plan.timeoutMs, () => {
       isLate = true;
     });
     try {
@@ -128,7 +131,7 @@ export class SpreadWatch {
   }
 
   #lanes(): ReadonlyMap<string, Lane> {
-    const map = this.#deps.map();
+    const map = this.#source.map();
     const marks = placedMarks(map, this.#position);
     const sharded = marks.find(
       ({ scope }) => scope !== undefined && locate([scope], this.#plan).kind === "spread",
@@ -163,10 +166,10 @@ export class SpreadWatch {
 
   #poll(lane: Lane, waitMs: number): LanePoll {
     const { start, end, from, ...routing } = lane;
-    const { timers, ask } = this.#deps;
+    const { timers, ask } = this.#source;
     const poll: LanePoll = { lane, stop: new AbortController() };
     const { signal } = poll.stop;
-    const request = pollRequest(this.#plan, this.#deps, {
+    const request = pollRequest(this.#plan, this.#source, {
       start,
       end,
       from,
@@ -202,15 +205,16 @@ export class SpreadWatch {
 
   #onError(lane: Lane, error: unknown): undefined {
     if (!hasCode(error, "moved")) throw error;
-    // The lane may be cut anew, so its revision is read again from the start. The watch drops what it has reported.
+    // The lane may be split differently now, so its revision is read again from the start. The watch drops what it has
+    // reported.
     this.#unfinished = undefined;
-    const map = this.#deps.map();
+    const map = this.#source.map();
     if (map.move === undefined && map.past.length === PAST_MOVES_MAX && ++this.#movedInARow > LOST_AFTER)
       throw forgotten(map, lane);
   }
 }
 
-/** The changes of a lane are gone with their group, or the map no longer says where they are. */
+/** The error for a lane whose changes are lost: their group was removed, or the map no longer records their move. */
 function forgotten({ past }: ShardMap, { from, scope }: Lane): KvdError {
   const last = past.findLast(
     ({ prefix, shards }) =>

@@ -26,7 +26,7 @@ export interface Poll {
   readonly routing?: Routing;
 }
 
-export interface WatchDeps {
+export interface WatchSource {
   /** One page, from whichever node can give it; rejects with a KvdError. */
   readonly ask: (poll: Poll) => Promise<WatchPage>;
   readonly timers: Timers;
@@ -51,7 +51,7 @@ export interface WatchPlan extends KeyInterval {
 /** Makes the attempts of one poll. `place` may narrow the plan's interval. */
 export function pollRequest(
   plan: WatchPlan,
-  { consistency }: WatchDeps,
+  { consistency }: WatchSource,
   place: Pick<WatchRequest, "start" | "end" | "from" | "skip" | "waitMs">,
 ): Poll["request"] {
   const page = { previous: plan.previous, limit: EVENTS_PAGE_MAX, bytesMax: EVENTS_PAGE_BYTES_MAX };

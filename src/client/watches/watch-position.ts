@@ -8,8 +8,9 @@ import type { Section, Share } from "../calls/sections.ts";
 import { sectionsOf, sharesOf } from "../calls/sections.ts";
 
 /**
- * Where a watch over shards stands. A shard's revisions rise across its moves, so one revision says both which changes
- * were reported and, with the map's past moves, which group has the next ones.
+ * The progress of a watch over shards: one revision for each set of shards. A shard's revisions keep rising when it
+ * moves, so that revision tells which changes were reported. Together with the map's past moves, it also tells which
+ * group has the next ones.
  */
 export type WatchPosition = readonly Mark[];
 
@@ -18,12 +19,12 @@ export interface Mark extends Section {
   readonly from: number;
 }
 
-/** Keys that one request can watch together. Some of them may be further than `from`. */
+/** Keys that one request can watch together. Some of them may already have been reported beyond `from`. */
 export interface Lane extends Share {
   readonly from: number;
 }
 
-/** The same position, cut as the map requires, with the group that has the next changes of each part. */
+/** Splits a position along the boundaries of the map, and finds the group that has the next changes of each part. */
 export function placedMarks(map: ShardMap, position: WatchPosition): readonly Lane[] {
   return position.flatMap(({ from, ...section }) => {
     const isWhole =
@@ -40,7 +41,10 @@ export function placedMarks(map: ShardMap, position: WatchPosition): readonly La
   });
 }
 
-/** Joins the marks that one request can serve: those of a group between which no shards have arrived there. */
+/**
+ * Joins the marks that one request can serve. They belong to one group, and no shard moved into that group between
+ * their revisions.
+ */
 export function lanesOf(map: ShardMap, marks: readonly Lane[]): ReadonlyMap<string, Lane> {
   const arrivals = ({ group, from }: Lane): number =>
     from === 0

@@ -3,7 +3,7 @@ import { keyText, textBytes } from "../../kv/key-text.ts";
 import { pause } from "../calls/pause.ts";
 import type { WatchEvent } from "../replies.ts";
 import { SpreadWatch } from "./spread-watch.ts";
-import type { WatchDeps, WatchPlan } from "./watch-poll.ts";
+import type { WatchSource, WatchPlan } from "./watch-poll.ts";
 import { eventsOf, PAUSE_MS, pollRequest, WAIT_MS } from "./watch-poll.ts";
 
 type Phase =
@@ -24,7 +24,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
    */
   readonly started: Promise<number>;
   readonly #plan: WatchPlan;
-  readonly #deps: WatchDeps;
+  readonly #source: WatchSource;
   readonly #stop = new AbortController();
   readonly #onEnd: () => void;
   #phase: Phase = { kind: "open" };
@@ -37,9 +37,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #partial = new Map<string, number>();
 
   /** `onEnd` is called once, when it has ended for whatever reason. */
-  constructor(plan: WatchPlan, deps: WatchDeps, onEnd: () => void) {
+  constructor(plan: WatchPlan, source: WatchSource, onEnd: () => void) {
     this.#plan = plan;
-    this.#deps = deps;
+    this.#source = source;
     this.#onEnd = onEnd;
     this.#from = plan.from;
     this.#first = plan.position === undefined ? this.#ask(0, plan.timeoutMs) : this.#beginSpread().first();
@@ -49,8 +49,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   /**
-   * Where to go on after the last whole revision that was reported: pass it as the option `cursor`. Undefined unless the
-   * watch spans several tags of a sharded prefix; then revisions do not say where it stands. Read it after `started`.
+   * Where to resume after the last complete revision that was reported: pass it as the option `cursor`. Undefined
+   * unless the watch spans several tags of a sharded prefix; such a watch cannot be resumed from a revision. Read it
+   * after `started`.
    */
   get cursor(): string | undefined {
     return this.#spread?.cursor;
@@ -104,7 +105,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
         if (this.#hasEnded()) return undefined;
         if (!(error instanceof KvdError) || !error.failure.retryable) throw error;
         if (failures === 0) this.#plan.onOutage?.(error);
-        await pause(this.#deps.timers, PAUSE_MS, this.#stop.signal);
+        await pause(this.#source.timers, PAUSE_MS, this.#stop.signal);
       }
     }
     return undefined;
@@ -112,7 +113,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   async #ask(waitMs: number, timeoutMs: number): Promise<readonly WatchEvent[]> {
     const { start, end } = this.#plan;
-    const request = pollRequest(this.#plan, this.#deps, {
+    const request = pollRequest(this.#plan, this.#source, {
       start,
       end,
       from: this.#from,
@@ -120,7 +121,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
       waitMs,
     });
     try {
-      const reply = await this.#deps.ask({ request, timeoutMs, waitMs, signal: this.#stop.signal });
+      const reply = await this.#source.ask({ request, timeoutMs, waitMs, signal: this.#stop.signal });
       this.#from = reply.next;
       this.#skip = reply.skip;
       return eventsOf(reply.events, reply.next);
@@ -131,7 +132,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   #beginSpread(): SpreadWatch {
-    this.#spread = new SpreadWatch(this.#plan, this.#deps, { from: this.#from, signal: this.#stop.signal });
+    this.#spread = new SpreadWatch(this.#plan, this.#source, { from: this.#from, signal: this.#stop.signal });
     return this.#spread;
   }
 

@@ -9,9 +9,9 @@ import { READ_NAMES } from "../arguments/option-names.ts";
 import type { WatchOptions } from "../options.ts";
 import { parseCursor } from "./watch-cursor.ts";
 import { Watch } from "./watch.ts";
-import type { WatchDeps } from "./watch-poll.ts";
+import type { WatchSource } from "./watch-poll.ts";
 
-export interface WatchesDeps extends Omit<WatchDeps, "consistency"> {
+export interface ClientWatchSource extends Omit<WatchSource, "consistency"> {
   /** The highest applied slot that this client has seen. */
   readonly token: () => Slot;
   /** The default timeout of a watch's first reply. */
@@ -20,11 +20,11 @@ export interface WatchesDeps extends Omit<WatchDeps, "consistency"> {
 
 /** The watches of one client. */
 export class Watches {
-  readonly #deps: WatchesDeps;
+  readonly #source: ClientWatchSource;
   readonly #open = new Set<Watch>();
 
-  constructor(deps: WatchesDeps) {
-    this.#deps = deps;
+  constructor(source: ClientWatchSource) {
+    this.#source = source;
   }
 
   /** Throws a KvdError for invalid options. */
@@ -40,13 +40,13 @@ export class Watches {
       ...(cursor === undefined ? {} : { position: parseCursor(String(cursor).trim(), interval) }),
       previous: options.previous ?? false,
       progress: options.progress ?? false,
-      timeoutMs: options.timeoutMs ?? this.#deps.timeoutMs,
+      timeoutMs: options.timeoutMs ?? this.#source.timeoutMs,
       onOutage: options.onOutage,
     };
-    const { ask, timers, map } = this.#deps;
-    const deps = { ask, timers, map, consistency: () => consistency(this.#deps.token()) };
+    const { ask, timers, map } = this.#source;
+    const source = { ask, timers, map, consistency: () => consistency(this.#source.token()) };
     const close = (): void => watch.close();
-    const watch = new Watch(plan, deps, () => {
+    const watch = new Watch(plan, source, () => {
       this.#open.delete(watch);
       signal?.removeEventListener("abort", close);
     });

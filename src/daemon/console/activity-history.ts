@@ -25,7 +25,7 @@ export class ActivityHistory {
   /** Call every SAMPLE_MS. The first status only sets the base for the next. */
   add(status: NodeStatus): void {
     const rates = this.#previous && ratesOf(this.#previous, status);
-    // The node goes on counting in the same arrays.
+    // Copy the status, because the node keeps updating its arrays in place.
     this.#previous = structuredClone(status);
     if (rates === undefined) return;
     this.#samples.push({ atMs: this.#clock.nowMs(), leader: status.leader?.name ?? null, rates });

@@ -23,7 +23,7 @@ export interface SurveyPair {
   readonly groups?: GroupSurvey | undefined;
 }
 
-export interface SharedSurveyDeps {
+export interface SharedSurveyOptions {
   readonly open: (token: string | undefined) => Promise<Client>;
   readonly clock: Pick<Clock, "nowMs">;
   readonly timers: Timers;
@@ -31,20 +31,20 @@ export interface SharedSurveyDeps {
 
 /** Surveys the members on demand. Any number of viewers share one client and one survey at a time. */
 export class SharedSurvey {
-  readonly #deps: SharedSurveyDeps;
+  readonly #options: SharedSurveyOptions;
   #opened: { readonly client: Client; readonly token: string | undefined; readonly atMs: number } | undefined;
   #surveys: readonly (readonly Surveyed[])[] = [];
   #latest: Promise<SurveyPair> | undefined;
   #freshUntilMs = 0;
   #idle: Timer | undefined;
 
-  constructor(deps: SharedSurveyDeps) {
-    this.#deps = deps;
+  constructor(options: SharedSurveyOptions) {
+    this.#options = options;
   }
 
   /** Rejects with a KvdError if the local node does not answer. */
   latest(token: string | undefined): Promise<SurveyPair> {
-    const { clock, timers } = this.#deps;
+    const { clock, timers } = this.#options;
     const nowMs = clock.nowMs();
     if (this.#latest !== undefined && nowMs < this.#freshUntilMs) return this.#latest;
     this.#idle?.cancel();
@@ -80,10 +80,10 @@ export class SharedSurvey {
 
   /** Never uses another viewer's token, which may have been revoked since. */
   async #clientFor(token: string | undefined): Promise<Client> {
-    const atMs = this.#deps.clock.nowMs();
+    const atMs = this.#options.clock.nowMs();
     if (this.#opened?.token !== token || atMs - (this.#opened?.atMs ?? atMs) > CLIENT_AGE_MS_MAX)
       this.#disconnect();
-    this.#opened ??= { client: await this.#deps.open(token), token, atMs };
+    this.#opened ??= { client: await this.#options.open(token), token, atMs };
     return this.#opened.client;
   }
 

@@ -21,7 +21,7 @@ const PLAIN = "a token came over plain HTTP, where others can read it: use https
  */
 const UNKNOWN = "the token is not valid: it is unknown, revoked, or was rotated";
 
-export interface AuthenticatorDeps {
+export interface PrincipalSource {
   /** The table of the node in this process. */
   readonly table: () => PrincipalTable;
   /** Lets that node confirm that no later table exists. Rejects when it cannot. */
@@ -41,7 +41,7 @@ interface Admitted {
  * old. If no leader confirms the table, every request for data is refused.
  */
 export class Authenticator {
-  readonly #deps: AuthenticatorDeps;
+  readonly #source: PrincipalSource;
   readonly #underWay = new Set<Admitted>();
   /** The verifiers of tokens that were admitted, by their digests. Deriving one costs as much as a whole request. */
   readonly #verifiers = new Map<string, Uint8Array>();
@@ -49,8 +49,8 @@ export class Authenticator {
   #sweeping: Timer | undefined;
   #confirming: Promise<unknown> | undefined;
 
-  constructor(deps: AuthenticatorDeps) {
-    this.#deps = deps;
+  constructor(source: PrincipalSource) {
+    this.#source = source;
   }
 
   /** Rejects with a 503 when this node cannot tell who may be admitted. */
@@ -64,7 +64,7 @@ export class Authenticator {
     const { id } = token;
     const digest = digestOf(token);
     const verifier = this.#verifiers.get(digest) ?? verifierOf(token);
-    const table = this.#deps.table();
+    const table = this.#source.table();
     const stored = table.get(id);
     if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return refused(401, UNKNOWN);
     if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
@@ -87,18 +87,18 @@ export class Authenticator {
         if (until.aborted) return;
         const admitted = { id, verifier, end };
         this.#underWay.add(admitted);
-        this.#sweeping ??= this.#deps.timers.every(SWEEP_MS, () => this.#sweep());
+        this.#sweeping ??= this.#source.timers.every(SWEEP_MS, () => this.#sweep());
         until.addEventListener("abort", () => this.#underWay.delete(admitted), { once: true });
       },
     };
   }
 
   async #becomeFresh(): Promise<void> {
-    const { ageMs = Number.POSITIVE_INFINITY } = this.#deps.table();
+    const { ageMs = Number.POSITIVE_INFINITY } = this.#source.table();
     if (ageMs <= AGE_MS_RENEW) return;
     const confirming = this.#confirm();
     if (ageMs > AGE_MS_MAX) await confirming;
-    const after = this.#deps.table().ageMs ?? Number.POSITIVE_INFINITY;
+    const after = this.#source.table().ageMs ?? Number.POSITIVE_INFINITY;
     if (after <= AGE_MS_MAX) return;
     const message = "this node cannot check tokens now: no leader confirms its list of principals; try again";
     throw new HttpError(503, "no_leader", message, { retryable: true, headers: { "Retry-After": "1" } });
@@ -106,7 +106,7 @@ export class Authenticator {
 
   /** One confirmation at a time serves all requests that wait. When it fails, the table's age shows it. */
   #confirm(): Promise<unknown> {
-    this.#confirming ??= this.#deps
+    this.#confirming ??= this.#source
       .confirm()
       .catch(() => undefined)
       .finally(() => {
@@ -121,7 +121,7 @@ export class Authenticator {
       this.#sweeping = undefined;
       return;
     }
-    const table = this.#deps.table();
+    const table = this.#source.table();
     for (const admitted of this.#underWay) {
       const stored = table.get(admitted.id);
       if (stored !== undefined && isGood(stored, admitted.verifier, table.timeMs)) continue;

@@ -42,7 +42,7 @@ export function refuseConnection(error: ParserError, socket: Duplex, timers: Pic
   }
   const [status, detail] = REFUSALS[error.code ?? ""] ?? [400, notHttp(error)];
   const head = { type: "about:blank", title: STATUS_CODES[status], status, detail };
-  // A request on a connection that a pool opened in advance may cross that connection's time-out.
+  // A pool may open a connection in advance and send on it just as it times out. A retry will then succeed.
   const retryable = status === 408;
   const body = JSON.stringify({ ...head, code: "bad_request", outcome: "not_applied", retryable });
   const lines = [
@@ -64,9 +64,8 @@ function notHttp({ reason }: ParserError): string {
 }
 
 /**
- * Calls `answer` for clients that speak plain HTTP to a server that speaks TLS. It gets the connection below
- * TLS, since the encrypted one is gone by then. A client without an answer would look for the fault
- * elsewhere.
+ * Calls `answer` for clients that speak plain HTTP to a server that speaks TLS. It gets the connection below TLS, since
+ * the encrypted one is gone by then. Without an answer, the user would not learn that https:// is needed.
  */
 export function answerPlainHttp(
   server: Server,

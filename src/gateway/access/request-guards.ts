@@ -1,19 +1,6 @@
 import { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { badRequest, HttpError } from "../http/http-error.ts";
 
-const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
-
-
-/** For every answer. They keep a page of another origin from loading it as a script, a style or an image. */
-export const OWN_ORIGIN_ONLY = {
-  "X-Content-Type-Options": "nosniff",
-  "Cross-Origin-Resource-Policy": "same-origin",
-} as const;
-
-/** The files of the console and of `/docs`. They hold no data, and any site may link to them. */
-const PAGE_FILE = /^\/(?:|docs(?:\/[^?]*)?|console\/\w+\.(?:js|css|svg))(?:\?|$)/;
-
-
 /** Node joins repeated headers into one value, which would mean something different from either. */
 const ONCE = ["Host", "Idempotency-Key", "Kvd-Fence"] as const;
 
@@ -35,7 +22,7 @@ export function refuseHead({
   if (!names.includes("host") && httpVersion === "1.1") throw badRequest("the header Host is missing");
 }
 
-/** The headers that name an encoding of the body, with the values under which it arrives here as it was meant. */
+/** The headers that declare an encoding of the body, each with the values that leave the body unencoded. */
 const UNENCODED = {
   "content-encoding": /^(?:identity)?$/i,
   // Node undoes only `chunked`.
@@ -43,7 +30,7 @@ const UNENCODED = {
   "content-transfer-encoding": /^(?:binary|[78]bit)$/i,
 } as const;
 
-/** Throws if the body is a part, an encoding or an envelope of what the sender means. It would be stored as it is. */
+/** Refuses a partial, encoded or multipart body. It would be stored verbatim, which is not what the sender means. */
 export function refuseIndirectBody(headers: IncomingHttpHeaders): void {
   // RFC 9110, 14.5.
   if (headers["content-range"] !== undefined)
@@ -64,6 +51,9 @@ export function refuseIndirectBody(headers: IncomingHttpHeaders): void {
 function unsupported(message: string): HttpError {
   return new HttpError(415, "unsupported_media_type", message);
 }
+
+const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
+
 
 /**
  * Refuses requests for a host name that a listener without tokens does not have. DNS rebinding makes the name
@@ -89,10 +79,20 @@ function nameOf(host: string): string | undefined {
   return address ?? name;
 }
 
+/** For every answer. They keep a page of another origin from loading it as a script, a style or an image. */
+export const OWN_ORIGIN_ONLY = {
+  "X-Content-Type-Options": "nosniff",
+  "Cross-Origin-Resource-Policy": "same-origin",
+} as const;
+
+/** The files of the console and of `/docs`. They hold no data, and any site may link to them. */
+const PAGE_FILE = /^\/(?:|docs(?:\/[^?]*)?|console\/\w+\.(?:js|css|svg))(?:\?|$)/;
+
+
 /**
- * Refuses requests that a page of another origin makes a browser send. No such page has permission, since there
- * is no CORS here. But a browser asks for that only before it shows an answer: it sends a plain POST anyway,
- * also to a loopback address, and it runs whatever a script element loads.
+ * Refuses requests that a page of another origin makes a browser send. No such page has permission, since there is no
+ * CORS here. But a browser asks for that only before it shows an answer: it sends a simple POST anyway, also to a
+ * loopback address, and it runs whatever a script element loads.
  *
  * Sec-Fetch-Site is the browser's own verdict, so it holds behind a proxy, too. Browsers send it only over HTTPS and to
  * loopback. Without it, Origin has to match Host.

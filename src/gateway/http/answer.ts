@@ -1,14 +1,14 @@
 import type { Answered, FreshAnswer } from "../../client/replies.ts";
 import type { Answer } from "./route.ts";
 
-type Told = Answered & Partial<FreshAnswer>;
+type ReplyMetadata = Answered & Partial<FreshAnswer>;
 
 /** Says that the change was executed earlier, and that this is the answer from that time. */
 export const REPLAYED = { "Idempotency-Replayed": "true" };
 
-/** The headers that pass on what a reply of the cluster says. */
-export function headersOf(told: Told): Readonly<Record<string, string>> {
-  const { revision, servedBy, level, stalenessMs, repeated } = told;
+/** The headers that carry the metadata of the cluster's reply. */
+export function headersOf(metadata: ReplyMetadata): Readonly<Record<string, string>> {
+  const { revision, servedBy, level, stalenessMs, repeated } = metadata;
   return {
     ...(repeated === true ? REPLAYED : {}),
     "Kvd-Revision": `${revision}`,
@@ -19,7 +19,7 @@ export function headersOf(told: Told): Readonly<Record<string, string>> {
 }
 
 /** A JSON answer with the headers for the cluster's reply. */
-export function json(value: Readonly<Record<string, unknown>>, reply: Told, status = 200): Answer {
+export function json(value: Readonly<Record<string, unknown>>, reply: ReplyMetadata, status = 200): Answer {
   return { status, headers: headersOf(reply), body: { kind: "json", value } };
 }
 

@@ -119,7 +119,7 @@ export class JsonFields implements Fields {
     return checkedFlag(text.startsWith('"') ? (JSON.parse(text) as string) : text, `${this.#where}${name}`);
   }
 
-  /** A whole number in plain digits; `1e2` is refused. */
+  /** A whole number written with digits only; `1e2` is refused. */
   integer(name: string, min: number, max: number): number | undefined {
     const value = this.json(name);
     if (value === undefined) return undefined;
@@ -159,7 +159,7 @@ export function preferredType(
   ...offered: readonly [string, ...string[]]
 ): string {
   if (accept === undefined) return offered[0];
-  // No parameter but the weight changes an answer here, and the library would match them all.
+  // Drop all parameters except the weight: negotiator would require them to match, and they change no answer here.
   const headers = { accept: accept.replaceAll(/;(?!\s*q=)[^;,]*/gi, "") };
   return new Negotiator({ headers }).mediaType(offered) ?? offered[0];
 }

@@ -65,7 +65,7 @@ export interface Lifetimes {
   flag(name: string): boolean | undefined;
 }
 
-/** How long a key lives if the modification makes it. */
+/** The time to live of a key that the modification creates. */
 export function newTtlField(fields: Pick<Lifetimes, "duration">): { readonly ttlMs?: number } {
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   return ttlMs === undefined ? {} : { ttlMs };

@@ -14,7 +14,7 @@ export type ParameterKind =
 /** A query parameter as a route declares it. */
 export type Parameter = ParameterKind & { readonly name: string; readonly describe: string };
 
-/** Named values of a request, from its query or its body. */
+/** IdOptions values of a request, from its query or its body. */
 export interface Fields {
   /** The bytes under `name`, or in base64 under `NAME_b64`. */
   bytes(name: string): Uint8Array | undefined;
@@ -50,13 +50,13 @@ export class Parameters implements Fields {
 
   bytes(name: string): Uint8Array | undefined {
     const encoded = this.text(`${name}_b64`);
-    const plain = this.#values.get(name);
+    const unencoded = this.#values.get(name);
     if (encoded === undefined) {
-      if (plain !== undefined && utf8Text(plain) === undefined)
+      if (unencoded !== undefined && utf8Text(unencoded) === undefined)
         throw badRequest(`the parameter ${name} is not UTF-8; name other bytes as ${name}_b64, in base64`);
-      return plain;
+      return unencoded;
     }
-    if (plain !== undefined) throw badRequest(`${name} and ${name}_b64 exclude each other; name one`);
+    if (unencoded !== undefined) throw badRequest(`${name} and ${name}_b64 exclude each other; name one`);
     return base64Octets(encoded, `the parameter ${name}_b64`);
   }
 

@@ -58,7 +58,7 @@ export function problemOf(error: unknown, requestId: string, conditional: boolea
   return problem(500, "a fault in kvd itself; see the node's log", known, {});
 }
 
-/** These refusals depend on the moment or on the sender's rights, so an earlier attempt may have met none. */
+/** These refusals are temporary or depend on the sender's rights, so an earlier attempt may have succeeded. */
 const PASSING_STATUSES: readonly number[] = [401, 403, 503];
 
 /** The problem for a write with an `Idempotency-Key`, which may have been sent and applied before. */

@@ -59,7 +59,7 @@ export function healthRoutes(options: HealthOptions): readonly Route[] {
         summary: "Whether the process is alive.",
         replies: { 200: { describe: "it does", content: { "text/plain": TEXT } } },
       },
-      plan: () => ({ touches: [], act: async () => plain(200, "ok\n") }),
+      plan: () => ({ touches: [], act: async () => textAnswer(200, "ok\n") }),
     },
     {
       ...common,
@@ -116,14 +116,14 @@ async function ready(
     }),
   );
   const isReady = results.every(({ reason }) => reason === undefined);
-  if (isReady && !options.isVerbose) return plain(200, "ok\n");
+  if (isReady && !options.isVerbose) return textAnswer(200, "ok\n");
   const lines = results.map(({ name, reason }) =>
     reason === undefined ? `[+] ${name} ok` : `[-] ${name}: ${reason}`,
   );
   const last = isReady ? "ready" : "not ready";
-  return plain(isReady ? 200 : 503, [...lines, last].map((line) => `${line}\n`).join(""));
+  return textAnswer(isReady ? 200 : 503, [...lines, last].map((line) => `${line}\n`).join(""));
 }
 
-function plain(status: number, text: string): Answer {
+function textAnswer(status: number, text: string): Answer {
   return { status, headers: { "Cache-Control": "no-store" }, body: { kind: "text", text } };
 }

@@ -86,7 +86,7 @@ const FIGURES: readonly Figure[] = [
   },
 ];
 
-/** One series for each group at the node, home as group 0. A cluster that has only home has none. */
+/** One series for each group at the node, home as group 0. An unsharded cluster has none of these series. */
 const GROUP_FIGURES: readonly Figure<GroupStatus & { readonly node: string }>[] = [
   {
     name: "kvd_group_is_leader",

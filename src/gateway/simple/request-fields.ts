@@ -3,7 +3,7 @@ import { formText, isForm, JsonFields, jsonBody, mediaType } from "../http/json-
 import { type Parameter, Parameters } from "../http/parameters.ts";
 import type { Input } from "../http/route.ts";
 
-/** Whether the query has one of these parameters, plain or in base64. */
+/** Whether the query has one of these parameters, as text or in base64. */
 export function namesAny({ query }: Pick<Input, "query">, declared: readonly Parameter[]): boolean {
   return query.names.some((name) => declared.some((one) => one.name === name.replace(/_b64$/, "")));
 }
@@ -12,7 +12,7 @@ export function namesAny({ query }: Pick<Input, "query">, declared: readonly Par
  * The fields of a request: from its query, or from a body that is a form or a JSON object. Throws a 400 when
  * both have some.
  */
-export function askedFields(input: Input, declared: readonly Parameter[]): Parameters | JsonFields {
+export function requestFields(input: Input, declared: readonly Parameter[]): Parameters | JsonFields {
   const { query, headers, body } = input;
   if (body.length === 0) return query;
   if (namesAny(input, declared))

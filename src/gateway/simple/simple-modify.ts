@@ -4,7 +4,7 @@ import { VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { Modification } from "../../client/arguments/operations.ts";
 import { withStoredValue } from "../../client/stored-value.ts";
 import { json, REPLAYED } from "../http/answer.ts";
-import { askedFields } from "./request-fields.ts";
+import { requestFields } from "./request-fields.ts";
 import { CHANGE_PARAMETERS, KEY, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, refusal } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
@@ -37,7 +37,7 @@ const FIELDS: readonly Parameter[] = [
 ];
 
 /** `POST /kv/rmw`. */
-export const SEED_MODIFY: Route = {
+export const SIMPLE_MODIFY: Route = {
   method: "POST",
   path: "/kv/rmw",
   access: "write",
@@ -91,7 +91,7 @@ interface Asked {
 
 function planModify(input: Input): Plan {
   refuseWeakChange(input.query);
-  const fields = askedFields(input, FIELDS);
+  const fields = requestFields(input, FIELDS);
   const asked = fields instanceof JsonFields ? askedInJson(fields) : fields;
   const key = checkedKey(asked.bytes("key"), "name it as key, in the body or the query");
   const change = modificationOf(asked);
@@ -156,7 +156,7 @@ function wholeOf(bytes: Uint8Array, op: Op): bigint {
 export interface Modify {
   readonly key: Uint8Array;
   readonly change: Modification;
-  /** Only for a key that the modification makes. */
+  /** Applies only if the modification creates the key. */
   readonly ttlMs?: number;
 }
 

@@ -13,7 +13,7 @@ import { BASE64, COUNT, FLAG, FULL_ITEM, jsonContent, list, object, TEXT } from 
 const KEYS_MAX = 10_000;
 
 /** `GET /kv/keys` and `GET /kv/get`. */
-export const SEED_READS: readonly Route[] = [
+export const SIMPLE_READS: readonly Route[] = [
   {
     method: "GET, HEAD",
     path: "/kv/keys",
@@ -97,9 +97,7 @@ function planKeys({ query, headers }: Input): Plan {
   };
 }
 
-/**
- * Gets as many pages of the cluster as the limit needs, and joins them. The revision is that of the last one.
- */
+/** Reads pages until the limit is reached, and joins them. The revision is that of the last one. */
 async function wholePage(client: Context["client"], options: RangeOptions & { limit: number }) {
   let page = await client.range(options);
   const items = [...page.items];

@@ -2,7 +2,7 @@ import { SLOT_KEYS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits
 import type { LifetimeOptions } from "../../client/options.ts";
 import { type Json, parseJson } from "../../kv/arguments/json-text.ts";
 import { json } from "../http/answer.ts";
-import { askedFields, namesAny } from "./request-fields.ts";
+import { requestFields, namesAny } from "./request-fields.ts";
 import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
 import {
@@ -63,7 +63,7 @@ const JSON_TYPE = /^application\/(?:[\w.-]+\+)?json$/;
 export const ENVELOPE_BYTES = 4 * 1024;
 
 /** `POST /kv/set`, `/kv/set-multi` and `/kv/delete`. */
-export const SEED_WRITES: readonly Route[] = [
+export const SIMPLE_WRITES: readonly Route[] = [
   {
     method: "POST",
     path: "/kv/set",
@@ -197,7 +197,7 @@ function askedToSet(input: Input): AskedToSet {
     return { fields: query, raw: body };
   }
   const isNamed = /^$|json$|urlencoded$/.test(type) && NAMED_KEY.test(Buffer.from(body).toString("latin1"));
-  return isNamed ? { fields: askedFields(input, ITEM) } : { fields: query, raw: body };
+  return isNamed ? { fields: requestFields(input, ITEM) } : { fields: query, raw: body };
 }
 
 /**
@@ -217,7 +217,10 @@ function isItemName(name: string | undefined): boolean {
   return ITEM.some((one) => one.name === name || (one.kind === "bytes" && `${one.name}_b64` === name));
 }
 
-/** With the key in the query, `{"value":"1"}` may be the value, or may name it: that is refused. */
+/**
+ * Refuses an ambiguous body: with the key in the query, `{"value":"1"}` could be the value itself or an object that
+ * holds it.
+ */
 function refuseItem(body: Uint8Array): void {
   const document = parseJson(body);
   if (typeof document === "string" || document.kind !== "object") return;
@@ -230,7 +233,7 @@ function refuseItem(body: Uint8Array): void {
 
 function planDelete(input: Input): Plan {
   refuseWeakChange(input.query);
-  const fields = namesAny(input, [KEY]) ? input.query : askedFields(input, [KEY]);
+  const fields = namesAny(input, [KEY]) ? input.query : requestFields(input, [KEY]);
   const key = checkedKey(fields.bytes("key"), "say /kv/delete?key=KEY");
   return {
     touches: [touchKey("write", key)],

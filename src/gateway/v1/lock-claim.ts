@@ -7,13 +7,13 @@ import type { Context } from "../http/route.ts";
 const REVOKE_MS = 2_000;
 
 /** The lease behind a lock: one that the caller has, or a new one with this time to live. */
-export type Standing =
+export type LockLease =
   | { readonly kind: "lease"; readonly leaseId: number }
   | { readonly kind: "ttl"; readonly ttlMs: number };
 
 export interface Wanted {
   readonly name: Uint8Array;
-  readonly standing: Standing;
+  readonly lockLease: LockLease;
   readonly value: Uint8Array;
   /** 0 means that it does not wait. */
   readonly waitMs: number;
@@ -21,11 +21,11 @@ export interface Wanted {
 
 /** Takes the lock. Throws a 409 when another holder still has it after the wait. */
 export async function claim(context: Context, wanted: Wanted): Promise<Claim> {
-  const { standing } = wanted;
+  const { lockLease } = wanted;
   const claimed =
-    standing.kind === "lease"
-      ? await claimFor(context, wanted, standing.leaseId)
-      : await claimByGrant(context, wanted, standing.ttlMs);
+    lockLease.kind === "lease"
+      ? await claimFor(context, wanted, lockLease.leaseId)
+      : await claimByGrant(context, wanted, lockLease.ttlMs);
   if (claimed !== undefined) return claimed;
   const waited = wanted.waitMs === 0 ? "" : `, even after waiting ${wanted.waitMs} ms`;
   throw new HttpError(409, "lock_held", `it is held by another client${waited}`, { retryable: true });

@@ -21,7 +21,7 @@ import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, orNull, TEXT } from "../http/schemas.ts";
 import { ENVELOPE_BYTES } from "../simple/simple-writes.ts";
-import { claim, type Standing } from "./lock-claim.ts";
+import { claim, type LockLease } from "./lock-claim.ts";
 import { endOnOutage } from "./watch-routes.ts";
 
 const EVENTS_TYPE = "text/event-stream";
@@ -174,7 +174,7 @@ function planGet({ rest, headers }: Input): Plan {
     touches,
     act: async ({ client, read }) => {
       const { holder, waiters, revision } = await client.lockHolder(name, read("linearizable"));
-      return told({ ...seen(holder), waiters, revision }, revision);
+      return answerWithoutNode({ ...seen(holder), waiters, revision }, revision);
     },
   };
 }
@@ -187,15 +187,15 @@ function planClaim({ rest, query, headers, body }: Input): Plan {
       "Idempotency-Key does not apply here; name a lease instead: a retry with the same lease keeps its place in the queue",
     );
   const fields = bodyFields({ headers, body }, ["lease", "ttl", "value", "wait"]);
-  const standing = standingOf(fields);
+  const lockLease = lockLeaseOf(fields);
   const value = checkedValue(fields.bytes("value") ?? new Uint8Array());
   const waitMs = fields.duration("wait", WAIT_MS_MAX) ?? 0;
   return {
     touches: [...touchesOf("read", name), ...touchesOf("write", name)],
     act: async (context) => {
-      const { key, token, leaseId, revision } = await claim(context, { name, standing, value, waitMs });
+      const { key, token, leaseId, revision } = await claim(context, { name, lockLease, value, waitMs });
       const held = { fencing_token: token, ...octetsField("key", key), lease: leaseId };
-      return told({ ...held, fence: fenceText(key, token), revision }, revision);
+      return answerWithoutNode({ ...held, fence: fenceText(key, token), revision }, revision);
     },
   };
 }
@@ -218,10 +218,10 @@ function planKeep({ rest, query, headers, body }: Input): Plan {
       const { holder, revision } = await client.lockHolder(name, timing);
       const held = holder?.leaseId === leaseId;
       const token = record.createRevision;
-      // A waiter gets no token. A fence checks only the key's record, so the waiter could otherwise pass one while
-      // another client holds the lock.
+      // A waiter gets no fencing token. A fence checks only the key's record, so with a token the waiter could write
+      // while another client holds the lock.
       const kept = { held, fencing_token: held ? token : null, lease: leaseId, ttl_ms: ttlMs };
-      if (value === undefined) return told({ ...kept, revision }, revision);
+      if (value === undefined) return answerWithoutNode({ ...kept, revision }, revision);
       if (!held) throw new HttpError(409, "fenced", "another client is the holder; nothing was changed");
       const reply = await client.put(key, value, { ...change, leaseId, fence: { key, token } });
       return json({ ...kept, revision: reply.revision }, reply);
@@ -252,7 +252,7 @@ function bodyFields(
   return new JsonFields(jsonBody(body), names);
 }
 
-function standingOf(fields: JsonFields): Standing {
+function lockLeaseOf(fields: JsonFields): LockLease {
   const leaseId = fields.integer("lease", LEASE_IDS.min, LEASE_IDS.max);
   const ttlMs = fields.duration("ttl", TTL_MS_MAX, TTL_MS_MIN);
   if (leaseId !== undefined && ttlMs === undefined) return { kind: "lease", leaseId };
@@ -265,7 +265,7 @@ function touchesOf(access: "read" | "write", name: Uint8Array): Plan["touches"] 
 }
 
 /** An answer that names no node, since it is made of several replies. */
-function told(value: Readonly<Record<string, unknown>>, revision: number): Answer {
+function answerWithoutNode(value: Readonly<Record<string, unknown>>, revision: number): Answer {
   return { status: 200, headers: { "Kvd-Revision": `${revision}` }, body: { kind: "json", value } };
 }
 

@@ -19,7 +19,10 @@ const WAIT_MS_MAX = 60_000;
 const POLL_CHANGES_MAX = 1_000;
 /** After the first change a poll waits this long for others that follow at once. */
 const LINGER_MS = 20;
-/** With an error's code, the id of a last event. EventSource reconnects after every stream, until such an id is refused. */
+/**
+ * The id of a stream's last event is this prefix and an error code. EventSource reconnects whenever a stream ends, and
+ * stops only when the gateway refuses that id.
+ */
 const ENDED = "ended:";
 const NO_STORE = { "Cache-Control": "no-store" };
 
@@ -154,7 +157,10 @@ function formOf(accept: string | undefined): Form {
   return type === LINES_TYPE ? "lines" : "poll";
 }
 
-/** An HTTP reader cannot tell a node that is cut off from keys that do not change. An error sends it to another node. */
+/**
+ * An HTTP reader cannot tell a node that is cut off from keys that do not change. So the watch ends with an error, and
+ * the reader can try another node.
+ */
 export function endOnOutage(error: KvdError): never {
   throw error;
 }
@@ -210,8 +216,8 @@ async function polled(
 interface Streamed {
   readonly form: Exclude<Form, "poll">;
   /**
-   * Whether the reader has reconnected by itself. It pays no attention to a status, so it gets errors as
-   * events.
+   * Whether the reader has reconnected by itself. EventSource does not show an HTTP status to its program, so such a
+   * reader gets errors as events.
    */
   readonly isResumed: boolean;
 }
@@ -226,7 +232,7 @@ async function streamed(context: Context, wanted: Wanted, { form, isResumed }: S
 
 async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
   // How many changes of the current revision the reader has received, including before it reconnected.
-  let told = 0;
+  let delivered = 0;
   let skip = start.skip;
   try {
     for await (const event of watch) {
@@ -236,9 +242,9 @@ async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
         yield `event: progress\nid: ${watch.cursor ?? event.revision}\ndata: ${JSON.stringify({ revision: event.revision })}\n\n`;
         continue;
       }
-      told += 1;
-      const id = watch.cursor ?? (event.endsRevision ? `${event.revision}` : `${event.revision}.${told}`);
-      if (event.endsRevision) told = 0;
+      delivered += 1;
+      const id = watch.cursor ?? (event.endsRevision ? `${event.revision}` : `${event.revision}.${delivered}`);
+      if (event.endsRevision) delivered = 0;
       if (skip > 0) skip -= 1;
       else
         yield `event: ${event.kind}\nid: ${id}\ndata: ${JSON.stringify(watchedFields(event, withPrevious))}\n\n`;

@@ -28,8 +28,9 @@ export class Acknowledger {
   }
 
   /**
-   * Whether the next packet takes an ack block along. A gap is reported even if no packet asked for that: a node of
-   * version 0.2 holds back large packets for a client's new address until the client acknowledges any other.
+   * Whether the next packet takes an ack block along. A gap is reported even if no packet asked for an acknowledgement,
+   * because a node of version 0.2 sends no large packets to a client's new address until the client has acknowledged
+   * something.
    */
   get hasNews(): boolean {
     return this.#packets > 0 || this.#isGapUnreported;

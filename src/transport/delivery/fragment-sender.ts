@@ -46,7 +46,7 @@ export class FragmentSender {
   #turn = 0;
   #idNext = 0;
 
-  /** `release` is called once for each message when its payload is let go. */
+  /** `release` is called once for each message when its payload is no longer needed. */
   constructor(pieceBytes: number, marks: WithdrawMarks, release: (message: Outgoing) => void) {
     this.#marks = marks;
     this.#release = release;

@@ -124,8 +124,8 @@ export class SentPackets {
   }
 
   /**
-   * Whether the block's newest packet was never sent. A guess below a skip fails like one above it, or a peer could find
-   * the number by bisection.
+   * Whether the block's newest packet was never sent. A skipped number counts as never sent. Otherwise a peer could
+   * find the next number by bisection.
    */
   isImpossible(block: AckBlock): boolean {
     if (block.count === 0) return false;

@@ -12,7 +12,7 @@ import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
 import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
 import { HINT, type Hint, hintPayload } from "./hint.ts";
 import { receivePlain } from "./plain-handshake.ts";
-import { COOKIE_AT, checkSealed, type HelloFault, readSealed, type SealedDeps } from "./sealed-handshake.ts";
+import { COOKIE_AT, checkSealed, type HelloFault, readSealed, type HandshakeCrypto } from "./sealed-handshake.ts";
 import { Sources } from "./sources.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
@@ -40,10 +40,10 @@ const HINT_FOR: Readonly<Record<HelloFault, Hint | undefined>> = {
   wrong_private_key: HINT.wrongPrivateKey,
 };
 
-export interface ReceptionDeps {
+export interface ReceptionHost {
   readonly handler: LinkHandler;
   readonly drops: Drops;
-  readonly sealing: SealedDeps;
+  readonly sealing: HandshakeCrypto;
   /** Whether one more link fits, once those that it replaces are closed. */
   readonly hasRoom: (claim: LinkClaim) => boolean;
   readonly newConnection: () => number;
@@ -57,7 +57,7 @@ export interface ReceptionDeps {
 
 /** Answers hellos, and remembers each until its sender has shown that the answer arrived. */
 export class Reception {
-  readonly #deps: ReceptionDeps;
+  readonly #endpoint: ReceptionHost;
   readonly #halfOpen = new HalfOpenTable();
   /** Replies to hellos whose links are up, by `helloKey`: a late repeat gets the same again. */
   readonly #replies = new Map<string, Uint8Array>();
@@ -70,13 +70,13 @@ export class Reception {
   readonly #echoes = new TokenBucket(HINTS_MAX, 0);
   #answers: { readonly to: Address; readonly datagram: Uint8Array }[] = [];
 
-  constructor(deps: ReceptionDeps) {
-    this.#deps = deps;
-    this.#cookies = new Cookies(deps.sealing.crypto, deps.sealing.random);
+  constructor(endpoint: ReceptionHost) {
+    this.#endpoint = endpoint;
+    this.#cookies = new Cookies(endpoint.sealing.crypto, endpoint.sealing.random);
   }
 
   onHello(datagram: Uint8Array, from: Address, nowMs: number): void {
-    const { drops } = this.#deps;
+    const { drops } = this.#endpoint;
     if (datagram.length !== HELLO_BYTES) return drops.count("hello_malformed");
     const key = helloKey(from, readU32(datagram, HELLO_SENDER_AT));
     const repeated = this.#halfOpen.byHello(key)?.reply ?? this.#replies.get(key);
@@ -94,19 +94,22 @@ export class Reception {
 
   /** Handles a hello of another protocol version. Its length and checksum are the same in all versions. */
   onForeignHello(datagram: Uint8Array, from: Address, nowMs: number): void {
-    const isSound = this.#deps.sealing.checksum.open(datagram) !== undefined;
+    const isSound = this.#endpoint.sealing.checksum.open(datagram) !== undefined;
     if (isSound && datagram.length === HELLO_BYTES) this.#hint(HINT.version, datagram, from, nowMs);
   }
 
   onEcho(datagram: Uint8Array, from: Address, nowMs: number): void {
-    const { drops, sealing } = this.#deps;
+    const { drops, sealing } = this.#endpoint;
     if (datagram.length > HELLO_BYTES || sealing.checksum.open(datagram) === undefined)
       return drops.count("bad_tag");
     if (!this.#echoes.take(nowMs)) return drops.count("echo_limited");
     this.#answer(from, echoPacket(PACKET_TYPE.echoReply, datagram.length, sealing.checksum));
   }
 
-  /** Charges a packet without a link to its host, whose hellos then need a cookie sooner. */
+  /**
+   * Counts a packet that belongs to no link against its host's rate limit, so that the host's hellos need a cookie
+   * sooner.
+   */
   onStray(from: Address, nowMs: number): void {
     this.#unproven.take(from.host, nowMs);
   }
@@ -149,7 +152,7 @@ export class Reception {
 
   /** Returns the hello or its fault; undefined when a rate limit held it back. */
   #read(datagram: Uint8Array, from: Address, nowMs: number): Arrival | HelloFault | undefined {
-    const { sealing } = this.#deps;
+    const { sealing } = this.#endpoint;
     if (sealing.checksum.open(datagram) === undefined) return "hello_malformed";
     const isSealed = datagram[PACKET_OFFSET.type] === PACKET_TYPE.sealedHello;
     if (sealing.keyring === undefined) {
@@ -163,7 +166,7 @@ export class Reception {
 
   /** Whether the rate limits allow a key exchange. If not, the sender may get a cookie. */
   #isWelcome(datagram: Uint8Array, from: Address, nowMs: number): boolean {
-    const { drops } = this.#deps;
+    const { drops } = this.#endpoint;
     if (!this.#hellos.take(nowMs)) return refused(drops, "hello_flood");
     const connection = readU32(datagram, HELLO_SENDER_AT);
     const cookie = datagram.subarray(COOKIE_AT, COOKIE_AT + COOKIE_BYTES);
@@ -178,7 +181,7 @@ export class Reception {
   }
 
   #admit(arrival: Arrival, from: Address, nowMs: number): void {
-    const { drops, handler } = this.#deps;
+    const { drops, handler } = this.#endpoint;
     const admission = handler.admit(arrival.greeting.body, from, arrival.remote);
     switch (admission.kind) {
       case "ignore":
@@ -190,7 +193,7 @@ export class Reception {
         return;
       }
       case "accept":
-        if (!this.#deps.hasRoom(admission)) return drops.count("links_full");
+        if (!this.#endpoint.hasRoom(admission)) return drops.count("links_full");
         return this.#accept(arrival, admission, { from, nowMs });
       default:
         unreachable(admission);
@@ -202,27 +205,27 @@ export class Reception {
     { reply: body, replaces, isReserved }: LinkClaim & { readonly reply: Uint8Array },
     { from, nowMs }: { readonly from: Address; readonly nowMs: number },
   ): void {
-    const { drops } = this.#deps;
-    const connection = this.#deps.newConnection();
-    const reply = answer(this.#deps.greeting(connection, body));
+    const { drops } = this.#endpoint;
+    const connection = this.#endpoint.newConnection();
+    const reply = answer(this.#endpoint.greeting(connection, body));
     if (reply === undefined) return drops.count("hello_malformed");
     assert(reply.datagram.length <= HELLO_BYTES, "a reply is never longer than the hello");
-    const peer = this.#deps.peer(greeting, from, { remote, protection: reply.protection });
+    const peer = this.#endpoint.peer(greeting, from, { remote, protection: reply.protection });
     const halfOpen = { connection, peer, hello: greeting.body, reply: reply.datagram, replaces, isReserved };
     if (this.#halfOpen.add(halfOpen, nowMs)) drops.count("half_open_full");
     this.#answer(from, reply.datagram);
   }
 
   #answer(to: Address, datagram: Uint8Array): void {
-    if (this.#answers.length >= ANSWERS_MAX) return this.#deps.drops.count("answers_full");
+    if (this.#answers.length >= ANSWERS_MAX) return this.#endpoint.drops.count("answers_full");
     this.#answers.push({ to, datagram });
   }
 
   #hint(hint: Hint, hello: Uint8Array, from: Address, nowMs: number): void {
-    if (!this.#hints.take(nowMs)) return this.#deps.drops.count("hint_limited");
+    if (!this.#hints.take(nowMs)) return this.#endpoint.drops.count("hint_limited");
     this.#answerInClear(
       PACKET_TYPE.hint,
-      hintPayload(hint, this.#deps.sealing.keyring?.clusterId),
+      hintPayload(hint, this.#endpoint.sealing.keyring?.clusterId),
       hello,
       from,
     );
@@ -233,7 +236,7 @@ export class Reception {
     const answer = new Uint8Array(length + TAG_BYTES);
     writeHeader(answer, { type, receiver: readU32(hello, HELLO_SENDER_AT), number: 0 });
     answer.set(payload, PACKET_OFFSET.payload);
-    this.#answer(from, this.#deps.sealing.checksum.seal(answer, length));
+    this.#answer(from, this.#endpoint.sealing.checksum.seal(answer, length));
   }
 }
 

@@ -50,8 +50,8 @@ const PROOF_AT = COOKIE_AT - PROOF_BYTES;
 export const SEALED_BODY_BYTES_MAX =
   PROOF_AT - (OFFSET.id + KEY_BYTES + KEY_BYTES + TAG_BYTES + GREETING_OVERHEAD_BYTES + TAG_BYTES);
 
-/** The dependencies of encrypted handshakes. */
-export interface SealedDeps {
+/** The keys and cryptographic functions that handshakes use. */
+export interface HandshakeCrypto {
   readonly crypto: Crypto;
   readonly random: Random;
   readonly keyring?: Keyring | undefined;
@@ -73,28 +73,28 @@ export type HelloFault =
   | "wrong_node_key";
 
 /** Begins an encrypted handshake. */
-export function openSealed(greeting: Greeting, credentials: Credentials, deps: SealedDeps): Opening {
-  const { pattern, id, psk, own, remoteStatic, remote } = partsOf(credentials, deps.keyring);
+export function openSealed(greeting: Greeting, credentials: Credentials, sealing: HandshakeCrypto): Opening {
+  const { pattern, id, psk, own, remoteStatic, remote } = partsOf(credentials, sealing.keyring);
   const hello = new Uint8Array(HELLO_BYTES);
   writeHeader(hello, { type: PACKET_TYPE.sealedHello, receiver: 0, number: 0 });
   writeU32(hello, OFFSET.sender, greeting.sender);
   hello[OFFSET.idLength] = id.length;
   hello.set(id, OFFSET.id);
   const noiseAt = OFFSET.id + id.length;
-  const keys = { role: "initiator", psk, own, remoteStatic, ephemeral: newPair(deps) } as const;
-  const handshake = new NoiseHandshake(deps.crypto, pattern, hello.slice(0, noiseAt), keys);
+  const keys = { role: "initiator", psk, own, remoteStatic, ephemeral: newPair(sealing) } as const;
+  const handshake = new NoiseHandshake(sealing.crypto, pattern, hello.slice(0, noiseAt), keys);
   const staticBytes = own === undefined ? 0 : KEY_BYTES + TAG_BYTES;
   const payload = new Uint8Array(PROOF_AT - noiseAt - KEY_BYTES - staticBytes - TAG_BYTES);
   writeGreeting(payload, greeting);
   // An invalid public key gives no message. The responder then hints that it has another key.
   hello.set(handshake.write(payload) ?? EMPTY_BYTES, noiseAt);
-  hello.set(proofOf(hello, psk, deps.crypto), PROOF_AT);
-  deps.checksum.seal(hello, HELLO_BYTES - TAG_BYTES);
+  hello.set(proofOf(hello, psk, sealing.crypto), PROOF_AT);
+  sealing.checksum.seal(hello, HELLO_BYTES - TAG_BYTES);
   return {
     hello,
     onCookie: (cookie) => {
       hello.set(cookie, COOKIE_AT);
-      deps.checksum.seal(hello, HELLO_BYTES - TAG_BYTES);
+      sealing.checksum.seal(hello, HELLO_BYTES - TAG_BYTES);
     },
     read: (datagram, nowMs) => {
       if (datagram[PACKET_OFFSET.type] !== PACKET_TYPE.sealedReply) return undefined;
@@ -102,7 +102,7 @@ export function openSealed(greeting: Greeting, credentials: Credentials, deps: S
       const answer = answered === undefined ? undefined : readGreeting(answered);
       if (answer === undefined) return undefined;
       const [sending, receiving] = handshake.split();
-      const protection = protectionOf({ own: greeting, remote: answer, sending, receiving }, deps, nowMs);
+      const protection = protectionOf({ own: greeting, remote: answer, sending, receiving }, sealing, nowMs);
       return { greeting: answer, remote, protection };
     },
   };
@@ -125,18 +125,18 @@ export function isPrincipalsHello(datagram: Uint8Array): boolean {
 }
 
 /** Checks the proof of an encrypted hello, which is cheap. */
-export function checkSealed(datagram: Uint8Array, deps: SealedDeps): SealedHello | HelloFault {
+export function checkSealed(datagram: Uint8Array, sealing: HandshakeCrypto): SealedHello | HelloFault {
   if (datagram.length !== HELLO_BYTES || receiverOf(datagram) !== 0) return "hello_malformed";
   const noiseAt = OFFSET.id + (datagram[OFFSET.idLength] as number);
   const id = String.fromCharCode(...datagram.subarray(OFFSET.id, noiseAt));
-  const psk = pskOf(id, datagram, deps);
+  const psk = pskOf(id, datagram, sealing);
   return typeof psk === "string" ? psk : { datagram, id, noiseAt, psk };
 }
 
 /** Decrypts a checked hello. This is the expensive part of the handshake. */
-export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number): Arrival | HelloFault {
+export function readSealed(hello: SealedHello, sealing: HandshakeCrypto, nowMs: number): Arrival | HelloFault {
   const { datagram, id, psk } = hello;
-  const message = readMessage(hello, deps);
+  const message = readMessage(hello, sealing);
   if (message === undefined) return id === "" ? "wrong_node_key" : secretFault(psk);
   const { handshake, payload } = message;
   const greeting = readGreeting(payload);
@@ -144,8 +144,9 @@ export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number):
   if (greeting === undefined || isRefusal(greeting) || greeting.sender !== sender) return "hello_malformed";
   const key = handshake.remoteStatic;
   const isMember = id === "" && key !== undefined;
-  // The verifier is in every backup. Only the holder of the private key that it names can read the reply.
-  if (!isMember && key !== undefined && !isSameSecret(verifierOfKey(key, deps.crypto), psk))
+  // Every backup contains the verifier, so knowing it is not enough: the peer's public key must be the one that the
+  // verifier names.
+  if (!isMember && key !== undefined && !isSameSecret(verifierOfKey(key, sealing.crypto), psk))
     return secretFault(psk);
   return {
     greeting,
@@ -159,7 +160,7 @@ export function readSealed(hello: SealedHello, deps: SealedDeps, nowMs: number):
       writeHeader(reply, { type: PACKET_TYPE.sealedReply, receiver: sender, number: 0 });
       reply.set(message, PACKET_OFFSET.payload);
       const [receiving, sending] = handshake.split();
-      const protection = protectionOf({ own, remote: greeting, sending, receiving }, deps, nowMs);
+      const protection = protectionOf({ own, remote: greeting, sending, receiving }, sealing, nowMs);
       return { datagram: reply, protection };
     },
   };
@@ -172,15 +173,15 @@ interface Agreement extends Omit<LinkSecrets, "cipher"> {
 }
 
 /** Makes the protection of a new link, and gives its secrets to the key log. */
-function protectionOf(agreement: Agreement, deps: SealedDeps, nowMs: number): Protection {
+function protectionOf(agreement: Agreement, sealing: HandshakeCrypto, nowMs: number): Protection {
   const { own, remote, sending, receiving } = agreement;
   if (!isRefusal(own)) {
-    deps.onSecret?.(own.sender, receiving);
-    deps.onSecret?.(remote.sender, sending);
+    sealing.onSecret?.(own.sender, receiving);
+    sealing.onSecret?.(remote.sender, sending);
   }
   // Both greetings are authenticated, so an attacker cannot change which cipher the link uses.
   const cipher = own.knowsChaCha && remote.knowsChaCha ? "chacha20-poly1305" : "aes-256-gcm";
-  return new CipherProtection(deps, { cipher, sending, receiving }, nowMs);
+  return new CipherProtection(sealing, { cipher, sending, receiving }, nowMs);
 }
 
 /** The initiator's pattern and keys for these credentials. */
@@ -199,7 +200,7 @@ function partsOf(credentials: Credentials, keyring: Keyring | undefined) {
 }
 
 /** The pre-shared key under which the hello was made. */
-function pskOf(id: string, hello: Uint8Array, { crypto, keyring }: SealedDeps): Uint8Array | HelloFault {
+function pskOf(id: string, hello: Uint8Array, { crypto, keyring }: HandshakeCrypto): Uint8Array | HelloFault {
   const isMember = id === "";
   const candidates = isMember ? keyring?.clusterKeys : keyring?.principalKeys(id);
   if (candidates === undefined) return "no_principals_yet";
@@ -222,23 +223,23 @@ function proofOf(hello: Uint8Array, psk: Uint8Array, crypto: Crypto): Uint8Array
 /** Reads message 1. For a member's hello it tries each of this node's key pairs. */
 function readMessage(
   { datagram, id, noiseAt, psk }: SealedHello,
-  deps: SealedDeps,
+  sealing: HandshakeCrypto,
 ): { readonly handshake: NoiseHandshake; readonly payload: Uint8Array } | undefined {
-  const ephemeral = newPair(deps);
+  const ephemeral = newPair(sealing);
   const prologue = datagram.slice(0, noiseAt);
   const isMember = id === "";
-  const pairs = isMember ? (deps.keyring?.pairs ?? []) : [undefined];
+  const pairs = isMember ? (sealing.keyring?.pairs ?? []) : [undefined];
   // The stored verifier decides, so a sender cannot choose the pattern that needs no private key.
   const principalsPattern = formatOfVerifier(psk) === 1 ? NN_PSK0 : IN_PSK0;
   for (const own of pairs) {
     const keys = { role: "responder", psk, own, ephemeral } as const;
-    const handshake = new NoiseHandshake(deps.crypto, isMember ? IK_PSK2 : principalsPattern, prologue, keys);
+    const handshake = new NoiseHandshake(sealing.crypto, isMember ? IK_PSK2 : principalsPattern, prologue, keys);
     const payload = handshake.read(datagram.subarray(noiseAt, PROOF_AT));
     if (payload !== undefined) return { handshake, payload };
   }
   return undefined;
 }
 
-function newPair({ crypto, random }: SealedDeps): KeyPair {
+function newPair({ crypto, random }: HandshakeCrypto): KeyPair {
   return crypto.keyPair(random.bytes(KEY_BYTES));
 }

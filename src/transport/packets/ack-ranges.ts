@@ -83,7 +83,7 @@ export class AckRanges {
     if (first < 0) return writeEmptyAckBlock(bytes, offset);
     let end = offset + COUNT_BYTES + HEAD_BYTES;
     let count = 1;
-    // A range cut at its lower end has an unknown neighbour: the block ends there.
+    // The block ends at a range that is too long to encode, because the gap below it cannot be expressed.
     for (; count < this.#highs.length && this.#spanAt(count - 1) <= U16_MAX; count++) {
       const gap = (this.#lows[count - 1] as number) - (this.#highs[count] as number) - 2;
       if (gap > U16_MAX) break;
@@ -98,7 +98,7 @@ export class AckRanges {
     return end;
   }
 
-  /** Numbers in the range, less one; -1 when there is no such range. */
+  /** The count of numbers in the range minus one; -1 when there is no such range. */
   #spanAt(index: number): number {
     const high = this.#highs[index];
     return high === undefined ? -1 : high - (this.#lows[index] as number);

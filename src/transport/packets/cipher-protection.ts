@@ -20,7 +20,7 @@ interface Keys {
   readonly salt: Uint8Array;
 }
 
-export interface CipherDeps {
+export interface CipherOptions {
   readonly crypto: Crypto;
   readonly keyLifetime: KeyLifetime;
 }
@@ -64,10 +64,10 @@ export class CipherProtection implements Protection {
   #newestOpened = -1;
   #newestSealed = -1;
 
-  constructor(deps: CipherDeps, secrets: LinkSecrets, nowMs: number) {
-    this.#crypto = deps.crypto;
+  constructor(options: CipherOptions, secrets: LinkSecrets, nowMs: number) {
+    this.#crypto = options.crypto;
     this.#cipher = secrets.cipher;
-    this.#lifetime = deps.keyLifetime;
+    this.#lifetime = options.keyLifetime;
     this.#sending = this.#keys(secrets.sending);
     this.#receiving = this.#keys(secrets.receiving);
     this.#nowMs = nowMs;

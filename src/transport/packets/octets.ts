@@ -1,4 +1,4 @@
-/** Big-endian integers in packets. Plain byte access: on arrays this small it is faster than a DataView. */
+/** Big-endian integers in packets. On arrays this small, indexing the bytes is faster than a DataView. */
 
 const TWO_32 = 2 ** 32;
 

@@ -15,7 +15,7 @@ const LOST_MS_MAX = 1000;
 const CHECK_PACKETS = 64;
 const CHECK_MS = 1000;
 
-/** The part of a packet's record that counts here. */
+/** The fields of a sent packet that MTU discovery needs. */
 export interface Sized {
   readonly bytes: number;
   readonly sentMs: number;
@@ -84,7 +84,8 @@ export class PathSize {
     if (bytes > this.#firstBytes) this.#lostRounds = 0;
     if (triesPath) {
       if (bytes !== this.#trying) return false;
-      // The count may have risen for another reason. That costs only speed, until the next search.
+      // Another sender on this machine may have raised the count. Then the size stays too small until the next search,
+      // which costs only speed.
       if (this.#takeFragmented(nowMs) > 0) {
         this.#trying = undefined;
         this.#unsent = 0;

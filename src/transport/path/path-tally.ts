@@ -6,7 +6,10 @@ import type { LinkStats } from "../service.ts";
 const LOSS_SMOOTHING = 1 / 64;
 /** Above this loss, in either direction, a path counts as lossy. */
 const LOSSY_SHARE = 0.025;
-/** It stays so for this many received packets, since the copies sent over a lossy path hide its gaps. */
+/**
+ * A path stays lossy for this many received packets, because the duplicates that are sent over such a path hide its
+ * losses.
+ */
 const LOSSY_PACKETS = 512;
 /** Packets of at least this size reveal a path with too small an MTU. */
 const LARGE_BYTES = (DATAGRAM_BYTES_SAFE * 3) / 4;
@@ -39,7 +42,7 @@ export class PathTally {
     return this.#loss;
   }
 
-  /** An idle link sends nothing that is acknowledged, so only gaps in what it receives show the loss. */
+  /** Gaps in the received packets count too, because an idle link sends nothing whose loss it could detect. */
   get isLossy(): boolean {
     return this.#lossyPackets > 0;
   }

@@ -37,18 +37,18 @@ export function windowMin(): number {
 }
 
 /** The limits that the peer announced in its greeting. */
-interface Taker {
+interface PeerLimits {
   readonly windowBytes: number;
   readonly datagramBytesMax: number;
 }
 
 /** The initial datagram size. Large datagrams are cheapest per byte, but safe only within one host. */
-export function datagramBytesFor(peer: Taker & { readonly isSameHost: boolean }): number {
+export function datagramBytesFor(peer: PeerLimits & { readonly isSameHost: boolean }): number {
   return peer.isSameHost ? datagramBytesWithin(peer) : DATAGRAM_BYTES_SAFE;
 }
 
 /** The largest size at which DATAGRAMS_PER_WINDOW_MIN datagrams fit the peer's window. */
-export function datagramBytesWithin(peer: Taker): number {
+export function datagramBytesWithin(peer: PeerLimits): number {
   const quarter = Math.floor(peer.windowBytes / DATAGRAMS_PER_WINDOW_MIN);
   let bytes = Math.min(DATAGRAM_BYTES_MAX, peer.datagramBytesMax, quarter);
   // Blocks of a power of two: a datagram just above half of one would waste the rest.

@@ -28,9 +28,9 @@ export class Windows {
   readonly #deliveries = new Deliveries();
   readonly #pace = new Pace();
   #datagramBytes: number;
-  /** Packets below this number were in flight while the congestion window held others back. */
+  /** Packets below this number were sent while the congestion window limited the sender. */
   #limitedBelow = 0;
-  /** The share of the window open to the traffic that it last held back. */
+  /** The share of the window that the traffic could use when the window last limited it. */
   #limitedShare = 1;
   /** Packets with prompt content since the last one from the background. */
   #promptRun = 0;

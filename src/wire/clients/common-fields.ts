@@ -49,7 +49,7 @@ export function withHead(head: HeadRead, body: ReplyBody): Reply {
 }
 
 /** Reads a request that has only an id. */
-export function readAsked<Kind extends "status" | "cancel" | "measure">(
+export function readIdOnly<Kind extends "status" | "cancel" | "measure">(
   kind: Kind,
 ): (reader: protobuf.Reader) => Request {
   // These requests have the same fields, so one decoder reads them all.

@@ -12,7 +12,7 @@ import { DeclaredFields } from "./declared-fields.ts";
 // A ResultReply has the fields in kvd.proto and those that the operation declares for its result.
 
 const RESULTS = OPERATIONS.map(({ kind, resultType, result }) => {
-  // `repeated` is among the numbers of the fields, so it is written with them.
+  // Fields are written in the order of their numbers, and that of `repeated` lies among those of the result.
   return {
     kind,
     resultType,

@@ -41,7 +41,7 @@ export function writeFastPut(
     .finish();
 }
 
-/** `decodeOther` reads the commands that are no plain puts. */
+/** `decodeOther` reads all commands other than puts without options. */
 export function readFastBatch(
   bytes: Uint8Array,
   decodeOther: (bytes: Uint8Array) => Command | string,
@@ -68,7 +68,10 @@ function readBindings(reader: FastReader): Pick<Batch, "bindings" | "binds"> {
   return reader.has(BATCH.binds, 1) ? { ...bound, binds: true } : bound;
 }
 
-/** A batch of plain puts as offsets, without a view or a command for each. */
+/**
+ * Scans a batch that has only puts without options. It returns offsets, to avoid allocating a view and a command for
+ * each put.
+ */
 export function scanFastPuts(bytes: Uint8Array): FastBatch | undefined {
   const reader = new FastReader(bytes);
   const stampMs = reader.count(BATCH.stampMs);
@@ -91,7 +94,7 @@ export function scanFastPuts(bytes: Uint8Array): FastBatch | undefined {
   };
 }
 
-/** The command from the reader's place to `end`. */
+/** Reads the command between the reader's position and `end`. */
 export function readFastPut(reader: FastReader, end: number): Command | undefined {
   const scanned = scanFastPut(reader, end);
   if (scanned === undefined) return undefined;

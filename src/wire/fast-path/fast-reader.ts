@@ -18,7 +18,7 @@ export class FastReader {
     this.at = at;
   }
 
-  /** Whether all was read, and is no longer than a message may be. */
+  /** Whether the reader has consumed the whole message, and the message is within the size limit. */
   get isWhole(): boolean {
     return this.at === this.bytes.length && this.at <= MESSAGE_BYTES_MAX;
   }
@@ -40,7 +40,7 @@ export class FastReader {
   count(tag: number): number {
     const { at } = this;
     const value = this.amount(tag);
-    // V8 would keep even a small double as an object, in every field that it reaches.
+    // Return a small integer as one: V8 would box a double in every field that it is stored in.
     if ((value | 0) === value) return value | 0;
     if (Number.isSafeInteger(value)) return value;
     this.at = at;

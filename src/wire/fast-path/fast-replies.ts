@@ -27,7 +27,10 @@ const RECORD = {
 /** The tag of the age has two bytes. */
 const AGE = [0x81, 0x01] as const;
 
-/** The texts in a reply's head with their fields' bytes. They seldom change, so each direction keeps its last ones. */
+/**
+ * The node names in a reply's head, and their encoding. They seldom change, so the reader and the writer each cache the
+ * last ones.
+ */
 interface Names extends Pick<Reply, "servedBy" | "leader"> {
   readonly encoded: Uint8Array;
 }

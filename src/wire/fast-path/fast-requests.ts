@@ -5,7 +5,8 @@ import { LINEARIZABLE, STALE } from "../request-messages.ts";
 import { FastReader } from "./fast-reader.ts";
 import { FAST_WRITER } from "./fast-writer.ts";
 
-// A client's own change, and a linearizable or stale get without options. Both functions return undefined for anything else.
+// Writes that a client sends itself (not forwarded ones), and a linearizable or stale get without options. Both
+// functions return undefined for anything else.
 
 /** Numbers and wire types of the fields in kvd.proto. */
 const FIELD = { id: 9, timeoutMs: 17, level: 24, command: 34, key: 42 } as const;

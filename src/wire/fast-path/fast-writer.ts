@@ -1,6 +1,6 @@
 /** A message that waits for its acknowledgement keeps its whole block alive, so blocks are small. */
 const BLOCK_BYTES = 8192;
-/** More than the tags, lengths and numbers of any plain message. */
+/** More than the tags, lengths and numbers of any message of the fast path. */
 const FIXED_BYTES_MAX = 96;
 
 /**

@@ -1,7 +1,7 @@
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import type { LeaderHint } from "../status-messages.ts";
 
-/** What a member's disk holds at least of one group's log, according to its own messages. */
+/** A lower bound on what a member has stored of one group's log, taken from the messages that it has sent. */
 export interface Witness {
   readonly group: GroupId;
   /** The highest ballot that it has promised, and the highest at which it has accepted a value. */

@@ -8,13 +8,13 @@ export interface StatePoint {
   readonly hash: number;
 }
 
-/** The fields of the runtime that travel with heartbeats and their acknowledgements. */
+/** Data that the node adds to heartbeats and their acknowledgements. Paxos itself does not use it. */
 export interface Piggyback {
   /** The sender's cluster time, ms: with a heartbeat; otherwise 0. */
   readonly timeMs: number;
   /** The majority's hash in a heartbeat, the sender's in its acknowledgement, and otherwise undefined. */
   readonly state: StatePoint | undefined;
-  /** Whether a heartbeat offers a rest, or its acknowledgement agrees to one. */
+  /** Whether a heartbeat proposes that the idle group stop its heartbeats, or its acknowledgement agrees. */
   readonly rests: boolean;
   /** One past the highest slot on the leader's own disk, in a heartbeat; otherwise 0. */
   readonly durableEnd: number;

@@ -1,11 +1,11 @@
 import t from "tap";
-import { SEED_READS } from "../../../src/gateway/simple/simple-reads.ts";
+import { SIMPLE_READS } from "../../../src/gateway/simple/simple-reads.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 t.test("a key is read by its name, with all that is known of it", async (t) => {
   const { ask } = simulatedGateway(t);
   t.same(
-    SEED_READS.map(({ path }) => path),
+    SIMPLE_READS.map(({ path }) => path),
     ["/kv/keys", "/kv/get"],
   );
   await ask("POST /kv/set?key=app/a&value=1&ttl=30s");

@@ -1,12 +1,12 @@
 import t from "tap";
-import { SEED_WRITES } from "../../../src/gateway/simple/simple-writes.ts";
+import { SIMPLE_WRITES } from "../../../src/gateway/simple/simple-writes.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const MIB = 1024 * 1024;
 
 t.test("a value comes by the query or as the body, byte for byte", async (t) => {
   const { ask } = simulatedGateway(t);
-  t.equal(SEED_WRITES.length, 3);
+  t.equal(SIMPLE_WRITES.length, 3);
   t.match(await ask("POST /kv/set?key=a&value=1"), {
     status: 200,
     json: { ok: true, key: "a", revision: 1, version: 1 },

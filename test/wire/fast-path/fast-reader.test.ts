@@ -54,7 +54,7 @@ const BATCH = encodeBatch(
   ),
 );
 
-t.test("only commands that are no plain puts go to the general decoder", async (t) => {
+t.test("only commands other than puts without options go to the general decoder", async (t) => {
   let others = 0;
   const batch = readFastBatch(BATCH, (bytes) => {
     others++;
@@ -108,7 +108,7 @@ const usualRequest = fc
   );
 
 t.test(
-  "plain messages have the bytes of the general encoders, also after later ones were written",
+  "the fast encoders give the bytes of the general encoders, also after later ones were written",
   async () => {
     const pairs = [
       ...fc.sample(fc.tuple(identity, sized, sized), 200).map(([identity, key, value]) => {
@@ -120,7 +120,7 @@ t.test(
         .sample(fc.oneof(usualRequest, request), 400)
         .map((one) => [encodeRequest(one), routedPayload(declarationOf(one).encode(one), one)]),
     ];
-    for (const [plain, general] of pairs) deepStrictEqual(plain, general);
+    for (const [fast, general] of pairs) deepStrictEqual(fast, general);
   },
 );
 
@@ -132,17 +132,17 @@ t.test("whatever it reads of a changed or cut batch, the general decoder reads t
 });
 
 t.test(
-  "usual requests and replies are plain, and changed ones are read as the general decoder reads them",
+  "usual requests and replies take the fast path, and changed ones are read as the general decoder reads them",
   async () => {
-    for (const [messages, readPlain, readAny] of [
+    for (const [messages, readFast, readAny] of [
       [fc.sample(usualRequest, 20).map(writeFastRequest), readFastRequest, decodeAnyRequest],
       [fc.sample(usualReply, 20).map(writeFastReply), readFastReply, decodeAnyReply],
     ] as const) {
       for (const message of messages) {
-        const whole = present(message, "it is plain");
-        deepStrictEqual(readPlain(whole), readAny(whole));
+        const whole = present(message, "it takes the fast path");
+        deepStrictEqual(readFast(whole), readAny(whole));
         for (const bytes of variantsOf(whole)) {
-          const read = readPlain(bytes);
+          const read = readFast(bytes);
           if (read !== undefined) deepStrictEqual(read, readAny(bytes));
         }
       }

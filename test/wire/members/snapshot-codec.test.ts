@@ -39,7 +39,7 @@ const message: fc.Arbitrary<SnapshotMessage> = fc.oneof(
   }),
 );
 
-const plain = (value: unknown): unknown =>
+const comparable = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (_, item) => (item instanceof Uint8Array ? [...item] : item)));
 
 t.test("snapshot messages round-trip", async (t) => {
@@ -49,7 +49,7 @@ t.test("snapshot messages round-trip", async (t) => {
       const read = decodeSnapshotMessage(payload);
       return (
         payloadKind(payload) === "snapshot" &&
-        JSON.stringify(plain(read)) === JSON.stringify(plain({ group: GROUP, message: sent }))
+        JSON.stringify(comparable(read)) === JSON.stringify(comparable({ group: GROUP, message: sent }))
       );
     }),
     { numRuns: 300, seed: 7 },
