@@ -28,17 +28,16 @@ import { Caller } from "./calls/caller.ts";
 import type { Contact } from "./calls/directory.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { expectBody } from "./calls/exchange.ts";
-import type { LinksDeps } from "./calls/links.ts";
+import type { ClientSystem } from "./calls/links.ts";
 import { atKey, nodeAt, type Target } from "./calls/target.ts";
 import { Writer } from "./calls/writer.ts";
-import { deleteInSteps } from "./ranges/delete-in-steps.ts";
 import { lockName } from "./locks/contenders.ts";
 import type { HeldLease } from "./locks/held-lease.ts";
 import { Leadership } from "./locks/leadership.ts";
 import { Leases } from "./locks/leases.ts";
 import type { Lock } from "./locks/lock.ts";
 import { lockRequests } from "./locks/lock-requests.ts";
-import { Locks, type LockRequests } from "./locks/locks.ts";
+import { type LockRequests, Locks } from "./locks/locks.ts";
 import { type ObserveRequests, observeHolder } from "./locks/observe.ts";
 import { Operator } from "./operator.ts";
 import type {
@@ -67,7 +66,9 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
+import { deleteInSteps } from "./ranges/delete-in-steps.ts";
 import { Ranges } from "./ranges/ranges.ts";
+import { SpreadDelete } from "./ranges/spread-delete.ts";
 import type {
   Answered,
   Claim,
@@ -94,7 +95,6 @@ import type {
   TxnReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
-import { SpreadDelete } from "./ranges/spread-delete.ts";
 import { walkHistory } from "./watches/history.ts";
 import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
@@ -119,7 +119,7 @@ export class Client {
   readonly #caller: Caller;
   readonly #clock: Clock;
   readonly #options: ClientOptions;
-  readonly #system: LinksDeps;
+  readonly #system: ClientSystem;
   /** Undefined for an unrestricted client. */
   readonly #rights: Rights | undefined;
   readonly #lockRequests: LockRequests & ObserveRequests;
@@ -133,7 +133,7 @@ export class Client {
   readonly shards: Shards;
 
   /** Takes ownership of `system.network`. */
-  constructor(options: ClientOptions, system: LinksDeps, limits?: Restriction) {
+  constructor(options: ClientOptions, system: ClientSystem, limits?: Restriction) {
     assert(options.endpoints.length > 0, "a client needs at least one endpoint");
     this.#options = options;
     this.#system = system;
@@ -345,7 +345,8 @@ export class Client {
       return past.revision === undefined ? current : { ...current, ...past };
     };
     const target = atKey(readTarget(options), keyBytes);
-    const isCurrentLinearizable = past.revision === undefined && consistency(this.#dispatcher.token) === LINEARIZABLE;
+    const isCurrentLinearizable =
+      past.revision === undefined && consistency(this.#dispatcher.token) === LINEARIZABLE;
     const reply = await (isCurrentLinearizable
       ? this.#caller.get(target, keyBytes, options)
       : this.#ask(target, request, options));

@@ -16,7 +16,7 @@ import { REQUEST_NAMES } from "./arguments/option-names.ts";
 import type { Caller } from "./calls/caller.ts";
 import type { Directory } from "./calls/directory.ts";
 import { expectBody } from "./calls/exchange.ts";
-import type { LinksDeps } from "./calls/links.ts";
+import type { ClientSystem } from "./calls/links.ts";
 import { pause } from "./calls/pause.ts";
 import { Operator } from "./operator.ts";
 import type { Bytes, RequestOptions } from "./options.ts";
@@ -33,9 +33,9 @@ export type MapPlan = (view: ShardView) => readonly MapChange[];
 export class Shards {
   readonly #caller: Caller;
   readonly #directory: Directory;
-  readonly #system: Pick<LinksDeps, "clock" | "timers">;
+  readonly #system: Pick<ClientSystem, "clock" | "timers">;
 
-  constructor(caller: Caller, directory: Directory, system: Pick<LinksDeps, "clock" | "timers">) {
+  constructor(caller: Caller, directory: Directory, system: Pick<ClientSystem, "clock" | "timers">) {
     this.#caller = caller;
     this.#directory = directory;
     this.#system = system;

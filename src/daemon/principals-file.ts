@@ -1,10 +1,10 @@
-import { type PrincipalsFile, type CopiedPrincipals } from "../node/access/known-principals.ts";
-import { type Log } from "../node/log.ts";
-import { readPrincipals, writePrincipals } from "../storage/directory/text-files.ts";
 import { z } from "zod";
 import { fromHex, toHex } from "../base/bytes.ts";
 import { VERIFIER_BYTES } from "../base/limits.ts";
 import { ROLES } from "../kv/access/principal.ts";
+import type { CopiedPrincipals, PrincipalsFile } from "../node/access/known-principals.ts";
+import type { Log } from "../node/log.ts";
+import { readPrincipals, writePrincipals } from "../storage/directory/text-files.ts";
 
 const FORMAT = 1;
 
@@ -30,7 +30,6 @@ const schema = z.strictObject({
     }),
   ),
 });
-
 
 /** The copy of the principals in a data directory. Errors are logged, and never fatal. */
 export function principalsFile(directory: string, log: Log): PrincipalsFile {

@@ -1,23 +1,35 @@
-import swagger from "@fastify/swagger";
-import swaggerUi from "@fastify/swagger-ui";
 import { setMaxListeners } from "node:events";
 import { Server as TlsServer } from "node:https";
-import { type Histogram } from "node:perf_hooks";
-import { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
+import type { Histogram } from "node:perf_hooks";
+import swagger from "@fastify/swagger";
+import swaggerUi from "@fastify/swagger-ui";
+import {
+  type FastifyError,
+  type FastifyInstance,
+  type FastifyReply,
+  type FastifyRequest,
+  fastify,
+} from "fastify";
 import { toHex } from "../base/bytes.ts";
-import { type Address, type Crypto, type Random, type Timers } from "../base/seams.ts";
-import { type Client } from "../client/client.ts";
+import type { Address, Crypto, Random, Timers } from "../base/seams.ts";
+import type { Client } from "../client/client.ts";
 import { formatEndpoint } from "../client/endpoint-text.ts";
-import { type Authenticate, type Principal, ANONYMOUS } from "./access/access.ts";
-import { refuseConnection, answerPlainHttp } from "./access/connection-refusal.ts";
-import { refuseForeignHost, OWN_ORIGIN_ONLY, refuseForeignOrigin, refuseHead, refuseIndirectBody } from "./access/request-guards.ts";
+import { ANONYMOUS, type Authenticate, type Principal } from "./access/access.ts";
+import { answerPlainHttp, refuseConnection } from "./access/connection-refusal.ts";
+import {
+  OWN_ORIGIN_ONLY,
+  refuseForeignHost,
+  refuseForeignOrigin,
+  refuseHead,
+  refuseIndirectBody,
+} from "./access/request-guards.ts";
 import { ConditionalError, clusterHeaders, exchange, send } from "./exchange.ts";
 import { HttpError, notFound } from "./http/http-error.ts";
 import { protectedUrl } from "./http/item-path.ts";
 import { doubtful, PROBLEM_TYPE, type Problem, problemOf } from "./http/problem.ts";
-import { type Route } from "./http/route.ts";
+import type { Route } from "./http/route.ts";
 import { type ConsoleSource, consoleRoutes } from "./monitoring/console-routes.ts";
-import { type HealthOptions } from "./monitoring/health-routes.ts";
+import type { HealthOptions } from "./monitoring/health-routes.ts";
 import { ProcessMetrics } from "./monitoring/process-metrics.ts";
 import { documentRoute, openApiDocument } from "./openapi.ts";
 import { allowedMethods, allRoutes, methodsOf } from "./routes.ts";
@@ -37,7 +49,6 @@ const DOCS_POLICY = [
   "form-action 'none'",
   "frame-ancestors 'none'",
 ].join("; ");
-
 
 /** More than Node accepts in the head of a request, so that the router sets no limit of its own. */
 const PATH_CHARACTERS_MAX = 65_536;

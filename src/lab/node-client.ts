@@ -1,7 +1,7 @@
 import { KvdError } from "../base/errors.ts";
 import type { Address } from "../base/seams.ts";
 import { Dispatcher } from "../client/calls/dispatcher.ts";
-import type { LinksDeps } from "../client/calls/links.ts";
+import type { ClientSystem } from "../client/calls/links.ts";
 import type { Target } from "../client/calls/target.ts";
 import type { KeyRecord } from "../kv/key-record.ts";
 import type { Reply } from "../wire/reply-messages.ts";
@@ -24,11 +24,11 @@ export interface NodeRead {
 /** A client that sends every request to one node. The library's client would turn to another node after a failure. */
 export class NodeClient {
   readonly #address: Address;
-  readonly #clock: LinksDeps["clock"];
+  readonly #clock: ClientSystem["clock"];
   readonly #dispatcher: Dispatcher;
 
   /** Takes ownership of `deps.network`. */
-  constructor(address: Address, deps: LinksDeps) {
+  constructor(address: Address, deps: ClientSystem) {
     this.#address = address;
     this.#clock = deps.clock;
     this.#dispatcher = new Dispatcher([address], deps);
@@ -70,7 +70,7 @@ export function linearizableGet(key: Uint8Array): NodeCall["request"] {
 export function readAtNode(
   address: Address,
   { key, timeoutMs }: { readonly key: Uint8Array; readonly timeoutMs: number },
-  deps: LinksDeps,
+  deps: ClientSystem,
 ): Promise<NodeRead> {
   const client = new NodeClient(address, deps);
   return new Promise((resolve, reject) => {

@@ -12,7 +12,7 @@ import { type Greeting, isRefusal, type Opening } from "./handshake/handshake.ts
 import type { Credentials, Remote } from "./handshake/keyring.ts";
 import { openPlain } from "./handshake/plain-handshake.ts";
 import { Reception } from "./handshake/reception.ts";
-import { isPrincipalsHello, openSealed, type HandshakeCrypto } from "./handshake/sealed-handshake.ts";
+import { type HandshakeCrypto, isPrincipalsHello, openSealed } from "./handshake/sealed-handshake.ts";
 import { Link, type LinkContext, type LinkPeer } from "./link.ts";
 import { AckBlock } from "./packets/ack-ranges.ts";
 import { KEY_LIFETIME } from "./packets/cipher-protection.ts";
@@ -32,8 +32,8 @@ import { ChecksumProtection, type Protection } from "./packets/protection.ts";
 import { datagramBytesFor, windowOffered } from "./path/path.ts";
 import type {
   DownReason,
-  EndpointDeps,
   EndpointOptions,
+  EndpointServices,
   LinkId,
   LinkStats,
   TransportService,
@@ -62,7 +62,7 @@ interface Ending {
 /** All links of one socket. Pure: datagrams, ticks and their times are arguments. */
 export class Endpoint implements TransportService {
   readonly #options: EndpointOptions;
-  readonly #services: EndpointDeps;
+  readonly #services: EndpointServices;
   readonly #context: LinkContext;
   /** Shared by all plain links. */
   readonly #checksum: Protection;
@@ -84,7 +84,7 @@ export class Endpoint implements TransportService {
   #tickedMs = Number.NEGATIVE_INFINITY;
   #wasLate = false;
 
-  constructor(options: EndpointOptions, services: EndpointDeps) {
+  constructor(options: EndpointOptions, services: EndpointServices) {
     this.#options = options;
     this.#services = services;
     this.#checksum = new ChecksumProtection(services.crypto);

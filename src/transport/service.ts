@@ -85,7 +85,7 @@ export interface EndpointOptions {
   readonly idleTimeoutMs: number;
 }
 
-export interface EndpointDeps {
+export interface EndpointServices {
   readonly random: Random;
   readonly crypto: Crypto;
   /** Hands one datagram to the network; the buffer is reused after the call. */
@@ -104,7 +104,7 @@ export interface EndpointDeps {
 }
 
 /** Makes the transport of one socket; `Endpoint` is the one that speaks the protocol on the wire. */
-export type TransportFactory = (options: EndpointOptions, services: EndpointDeps) => TransportService;
+export type TransportFactory = (options: EndpointOptions, services: EndpointServices) => TransportService;
 
 /** Measurements of one link's path. Times in ms. */
 export interface LinkStats {

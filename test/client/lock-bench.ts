@@ -2,7 +2,7 @@ import { toHex } from "../../src/base/bytes.ts";
 import { failure, KvdError } from "../../src/base/errors.ts";
 import { contenderOf } from "../../src/client/locks/contenders.ts";
 import { HeldLease } from "../../src/client/locks/held-lease.ts";
-import { Locks, type LockRequests } from "../../src/client/locks/locks.ts";
+import { type LockRequests, Locks } from "../../src/client/locks/locks.ts";
 
 interface Stored {
   readonly key: Uint8Array;

@@ -11,7 +11,7 @@ import type { Membership } from "../../src/paxos/membership/membership.ts";
 import { MemoryDisk } from "../../src/storage/memory/memory-disk.ts";
 import { MemoryStorage } from "../../src/storage/memory/memory-storage.ts";
 import { Endpoint } from "../../src/transport/endpoint.ts";
-import type { EndpointDeps, LinkHandler } from "../../src/transport/service.ts";
+import type { EndpointServices, LinkHandler } from "../../src/transport/service.ts";
 import { Arrivals } from "./arrivals.ts";
 
 const ROOM = { freeBytes: 2 ** 40, totalBytes: 2 ** 41, logFileBytes: 0, stateFileBytes: 0 };
@@ -99,7 +99,7 @@ export class MemoryNode {
   }
 }
 
-function noting({ handler }: EndpointDeps, arrivals: Arrivals): LinkHandler {
+function noting({ handler }: EndpointServices, arrivals: Arrivals): LinkHandler {
   return {
     admit: (hello, from, remote) => handler.admit(hello, from, remote),
     onUp: (link, body, from, initiator) => handler.onUp(link, body, from, initiator),

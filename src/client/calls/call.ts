@@ -1,16 +1,15 @@
 import { type ErrorCode, type Failure, failure } from "../../base/errors.ts";
-import { type GroupId, GROUP_ZERO } from "../../base/ids.ts";
-import { type Reply } from "../../wire/reply-messages.ts";
-import { type Request } from "../../wire/request-messages.ts";
-import { type KnownNode } from "./directory.ts";
-import { type Target } from "./target.ts";
-import { type IdOptions } from "./writer.ts";
-import { type Random } from "../../base/seams.ts";
+import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import type { Random } from "../../base/seams.ts";
+import type { Reply } from "../../wire/reply-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
+import type { KnownNode } from "./directory.ts";
+import type { Target } from "./target.ts";
+import type { IdOptions } from "./writer.ts";
 
 const BACK_OFF_BASE_MS = 10;
 /** Elections take a few hundred ms: waiting longer than this would only add to an outage. */
 const BACK_OFF_MS_MAX = 250;
-
 
 export type CallPhase =
   /** Waits for a link to a suitable node. */

@@ -112,7 +112,8 @@ export class Caller {
 
   #run(operation: Operation, options: ChangeOptions, nowMs: number): Promise<Result & Answered> {
     const timeoutMs = options.timeoutMs ?? this.timeoutMs;
-    const repeatableMs = this.#session.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
+    const repeatableMs =
+      this.#session.options.repeatableMs ?? Math.min(timeoutMs + 10_000, REPEATABLE_MS_MAX);
     const mutation = this.#session.writer.begin(operation, repeatableMs, options);
     return new Change(this.#exchangeDeps, this.#inGroup(executorOf(operation)), options, mutation).run(nowMs);
   }

@@ -11,13 +11,12 @@ import { encodeRequest } from "../../wire/client-codec.ts";
 import { routedPayload } from "../../wire/clients/shard-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import { LINEARIZABLE } from "../../wire/request-messages.ts";
-import { backOffMs } from "./call.ts";
 import type { Call, CallOptions } from "./call.ts";
-import { newCall, PARKED, SETTLED, timeUp, verdict } from "./call.ts";
+import { backOffMs, newCall, PARKED, SETTLED, timeUp, verdict } from "./call.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { KnownNode } from "./directory.ts";
 import { Directory } from "./directory.ts";
-import type { LinksDeps, LinksHandler } from "./links.ts";
+import type { ClientSystem, LinksHandler } from "./links.ts";
 import { Links } from "./links.ts";
 import { QuorumReads } from "./quorum-reads.ts";
 import { MOVED_RETRY_MS } from "./sections.ts";
@@ -47,7 +46,7 @@ export class Dispatcher implements LinksHandler {
   readonly time = new ClusterTime();
   readonly links: Links;
   readonly quorumReads: QuorumReads;
-  readonly #system: LinksDeps;
+  readonly #system: ClientSystem;
   readonly #random: Random;
   readonly #ticker: Ticker;
   /** By attempt id; an abandoned attempt stays until its call is settled. */
@@ -67,7 +66,7 @@ export class Dispatcher implements LinksHandler {
   token = 0 as Slot;
 
   /** With `onlySeeds`, the client contacts only the seeds, and none of the nodes that they name. */
-  constructor(seeds: readonly Address[], system: LinksDeps, onlySeeds = false) {
+  constructor(seeds: readonly Address[], system: ClientSystem, onlySeeds = false) {
     this.directory = new Directory(seeds, onlySeeds);
     this.#system = system;
     this.#random = system.random;

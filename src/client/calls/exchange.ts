@@ -9,7 +9,7 @@ import { type Call, type CallOptions, verdictOnRepeat } from "./call.ts";
 import type { Dispatcher } from "./dispatcher.ts";
 import type { Round } from "./quorum-reads.ts";
 import type { Target } from "./target.ts";
-import type { Mutation, IdOptions, Writer } from "./writer.ts";
+import type { IdOptions, Mutation, Writer } from "./writer.ts";
 
 export interface AskOptions extends RequestOptions {
   /** For how long the node may wait before it answers; 0 by default. */
@@ -100,7 +100,12 @@ export class Question extends Exchange<Reply> {
   readonly changes: boolean;
   readonly request: CallOptions["request"];
 
-  constructor(context: ExchangeContext, target: Target, options: AskOptions, request: CallOptions["request"]) {
+  constructor(
+    context: ExchangeContext,
+    target: Target,
+    options: AskOptions,
+    request: CallOptions["request"],
+  ) {
     super(context, target, options);
     this.changes = options.changes ?? false;
     this.request = request;

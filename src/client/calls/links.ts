@@ -51,7 +51,7 @@ const PART = 64;
 const FIRST_READS = 32;
 const FIRST_CHANGES = 96;
 
-export interface LinksDeps {
+export interface ClientSystem {
   readonly network: Network;
   readonly openTransport: TransportFactory;
   readonly clock: Clock;
@@ -90,7 +90,7 @@ export class Links implements LinkHandler {
   readonly #directory: Directory;
   readonly #time: ClusterTime;
   readonly #handler: LinksHandler;
-  readonly #system: LinksDeps;
+  readonly #system: ClientSystem;
   readonly #transport: TransportService;
   readonly #byLink = new Map<LinkId, KnownNode>();
   readonly #names: HostNames;
@@ -107,7 +107,7 @@ export class Links implements LinkHandler {
   /** The code of a call that fails because all nodes refuse this client. */
   refusalCode: "forbidden" | "foreign_cluster" = "forbidden";
 
-  constructor(options: LinksOptions, system: LinksDeps) {
+  constructor(options: LinksOptions, system: ClientSystem) {
     this.#directory = options.directory;
     this.#time = options.time;
     this.#handler = options.handler;
@@ -193,7 +193,9 @@ export class Links implements LinkHandler {
       const quietMs = nowMs - node.quietSinceMs;
       const stats = this.#transport.stats(link);
       const rttMs = stats?.rttMs || RTT_INITIAL_MS;
-      if (quietMs >= Math.max(silenceMs, this.#timeoutScale.factorFor(node) * PRESSING.silenceMs, 8 * rttMs)) {
+      if (
+        quietMs >= Math.max(silenceMs, this.#timeoutScale.factorFor(node) * PRESSING.silenceMs, 8 * rttMs)
+      ) {
         this.#timeoutScale.onSilent(node, nowMs);
         this.#names.doubt(node.address);
         this.#close(node, link, nowMs + REOPEN_MS);

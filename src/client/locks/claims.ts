@@ -5,7 +5,7 @@ import { bytesOf } from "../arguments/key-bytes.ts";
 import type { ClaimOptions, RequestOptions } from "../options.ts";
 import type { Claim } from "../replies.ts";
 import { contenderKey } from "./contenders.ts";
-import { type LockQueue, type QueueRequests, type NewContender, waitingFor } from "./lock-queue.ts";
+import { type LockQueue, type NewContender, type QueueRequests, waitingFor } from "./lock-queue.ts";
 
 /** The timeout for leaving the queue after the caller's own timeout has passed. */
 const LEAVE_MS = 2_000;

@@ -77,7 +77,10 @@ export class Locks {
 
   /** Returns the holder and the number of waiters. */
   async holder(name: Bytes, options: ReadOptions): Promise<LockReply> {
-    const { found, revision } = await this.#requests.contenders(lockName(name), { ...options, keysOnly: false });
+    const { found, revision } = await this.#requests.contenders(lockName(name), {
+      ...options,
+      keysOnly: false,
+    });
     const [holder, ...waiters] = inOrder(found);
     return { holder, waiters: waiters.length, revision };
   }

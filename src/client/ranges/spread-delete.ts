@@ -13,9 +13,9 @@ import { pause } from "../calls/pause.ts";
 import type { Section, Share } from "../calls/sections.ts";
 import { MOVED_RETRY_MS, sectionsOf, sharesOf } from "../calls/sections.ts";
 import type { RequestOptions } from "../options.ts";
-import type { Ranges } from "./ranges.ts";
 import type { Answered, DeleteRangeReply } from "../replies.ts";
 import type { Shards } from "../shards.ts";
+import type { Ranges } from "./ranges.ts";
 
 export interface SpreadDeleteSource {
   readonly caller: Caller;

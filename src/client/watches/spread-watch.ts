@@ -10,10 +10,10 @@ import { pause } from "../calls/pause.ts";
 import { MOVED_RETRY_MS } from "../calls/sections.ts";
 import type { WatchEvent } from "../replies.ts";
 import { formatCursor } from "./watch-cursor.ts";
+import type { WatchPage, WatchPlan, WatchSource } from "./watch-poll.ts";
+import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
 import type { Lane, WatchPosition } from "./watch-position.ts";
 import { advanced, lanesOf, nextRevisionOf, placedMarks } from "./watch-position.ts";
-import type { WatchSource, WatchPage, WatchPlan } from "./watch-poll.ts";
-import { eventsOf, pollRequest, WAIT_MS } from "./watch-poll.ts";
 
 /** After this many `moved` answers in a row with no move under way, assume that the map has dropped a needed move. */
 const LOST_AFTER = 100;

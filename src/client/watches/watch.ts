@@ -3,7 +3,7 @@ import { keyText, textBytes } from "../../kv/key-text.ts";
 import { pause } from "../calls/pause.ts";
 import type { WatchEvent } from "../replies.ts";
 import { SpreadWatch } from "./spread-watch.ts";
-import type { WatchSource, WatchPlan } from "./watch-poll.ts";
+import type { WatchPlan, WatchSource } from "./watch-poll.ts";
 import { eventsOf, PAUSE_MS, pollRequest, WAIT_MS } from "./watch-poll.ts";
 
 type Phase =

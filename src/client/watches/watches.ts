@@ -7,8 +7,8 @@ import { bytesOf, intervalOf, keyAfter } from "../arguments/key-bytes.ts";
 import { misuse, positiveRevision } from "../arguments/misuse.ts";
 import { READ_NAMES } from "../arguments/option-names.ts";
 import type { WatchOptions } from "../options.ts";
-import { parseCursor } from "./watch-cursor.ts";
 import { Watch } from "./watch.ts";
+import { parseCursor } from "./watch-cursor.ts";
 import type { WatchSource } from "./watch-poll.ts";
 
 export interface ClientWatchSource extends Omit<WatchSource, "consistency"> {

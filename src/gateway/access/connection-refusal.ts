@@ -1,15 +1,14 @@
 import { STATUS_CODES } from "node:http";
-import { type Duplex } from "node:stream";
-import { type Timers } from "../../base/seams.ts";
+import type { Server } from "node:https";
+import type { Duplex } from "node:stream";
+import type { Timers } from "../../base/seams.ts";
 import { PROBLEM_TYPE } from "../http/problem.ts";
-import { type Server } from "node:https";
 
 /** The other side of a connection; undefined when it was gone before it was read. */
 interface Ends {
   readonly remoteAddress?: string | undefined;
   readonly remotePort?: number | undefined;
 }
-
 
 /**
  * How long a client that was refused may take to read the answer. Then the connection is destroyed, read or

@@ -1,4 +1,4 @@
-import { type IncomingHttpHeaders, type IncomingMessage } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { badRequest, HttpError } from "../http/http-error.ts";
 
 /** Node joins repeated headers into one value, which would mean something different from either. */
@@ -54,7 +54,6 @@ function unsupported(message: string): HttpError {
 
 const LOOPBACK = /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/;
 
-
 /**
  * Refuses requests for a host name that a listener without tokens does not have. DNS rebinding makes the name
  * of a web page resolve to loopback, so that a browser takes the page and this node for one origin. The name
@@ -87,7 +86,6 @@ export const OWN_ORIGIN_ONLY = {
 
 /** The files of the console and of `/docs`. They hold no data, and any site may link to them. */
 const PAGE_FILE = /^\/(?:|docs(?:\/[^?]*)?|console\/\w+\.(?:js|css|svg))(?:\?|$)/;
-
 
 /**
  * Refuses requests that a page of another origin makes a browser send. No such page has permission, since there is no

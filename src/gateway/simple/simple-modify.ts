@@ -4,7 +4,6 @@ import { VALUE_BYTES_MAX } from "../../base/limits.ts";
 import type { Modification } from "../../client/arguments/operations.ts";
 import { withStoredValue } from "../../client/stored-value.ts";
 import { json, REPLAYED } from "../http/answer.ts";
-import { requestFields } from "./request-fields.ts";
 import { CHANGE_PARAMETERS, KEY, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest, refusal } from "../http/http-error.ts";
 import { JsonFields } from "../http/json-fields.ts";
@@ -13,6 +12,7 @@ import { octetsField, utf8Text } from "../http/octets.ts";
 import type { Parameter } from "../http/parameters.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, object, octets, TEXT } from "../http/schemas.ts";
+import { requestFields } from "./request-fields.ts";
 import { ENVELOPE_BYTES } from "./simple-writes.ts";
 
 export const OPS = ["incr", "append", "prepend", "max", "min", "set-if-absent", "cas", "json-merge"] as const;

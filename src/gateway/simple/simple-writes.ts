@@ -2,7 +2,6 @@ import { SLOT_KEYS_MAX, TXN_BYTES_MAX, VALUE_BYTES_MAX } from "../../base/limits
 import type { LifetimeOptions } from "../../client/options.ts";
 import { type Json, parseJson } from "../../kv/arguments/json-text.ts";
 import { json } from "../http/answer.ts";
-import { requestFields, namesAny } from "./request-fields.ts";
 import { CHANGE_PARAMETERS, KEY, LIFETIME_PARAMETERS, refuseWeakChange } from "../http/common-parameters.ts";
 import { badRequest } from "../http/http-error.ts";
 import {
@@ -29,6 +28,7 @@ import {
   octets,
   TEXT,
 } from "../http/schemas.ts";
+import { namesAny, requestFields } from "./request-fields.ts";
 
 const ITEM_IN = object({
   ...octets("key"),

@@ -1,10 +1,10 @@
-import { CHANGE, changeFields } from "./changes.ts";
 import { READ_PARAMETERS } from "../http/common-parameters.ts";
 import { historyKey } from "../http/item-path.ts";
 import { touchKey } from "../http/keys.ts";
 import { octetsField } from "../http/octets.ts";
 import type { Input, Plan, Route } from "../http/route.ts";
 import { COUNT, FLAG, jsonContent, list, object, octets, orNull, TEXT } from "../http/schemas.ts";
+import { CHANGE, changeFields } from "./changes.ts";
 
 const CHANGES = 100;
 const CHANGES_MAX = 1_000;

@@ -2,7 +2,6 @@ import type { KvdError } from "../../base/errors.ts";
 import { keyAfter } from "../../client/arguments/key-bytes.ts";
 import type { WatchOptions } from "../../client/options.ts";
 import type { Watch } from "../../client/watches/watch.ts";
-import { CHANGE, type Change, watchedFields } from "./changes.ts";
 import { TIMEOUT } from "../http/common-parameters.ts";
 import { badRequest, HttpError } from "../http/http-error.ts";
 import { JSON_MEDIA_TYPE, preferredType } from "../http/json-fields.ts";
@@ -10,6 +9,7 @@ import { checkedKey, intervalField } from "../http/keys.ts";
 import { problemOf } from "../http/problem.ts";
 import type { Answer, Context, Input, Plan, Route } from "../http/route.ts";
 import { COUNT, jsonContent, list, object, TEXT } from "../http/schemas.ts";
+import { CHANGE, type Change, watchedFields } from "./changes.ts";
 
 const EVENTS_TYPE = "text/event-stream";
 const LINES_TYPE = "application/x-ndjson";
@@ -243,7 +243,8 @@ async function* eventsOf(watch: Watch, { start, withPrevious }: Wanted) {
         continue;
       }
       delivered += 1;
-      const id = watch.cursor ?? (event.endsRevision ? `${event.revision}` : `${event.revision}.${delivered}`);
+      const id =
+        watch.cursor ?? (event.endsRevision ? `${event.revision}` : `${event.revision}.${delivered}`);
       if (event.endsRevision) delivered = 0;
       if (skip > 0) skip -= 1;
       else

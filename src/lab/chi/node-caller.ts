@@ -1,7 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { KvdError } from "../../base/errors.ts";
 import type { Address } from "../../base/seams.ts";
-import type { LinksDeps } from "../../client/calls/links.ts";
+import type { ClientSystem } from "../../client/calls/links.ts";
 import { Writer } from "../../client/calls/writer.ts";
 import type { Operation } from "../../kv/command.ts";
 import { invalidReason } from "../../kv/command.ts";
@@ -24,7 +24,7 @@ export class NodeCaller {
   readonly #writer: Writer;
 
   /** Takes ownership of `deps.network`. */
-  constructor(address: Address, deps: LinksDeps) {
+  constructor(address: Address, deps: ClientSystem) {
     this.#client = new NodeClient(address, deps);
     this.#writer = new Writer(deps.random.bytes(16), this.#client.time, deps.clock);
   }

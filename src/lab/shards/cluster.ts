@@ -1,6 +1,6 @@
 import type { GroupId } from "../../base/ids.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
-import type { LinksDeps } from "../../client/calls/links.ts";
+import type { ClientSystem } from "../../client/calls/links.ts";
 import type { MovePart } from "../../kv/shards/owned-shards.ts";
 import type { Step } from "../../node/step.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
@@ -111,7 +111,7 @@ export class ShardedCluster {
   }
 
   /** All that a client on this machine needs, with a socket of its own. */
-  seams(host: Host): LinksDeps {
+  seams(host: Host): ClientSystem {
     const { plan, random, crypto } = this.#options;
     const local = {
       host: plan.isOneHost ? "127.0.0.1" : "10.0.1.1",

@@ -1,7 +1,7 @@
 import { present } from "../../base/assert.ts";
 import { hasCode } from "../../base/errors.ts";
 import { GROUP_ZERO } from "../../base/ids.ts";
-import type { LinksDeps } from "../../client/calls/links.ts";
+import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
 import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import { tapped } from "../oracles/client-tap.ts";
@@ -219,7 +219,7 @@ export class ShardProgram implements ClientProgram {
     });
   }
 
-  #seams(listener: RepeatedChanges): LinksDeps {
+  #seams(listener: RepeatedChanges): ClientSystem {
     const seams = this.#options.cluster.seams(this.host);
     return { ...seams, openTransport: tapped(seams.openTransport, listener) };
   }

@@ -1,7 +1,7 @@
 import { KvdError } from "../../base/errors.ts";
 import type { Address, Crypto } from "../../base/seams.ts";
 import { parseRequestId, type RequestId } from "../../client/arguments/request-id.ts";
-import type { LinksDeps } from "../../client/calls/links.ts";
+import type { ClientSystem } from "../../client/calls/links.ts";
 import { Client } from "../../client/client.ts";
 import type { TransportFactory } from "../../transport/service.ts";
 import { decodeCommand } from "../../wire/commands/command-codec.ts";
@@ -143,7 +143,7 @@ export class Program {
   }
 
   /** Everything that a client needs from its surroundings, with a socket of its own. */
-  seams(principal = this.context.principal): LinksDeps {
+  seams(principal = this.context.principal): ClientSystem {
     const { host, network, nextAddress, random, crypto, openTransport } = this.context;
     // Repeating another principal's change would make a new request.
     const listener = principal === this.context.principal ? this.#echoes : this.context.listener;

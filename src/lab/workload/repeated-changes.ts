@@ -1,7 +1,7 @@
 import { GROUP_ZERO } from "../../base/ids.ts";
 import type { Address } from "../../base/seams.ts";
 import { Dispatcher } from "../../client/calls/dispatcher.ts";
-import type { LinksDeps } from "../../client/calls/links.ts";
+import type { ClientSystem } from "../../client/calls/links.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import type { Asked, ClientListener } from "../oracles/client-tap.ts";
@@ -47,7 +47,7 @@ export class RepeatedChanges implements ClientListener {
   send(
     random: SeededRandom,
     members: readonly Address[],
-    deps: LinksDeps,
+    deps: ClientSystem,
     group = GROUP_ZERO,
   ): Promise<void> {
     if (this.#answered.length === 0) return Promise.resolve();

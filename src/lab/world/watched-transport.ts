@@ -1,8 +1,8 @@
 import type { Address } from "../../base/seams.ts";
 import type { Credentials, Remote } from "../../transport/handshake/keyring.ts";
 import type {
-  EndpointDeps,
   EndpointOptions,
+  EndpointServices,
   LinkId,
   LinkStats,
   TransportFactory,
@@ -36,7 +36,7 @@ class WatchedTransport implements TransportService {
     open: TransportFactory,
     watcher: TransportWatcher,
     options: EndpointOptions,
-    deps: EndpointDeps,
+    deps: EndpointServices,
   ) {
     const { handler } = deps;
     this.#watcher = watcher;

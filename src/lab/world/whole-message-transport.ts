@@ -9,8 +9,8 @@ import { type Remote, UNPROVEN } from "../../transport/handshake/keyring.ts";
 import { readU32 } from "../../transport/packets/octets.ts";
 import type {
   DownReason,
-  EndpointDeps,
   EndpointOptions,
+  EndpointServices,
   LinkClaim,
   LinkId,
   LinkStats,
@@ -41,7 +41,7 @@ interface HalfOpen extends LinkClaim {
  */
 export class WholeMessageTransport implements TransportService {
   readonly #options: EndpointOptions;
-  readonly #deps: EndpointDeps;
+  readonly #deps: EndpointServices;
   readonly #context: WholeMessageLinkContext;
   readonly #drops = new Drops();
   readonly #byId = new Map<LinkId, WholeMessageLink>();
@@ -59,7 +59,7 @@ export class WholeMessageTransport implements TransportService {
   #wasLate = false;
   #isTickDue = false;
 
-  constructor(options: EndpointOptions, deps: EndpointDeps) {
+  constructor(options: EndpointOptions, deps: EndpointServices) {
     this.#options = options;
     this.#deps = deps;
     this.#context = {

@@ -1,5 +1,4 @@
-import { type KeyPair } from "../../base/seams.ts";
-
+import type { KeyPair } from "../../base/seams.ts";
 
 export type { KeyPair } from "../../base/seams.ts";
 

@@ -12,7 +12,13 @@ import { type HalfOpen, HalfOpenTable, helloKey } from "./half-open.ts";
 import { type Arrival, type Greeting, HELLO_BYTES, HELLO_SENDER_AT, refusalGreeting } from "./handshake.ts";
 import { HINT, type Hint, hintPayload } from "./hint.ts";
 import { receivePlain } from "./plain-handshake.ts";
-import { COOKIE_AT, checkSealed, type HelloFault, readSealed, type HandshakeCrypto } from "./sealed-handshake.ts";
+import {
+  COOKIE_AT,
+  checkSealed,
+  type HandshakeCrypto,
+  type HelloFault,
+  readSealed,
+} from "./sealed-handshake.ts";
 import { Sources } from "./sources.ts";
 import { TokenBucket } from "./token-bucket.ts";
 

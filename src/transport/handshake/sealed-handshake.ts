@@ -6,7 +6,7 @@ import { CipherProtection, type KeyLifetime, type LinkSecrets } from "../packets
 import { readU32, writeU32 } from "../packets/octets.ts";
 import { PACKET_OFFSET, PACKET_TYPE, receiverOf, writeHeader } from "../packets/packet.ts";
 import type { Protection } from "../packets/protection.ts";
-import type { EndpointDeps } from "../service.ts";
+import type { EndpointServices } from "../service.ts";
 import { COOKIE_BYTES } from "./cookies.ts";
 import {
   type Arrival,
@@ -19,8 +19,8 @@ import {
   writeGreeting,
 } from "./handshake.ts";
 import type { Credentials, Keyring, Remote } from "./keyring.ts";
-import { IK_PSK2, IN_PSK0, NN_PSK0, NoiseHandshake } from "./noise.ts";
 import { isSameSecret } from "./keyring.ts";
+import { IK_PSK2, IN_PSK0, NN_PSK0, NoiseHandshake } from "./noise.ts";
 
 /**
  * The handshake of an encrypted link. The hello, HELLO_BYTES long:
@@ -57,7 +57,7 @@ export interface HandshakeCrypto {
   readonly keyring?: Keyring | undefined;
   readonly keyLifetime: KeyLifetime;
   readonly checksum: Protection;
-  readonly onSecret?: EndpointDeps["onSecret"];
+  readonly onSecret?: EndpointServices["onSecret"];
 }
 
 /** Why a hello was rejected. */
@@ -134,7 +134,11 @@ export function checkSealed(datagram: Uint8Array, sealing: HandshakeCrypto): Sea
 }
 
 /** Decrypts a checked hello. This is the expensive part of the handshake. */
-export function readSealed(hello: SealedHello, sealing: HandshakeCrypto, nowMs: number): Arrival | HelloFault {
+export function readSealed(
+  hello: SealedHello,
+  sealing: HandshakeCrypto,
+  nowMs: number,
+): Arrival | HelloFault {
   const { datagram, id, psk } = hello;
   const message = readMessage(hello, sealing);
   if (message === undefined) return id === "" ? "wrong_node_key" : secretFault(psk);
@@ -233,7 +237,12 @@ function readMessage(
   const principalsPattern = formatOfVerifier(psk) === 1 ? NN_PSK0 : IN_PSK0;
   for (const own of pairs) {
     const keys = { role: "responder", psk, own, ephemeral } as const;
-    const handshake = new NoiseHandshake(sealing.crypto, isMember ? IK_PSK2 : principalsPattern, prologue, keys);
+    const handshake = new NoiseHandshake(
+      sealing.crypto,
+      isMember ? IK_PSK2 : principalsPattern,
+      prologue,
+      keys,
+    );
     const payload = handshake.read(datagram.subarray(noiseAt, PROOF_AT));
     if (payload !== undefined) return { handshake, payload };
   }

@@ -1,7 +1,7 @@
 import t from "tap";
 import { failure, KvdError } from "../../../src/base/errors.ts";
-import { deleteInSteps } from "../../../src/client/ranges/delete-in-steps.ts";
 import type { ChangeOptions, DeleteRangeOptions } from "../../../src/client/options.ts";
+import { deleteInSteps } from "../../../src/client/ranges/delete-in-steps.ts";
 import type { OperationOf } from "../../../src/kv/command.ts";
 
 const REQUEST_ID = { client: new Uint8Array(16), sequence: 1, deadlineMs: 1 };

@@ -6,7 +6,12 @@ import { GROUP_ZERO } from "../../../src/base/ids.ts";
 import { sectionsOf } from "../../../src/client/calls/sections.ts";
 import { formatCursor, parseCursor } from "../../../src/client/watches/watch-cursor.ts";
 import type { WatchPosition } from "../../../src/client/watches/watch-position.ts";
-import { advanced, lanesOf, nextRevisionOf, placedMarks } from "../../../src/client/watches/watch-position.ts";
+import {
+  advanced,
+  lanesOf,
+  nextRevisionOf,
+  placedMarks,
+} from "../../../src/client/watches/watch-position.ts";
 import type { ShardMap } from "../../../src/kv/shards/map.ts";
 import { EMPTY_MAP } from "../../../src/kv/shards/map.ts";
 import { ALL_SHARDS, isInScope, shardBit } from "../../../src/kv/shards/shard.ts";

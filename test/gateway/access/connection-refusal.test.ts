@@ -1,10 +1,9 @@
-import t from "tap";
-import { Duplex } from "node:stream";
-import { refuseConnection, answerPlainHttp } from "../../../src/gateway/access/connection-refusal.ts";
 import { once } from "node:events";
 import { createServer, request } from "node:https";
 import { type AddressInfo, connect } from "node:net";
-import { type Test } from "tap";
+import { Duplex } from "node:stream";
+import t, { type Test } from "tap";
+import { answerPlainHttp, refuseConnection } from "../../../src/gateway/access/connection-refusal.ts";
 import { TEST_CERT, TEST_KEY } from "../certificate.ts";
 
 /** A connection whose other side takes what comes and never closes. */

@@ -1,5 +1,5 @@
 import t from "tap";
-import { refuseHead, refuseForeignHost } from "../../../src/gateway/access/request-guards.ts";
+import { refuseForeignHost, refuseHead } from "../../../src/gateway/access/request-guards.ts";
 import { simulatedGateway } from "../simulated-gateway.ts";
 
 const head = (httpVersion: string, ...rawHeaders: string[]) => ({ httpVersion, rawHeaders });

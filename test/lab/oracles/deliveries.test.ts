@@ -3,7 +3,7 @@ import type { Address } from "../../../src/base/seams.ts";
 import { SystemCrypto } from "../../../src/io/system-crypto.ts";
 import { Deliveries } from "../../../src/lab/oracles/deliveries.ts";
 import type {
-  EndpointDeps,
+  EndpointServices,
   LinkHandler,
   LinkId,
   TransportFactory,
@@ -33,7 +33,7 @@ class End {
       this.#inner = deps.handler;
       return this.#dumb();
     };
-    const deps = { handler: HANDLER } as unknown as EndpointDeps;
+    const deps = { handler: HANDLER } as unknown as EndpointServices;
     this.service = deliveries.tap(open, local)({} as never, deps);
     this.#inner.onUp(LINK, MESSAGE, remote, true);
   }

@@ -1,7 +1,7 @@
 import { present } from "../../../src/base/assert.ts";
 import { KvdError } from "../../../src/base/errors.ts";
 import type { Address } from "../../../src/base/seams.ts";
-import type { LinksDeps } from "../../../src/client/calls/links.ts";
+import type { ClientSystem } from "../../../src/client/calls/links.ts";
 import { Client } from "../../../src/client/client.ts";
 import { keysOf, newToken, type Token, verifierOf } from "../../../src/io/principal-token.ts";
 import { settledPromises } from "../../../src/io/settled-promises.ts";
@@ -107,13 +107,13 @@ export class KeyedCluster {
   }
 
   /** A machine and a socket for a client. */
-  seams(): LinksDeps {
+  seams(): ClientSystem {
     const host = this.#host("client");
     host.start(() => undefined);
     return this.#seams(host, { host: "10.0.1.1", port: 10_000 + this.#sockets++ });
   }
 
-  client(keys: Partial<LinksDeps>): Client {
+  client(keys: Partial<ClientSystem>): Client {
     return new Client({ endpoints: this.endpoints, timeoutMs: 20_000 }, { ...this.seams(), ...keys });
   }
 
@@ -161,7 +161,7 @@ export class KeyedCluster {
     });
   }
 
-  #seams(host: Host, local: Address): LinksDeps {
+  #seams(host: Host, local: Address): ClientSystem {
     return {
       network: this.#network.open({ host, local }),
       openTransport: (options, deps) => new Endpoint(options, deps),

@@ -3,7 +3,7 @@ import t from "tap";
 import { EMPTY_BYTES } from "../../../../src/base/bytes.ts";
 import { nodeId } from "../../../../src/base/ids.ts";
 import { Dispatcher } from "../../../../src/client/calls/dispatcher.ts";
-import type { LinksDeps } from "../../../../src/client/calls/links.ts";
+import type { ClientSystem } from "../../../../src/client/calls/links.ts";
 import { Client } from "../../../../src/client/client.ts";
 import { SystemCrypto } from "../../../../src/io/system-crypto.ts";
 import { SlotOracle } from "../../../../src/lab/oracles/protocol/slot-oracle.ts";
@@ -177,7 +177,7 @@ class StaleWorld {
     this.scheduler.after(200 + this.random.below(1_000), () => this.#disturb());
   }
 
-  #seams(): LinksDeps {
+  #seams(): ClientSystem {
     const local = { host: "10.0.1.1", port: ++this.#ports };
     return {
       network: this.network.open({ host: this.asker, local }),
