@@ -12,9 +12,9 @@ const FAULTS: readonly Fault[] = [...LOST_FAULTS, ...DAMAGE_FAULTS, ...FAILING_F
 
 const USAGE = `npm run check -- disk-faults [--seed S] [--only WORDS] [--keep] [--list]
 
-Three real daemons run under writes. The check causes one fault of storage after another at one of them, starts
-that node, and compares what it does with what kvd promises. --only selects the faults whose names contain the
-words. The seed decides keys, members and places; timing is real.`;
+Three real daemons run under writes. The check causes one fault of storage after another at one of them,
+starts that node, and compares what it does with what kvd promises. --only selects the faults whose names
+contain the words. The seed decides keys, members and places; timing is real.`;
 
 async function runAll(faults: readonly Fault[], seed: number, directory: string): Promise<Faults> {
   const random = new SeededRandom(seed);

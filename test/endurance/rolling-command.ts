@@ -13,9 +13,9 @@ const USAGE = `npm run check -- rolling [--rounds 10] [--rate 200] [--seed S]
 npm run check -- rolling --from DIR [--rate 200]
 
 Three real nodes run under a mixed load of RATE turns a second, from clients that retry. First every node is
-restarted ROUNDS times, one after the other; the leader comes last, after an operator has moved the leadership.
-Then every node is upgraded ROUNDS times: it gets SIGTERM, so that a leader hands over by itself, and starts from
-another copy of this build that reports a different version.
+restarted ROUNDS times, one after the other; the leader comes last, after an operator has made it hand over.
+Then every node is upgraded ROUNDS times: it gets SIGTERM, so that a leader hands over by itself, and
+starts from another copy of this build that reports a different version.
 
 No request may fail or take longer than two seconds, and no write may be lost. A lock needs several requests,
 so its time is shown apart and has no limit.

@@ -11,7 +11,8 @@ and while a snapshot of 8 MiB is sent to the third node. Beside that the same ov
 without a cluster: requests and answers as large as a put's between a leader and one follower, and 8 MiB to a
 third host. Twelve minutes. With TEXT, only paths whose name has it.
 
-Needs a C compiler, iproute2 and /dev/net/tun. The check fails if a request fails or an IP packet is fragmented.`;
+Needs a C compiler, iproute2 and /dev/net/tun.
+The check fails if a request fails or an IP packet is fragmented.`;
 
 /** Delays are one way: a round trip takes twice as long. */
 const PATHS: readonly Path[] = [
