@@ -281,7 +281,7 @@ function tokenResult({ id, format, token, out, verb }: Handed): Result {
         : "",
       format === 1
         ? {
-            note: `kvadm: this key has format 1, so anyone with a backup can use its rights; once the nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
+            note: `kvadm: this key has format 1, so anyone with a backup can use it; once nodes and its clients run 0.3.0 or later: kvadm key rotate ${id} --format 2\n`,
           }
         : "",
     ],

@@ -11,11 +11,13 @@ const PREPARING: Answer = { role: "leader", serving: false, ballot: "4.2" };
 
 /** Members n1, n2 and so on that answered so. */
 function members(...answers: readonly Answer[]): readonly Surveyed[] {
+  const defaults: Answer = { chosen: 9 as NodeStatus["chosen"], alarms: [] };
+  const voters = answers.map((_, at) => `n${at + 1}`);
   return answers.map((answer, index) => ({
     name: `n${index + 1}`,
     address: { host: "127.0.0.1", port: 7400 + index },
     endpoint: `127.0.0.1:${7400 + index}`,
-    status: answer && ({ chosen: 9, voters: answers.map((_, at) => `n${at + 1}`), ...answer } as NodeStatus),
+    status: answer && ({ ...defaults, voters, ...answer } as NodeStatus),
   }));
 }
 

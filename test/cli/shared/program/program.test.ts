@@ -112,7 +112,7 @@ t.test("a command line without a command names the help once", async (t) => {
 t.test("a group and each of its verbs have examples", async (t) => {
   const group = KVADM.commands.find(({ usage }) => usage === "dev");
   const verbs = (group?.commands ?? []).map(({ usage }) => usage.split(" ", 1)[0] ?? "");
-  t.equal(verbs.length, 8);
+  t.equal(verbs.length, 9);
   for (const argv of [["dev"], ...verbs.map((verb) => ["dev", verb])])
     t.match((await run(KVADM, ...argv, "--help")).stdout, /Examples:\n +\S/, argv.join(" "));
 });
