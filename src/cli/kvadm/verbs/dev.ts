@@ -242,7 +242,9 @@ async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
       tell,
       signal: AbortSignal.any([over.signal, signals.signal]),
     }).run();
-    const result = resultOf(report, seed, dir);
+    const shape = `-n ${cluster.list().length}${cluster.keyFile === undefined ? "" : " --encrypted"}`;
+    const again = `kvadm dev chaos ${shape} --duration ${durationMs / 1000}s --seed ${seed}`;
+    const result = resultOf(report, { seed, dir, again });
     return { ...result, status: result.status ?? signals.status ?? EXIT_CODES.done };
   } finally {
     if (wanted.dir === undefined) {
@@ -254,7 +256,10 @@ async function runChaos(run: Run, wanted: DevOptions): Promise<Result> {
   }
 }
 
-function resultOf({ violation, ...counts }: ChaosReport, seed: number, dir: string): Result {
+function resultOf(
+  { violation, ...counts }: ChaosReport,
+  { seed, dir, again }: { readonly seed: number; readonly dir: string; readonly again: string },
+): Result {
   const { faults, writes, reads } = counts;
   const verdict = violation === undefined ? "passed" : "failed";
   const finding =
@@ -264,7 +269,7 @@ function resultOf({ violation, ...counts }: ChaosReport, seed: number, dir: stri
   return {
     kind: "chaos",
     json: { verdict, seed, ...counts, violation: violation ?? null },
-    text: `\n${faults} faults, ${writes} writes, ${reads} reads\n${verdict}: ${finding}\nthe same faults again: kvadm dev chaos --seed ${seed}\n`,
+    text: `\n${faults} faults, ${writes} writes, ${reads} reads\n${verdict}: ${finding}\nthe same faults again: ${again}\n`,
     value: `${verdict}\n`,
     ...(violation !== undefined && { status: EXIT_CODES.negative }),
   };

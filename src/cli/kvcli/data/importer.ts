@@ -12,7 +12,7 @@ import type { Entry } from "./entry.ts";
 /** Outstanding puts: enough to fill the leader's batches, with bounded memory. */
 const IN_FLIGHT_MAX = 64;
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
-/** A dry run remembers this many keys, at about 100 bytes each, to find one that stands twice. */
+/** A dry run remembers this many keys, at about 150 bytes each, to find one that stands twice. */
 const REMEMBERED_KEYS_MAX = 1_000_000;
 
 /** How to treat an existing key: keep it, replace it, or require that it has the same value. */
@@ -34,6 +34,12 @@ export interface ImporterOptions {
   readonly warn: Warn;
 }
 
+/** What a key holds. */
+interface Held {
+  readonly digest: string;
+  readonly expires: boolean;
+}
+
 type ImportClient = Pick<Client, "get" | "put">;
 
 /**
@@ -47,7 +53,7 @@ export class Importer {
   /** The latest outstanding entry for each key. A later entry waits for it, so the last one wins. */
   readonly #last = new Map<string, Promise<void>>();
   /** The digests of the keys and values that a dry run would have put. */
-  readonly #pretended = new Map<string, string>();
+  readonly #pretended = new Map<string, Held>();
   #isRightChecked = false;
   #bytes = 0;
   #put = 0;
@@ -113,17 +119,13 @@ export class Importer {
   async #take([key, value, lifetime]: Entry): Promise<void> {
     const { mode, isDryRun } = this.#options;
     const isPut = isDryRun
-      ? await this.#pretendPut(key, value)
+      ? await this.#pretendPut([key, value, lifetime])
       : await this.#putEntry(key, value, mode === "overwrite" ? lifetime : { ...lifetime, ifAbsent: true });
     if (isPut) {
       this.#put++;
       return;
     }
-    if (mode === "same" && !(await this.#holds(key, value))) {
-      const advice = "--overwrite replaces it, --if-absent leaves it";
-      const exitCode = EXIT_CODES.negative;
-      throw new ProgramError(`already exists with another value; ${advice}`, { exitCode, code: "conflict" });
-    }
+    if (mode === "same") await this.#demandSame([key, value, lifetime]);
     this.#kept++;
   }
 
@@ -139,7 +141,7 @@ export class Importer {
   }
 
   /** Whether the put would be made. Fails where it would fail. */
-  async #pretendPut(key: Uint8Array, value: Uint8Array): Promise<boolean> {
+  async #pretendPut([key, value, { ttlMs }]: Entry): Promise<boolean> {
     const { mode, change, warn } = this.#options;
     // A put whose condition cannot hold changes nothing, and is refused like any other. The get checks the key's prefix.
     if (!this.#isRightChecked || change.fence !== undefined) {
@@ -151,16 +153,29 @@ export class Importer {
     const name = digestOf(key);
     if (record !== undefined || this.#pretended.has(name)) return false;
     if (this.#pretended.size === REMEMBERED_KEYS_MAX) return true;
-    if (this.#pretended.set(name, digestOf(value)).size === REMEMBERED_KEYS_MAX)
+    if (
+      this.#pretended.set(name, { digest: digestOf(value), expires: ttlMs !== undefined }).size ===
+      REMEMBERED_KEYS_MAX
+    )
       warn(`a dry run detects duplicates only among the first ${REMEMBERED_KEYS_MAX} new keys`);
     return true;
   }
 
-  async #holds(key: Uint8Array, value: Uint8Array): Promise<boolean> {
-    const pretended = this.#pretended.get(digestOf(key));
-    if (pretended !== undefined) return pretended === digestOf(value);
-    const { record } = await this.#client.get(key);
-    return record !== undefined && Buffer.compare(record.value, value) === 0;
+  async #demandSame([key, value, { ttlMs }]: Entry): Promise<void> {
+    const held = this.#pretended.get(digestOf(key)) ?? (await this.#heldAt(key));
+    if (held?.digest !== digestOf(value)) {
+      const advice = "--overwrite replaces it, --if-absent leaves it";
+      const exitCode = EXIT_CODES.negative;
+      throw new ProgramError(`already exists with another value; ${advice}`, { exitCode, code: "conflict" });
+    }
+    if (held.expires === (ttlMs !== undefined)) return;
+    const stays = held.expires ? "will still expire" : "stays permanent";
+    this.#options.warn(`${showKey(key)} already has this value, and ${stays}; --overwrite changes that`);
+  }
+
+  async #heldAt(key: Uint8Array): Promise<Held | undefined> {
+    const { record, timeLeftMs } = await this.#client.get(key);
+    return record && { digest: digestOf(record.value), expires: timeLeftMs !== undefined };
   }
 }
 

@@ -37,6 +37,7 @@ export function entriesOfDocument(text: string, source: RecordSource): readonly 
     const list = members.get(name)?.value;
     if (list?.kind !== "array") continue;
     refuseLoss(json, [name], list.items.length);
+    if (list.items.length === 0) source.warn(`'${name}' is read as the list of entries, and is empty`);
     const origin = source.origin ?? (members.has("kind") ? "kvd" : undefined);
     return list.items.map((item, index) => entryOfJson(item, `entry ${index + 1}`, { ...source, origin }));
   }
@@ -73,6 +74,7 @@ function entriesOfEtcd(document: JsonObject, source: RecordSource): readonly Ent
   if (list.kind !== "array") throw usageError("kvs is not an array");
   const hasHeader = document.members.get("header")?.value.kind === "object";
   refuseLoss(document, hasHeader ? ["kvs", "header"] : ["kvs"], list.items.length);
+  if (list.items.length === 0) source.warn("the text is read as an export of etcd, and has no keys");
   const hasValues = list.items.some((item) => item.kind === "object" && item.members.has("value"));
   if (!hasValues && list.items.length > 0)
     throw usageError("none of the keys has a value: omit --keys-only, as in etcdctl get --prefix '' -w json");

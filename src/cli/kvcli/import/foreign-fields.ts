@@ -59,10 +59,12 @@ export function ownFields(
 ): Readonly<Record<string, unknown>> {
   const fields = new Map([...members].map(([name, { value }]) => [name, value]));
   const from = origin ?? originOf([...fields.keys()], where);
+  // Consul always writes the flags directly before the value.
+  if (from === "consul" && origin === undefined && !/flags value/i.test([...fields.keys()].join(" ")))
+    warn(`${where} has flags, so it is read as a record of Consul, whose value is base64`);
   if (from === "consul") return consulFields(fields, (loss) => warn(`${where}: ${loss}`));
   if (from === "etcd") return etcdFields(fields);
-  // kvd's own output always has a revision or a result. Without one, a `version` or `kind` field is the user's data.
-  if (!["revision", "mod_revision", "found"].some((name) => fields.has(name)))
+  if (!isWrittenByKvd(fields))
     for (const name of KVD_METADATA)
       if (fields.has(name)) warn(`${where}: the field '${name}' is not imported`);
   const isLeased = isGiven(fields.get("lease"));
@@ -75,6 +77,16 @@ export function ownFields(
   );
   return Object.fromEntries(
     own.map(([name, value]) => [name, name === "value" ? textOf(value) : nativeOf(value)]),
+  );
+}
+
+/** If not, a field such as `version` or `kind` is the user's data. */
+function isWrittenByKvd(fields: ReadonlyMap<string, Json>): boolean {
+  const numbers = ["revision", "mod_revision", "version"].filter((name) => fields.has(name));
+  return (
+    ["revision", "mod_revision", "found"].some((name) => fields.has(name)) &&
+    numbers.every((name) => Number.isSafeInteger(nativeOf(fields.get(name)))) &&
+    fields.has("kind") === fields.has("v")
   );
 }
 

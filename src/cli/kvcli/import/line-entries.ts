@@ -7,7 +7,7 @@ const COMMENT = /[^\S\n]*(?:#[^\n]*)?(?:\n|$)/y;
 /** The name, and the value: in quotes, where it may span lines, or the rest of the line. */
 const SETTING = /[^\S\n]*(?:export[^\S\n]+)?([^\s=#'"]+)[^\S\n]*=[^\S\n]*("[^"]*"|'[^']*'|`[^`]*`|[^\n#]*)/y;
 /** The syntax that a shell and dotenv read differently, by the value's first character. */
-const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /[$`]|\\[\\nr\n]/, "`": /^/ };
+const READ_DIFFERENTLY: Readonly<Record<string, RegExp>> = { "'": /(?!)/, '"': /[$`]|\\[\\"nr\n]/, "`": /^/ };
 const SHELL_SYNTAX = /[\s$`\\'";&|<>()]|(?:^|:)~/;
 
 /**
@@ -25,7 +25,9 @@ export function entriesOfEnv(text: string, warn: Warn): readonly Entry[] {
     if (key !== undefined) {
       refuseDoubtfulEnd(whole, written, { rest, where });
       if (entries.has(key)) warn(`${where}: ${key} is set again, and the last value counts`);
-      if ((READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(written.trimEnd()))
+      // A shell ends an assignment at a blank beside its `=`.
+      const isSpaced = /^\s*(?:export\s+)?[^\s=]+(?:\s+=|=\s+\S)/.test(whole);
+      if (isSpaced || (READ_DIFFERENTLY[written.charAt(0)] ?? SHELL_SYNTAX).test(written.trimEnd()))
         warn(
           `${where}: a shell would read ${key} differently from dotenv; it is imported as dotenv reads it; single quotes avoid that`,
         );

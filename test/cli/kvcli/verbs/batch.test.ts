@@ -270,3 +270,12 @@ t.test("a file beyond its limit is refused without being read", async (t) => {
   t.equal(await runProgram(KVD, ["--print-config", "--config", file], terminal), 2);
   t.match(terminal.stderr, /the limit for a file of settings is 262144 bytes/);
 });
+
+t.test("an import says so if a key that should expire stays permanent", async (t) => {
+  const lines = '{"key":"stays","value":"v"}\n{"key":"stays","value":"v","ttl_ms":600000}\n';
+  for (const flags of [["--dry-run"], []])
+    t.match(await withInput(lines, "import", ...flags), {
+      status: 0,
+      stderr: /stays already has this value, and stays permanent/,
+    });
+});
