@@ -3,13 +3,10 @@ import { failure } from "../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../base/ids.ts";
 import type { CommandOutcome } from "../kv/outcome.ts";
 import type { ChosenEntry } from "../paxos/effects.ts";
-import type { GroupClock } from "./cluster-clock.ts";
-import type { Replies } from "./replies.ts";
+import type { GroupContext } from "./group-context.ts";
 import type { Queries } from "./requests/queries.ts";
-import type { Compaction } from "./requests/writes/compaction.ts";
-import type { Proposals, SettledBatch } from "./requests/writes/proposals.ts";
+import type { SettledBatch } from "./requests/writes/proposals.ts";
 import type { Snapshots } from "./state/snapshots/snapshots.ts";
-import type { State } from "./state/state.ts";
 
 /** Slots applied before the loop gets its turn. */
 const SLOTS_PER_TURN_MAX = 64;
@@ -19,42 +16,36 @@ const LOST_SLOT: CommandOutcome = {
   failure: failure("lost_leadership", "not_applied", "another leader's value took this slot"),
 };
 
-export interface ApplierDeps {
-  readonly state: State;
-  readonly time: GroupClock;
-  readonly proposals: Proposals;
-  readonly compaction: Compaction;
-  readonly queries: Queries;
-  readonly snapshots: Snapshots;
-  readonly replies: Replies;
-}
-
 /** The last stage of a write: applies the chosen slots of one group, and answers the clients that wait for them. */
 export class Applier {
-  readonly #deps: ApplierDeps;
+  readonly #context: GroupContext;
+  readonly #queries: Queries;
+  readonly #snapshots: Snapshots;
 
-  constructor(deps: ApplierDeps) {
-    this.#deps = deps;
+  constructor(context: GroupContext, queries: Queries, snapshots: Snapshots) {
+    this.#context = context;
+    this.#queries = queries;
+    this.#snapshots = snapshots;
   }
 
   /** Takes newly chosen slots. Unless a client waits, they are applied at the end of a turn. */
   add(chosen: readonly ChosenEntry[]): void {
-    const { state, proposals } = this.#deps;
+    const { state, proposals } = this.#context;
     state.add(chosen);
     if (!proposals.isEmpty) this.run();
   }
 
   /** Applies what is chosen, slot by slot. `groups` share the turn. True when there is more to do at once. */
   run(groups = 1): boolean {
-    const { state, time, proposals, compaction, queries, snapshots } = this.#deps;
+    const { state, time, proposals, compaction } = this.#context;
     for (let count = 0; count < SLOTS_PER_TURN_MAX / groups; count++) {
       const value = state.next();
       if (value === undefined) return false;
       const settled = proposals.settle(state.applied, value);
       const outcomes = state.apply(value, settled?.kind === "mine" ? settled.proposed.batch : undefined);
       this.#noteState();
-      queries.onApplied();
-      snapshots.onApplied(value.bytes.length);
+      this.#queries.onApplied();
+      this.#snapshots.onApplied(value.bytes.length);
       compaction.note(state.machine);
       if (value.kind === "batch" && settled?.kind !== "mine") time.onApplied();
       if (settled !== undefined) this.#answer(settled, outcomes);
@@ -64,12 +55,12 @@ export class Applier {
 
   /** Call when a state from a snapshot is in place. The log holds the slots from its watermark to `chosen`. */
   onInstalled(chosen: Slot): void {
-    const { state, time, queries, snapshots } = this.#deps;
+    const { state, time } = this.#context;
     state.endReplacement(chosen);
     this.#noteState();
-    snapshots.installed();
+    this.#snapshots.installed();
     time.onApplied();
-    queries.onInstalled();
+    this.#queries.onInstalled();
   }
 
   #answer({ kind, proposed: { origins } }: SettledBatch, outcomes: readonly CommandOutcome[]): void {
@@ -77,13 +68,13 @@ export class Applier {
     for (let index = 0; index < origins.length; index++) {
       const origin = origins[index];
       const outcome = kind === "lost" ? LOST_SLOT : outcomes[index];
-      if (origin !== undefined && outcome !== undefined) this.#deps.replies.answer(origin, outcome);
+      if (origin !== undefined && outcome !== undefined) this.#context.replies.answer(origin, outcome);
     }
   }
 
   /** Updates the slot and the revision that replies carry. */
   #noteState(): void {
-    const { replies, state } = this.#deps;
+    const { replies, state } = this.#context;
     const { ownedShards, revision } = state.machine;
     if (ownedShards.group === GROUP_ZERO) replies.head.applied = state.applied;
     replies.head.revision = revision;

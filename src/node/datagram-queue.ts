@@ -17,52 +17,55 @@ export const SHARES = {
 /** A full pass serves only this part of the shares, so that reading catches up. */
 export const FULL_PASS_PART = 1 / 8;
 
-export interface IntakeDeps {
-  readonly timers: Pick<Timers, "soon">;
-  /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
-  readonly kindOf: (datagram: Uint8Array) => Deferrable | undefined;
-  readonly handle: DatagramHandler;
-  readonly onDropped: (kind: Deferrable) => void;
-}
-
 /**
  * Keeps a crowd of clients from holding up the members. All share one socket, where a heartbeat would wait until everything
  * before it is handled. So while the socket has a backlog, the datagrams of clients are only read, and wait here.
  */
 export class DatagramQueue {
-  readonly #deps: IntakeDeps;
+  readonly #timers: Pick<Timers, "soon">;
+  /** Undefined for a datagram that must not wait, or that costs less to handle than to keep. */
+  readonly #kindOf: (datagram: Uint8Array) => Deferrable | undefined;
+  readonly #handle: DatagramHandler;
+  readonly #onDropped: (kind: Deferrable) => void;
   readonly #queues = { packet: new Queue(SHARES.packet), hello: new Queue(SHARES.hello) };
   /** The datagrams read since `#onPassEnded` last ran. To save callbacks, it runs only after PASS_DATAGRAMS or while any wait. */
   #read = 0;
   #isWatching = false;
   #isCongested = false;
 
-  constructor(deps: IntakeDeps) {
-    this.#deps = deps;
+  constructor(
+    timers: Pick<Timers, "soon">,
+    kindOf: (datagram: Uint8Array) => Deferrable | undefined,
+    handle: DatagramHandler,
+    onDropped: (kind: Deferrable) => void,
+  ) {
+    this.#timers = timers;
+    this.#kindOf = kindOf;
+    this.#handle = handle;
+    this.#onDropped = onDropped;
   }
 
   take(datagram: Uint8Array, from: Address): void {
-    const { kindOf, handle, onDropped } = this.#deps;
-    const kind = kindOf(datagram);
+    const kind = this.#kindOf(datagram);
     // Even the hellos of one pass could take longer than a heartbeat may wait.
     const waits = kind === "hello" || (kind === "packet" && this.#isCongested);
     if (++this.#read === PASS_DATAGRAMS || waits) this.#watch();
-    if (!waits) handle(datagram, from);
-    else if (!this.#queues[kind].add(datagram, from)) onDropped(kind);
+    if (!waits) this.#handle(datagram, from);
+    else if (!this.#queues[kind].add(datagram, from)) this.#onDropped(kind);
   }
 
   #watch(): void {
     if (this.#isWatching) return;
     this.#isWatching = true;
-    this.#deps.timers.soon(this.#onPassEnded);
+    this.#timers.soon(this.#onPassEnded);
   }
 
   readonly #onPassEnded = (): void => {
     const { packet, hello } = this.#queues;
     const isFull = this.#read >= PASS_DATAGRAMS;
     this.#read = 0;
-    packet.serve(isFull ? FULL_PASS_PART : 1, this.#deps.handle);
-    hello.serve(isFull ? FULL_PASS_PART : 1, this.#deps.handle);
+    packet.serve(isFull ? FULL_PASS_PART : 1, this.#handle);
+    hello.serve(isFull ? FULL_PASS_PART : 1, this.#handle);
     this.#isCongested = isFull || !packet.isEmpty || !hello.isEmpty;
     this.#isWatching = false;
     if (this.#isCongested) this.#watch();

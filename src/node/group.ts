@@ -1,54 +1,22 @@
 import { assert } from "../base/assert.ts";
 import { GROUP_ZERO, type GroupId, NOBODY, type NodeId, type Slot } from "../base/ids.ts";
 import { ELECTION_TIMEOUT_MS_MAX } from "../base/limits.ts";
-import type { Clock } from "../base/seams.ts";
 import type { Effects, Input, Write } from "../paxos/effects.ts";
-import type { TransportService } from "../transport/service.ts";
 import type { Received } from "../wire/members/received.ts";
-import type { LinkRights } from "./access/link-rights.ts";
 import { Applier } from "./applier.ts";
 import type { GroupClock } from "./cluster-clock.ts";
-import type { CommitQueue } from "./commit-queue.ts";
 import type { Consensus } from "./consensus.ts";
-import type { HomeRest } from "./groups/home-rest.ts";
-import type { Health } from "./health/health.ts";
+import { type GroupContext, type GroupCore, groupContext } from "./group-context.ts";
 import { Notices } from "./health/notices.ts";
 import { Agreement } from "./members/agreement.ts";
-import type { Members } from "./members/members.ts";
 import { PeerSender } from "./members/peer-sender.ts";
-import type { Roster } from "./members/roster.ts";
-import type { NodeDeps, NodeOptions } from "./node-deps.ts";
-import { Replies, type RepliesDeps, type ReplyHead } from "./replies.ts";
+import type { NodeContext } from "./node-context.ts";
+import type { Replies } from "./replies.ts";
 import { Queries } from "./requests/queries.ts";
-import { Compaction } from "./requests/writes/compaction.ts";
-import { Proposals } from "./requests/writes/proposals.ts";
 import { Writes } from "./requests/writes/writes.ts";
 import { flushTurn } from "./state/flusher.ts";
 import { Snapshots } from "./state/snapshots/snapshots.ts";
 import type { State } from "./state/state.ts";
-
-/** The parts of a node that all of its groups share. */
-export interface SharedParts {
-  readonly node: NodeDeps;
-  readonly options: NodeOptions;
-  readonly health: Health;
-  readonly commits: CommitQueue;
-  /** The members of the cluster. */
-  readonly roster: Roster;
-  readonly members: Members;
-  readonly transport: TransportService;
-  readonly rights: LinkRights;
-  readonly replying: RepliesDeps;
-}
-
-/** The parts of a group that exist before it does, because the node's links and rights rest on those of home. */
-export interface GroupCore {
-  readonly consensus: Consensus;
-  readonly state: State;
-  readonly time: GroupClock;
-  readonly head: ReplyHead;
-  readonly rest?: HomeRest;
-}
 
 /**
  * One consensus group at this node. Each input goes through `step`, which performs the protocol's effects in this
@@ -56,6 +24,7 @@ export interface GroupCore {
  */
 export class Group {
   readonly id: GroupId;
+  readonly context: GroupContext;
   readonly consensus: Consensus;
   readonly state: State;
   readonly time: GroupClock;
@@ -66,13 +35,7 @@ export class Group {
   readonly peerSender: PeerSender;
   /** The reads and writes that this node has taken for the group. */
   requests = 0;
-  readonly #self: NodeId;
-  readonly #clock: Clock;
-  readonly #commits: CommitQueue;
-  readonly #roster: Roster;
-  readonly #members: Pick<Roster, "members" | "nameOf">;
   readonly #agreement: Agreement;
-  readonly #proposals = new Proposals();
   readonly #applier: Applier;
   /** When each member last acknowledged a heartbeat of this node. */
   readonly #ackedMs = new Map<NodeId, number>();
@@ -81,75 +44,31 @@ export class Group {
   #leaseMs = 0;
   #logKeptFrom: Slot | undefined;
 
-  constructor({ consensus, state, time, head, rest }: GroupCore, shared: SharedParts) {
-    const { node, options, health, commits, roster, transport, rights } = shared;
-    const { clock, random, storage, log } = node;
-    const { counters, measures, space } = health;
-    const { group } = consensus;
-    const self = storage.identity.node;
-    const alarms = health.alarms.of(group);
-    const members =
-      group === GROUP_ZERO
-        ? roster
-        : { members: consensus.membership.members, nameOf: (id: NodeId) => roster.nameOf(id) };
-    const founder = group === GROUP_ZERO ? node.keys?.founder : undefined;
-    const fence = (reason: string): never => node.fence(reason, group);
-    const agreement = new Agreement({
-      self,
-      group,
-      node,
-      roster: members,
-      hashes: state.hashes,
-      alarms,
-      fence,
-    });
-    const peerSender = new PeerSender(group, {
-      clock,
-      transport,
-      roster: members,
-      peers: shared.members.peers,
-      agreement,
-      vouching: shared.members.vouching,
-      time,
-      rest,
-    });
-    const replies = new Replies(shared.replying, head);
-    const compaction = new Compaction(options.history, state.machine);
-    const parts = { clock, consensus, state, time, replies, space, compaction, proposals: this.#proposals };
-    this.id = group;
+  constructor(node: NodeContext, core: GroupCore) {
+    const context = groupContext(node, core);
+    const { consensus, state } = context;
+    this.id = context.group;
+    this.context = context;
     this.consensus = consensus;
     this.state = state;
-    this.time = time;
-    this.replies = replies;
-    this.peerSender = peerSender;
-    this.#self = self;
-    this.#clock = clock;
-    this.#commits = commits;
-    this.#roster = roster;
-    this.#members = members;
-    this.#agreement = agreement;
-    this.#notices = new Notices({ group, log, alarms, counters, measures, roster });
-    this.writes = new Writes({ ...parts, crypto: node.crypto, disks: shared.members.disks, random, founder });
-    this.queries = new Queries({ ...parts, rights });
-    this.snapshots = new Snapshots({
-      ...parts,
-      self,
-      snapshots: storage.snapshots(group),
-      period: options.snapshotPeriod,
-      notices: this.#notices,
-      peerSender,
-      alarms,
-    });
-    this.#applier = new Applier({ ...parts, queries: this.queries, snapshots: this.snapshots });
-    shared.members.disks.onOpened(group, consensus.view);
+    this.time = context.time;
+    this.replies = context.replies;
+    this.#agreement = new Agreement(context);
+    this.#notices = new Notices(context);
+    this.peerSender = new PeerSender(context, this.#agreement);
+    this.writes = new Writes(context);
+    this.queries = new Queries(context);
+    this.snapshots = new Snapshots(context, this.peerSender, this.#notices);
+    this.#applier = new Applier(context, this.queries, this.snapshots);
+    context.disks.onOpened(this.id, consensus.view);
     this.step(state.isLost ? { kind: "state-lost" } : { kind: "state-durable", watermark: state.durable });
   }
 
   /** The names of the members that have a vote. */
   get voters(): readonly string[] {
-    return this.#members.members
+    return this.context.groupRoster.members
       .filter(({ role }) => role === "voter")
-      .map(({ id }) => this.#roster.nameOf(id));
+      .map(({ id }) => this.context.roster.nameOf(id));
   }
 
   /** Whether this node's log differs from a leader's. It must then stay as it is, so the group takes no message. */
@@ -169,7 +88,7 @@ export class Group {
 
   /** Whether the group is idle, and every command is applied and answered. */
   get isSettled(): boolean {
-    return this.isIdle && this.#proposals.isEmpty && this.state.applied === this.consensus.view.chosen;
+    return this.isIdle && this.context.proposals.isEmpty && this.state.applied === this.consensus.view.chosen;
   }
 
   /** Takes a member's message, and what travels beside it: cluster time, and the hash of the sender's state. */
@@ -184,7 +103,7 @@ export class Group {
     // Another hash proves a wrong state only if the logs are equal, and their digests are compared at the leader's watermark.
     const isBehind = message.kind === "heartbeat" && message.chosen > this.consensus.view.chosen;
     if (state === undefined || isBehind || this.isSetAside) return;
-    if (this.#agreement.onHeard(from, message.kind, state, this.#clock.nowMs())) this.handOver();
+    if (this.#agreement.onHeard(from, message.kind, state, this.context.clock.nowMs())) this.handOver();
   }
 
   /** Passes one input to the protocol, and performs its effects. */
@@ -232,12 +151,12 @@ export class Group {
 
   /** The part of a tick that goes on while the protocol rests: time-outs of reads, snapshots, and the state on disk. */
   keepHouse(): void {
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.context.clock.nowMs();
     this.queries.expire();
     this.snapshots.tick(nowMs);
     this.#install();
     this.#keepLog(nowMs);
-    const turn = flushTurn(this.#members.members, this.#self, this.consensus.view.leader);
+    const turn = flushTurn(this.context.groupRoster.members, this.context.self, this.consensus.view.leader);
     this.state.flush(nowMs, this.#onFlushed, turn);
     this.state.trim();
   }
@@ -258,7 +177,7 @@ export class Group {
     const { role, settled, epoch } = this.consensus.view;
     // A leader that takes a higher round is a candidate for a moment, and its proposals live on.
     if (role === "follower") this.writes.stopLeading();
-    if (this.id === GROUP_ZERO && this.#roster.update(this.consensus.membership, settled === epoch))
+    if (this.id === GROUP_ZERO && this.context.roster.update(this.consensus.membership, settled === epoch))
       this.#noteLeader();
   }
 
@@ -271,7 +190,7 @@ export class Group {
       this.#notices.add(notice);
     }
     for (const broadcast of effects.messages) this.peerSender.broadcast(broadcast);
-    if (!this.#commits.add(this.id, effects)) this.peerSender.send(effects.messagesAfterWrites);
+    if (!this.context.commits.add(this.id, effects)) this.peerSender.send(effects.messagesAfterWrites);
     if (effects.chosen.length > 0) this.#applier.add(effects.chosen);
     for (const { id, index } of effects.reads) this.queries.onOutcome(id, index);
   }
@@ -319,6 +238,6 @@ export class Group {
   readonly #onFlushed = (watermark: Slot): void => this.step({ kind: "state-durable", watermark });
 
   #noteLeader(): void {
-    this.replies.head.leader = this.#roster.hintOf(this.consensus.view.leader);
+    this.replies.head.leader = this.context.roster.hintOf(this.consensus.view.leader);
   }
 }

@@ -1,15 +1,12 @@
 import { GROUP_ZERO, type NodeId } from "../base/ids.ts";
-import type { Clock } from "../base/seams.ts";
 import type { LinkId } from "../transport/service.ts";
 import { decodePeer } from "../wire/members/peer-codec.ts";
 import { decodeRest } from "../wire/members/rest-codec.ts";
 import { decodeSnapshotMessage } from "../wire/members/snapshot-codec.ts";
 import { payloadKind } from "../wire/payload.ts";
-import type { SharedParts } from "./group.ts";
 import type { Groups } from "./groups/groups.ts";
-import type { HomeRest } from "./groups/home-rest.ts";
-import type { Health } from "./health/health.ts";
 import type { Members } from "./members/members.ts";
+import type { NodeContext } from "./node-context.ts";
 import type { Arrival, Router } from "./requests/router.ts";
 
 /**
@@ -22,20 +19,18 @@ export type UrgentMessage = "heartbeat" | "heartbeat-ack" | "accepted";
 export class Inbox {
   readonly #groups: Groups;
   readonly #router: Router;
-  readonly #rest: HomeRest;
+
   readonly #members: Members;
-  readonly #health: Health;
-  readonly #clock: Clock;
+  readonly #context: NodeContext;
   /** Holds for a run of requests in one datagram. Any other payload may change the rights. */
   #arrival: Arrival | undefined;
 
-  constructor(groups: Groups, router: Router, rest: HomeRest, { members, health, node }: SharedParts) {
+  constructor(context: NodeContext, groups: Groups, router: Router, members: Members) {
     this.#groups = groups;
     this.#router = router;
-    this.#rest = rest;
+
     this.#members = members;
-    this.#health = health;
-    this.#clock = node.clock;
+    this.#context = context;
   }
 
   take(link: LinkId, payload: Uint8Array): UrgentMessage | undefined {
@@ -55,7 +50,9 @@ export class Inbox {
     const decoded = kind === "rest" ? decodeRest(payload) : decodeSnapshotMessage(payload);
     if (typeof decoded === "string") return this.#drop("peer_message_malformed");
     if ("message" in decoded)
-      this.#groups.wake(decoded.group)?.snapshots.onMessage(from, decoded.message, this.#clock.nowMs());
+      this.#groups
+        .wake(decoded.group)
+        ?.snapshots.onMessage(from, decoded.message, this.#context.clock.nowMs());
     else this.#groups.touch(decoded.group)?.onRest(decoded);
     return undefined;
   }
@@ -82,11 +79,11 @@ export class Inbox {
     hosted?.onMessage(from, message);
     if (message.kind === "accept") {
       // An acceptor may always be silent. Promises and heartbeats need next to no room.
-      if (this.#health.space.isExhausted) return this.#drop("accept_without_space");
+      if (this.#context.space.isExhausted) return this.#drop("accept_without_space");
       if (!founding.allows(message.value)) return this.#drop("accept_of_foreign_disks");
     }
     disks.witness(from, decoded);
-    if (isHome) this.#rest.onReceived(from, decoded);
+    if (isHome) this.#context.homeRest.onReceived(from, decoded);
     group.receive(from, decoded);
     const { kind } = message;
     return isHome && (kind === "heartbeat" || kind === "heartbeat-ack" || kind === "accepted")
@@ -95,6 +92,6 @@ export class Inbox {
   }
 
   #drop(counter: string): undefined {
-    this.#health.counters.add(counter);
+    this.#context.counters.add(counter);
   }
 }

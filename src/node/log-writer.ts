@@ -1,8 +1,9 @@
 import { ELECTION_TIMEOUT_MS_MIN } from "../base/limits.ts";
 import type { Commit } from "./commit-queue.ts";
 import { logWrites } from "./commit-queue.ts";
-import type { SharedParts } from "./group.ts";
 import type { Groups } from "./groups/groups.ts";
+import type { PeerDisks } from "./members/peer-disks.ts";
+import type { NodeContext } from "./node-context.ts";
 
 /** A quarter of the shortest election time-out: from here on a leader's own writes are slow. */
 const SLOW_COMMIT_MS = ELECTION_TIMEOUT_MS_MIN / 4;
@@ -10,21 +11,23 @@ const SLOW_COMMIT_MS = ELECTION_TIMEOUT_MS_MIN / 4;
 /** Writes the commits of the log, one at a time for all groups, and tells each group when its writes are on disk. */
 export class LogWriter {
   readonly #groups: Groups;
-  readonly #shared: SharedParts;
+  readonly #disks: PeerDisks;
+  readonly #context: NodeContext;
   /** Runs after each commit, when its effects are performed. */
   readonly #afterCommit: () => void;
 
-  constructor(groups: Groups, shared: SharedParts, afterCommit: () => void) {
+  constructor(context: NodeContext, groups: Groups, disks: PeerDisks, afterCommit: () => void) {
     this.#groups = groups;
-    this.#shared = shared;
+    this.#disks = disks;
+    this.#context = context;
     this.#afterCommit = afterCommit;
   }
 
   /** Begins the next commit, if one is due and none is under way. Returns whether it did. */
   begin(): boolean {
-    const commit = this.#shared.commits.begin();
+    const commit = this.#context.commits.begin();
     if (commit === undefined) return false;
-    const { clock, storage } = this.#shared.node;
+    const { clock, storage } = this.#context;
     const startMs = clock.nowMs();
     storage.writeLog(logWrites(commit), () => this.#onCommitted(commit, clock.nowMs() - startMs));
     return true;
@@ -32,18 +35,18 @@ export class LogWriter {
 
   /** Reports a durable commit to each group that wrote to it, and sends the messages that waited for it. */
   #onCommitted(commit: Commit, elapsedMs: number): void {
-    const { health, commits, members, transport, node } = this.#shared;
-    health.measures.committed(elapsedMs);
-    health.counters.add("log_commits");
-    health.counters.add("log_commit_ms", elapsedMs);
-    if (elapsedMs > SLOW_COMMIT_MS) health.counters.add("log_commits_slow");
+    const { measures, counters, commits, transport, clock } = this.#context;
+    measures.committed(elapsedMs);
+    counters.add("log_commits");
+    counters.add("log_commit_ms", elapsedMs);
+    if (elapsedMs > SLOW_COMMIT_MS) counters.add("log_commits_slow");
     commits.end();
     for (const [group, { writeSequence, writes }] of commit.groups)
       this.#groups.get(group)?.onDurable(writeSequence, writes);
-    for (const peer of commit.peers) members.disks.onRemembered(peer);
+    for (const peer of commit.peers) this.#disks.onRemembered(peer);
     for (const { group, envelopes } of commit.messages) this.#groups.get(group)?.peerSender.send(envelopes);
     // The answers leave before the next commit is encoded.
-    transport.flush(node.clock.nowMs());
+    transport.flush(clock.nowMs());
     this.begin();
     this.#afterCommit();
   }

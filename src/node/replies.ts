@@ -1,17 +1,12 @@
 import { type Failure, failure } from "../base/errors.ts";
 import type { Slot } from "../base/ids.ts";
-import type { LinkId, TransportService } from "../transport/service.ts";
+import type { LinkId } from "../transport/service.ts";
 import { encodeReply } from "../wire/client-codec.ts";
 import type { Freshness, Reply, ReplyBody } from "../wire/reply-messages.ts";
 import type { LeaderHint } from "../wire/status-messages.ts";
-import type { Refusals } from "./access/refusals.ts";
-import type { Counters } from "./health/counters.ts";
-import type { Measures } from "./health/measures.ts";
-import type { Founding } from "./members/founding.ts";
+import { OWN_LINK } from "./access/link-rights.ts";
+import type { NodeContext } from "./node-context.ts";
 import type { AnswerObserver } from "./node-recorder.ts";
-
-/** The link of a request that this node makes itself. Its answer goes only to `onAnswer`. */
-export const OWN_LINK = -1 as LinkId;
 
 /** Where an answer goes: a link, and the asker's own number for the request. */
 export interface Origin {
@@ -32,23 +27,13 @@ export interface ReplyHead {
   leader: LeaderHint | undefined;
 }
 
-export interface RepliesDeps {
-  /** The name of this node. */
-  readonly name: string;
-  readonly transport: Pick<TransportService, "sendMessage">;
-  readonly counters: Pick<Counters, "add">;
-  readonly measures: Pick<Measures, "answered">;
-  readonly refusals: Pick<Refusals, "add">;
-  readonly founding: Pick<Founding, "reason">;
-}
-
 /** Answers the requests that are about one group. */
 export class Replies {
-  readonly #deps: RepliesDeps;
+  readonly #context: NodeContext;
   readonly head: ReplyHead;
 
-  constructor(deps: RepliesDeps, head: ReplyHead) {
-    this.#deps = deps;
+  constructor(context: NodeContext, head: ReplyHead) {
+    this.#context = context;
     this.head = head;
   }
 
@@ -60,7 +45,7 @@ export class Replies {
   }
 
   refuse(origin: Origin, reason: Failure): void {
-    const { refusals, founding } = this.#deps;
+    const { refusals, founding } = this.#context;
     // While the cluster is not founded it does not help to wait for a leader.
     const unfounded = reason.code === "no_leader" ? founding.reason : undefined;
     const explained = unfounded === undefined ? reason : { ...reason, message: unfounded };
@@ -72,7 +57,7 @@ export class Replies {
 
   /** Gives a client the answer of the leader to which its request was forwarded. */
   passOn(origin: Origin, { body, applied, revision, leader, freshness }: Reply): void {
-    const { name: servedBy, transport } = this.#deps;
+    const { name: servedBy, transport } = this.#context;
     this.#measure(origin, body);
     if (origin.link === OWN_LINK) return;
     const reply = encodeReply({ id: origin.id, body, applied, revision, leader, servedBy, freshness });
@@ -82,7 +67,7 @@ export class Replies {
   /** False when the link takes no answer at all. */
   #send(origin: Origin, body: ReplyBody, freshness?: Freshness): boolean {
     if (origin.link === OWN_LINK || this.#isSent(origin, body, freshness)) return true;
-    this.#deps.counters.add("reply_undeliverable");
+    this.#context.counters.add("reply_undeliverable");
     // Where there is no room for a long answer there may be for a short one.
     const message = "too many earlier replies are still waiting for delivery; try again later";
     return this.#isSent(origin, { kind: "failure", failure: failure("overloaded", "unknown", message) });
@@ -91,7 +76,7 @@ export class Replies {
   /** False when the link has no room for it, or is gone. */
   #isSent({ link, id }: Origin, body: ReplyBody, freshness?: Freshness): boolean {
     const { applied, revision, leader } = this.head;
-    const { name: servedBy, transport } = this.#deps;
+    const { name: servedBy, transport } = this.#context;
     const payload = encodeReply({ id, body, applied, revision, leader, servedBy, freshness });
     return transport.sendMessage(link, payload, undefined, body.kind === "chunk" ? "background" : "prompt");
   }
@@ -99,7 +84,7 @@ export class Replies {
   #measure({ timed, onAnswer }: Origin, body: ReplyBody): void {
     onAnswer?.(body);
     if (timed === undefined) return;
-    const { measures, counters } = this.#deps;
+    const { measures, counters } = this.#context;
     measures.answered(timed.kind, timed.sinceMs);
     if (body.kind === "failure") counters.add(`request_failed_${body.failure.code}`);
   }

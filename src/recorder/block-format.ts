@@ -1,5 +1,5 @@
 /**
- * A block is a series of records of plain data. Successive records differ little, so each value is written
+ * A block is a series of records of JSON-like data. Successive records differ little, so each value is written
  * relative to the last one at the same place, and a field's name only where the order of fields changes.
  * A block refers to nothing outside itself. Each value begins with one of these bytes.
  */

@@ -73,7 +73,7 @@ const NAMES = new Map([...CLASSES].map(([name, { prototype }]) => [prototype, na
 /** A larger replica, such as one far ahead of its disk, would stall the node while it is copied. */
 const OBJECTS_MAX = 20_000;
 
-/** The fields of a replica as plain data. Each is a primitive, bytes, or an `Image`. */
+/** The fields of a replica as JSON-like data. Each is a primitive, bytes, or an `Image`. */
 export type Checkpoint = Readonly<Record<string, unknown>>;
 
 type Image =

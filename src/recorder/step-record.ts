@@ -33,7 +33,7 @@ export interface StepRecorderOptions {
 }
 
 /**
- * A step as plain data, `at` the given time in ms: ballots as text, bytes as `{length, crc32, base64?}`, a list that is
+ * A step as JSON data, `at` the given time in ms: ballots as text, bytes as `{length, crc32, base64?}`, a list that is
  * cut ends with `{more}`. Empty and undefined fields are left out.
  */
 export function recordStep(step: Step, at: number, options: StepRecorderOptions): StepLine {

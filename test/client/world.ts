@@ -34,6 +34,7 @@ import type { OfferedSnapshot, Reply, ReplyBody } from "../../src/wire/reply-mes
 import type { Request } from "../../src/wire/request-messages.ts";
 import type { LeaderHint, NodeStatus } from "../../src/wire/status-messages.ts";
 import { batch, TestState, testCrypto } from "../kv/test-state.ts";
+import { fakeContext } from "../node/fake-context.ts";
 
 const DELAY_MS = 1;
 
@@ -256,19 +257,21 @@ export class FakeNode {
         return world.leader === undefined ? NOBODY : nodeId(1);
       },
     };
-    return new Watches({
-      state: {
-        get events() {
-          return world.events;
+    return new Watches(
+      fakeContext({
+        state: {
+          get events() {
+            return world.events;
+          },
+          machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) },
         },
-        machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) },
-      },
-      replies: {
-        answer: (origin, body) => this.#reply(origin, body),
-        refuse: (origin, reason) => this.#reply(origin, { kind: "failure", failure: reason }),
-      },
-      consensus: { view },
-    });
+        replies: {
+          answer: (origin, body) => this.#reply(origin, body),
+          refuse: (origin, reason) => this.#reply(origin, { kind: "failure", failure: reason }),
+        },
+        consensus: { view },
+      }),
+    );
   }
 
   #open(): Endpoint {

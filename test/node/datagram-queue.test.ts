@@ -19,12 +19,12 @@ function setUp(bytes = 8) {
   const handled: Uint8Array[] = [];
   const dropped: Deferrable[] = [];
   const kindOf = (datagram: Uint8Array): Kind => KINDS[datagram[0] as number] as Kind;
-  const queue = new DatagramQueue({
-    timers: { soon: (action) => void waiting.push(action) },
-    kindOf: (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
-    handle: (datagram) => handled.push(datagram),
-    onDropped: (kind) => dropped.push(kind),
-  });
+  const queue = new DatagramQueue(
+    { soon: (action) => void waiting.push(action) },
+    (datagram) => (kindOf(datagram) === "member" ? undefined : (kindOf(datagram) as Deferrable)),
+    (datagram) => handled.push(datagram),
+    (kind) => dropped.push(kind),
+  );
   let count = 0;
   const pass = (kinds: readonly Kind[] = []): Kind[] => {
     const before = handled.length;

@@ -3,19 +3,17 @@ import { failure } from "../../src/base/errors.ts";
 import { slot } from "../../src/base/ids.ts";
 import { Replies } from "../../src/node/replies.ts";
 import type { LinkId } from "../../src/transport/service.ts";
+import { fakeContext } from "./fake-context.ts";
 
 t.test("a refusal for want of rights is logged, unless the client has gone", async (t) => {
   const [up, gone] = [1, 2] as [LinkId, LinkId];
   const logged: string[] = [];
   const replies = new Replies(
-    {
+    fakeContext({
       name: "n1",
       transport: { sendMessage: (link) => link === up },
-      counters: { add: () => undefined },
-      measures: { answered: () => undefined },
       refusals: { add: (reason) => void logged.push(reason) },
-      founding: { reason: undefined },
-    },
+    }),
     { applied: slot(1), revision: 0, leader: undefined },
   );
   replies.refuse({ link: gone, id: 1 }, failure("forbidden", "not_applied", "gone"));

@@ -8,16 +8,9 @@ import type { NodeKeys } from "./node-keys.ts";
 /** A principal's rights, and what it proves itself with. */
 export type KnownPrincipal = Omit<Principal, "former"> & Partial<Pick<Principal, "former">>;
 
-export interface KnownPrincipalsDeps {
-  readonly founder: NodeKeys["founder"];
-  readonly state: { readonly machine: Pick<State["machine"], "principals"> } & Pick<
-    State,
-    "hasBegun" | "isLost"
-  >;
-  readonly time: Pick<ClusterClock, "timeMs">;
-  /** Used while there is no state. */
-  readonly copy: Pick<PrincipalsCopy, "get">;
-}
+type PrincipalsState = Pick<State, "hasBegun" | "isLost"> & {
+  readonly machine: Pick<State["machine"], "principals">;
+};
 
 /**
  * Who may use the cluster, as of the last slot that this node has applied. Until the log has begun the founder may,
@@ -25,17 +18,28 @@ export interface KnownPrincipalsDeps {
  * A node that has lost its state uses the copy that it has kept.
  */
 export class KnownPrincipals {
-  readonly #deps: KnownPrincipalsDeps;
+  readonly #founder: NodeKeys["founder"];
+  readonly #state: PrincipalsState;
+  readonly #time: Pick<ClusterClock, "timeMs">;
+  /** Used while there is no state. */
+  readonly #copy: Pick<PrincipalsCopy, "get">;
 
-  constructor(deps: KnownPrincipalsDeps) {
-    this.#deps = deps;
+  constructor(
+    founder: NodeKeys["founder"],
+    state: PrincipalsState,
+    time: Pick<ClusterClock, "timeMs">,
+    copy: Pick<PrincipalsCopy, "get">,
+  ) {
+    this.#founder = founder;
+    this.#state = state;
+    this.#time = time;
+    this.#copy = copy;
   }
 
   get(id: string): KnownPrincipal | undefined {
-    const { founder, state, copy } = this.#deps;
-    if (state.isLost) return copy.get(id);
-    if (founder?.id !== id || state.hasBegun) return state.machine.principals.get(id);
-    return { role: "admin", prefix: EMPTY_BYTES, verifier: founder.verifier };
+    if (this.#state.isLost) return this.#copy.get(id);
+    if (this.#founder?.id !== id || this.#state.hasBegun) return this.#state.machine.principals.get(id);
+    return { role: "admin", prefix: EMPTY_BYTES, verifier: this.#founder.verifier };
   }
 
   /**
@@ -45,11 +49,10 @@ export class KnownPrincipals {
   keysOf(id: string): readonly Uint8Array[] | undefined {
     const known = this.get(id);
     if (known === undefined) {
-      const { state } = this.#deps;
-      return state.hasBegun && !state.isLost ? [] : undefined;
+      return this.#state.hasBegun && !this.#state.isLost ? [] : undefined;
     }
     const { verifier, former } = known;
-    return former !== undefined && this.#deps.time.timeMs < former.untilMs
+    return former !== undefined && this.#time.timeMs < former.untilMs
       ? [verifier, former.verifier]
       : [verifier];
   }
@@ -67,16 +70,6 @@ export interface PrincipalsFile {
   readonly write: (principals: CopiedPrincipals) => boolean;
 }
 
-export interface PrincipalsCopyDeps {
-  /** Absent, no copy is kept. */
-  readonly principalsFile?: PrincipalsFile | undefined;
-  readonly clock: Pick<Clock, "nowMs">;
-  readonly state: { readonly machine: Pick<State["machine"], "principals"> } & Pick<
-    State,
-    "hasBegun" | "isLost"
-  >;
-}
-
 /** The node stands still while it writes, so changes in a row are written together. */
 const PAUSE_MS = 1000;
 const PAUSE_AFTER_FAILURE_MS = 60_000;
@@ -86,30 +79,39 @@ const PAUSE_AFTER_FAILURE_MS = 60_000;
  * fetch another. It may be older than a revocation.
  */
 export class PrincipalsCopy {
-  readonly #deps: PrincipalsCopyDeps;
+  /** Absent, no copy is kept. */
+  readonly #principalsFile: PrincipalsFile | undefined;
+  readonly #clock: Pick<Clock, "nowMs">;
+  readonly #state: PrincipalsState;
   #read: CopiedPrincipals | undefined;
   /** The table that was written last. A state from a snapshot has another one, which counts its changes anew. */
   #written: { readonly table: object; readonly changes: number } | undefined;
   #notBeforeMs = 0;
 
-  constructor(deps: PrincipalsCopyDeps) {
-    this.#deps = deps;
+  constructor(
+    principalsFile: PrincipalsFile | undefined,
+    clock: Pick<Clock, "nowMs">,
+    state: PrincipalsState,
+  ) {
+    this.#principalsFile = principalsFile;
+    this.#clock = clock;
+    this.#state = state;
   }
 
   /** As of the last start. */
   get(id: string): CopiedPrincipal | undefined {
-    this.#read ??= this.#deps.principalsFile?.read() ?? new Map();
+    this.#read ??= this.#principalsFile?.read() ?? new Map();
     return this.#read.get(id);
   }
 
   /** Writes the table if it was changed. */
   tick(): void {
-    const { principalsFile: file, clock, state } = this.#deps;
-    if (file === undefined || state.isLost || !state.hasBegun) return;
-    const table = state.machine.principals;
+    const file = this.#principalsFile;
+    if (file === undefined || this.#state.isLost || !this.#state.hasBegun) return;
+    const table = this.#state.machine.principals;
     const { changes } = table;
     if (this.#written?.table === table && this.#written.changes === changes) return;
-    const nowMs = clock.nowMs();
+    const nowMs = this.#clock.nowMs();
     if (nowMs < this.#notBeforeMs) return;
     const isWritten = file.write(new Map(table.entries()));
     if (isWritten) this.#written = { table, changes };

@@ -1,36 +1,27 @@
 import { assert, unreachable } from "../../base/assert.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import type { NodeId } from "../../base/ids.ts";
-import type { Crypto, Random } from "../../base/seams.ts";
 import type { KeyPair, Keyring } from "../../transport/handshake/keyring.ts";
 import type { KeyChange } from "../../wire/request-messages.ts";
 import type { Roster } from "../members/roster.ts";
+import type { NodeDeps } from "../node-deps.ts";
 import type { KnownPrincipals } from "./known-principals.ts";
 import type { LocalPrincipal, NodeKeys } from "./node-keys.ts";
 
-export interface NodeKeyringDeps {
-  /** The keys at the start. */
-  readonly keys: NodeKeys;
-  /** Puts changed keys in the place of those on disk. */
-  readonly saveKeys?: ((keys: NodeKeys) => void) | undefined;
-  readonly crypto: Pick<Crypto, "keyPair">;
-  readonly random: Pick<Random, "bytes">;
-  readonly principals: KnownPrincipals;
-  readonly localPrincipal?: LocalPrincipal | undefined;
-  readonly self: NodeId;
-  readonly clusterId?: Uint8Array;
-  /** Has the key by which the other members know this node. */
-  readonly roster: Pick<Roster, "keyOf">;
-}
+type Host = Pick<NodeDeps, "storage" | "crypto" | "random" | "saveKeys" | "localPrincipal">;
 
 /** The keys with which a node answers and opens links, as they are now. */
 export class NodeKeyring implements Keyring {
-  readonly #deps: NodeKeyringDeps;
+  readonly #deps: Host;
+  /** Has the key by which the other members know this node. */
+  readonly #roster: Pick<Roster, "keyOf">;
+  readonly #principals: KnownPrincipals;
   #keys: NodeKeys;
 
-  constructor(deps: NodeKeyringDeps) {
+  constructor(keys: NodeKeys, deps: Host, roster: Pick<Roster, "keyOf">, principals: KnownPrincipals) {
     this.#deps = deps;
-    this.#keys = deps.keys;
+    this.#roster = roster;
+    this.#principals = principals;
+    this.#keys = keys;
   }
 
   /** Changes the keys on disk and here. Returns the public half of the newest pair. */
@@ -48,14 +39,18 @@ export class NodeKeyring implements Keyring {
   /** The pair that the other members know comes first: they accept no other. */
   get pairs(): readonly KeyPair[] {
     const { pairs } = this.#keys;
-    const known = this.#deps.roster.keyOf(this.#deps.self);
+    const known = this.#roster.keyOf(this.#deps.storage.identity.node);
     const isKnown = ({ publicKey }: KeyPair): boolean => known !== undefined && equalBytes(publicKey, known);
     const first = pairs.find(isKnown);
     return first === undefined ? pairs : [first, ...pairs.filter((pair) => pair !== first)];
   }
 
-  get clusterId(): Uint8Array | undefined {
-    return this.#deps.clusterId;
+  get clusterId(): Uint8Array {
+    return this.#deps.storage.identity.clusterId;
+  }
+
+  get localPrincipal(): Pick<LocalPrincipal, "id"> | undefined {
+    return this.#deps.localPrincipal;
   }
 
   get clusterKeys(): readonly Uint8Array[] {
@@ -68,8 +63,8 @@ export class NodeKeyring implements Keyring {
   }
 
   principalKeys(id: string): readonly Uint8Array[] | undefined {
-    const { localPrincipal, principals } = this.#deps;
-    return localPrincipal?.id === id ? [localPrincipal.verifier] : principals.keysOf(id);
+    const { localPrincipal } = this.#deps;
+    return localPrincipal?.id === id ? [localPrincipal.verifier] : this.#principals.keysOf(id);
   }
 }
 

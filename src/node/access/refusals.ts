@@ -13,26 +13,23 @@ interface Line {
   unlogged: number;
 }
 
-export interface RefusalsDeps {
-  readonly clock: Clock;
-  readonly counters: Counters;
-  readonly log: Log;
-}
-
 /** Logs requests that were refused for want of rights: each is counted, and a flood of them gets few lines. */
 export class Refusals {
-  readonly #deps: RefusalsDeps;
+  readonly #clock: Clock;
+  readonly #counters: Counters;
+  readonly #log: Log;
   /** By the reason, which names the principal and the right that it lacks. */
   readonly #lines = new Map<string, Line>();
 
-  constructor(deps: RefusalsDeps) {
-    this.#deps = deps;
+  constructor(clock: Clock, counters: Counters, log: Log) {
+    this.#clock = clock;
+    this.#counters = counters;
+    this.#log = log;
   }
 
   add(reason: string): void {
-    const { clock, counters, log } = this.#deps;
-    counters.add("requests_forbidden");
-    const nowMs = clock.nowMs();
+    this.#counters.add("requests_forbidden");
+    const nowMs = this.#clock.nowMs();
     const last = this.#lines.get(reason);
     if (last !== undefined && nowMs - last.loggedMs < LINE_MS) {
       last.unlogged++;
@@ -41,6 +38,6 @@ export class Refusals {
     if (this.#lines.size >= LINES_MAX) this.#lines.clear();
     this.#lines.set(reason, { loggedMs: nowMs, unlogged: 0 });
     const others = last === undefined || last.unlogged === 0 ? {} : { unlogged: last.unlogged };
-    log("warning", "request_forbidden", { reason, ...others });
+    this.#log("warning", "request_forbidden", { reason, ...others });
   }
 }

@@ -12,9 +12,10 @@ import { emptyLastPage, PageMaker } from "../../kv/shards/page-maker.ts";
 import { preferredLeaders } from "../../kv/shards/placement.ts";
 import type { Member, Membership } from "../../paxos/membership/membership.ts";
 import type { GroupStatus } from "../../wire/status-messages.ts";
+import { OWN_LINK } from "../access/link-rights.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
-import type { Group, SharedParts } from "../group.ts";
-import { OWN_LINK } from "../replies.ts";
+import type { Group } from "../group.ts";
+import type { NodeContext } from "../node-context.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import { RESTING_HEARTBEAT_MS } from "./home-rest.ts";
 import { HostedGroup } from "./hosted-group.ts";
@@ -43,7 +44,7 @@ export const HOME_IS_AWAY = failure(
 export class Groups {
   readonly home: Group;
   readonly #time: ClusterClock;
-  readonly #shared: SharedParts;
+  readonly #context: NodeContext;
   readonly #chosenAtStart: Slot;
   readonly #commands: OwnRequests;
   readonly #hosted = new Map<GroupId, HostedGroup>();
@@ -66,14 +67,14 @@ export class Groups {
   /** No resting group needs anything before this cluster time. */
   #restUntilMs = 0;
 
-  constructor(home: Group, time: ClusterClock, shared: SharedParts) {
+  constructor(context: NodeContext, home: Group, time: ClusterClock) {
     this.home = home;
     this.#time = time;
-    this.#shared = shared;
-    this.#commands = new OwnRequests(shared.node.random);
+    this.#context = context;
+    this.#commands = new OwnRequests(context.random);
     this.#chosenAtStart = home.consensus.view.chosen;
-    for (const id of shared.node.storage.groups) this.#open(id);
-    shared.health.space.watch(() =>
+    for (const id of context.storage.groups) this.#open(id);
+    context.space.watch(() =>
       this.all.map(({ id, state, writes, snapshots }) => ({
         ...state.space,
         group: id,
@@ -119,12 +120,12 @@ export class Groups {
 
   /** This node, and the members that have a link to it. */
   get alive(): readonly NodeId[] {
-    return [this.#shared.node.storage.identity.node, ...this.home.peerSender.linked];
+    return [this.#context.self, ...this.home.peerSender.linked];
   }
 
   /** This node, and the members that have answered recent heartbeats. Meaningful only at home's leader. */
   get answering(): readonly NodeId[] {
-    return [this.#shared.node.storage.identity.node, ...this.home.answering];
+    return [this.#context.self, ...this.home.answering];
   }
 
   get stateBytes(): number {
@@ -265,12 +266,11 @@ export class Groups {
   /** Adds or removes one group. */
   #followMap(): void {
     const { map, home } = this;
-    const { storage } = this.#shared.node;
+    const { self } = this.#context;
     // An older map, met while the log is replayed, would bring back a deleted group without its promises.
     if (this.#isRegrouping || home.state.isLost || home.state.applied < this.#chosenAtStart) return;
     const missing = map.groups.find(
-      ({ id, members, isLost }) =>
-        !isLost && members.includes(storage.identity.node) && !this.#hosted.has(id),
+      ({ id, members, isLost }) => !isLost && members.includes(self) && !this.#hosted.has(id),
     );
     if (missing !== undefined) return this.#add(missing);
     if (this.#leaving !== undefined) return this.#remove(this.#leaving.group, this.#leaving.below);
@@ -283,15 +283,15 @@ export class Groups {
 
   #add({ id, members }: ShardGroup): void {
     this.#isRegrouping = true;
-    this.#shared.node.storage.addGroup(id, fixedMembership(members), () => {
+    this.#context.storage.addGroup(id, fixedMembership(members), () => {
       this.#isRegrouping = false;
-      this.#shared.node.log("info", "group_added", { group: id });
+      this.#context.log("info", "group_added", { group: id });
       this.#open(id);
     });
   }
 
   #open(id: GroupId): void {
-    this.#hosted.set(id, new HostedGroup(id, this.#time, this.#shared));
+    this.#hosted.set(id, new HostedGroup(this.#context, id, this.#time));
     this.#spread &&= { ...this.#spread, groups: [] };
     this.touch(id);
   }
@@ -308,14 +308,14 @@ export class Groups {
 
   /** Deletes a group once no restart can bring back a map that has it. */
   #remove({ id, state }: Group, below: Slot): void {
-    const { node, commits, health } = this.#shared;
+    const { storage, commits, alarms, log } = this.#context;
     if (this.home.state.learnedDurable < below || state.isFlushing || commits.holds(id)) return;
     this.#leaving = undefined;
     this.#isRegrouping = true;
-    node.storage.removeGroup(id, () => {
+    storage.removeGroup(id, () => {
       this.#isRegrouping = false;
-      health.alarms.clearGroup(id);
-      node.log("info", "group_removed", { group: id });
+      alarms.clearGroup(id);
+      log("info", "group_removed", { group: id });
     });
   }
 
@@ -324,7 +324,7 @@ export class Groups {
     this.#diskTickedMs = nowMs;
     for (const group of this.all) {
       group.state.scrub?.tick(nowMs);
-      if (this.#shared.health.space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
+      if (this.#context.space.isLogInTheWay(group.id)) group.step({ kind: "shorten-log", keep: 0 });
     }
   }
 }

@@ -5,8 +5,8 @@ import type { Message } from "../../paxos/messages.ts";
 import type { RestMessage } from "../../wire/members/rest-codec.ts";
 import type { ClusterClock } from "../cluster-clock.ts";
 import { Consensus } from "../consensus.ts";
-import type { SharedParts } from "../group.ts";
 import { Group } from "../group.ts";
+import type { NodeContext } from "../node-context.ts";
 import { State } from "../state/state.ts";
 import { BorrowedClock } from "./borrowed-clock.ts";
 import { LeaderBalance } from "./leader-balance.ts";
@@ -16,7 +16,7 @@ const QUIET_MS = 1_000;
 
 /**
  * A group besides home at this node. It rests while it has nothing to do: it gets no ticks and sends nothing, until a
- * request or a message wakes it. A member that misses the leader's word calls an election, which wakes all, so a lost
+ * request or a message wakes it. A member that misses the rest message calls an election, which wakes all, so a lost
  * message costs only time.
  */
 export class HostedGroup {
@@ -31,18 +31,17 @@ export class HostedGroup {
   /** The size of the state at a watermark: asking the disk for it would be most of a resting group's cost. */
   #size = { durable: 0, bytes: 0 };
 
-  constructor(id: GroupId, homeTime: ClusterClock, shared: SharedParts) {
-    const { node, options } = shared;
-    const { storage, crypto, clock } = node;
+  constructor(context: NodeContext, id: GroupId, homeTime: ClusterClock) {
+    const { options, storage, crypto, clock } = context;
     this.#clock = clock;
     this.#homeTime = homeTime;
     this.#activeMs = clock.nowMs();
     this.#currentMs = this.#activeMs;
 
-    const consensus = new Consensus(id, node, options.tail);
+    const consensus = new Consensus(id, context, options.tail);
     const state = new State(id, { storage, crypto, log: consensus }, consensus.view.chosen);
     const head = { applied: slot(0), revision: state.machine.revision, leader: undefined };
-    this.group = new Group({ consensus, state, time: new BorrowedClock(homeTime, clock), head }, shared);
+    this.group = new Group(context, { consensus, state, time: new BorrowedClock(homeTime, clock), head });
   }
 
   /** The member that should lead, for an even spread. */

@@ -17,7 +17,7 @@ import { placementPlan } from "../../kv/shards/placement.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { LINEARIZABLE } from "../../wire/request-messages.ts";
-import type { SharedParts } from "../group.ts";
+import type { NodeContext } from "../node-context.ts";
 import type { Router } from "../requests/router.ts";
 import { OwnRequests } from "../requests/writes/encoded-command.ts";
 import type { Groups } from "./groups.ts";
@@ -40,7 +40,7 @@ const STUCK_MS = 30_000;
  * It needs no other pacing, since each page waits for a commit beside the clients' own.
  */
 export class Mover {
-  readonly #shared: SharedParts;
+  readonly #context: NodeContext;
   readonly #groups: Groups;
   readonly #router: Router;
   readonly #commands: OwnRequests;
@@ -57,18 +57,18 @@ export class Mover {
   #isIdle = false;
   #steady = { changes: -1, sinceMs: 0 };
 
-  constructor(groups: Groups, router: Router, shared: SharedParts) {
+  constructor(context: NodeContext, groups: Groups, router: Router) {
     this.#groups = groups;
     this.#router = router;
-    this.#shared = shared;
-    this.#commands = new OwnRequests(shared.node.random);
+    this.#context = context;
+    this.#commands = new OwnRequests(context.random);
   }
 
   /** Call at the end of each turn. True when a request was made, which needs another turn. */
   run(): boolean {
     const { map, home } = this.#groups;
     if (map.groups.length === 0) return false;
-    const nowMs = this.#shared.node.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     // A repair of the map ends the wait for a group that does not answer.
     const isOutdated = this.#awaited?.kind !== "change-map" && map.epoch !== this.#epoch;
     if (nowMs < this.#nextMs && !isOutdated) return false;
@@ -87,7 +87,7 @@ export class Mover {
     }
     this.#nextMs = nowMs + this.#attemptMs;
     if (errand.kind !== "change-map" && nowMs - this.#answeredMs > STUCK_MS)
-      this.#shared.health.alarms.raise(
+      this.#context.alarms.raise(
         "move",
         `a move of shards waits for group ${errand.group}, which needs a majority of its members and room on their disks: kvadm doctor names the way out`,
       );
@@ -121,7 +121,7 @@ export class Mover {
   }
 
   #placement(map: ShardMap, nowMs: number): readonly MapChange[] {
-    const { changes, members } = this.#shared.roster;
+    const { changes, members } = this.#context.roster;
     if (changes !== this.#steady.changes) this.#steady = { changes, sinceMs: nowMs };
     const isSteady =
       nowMs - this.#steady.sinceMs >= STEADY_MS && members.every(({ role }) => role !== "joining");
@@ -143,7 +143,7 @@ export class Mover {
 
   #onAnswer(errand: Errand, body: ReplyBody): void {
     if (errand !== this.#awaited) return;
-    const nowMs = this.#shared.node.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     // A request that timed out stays in `#awaited`, so that the next one gets a longer time-out.
     if (body.kind === "failure" && nowMs >= this.#nextMs) return;
     this.#awaited = undefined;
@@ -168,6 +168,6 @@ export class Mover {
   #noteAnswer(nowMs: number): void {
     this.#answeredMs = nowMs;
     this.#attemptMs = Math.max(ATTEMPT_MS, 0.9 * this.#attemptMs);
-    this.#shared.health.alarms.clear("move");
+    this.#context.alarms.clear("move");
   }
 }

@@ -1,8 +1,8 @@
 import { GROUPS_MAX } from "../../base/limits.ts";
-import type { Clock } from "../../base/seams.ts";
 import { bucketOf } from "../../base/time-buckets.ts";
 import type { SnapshotManifest } from "../../storage/snapshot.ts";
 import type { NodeMeasures } from "../../wire/status-messages.ts";
+import type { NodeDeps } from "../node-deps.ts";
 import type { Space } from "./space.ts";
 
 /** Changes of the leader are remembered this long. */
@@ -11,15 +11,9 @@ const LEADERS_MAX = 64;
 /** The status reports the free disk space as it was at these ages. */
 const SPACE_AGES_MS = { hour: 3_600_000, day: 24 * 3_600_000 } as const;
 
-export interface MeasuresDeps {
-  readonly clock: Clock;
-  readonly space: Pick<Space, "seen" | "freeBefore">;
-  readonly snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined };
-  /** Figures of the machine and the process; absent where there are none. */
-  readonly machine?: (() => ReadonlyMap<string, number>) | undefined;
-  /** Settings that should be the same at all members. */
-  readonly settings: ReadonlyMap<string, string>;
-}
+type Host = Pick<NodeDeps, "clock" | "machine">;
+
+type SpaceFigures = Pick<Space, "seen" | "freeBefore">;
 
 interface Phase {
   /** Whether the cluster has been founded. */
@@ -29,15 +23,27 @@ interface Phase {
 
 /** A node's measurements: latencies, figures, and how often the leader changed. */
 export class Measures {
-  readonly #deps: MeasuresDeps;
+  readonly #deps: Host;
+  readonly #space: SpaceFigures;
+  readonly #snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined };
+  /** Settings that should be the same at all members. */
+  readonly #settings: ReadonlyMap<string, string>;
   readonly #timings = new Timings();
   readonly #commits = new RecentTimes();
   readonly #startMs: number;
   #leadersMs: number[] = [];
   #lastLeaderMs: number | undefined;
 
-  constructor(deps: MeasuresDeps) {
+  constructor(
+    deps: Host,
+    space: SpaceFigures,
+    snapshots: { readonly latest: Pick<SnapshotManifest, "watermark" | "bytes"> | undefined },
+    settings: ReadonlyMap<string, string>,
+  ) {
     this.#deps = deps;
+    this.#space = space;
+    this.#snapshots = snapshots;
+    this.#settings = settings;
     this.#startMs = deps.clock.nowMs();
   }
 
@@ -61,16 +67,18 @@ export class Measures {
 
   /** The measurements for the status. */
   report(phase: Phase): NodeMeasures {
-    const { clock, settings } = this.#deps;
+    const { clock } = this.#deps;
+    const settings = this.#settings;
     const timings = new Map(this.#timings.all);
     timings.set("log_commit_lately", this.#commits.counts(clock.nowMs()));
     return { wallMs: clock.wallMs(), figures: this.#figures(phase), settings, timings };
   }
 
   #figures({ isFounded, isSnapshotPaused }: Phase): ReadonlyMap<string, number> {
-    const { clock, space, snapshots, machine } = this.#deps;
+    const { clock, machine } = this.#deps;
+    const space = this.#space;
     const nowMs = clock.nowMs();
-    const { watermark, bytes } = snapshots.latest ?? { watermark: 0, bytes: 0 };
+    const { watermark, bytes } = this.#snapshots.latest ?? { watermark: 0, bytes: 0 };
     return new Map([
       ["uptime_ms", nowMs - this.#startMs],
       ["leaders_lately", this.#recentLeaders(nowMs).length],
@@ -91,7 +99,7 @@ export class Measures {
   }
 }
 
-function diskFigures(space: MeasuresDeps["space"]): readonly (readonly [string, number])[] {
+function diskFigures(space: SpaceFigures): readonly (readonly [string, number])[] {
   const { seen } = space;
   if (seen === undefined) return [];
   const past = Object.entries(SPACE_AGES_MS).flatMap(([name, longMs]) => {

@@ -1,29 +1,16 @@
-import { type Ballot, formatBallot, GROUP_ZERO, type GroupId } from "../../base/ids.ts";
+import { type Ballot, formatBallot, GROUP_ZERO } from "../../base/ids.ts";
 import type { Notice } from "../../paxos/effects.ts";
-import type { Log } from "../log.ts";
-import type { Roster } from "../members/roster.ts";
+import type { GroupContext } from "../group-context.ts";
 import type { FetchNotice } from "../state/snapshots/snapshot-fetch.ts";
-import type { Alarms } from "./alarms.ts";
-import type { Counters } from "./counters.ts";
-import type { Measures } from "./measures.ts";
-
-export interface NoticesDeps {
-  readonly log: Log;
-  readonly group: GroupId;
-  readonly alarms: Pick<Alarms, "raise">;
-  readonly counters: Counters;
-  readonly measures: Measures;
-  readonly roster: Roster;
-}
 
 /** Tells people what the protocol does: each notice is counted, and gets a line in the log. */
 export class Notices {
-  readonly #deps: NoticesDeps;
+  readonly #context: GroupContext;
   /** The last ballot of each kind of notice that marks an election. */
   readonly #elected = new Map<"became-leader" | "serving", Ballot>();
 
-  constructor(deps: NoticesDeps) {
-    this.#deps = deps;
+  constructor(context: GroupContext) {
+    this.#context = context;
   }
 
   add(notice: Notice | FetchNotice): void {
@@ -32,7 +19,7 @@ export class Notices {
       if (this.#elected.get(notice.kind) === notice.ballot) return;
       this.#elected.set(notice.kind, notice.ballot);
     }
-    const { group, log, alarms, counters, measures } = this.#deps;
+    const { group, log, alarms, counters, measures } = this.#context;
     const isHome = group === GROUP_ZERO;
     // Alerts count home's elections, so those of other groups have names of their own.
     const event = (isHome ? "" : "group_") + notice.kind.replaceAll("-", "_");
@@ -47,7 +34,7 @@ export class Notices {
   }
 
   #fieldsOf({ kind: _, ...rest }: Notice | FetchNotice): Readonly<Record<string, string | number>> {
-    const { roster, group } = this.#deps;
+    const { roster, group } = this.#context;
     const fields: Record<string, string | number> = group === GROUP_ZERO ? {} : { group };
     for (const [name, value] of Object.entries(rest)) {
       if (name === "ballot") fields[name] = formatBallot(value);

@@ -54,13 +54,6 @@ export interface SeenSpace {
   readonly reserveBytes: number;
 }
 
-export interface SpaceDeps {
-  readonly clock: Clock;
-  readonly alarms: Alarms;
-  /** The room on the disk with the data directory. */
-  readonly disk: () => DiskSpace;
-}
-
 /**
  * Keeps room on the disk. Below the reserve, or above the quota, writes that need room are refused before they are
  * proposed, and deletes pass. Below a quarter of the reserve this node accepts no entry at all. It all ends by itself
@@ -68,7 +61,10 @@ export interface SpaceDeps {
  */
 export class Space {
   readonly #limits: SpaceLimits;
-  readonly #deps: SpaceDeps;
+  readonly #clock: Clock;
+  readonly #alarms: Alarms;
+  /** The room on the disk with the data directory. */
+  readonly #disk: () => DiskSpace;
   readonly #trail = new FreeSpaceTrail();
   #groups: () => readonly GroupSpace[] = () => [];
   #lookedMs = Number.NEGATIVE_INFINITY;
@@ -84,9 +80,11 @@ export class Space {
   #isFull = false;
   #isExhausted = false;
 
-  constructor(limits: SpaceLimits, deps: SpaceDeps) {
+  constructor(limits: SpaceLimits, clock: Clock, alarms: Alarms, disk: () => DiskSpace) {
     this.#limits = limits;
-    this.#deps = deps;
+    this.#clock = clock;
+    this.#alarms = alarms;
+    this.#disk = disk;
   }
 
   /** Call before the first look. The groups are made after this object, because they use it. */
@@ -101,7 +99,7 @@ export class Space {
 
   /** The free space at this age, or at the greatest age that is remembered. */
   freeBefore(ageMs: number): PastSpace | undefined {
-    return this.#trail.within(ageMs, this.#deps.clock.nowMs());
+    return this.#trail.within(ageMs, this.#clock.nowMs());
   }
 
   /** Why a write to this group that needs room is refused; undefined while there is room. */
@@ -157,13 +155,13 @@ export class Space {
     const periodMs =
       marginBytes < 0 ? LOOK_MS : Math.min(LOOK_MS, LOOK_MS_MIN + marginBytes / BYTES_PER_MS_MAX);
     return (
-      this.#deps.clock.nowMs() - this.#lookedMs >= periodMs || this.#admittedBytes > Math.abs(marginBytes) / 2
+      this.#clock.nowMs() - this.#lookedMs >= periodMs || this.#admittedBytes > Math.abs(marginBytes) / 2
     );
   }
 
   /** Looks at the disk. `used`: by this node's files. */
   look(used: UsedSpace): void {
-    this.#lookedMs = this.#deps.clock.nowMs();
+    this.#lookedMs = this.#clock.nowMs();
     this.#lookAtDisk(used);
     this.#lookAtQuota(used);
   }
@@ -201,7 +199,7 @@ export class Space {
   }
 
   #lookAtDisk(used: UsedSpace): void {
-    const { alarms, disk } = this.#deps;
+    const disk = this.#disk;
     const space = disk();
     const { totalBytes } = space;
     const groups = this.#groups();
@@ -215,29 +213,28 @@ export class Space {
     this.#isLow = freeBytes < (this.#isLow ? reserve * CLEARANCE : reserve);
     const floor = reserve * EXHAUSTED_PART;
     this.#isExhausted = freeBytes < (this.#isExhausted ? floor * CLEARANCE : floor);
-    if (!this.#isLow) return alarms.clear("disk");
+    if (!this.#isLow) return this.#alarms.clear("disk");
     const what = this.#isExhausted
       ? "writes are refused, and this node accepts no more log entries"
       : "writes are refused while this node leads";
     // The text does not say how much is free now, since each change of it is a line in the log.
-    alarms.raise("disk", `less than ${mebibytes(reserve)} are free on the disk: ${what}`);
+    this.#alarms.raise("disk", `less than ${mebibytes(reserve)} are free on the disk: ${what}`);
   }
 
   #lookAtQuota({ logBytes, stateBytes }: UsedSpace): void {
-    const { alarms } = this.#deps;
     const quota = this.#limits.quotaBytes;
     if (quota === undefined) return;
     const part = (logBytes + stateBytes) / quota;
     this.#isFull = part >= (this.#isFull ? QUOTA_CLEARANCE : 1);
     const warning = QUOTA_WARNINGS.find((least) => part >= least);
     if (this.#isFull)
-      alarms.raise(
+      this.#alarms.raise(
         "quota",
         `the quota of ${mebibytes(quota)} is used up: writes are refused while this node leads`,
       );
     else if (warning !== undefined)
-      alarms.raise("quota", `more than ${warning * 100} % of the quota of ${mebibytes(quota)} is used`);
-    else alarms.clear("quota");
+      this.#alarms.raise("quota", `more than ${warning * 100} % of the quota of ${mebibytes(quota)} is used`);
+    else this.#alarms.clear("quota");
   }
 }
 

@@ -1,51 +1,34 @@
 import { formatBallot } from "../../base/ids.ts";
-import type { LinkStats, TransportService } from "../../transport/service.ts";
+import type { LinkStats } from "../../transport/service.ts";
 import type { NodeStatus, PeerStatus } from "../../wire/status-messages.ts";
 import type { Group } from "../group.ts";
 import type { Groups } from "../groups/groups.ts";
-import type { Founding } from "../members/founding.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Roster } from "../members/roster.ts";
-import type { NodeDeps } from "../node-deps.ts";
-import type { Health } from "./health.ts";
-
-export interface StatusDeps {
-  /** The name of this node. */
-  readonly name: string;
-  readonly version: string;
-  readonly node: Pick<NodeDeps, "storage" | "network">;
-  readonly transport: TransportService;
-  readonly roster: Roster;
-  readonly peers: PeerLinks;
-  readonly founding: Pick<Founding, "reason">;
-  readonly groups: Groups;
-  readonly health: Health;
-}
+import type { NodeContext } from "../node-context.ts";
 
 /** Builds the status of a node: its disk, its groups and its links. */
 export class Status {
-  readonly #deps: StatusDeps;
+  readonly #context: NodeContext;
+  readonly #groups: Groups;
 
-  constructor(deps: StatusDeps) {
-    this.#deps = deps;
+  constructor(context: NodeContext, groups: Groups) {
+    this.#context = context;
+    this.#groups = groups;
   }
 
   /** With the figures of one group. One literal, since the lab asks thousands of times a second. */
   of(group: Group): NodeStatus {
-    const { name, version, node, transport, health } = this.#deps;
-    const { storage, network } = node;
-    const { identity } = storage;
+    const { name, options, identity, storage, network, transport, alarms, counters } = this.#context;
     const { state, time, consensus, replies } = group;
     const { view } = consensus;
     const { machine } = state;
     return {
       name,
-      version,
+      version: options.version,
       leader: replies.head.leader,
-      alarms: health.alarms.texts,
+      alarms: alarms.texts,
       voters: group.voters,
       peers: this.#peers(),
-      counters: health.counters.withDrops(transport.drops()),
+      counters: counters.withDrops(transport.drops()),
       id: identity.node,
       endpoint: `${network.local.host}:${network.local.port}`,
       clusterId: identity.clusterId,
@@ -73,8 +56,9 @@ export class Status {
 
   /** The same with all that is measured. */
   measured(group: Group): NodeStatus {
-    const { founding, health, groups } = this.#deps;
-    const measures = health.measures.report({
+    const { founding } = this.#context;
+    const groups = this.#groups;
+    const measures = this.#context.measures.report({
       isFounded: founding.reason === undefined,
       isSnapshotPaused: groups.home.snapshots.isPaused,
     });
@@ -83,8 +67,8 @@ export class Status {
   }
 
   #peers(): readonly PeerStatus[] {
-    const { node, roster, peers, transport } = this.#deps;
-    const others = roster.members.filter(({ id }) => id !== node.storage.identity.node);
+    const { self, roster, peers, transport } = this.#context;
+    const others = roster.members.filter(({ id }) => id !== self);
     return others.map(({ id, name }) => {
       const link = peers.linkTo(id);
       return peerStatus(name, link === undefined ? undefined : transport.stats(link));

@@ -1,13 +1,9 @@
-import type { GroupId, NodeId } from "../../base/ids.ts";
-import type { Fatal } from "../../base/seams.ts";
+import type { NodeId } from "../../base/ids.ts";
 import { formatStateHash } from "../../kv/state-hash.ts";
 import type { Notice } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
 import type { StatePoint } from "../../wire/members/received.ts";
-import type { Alarms } from "../health/alarms.ts";
-import type { NodeDeps } from "../node-deps.ts";
-import type { StateHashes } from "../state/state-hashes.ts";
-import type { Roster } from "./roster.ts";
+import type { GroupContext } from "../group-context.ts";
 
 /**
  * The least time between hand-overs by a leader whose state differs from most voters'. Without it, leadership would
@@ -15,17 +11,6 @@ import type { Roster } from "./roster.ts";
  */
 const HAND_OVER_MS = 60_000;
 const SET_ASIDE = "log";
-
-export interface AgreementDeps {
-  readonly self: NodeId;
-  readonly group: GroupId;
-  readonly node: Pick<NodeDeps, "marks" | "log">;
-  readonly roster: Pick<Roster, "members" | "nameOf">;
-  readonly hashes: Pick<StateHashes, "at" | "watermark" | "last">;
-  readonly alarms: Pick<Alarms, "raise" | "clear">;
-  /** Ends the process, and prevents later starts from using the current state. */
-  readonly fence: Fatal;
-}
 
 /**
  * Checks that the members make the same state of the same slots. Each follower tells the leader the hash of its state
@@ -37,7 +22,7 @@ export interface AgreementDeps {
  * acknowledged write. That member is set aside. It keeps its log and state as they are, and takes no part in the group.
  */
 export class Agreement {
-  readonly #deps: AgreementDeps;
+  readonly #context: GroupContext;
   /** By member: the last watermark at which its hash equalled this node's, and at which it differed. */
   readonly #equal = new Map<NodeId, number>();
   readonly #differing = new Map<NodeId, number>();
@@ -46,9 +31,9 @@ export class Agreement {
   #isSetAside = false;
   #handedOverMs = Number.NEGATIVE_INFINITY;
 
-  constructor(deps: AgreementDeps) {
-    this.#deps = deps;
-    const reason = deps.node.marks?.disagreementOf(deps.group);
+  constructor(context: GroupContext) {
+    this.#context = context;
+    const reason = context.marks?.disagreementOf(context.group);
     if (reason !== undefined) this.#setAside(reason);
   }
 
@@ -57,12 +42,12 @@ export class Agreement {
   }
 
   onDisagreement({ member, below, isLeader }: Extract<Notice, { kind: "disagreement" }>): void {
-    const { self, group, node, roster, alarms } = this.#deps;
-    const names = `${roster.nameOf(self)} and ${roster.nameOf(member)}`;
+    const { self, group, marks, log, groupRoster, alarms } = this.#context;
+    const names = `${groupRoster.nameOf(self)} and ${groupRoster.nameOf(member)}`;
     const reason = `${names} hold different values in a chosen slot below ${below}`;
     if (isLeader) {
-      node.marks?.markDisagreement(group, reason);
-      node.log("error", "set_aside", { group, reason });
+      marks?.markDisagreement(group, reason);
+      log("error", "set_aside", { group, reason });
       return this.#setAside(reason);
     }
     if (this.#disagreeing.has(member)) return;
@@ -75,7 +60,7 @@ export class Agreement {
     for (const member of this.#disagreeing) {
       if (members.some(({ id }) => id === member)) continue;
       this.#disagreeing.delete(member);
-      this.#deps.alarms.clear(`log of ${member}`);
+      this.#context.alarms.clear(`log of ${member}`);
     }
   }
 
@@ -94,15 +79,16 @@ export class Agreement {
 
   /** The hash that a follower tells the leader; undefined while nothing is applied, as without a state. */
   get own(): StatePoint | undefined {
-    const { watermark, last } = this.#deps.hashes;
+    const { watermark, last } = this.#context.state.hashes;
     return watermark > 1 ? { at: watermark, hash: last } : undefined;
   }
 
   /** A leader's last point at which a majority of the voters is known to have the same state. */
   get agreed(): StatePoint | undefined {
-    const { self, hashes } = this.#deps;
+    const { self, state } = this.#context;
+    const { hashes } = state;
     const reached: number[] = [];
-    for (const { id, role } of this.#deps.roster.members) {
+    for (const { id, role } of this.#context.groupRoster.members) {
       if (role === "voter") reached.push(id === self ? hashes.watermark : (this.#equal.get(id) ?? 0));
     }
     const at = reached.sort((left, right) => right - left)[Math.floor(reached.length / 2)] ?? 0;
@@ -112,17 +98,17 @@ export class Agreement {
 
   /** A follower has told its own hash to this leader. True: the leader is to hand over. */
   onTold(from: NodeId, { at, hash }: StatePoint, nowMs: number): boolean {
-    const own = this.#deps.hashes.at(at);
+    const own = this.#context.state.hashes.at(at);
     if (own === undefined || this.#disagreeing.has(from)) return false;
-    const subject = `state of ${this.#deps.roster.nameOf(from)}`;
+    const subject = `state of ${this.#context.groupRoster.nameOf(from)}`;
     if (own.hash === hash) {
       this.#equal.set(from, at);
-      if (this.#differing.delete(from)) this.#deps.alarms.clear(subject);
+      if (this.#differing.delete(from)) this.#context.alarms.clear(subject);
       return false;
     }
     this.#differing.set(from, at);
     const text = `the ${subject} differs from this leader's, which has applied the same slots: kvadm check`;
-    this.#deps.alarms.raise(subject, text);
+    this.#context.alarms.raise(subject, text);
     if (!this.#isOutvoted() || nowMs - this.#handedOverMs < HAND_OVER_MS) return false;
     this.#handedOverMs = nowMs;
     return true;
@@ -130,21 +116,25 @@ export class Agreement {
 
   /** The leader has told the hash that a majority has. */
   onAgreed({ at, hash }: StatePoint): void {
-    const own = this.#deps.hashes.at(at);
+    const own = this.#context.state.hashes.at(at);
     if (own === undefined || own.hash === hash) return;
     const hashes = `${formatStateHash(own.hash)} instead of ${formatStateHash(hash)}`;
-    this.#deps.fence(
+    this.#context.fence(
       `the state differs from the majority's after the slots below ${at}: its hash is ${hashes}`,
+      this.#context.group,
     );
   }
 
   #setAside(reason: string): void {
     this.#isSetAside = true;
-    this.#deps.alarms.raise(SET_ASIDE, disagreementText(`${reason}, so this node neither votes nor learns`));
+    this.#context.alarms.raise(
+      SET_ASIDE,
+      disagreementText(`${reason}, so this node neither votes nor learns`),
+    );
   }
 
   #voters(): readonly NodeId[] {
-    return this.#deps.roster.members.filter(({ role }) => role === "voter").map(({ id }) => id);
+    return this.#context.groupRoster.members.filter(({ role }) => role === "voter").map(({ id }) => id);
   }
 
   /** Whether most voters have another state than this leader. */

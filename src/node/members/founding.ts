@@ -1,58 +1,56 @@
 import { equalBytes } from "../../base/bytes.ts";
-import type { Clock } from "../../base/seams.ts";
 import { withDisks } from "../../paxos/membership/founding.ts";
 import type { Membership } from "../../paxos/membership/membership.ts";
 import type { Value } from "../../paxos/value.ts";
-import type { Identity } from "../../storage/storage.ts";
 import { MEMBERSHIP_CODEC } from "../../wire/members/membership-codec.ts";
 import type { Consensus } from "../consensus.ts";
-import type { Alarms } from "../health/alarms.ts";
-import type { Log } from "../log.ts";
-import type { Retire } from "../node-deps.ts";
+import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
-import type { Roster } from "./roster.ts";
 
 /** Members that are started together have met long before this, so the log names no missing one earlier. */
 const TELL_AFTER_MS = 3_000;
 const ADVICE =
   "start them; if this cluster has held data before, never run kvd init on them: they may have the last copy";
 
-export interface FoundingDeps {
-  readonly identity: Identity;
-  readonly clock: Clock;
-  readonly roster: Roster;
-  readonly peers: Pick<PeerLinks, "linkTo">;
-  readonly disks: Pick<PeerDisks, "incarnationOf">;
-  readonly alarms: Alarms;
-  readonly log: Log;
-  readonly retire: Retire;
-  readonly consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
-    readonly view: Pick<Consensus["view"], "role">;
-  };
-}
+type Context = Pick<NodeContext, "identity" | "clock" | "roster" | "alarms" | "log" | "retire">;
 
 /**
  * The first entry of a new cluster's log names the disks of its members: the leader proposes it once it knows all of
  * them. So members that were wiped and made again cannot begin anew without the one that remembers.
  */
 export class Founding {
-  readonly #deps: FoundingDeps;
+  readonly #context: Context;
+  readonly #consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
+    readonly view: Pick<Consensus["view"], "role">;
+  };
+  readonly #peers: Pick<PeerLinks, "linkTo">;
+  readonly #disks: Pick<PeerDisks, "incarnationOf">;
   readonly #tellAtMs: number;
   /** The missing members that the log has named last. */
   #told = "";
   #isOver: boolean;
 
-  constructor(deps: FoundingDeps) {
-    this.#deps = deps;
-    this.#tellAtMs = deps.clock.nowMs() + TELL_AFTER_MS;
+  constructor(
+    context: Context,
+    consensus: Pick<Consensus, "isFounded" | "changeRefusal"> & {
+      readonly view: Pick<Consensus["view"], "role">;
+    },
+    peers: Pick<PeerLinks, "linkTo">,
+    disks: Pick<PeerDisks, "incarnationOf">,
+  ) {
+    this.#context = context;
+    this.#consensus = consensus;
+    this.#peers = peers;
+    this.#disks = disks;
+    this.#tellAtMs = context.clock.nowMs() + TELL_AFTER_MS;
     // A node that joins comes to a cluster that was founded before.
-    this.#isOver = deps.identity.joined !== undefined;
+    this.#isOver = context.identity.joined !== undefined;
   }
 
   /** Why nothing is served; undefined once the cluster is founded. */
   get reason(): string | undefined {
-    if (this.#isOver || this.#deps.consensus.isFounded) return undefined;
+    if (this.#isOver || this.#consensus.isFounded) return undefined;
     const missing = this.#missing();
     return missing === ""
       ? "the cluster is about to be founded; try again"
@@ -62,8 +60,8 @@ export class Founding {
   /** The membership with all disks, when this node is to propose it now. */
   tick(): Membership | undefined {
     if (this.#isOver) return undefined;
-    const { log, clock, roster, disks, consensus } = this.#deps;
-    if (consensus.isFounded) {
+    const { log, clock, roster } = this.#context;
+    if (this.#consensus.isFounded) {
       this.#end();
       return undefined;
     }
@@ -73,9 +71,9 @@ export class Founding {
       this.#told = missing;
       log("info", "waiting_for_founders", { missing, advice: ADVICE });
     }
-    if (consensus.view.role !== "leader") return undefined;
-    const membership = withDisks(roster.membership, (node) => disks.incarnationOf(node));
-    const isAllowed = membership !== undefined && consensus.changeRefusal(membership) === undefined;
+    if (this.#consensus.view.role !== "leader") return undefined;
+    const membership = withDisks(roster.membership, (node) => this.#disks.incarnationOf(node));
+    const isAllowed = membership !== undefined && this.#consensus.changeRefusal(membership) === undefined;
     return isAllowed ? membership : undefined;
   }
 
@@ -87,9 +85,9 @@ export class Founding {
     if (this.#isOver || kind !== "membership") return true;
     const entry = MEMBERSHIP_CODEC.decode(bytes);
     if (typeof entry === "string") return true;
-    const { alarms, disks } = this.#deps;
+    const { alarms } = this.#context;
     const stranger = entry.membership.members.find(({ id, incarnation }) => {
-      const known = disks.incarnationOf(id);
+      const known = this.#disks.incarnationOf(id);
       return known !== undefined && !equalBytes(known, incarnation);
     });
     if (stranger === undefined) return true;
@@ -103,7 +101,7 @@ export class Founding {
   /** Retires this node if the cluster was founded with another disk of it. */
   #end(): void {
     this.#isOver = true;
-    const { identity, retire, roster } = this.#deps;
+    const { identity, retire, roster } = this.#context;
     const disk = roster.diskOf(identity.node);
     if (disk === undefined || equalBytes(disk, identity.incarnation)) return;
     retire("forgotten", `the cluster was founded with a different disk of ${roster.nameOf(identity.node)}`);
@@ -111,9 +109,9 @@ export class Founding {
 
   /** The names of the members that no link reaches. */
   #missing(): string {
-    const { identity, roster, peers } = this.#deps;
+    const { identity, roster } = this.#context;
     const others = roster.members.filter(({ id }) => id !== identity.node);
-    const names = others.filter(({ id }) => peers.linkTo(id) === undefined).map(({ name }) => name);
+    const names = others.filter(({ id }) => this.#peers.linkTo(id) === undefined).map(({ name }) => name);
     return names.join(", ");
   }
 }

@@ -1,52 +1,40 @@
 import { equalBytes } from "../../base/bytes.ts";
-import type { Clock } from "../../base/seams.ts";
 import { type Silence, silenceText } from "../../transport/echo.ts";
 import { hintText } from "../../transport/handshake/hint.ts";
 import type { Remote } from "../../transport/handshake/keyring.ts";
 import { SEALED_BODY_BYTES_MAX } from "../../transport/handshake/sealed-handshake.ts";
-import type { Admission, DownReason, LinkId, TransportService } from "../../transport/service.ts";
+import type { Admission, DownReason, LinkId } from "../../transport/service.ts";
 import { decodeHello, decodeHelloReply, encodeHelloReply } from "../../wire/members/hello-codec.ts";
 import type { HelloReply, PeerHello } from "../../wire/members/hello-messages.ts";
-import type { ClusterClock } from "../cluster-clock.ts";
-import type { Alarms } from "../health/alarms.ts";
-import type { Counters } from "../health/counters.ts";
-import type { Log } from "../log.ts";
-import type { Retire } from "../node-deps.ts";
-import type { ReplyHead } from "../replies.ts";
+import type { GroupCore } from "../group-context.ts";
+import type { NodeContext } from "../node-context.ts";
 import { isFinalRefusal, type PeerRefusal } from "./peer-disks.ts";
 import type { PeerLinks } from "./peer-links.ts";
-import type { Roster } from "./roster.ts";
 
-export interface HandshakesDeps {
-  readonly name: string;
-  readonly clusterId: Uint8Array;
-  readonly roster: Roster;
-  readonly peers: PeerLinks;
-  readonly clock: Clock;
-  readonly counters: Counters;
-  readonly alarms: Alarms;
-  readonly log: Log;
-  readonly retire: Retire;
-  readonly time: Pick<ClusterClock, "timeMs">;
-  readonly head: Pick<ReplyHead, "leader">;
-  readonly transport: Pick<TransportService, "close">;
-}
+type Context = Pick<
+  NodeContext,
+  "name" | "identity" | "roster" | "clock" | "counters" | "alarms" | "log" | "retire" | "transport"
+>;
 
 /** Decides who may open a link to this node, and tells clients what they need to know of the cluster. */
 export class Handshakes {
-  readonly #deps: HandshakesDeps;
+  readonly #context: Context;
+  readonly #peers: PeerLinks;
+  readonly #home: Pick<GroupCore, "time" | "head">;
   /** The cause that was logged for each silent member, by name. */
   readonly #silences = new Map<string, Silence>();
 
-  constructor(deps: HandshakesDeps) {
-    this.#deps = deps;
+  constructor(context: Context, peers: PeerLinks, home: Pick<GroupCore, "time" | "head">) {
+    this.#context = context;
+    this.#peers = peers;
+    this.#home = home;
   }
 
   /** `remote`: who is at the other end, as far as the handshake has proven it. */
   admit(bytes: Uint8Array, remote: Remote): Admission {
     const hello = decodeHello(bytes);
     if (typeof hello === "string") {
-      this.#deps.counters.add("hello_malformed");
+      this.#context.counters.add("hello_malformed");
       return { kind: "ignore" };
     }
     return hello.kind === "peer" ? this.#admitPeer(hello, remote) : this.#admitClient(hello.clusterId);
@@ -60,26 +48,26 @@ export class Handshakes {
     }
     const reply = decodeHelloReply(body);
     if (typeof reply !== "string" && reply.kind === "peer") this.#onPeerUp(link, reply, true);
-    else this.#deps.transport.close(link);
+    else this.#context.transport.close(link);
   }
 
   onDown(link: LinkId, reason: DownReason, detail: Uint8Array): void {
-    const node = this.#deps.peers.onDown(link, this.#deps.clock.nowMs());
+    const node = this.#peers.onDown(link, this.#context.clock.nowMs());
     if (node === undefined) return;
-    const peer = this.#deps.roster.nameOf(node);
+    const peer = this.#context.roster.nameOf(node);
     if (reason === "refused") this.#onRefused(peer, detail);
     // A hint is not authenticated, so an operator is told, and nothing else follows.
-    else if (reason === "hint") this.#deps.alarms.raise(peer, `${peer} ${hintText(detail)}`);
+    else if (reason === "hint") this.#context.alarms.raise(peer, `${peer} ${hintText(detail)}`);
     // A link that was renewed has a successor.
-    else if (reason !== "no_answer" && this.#deps.peers.linkTo(node) === undefined)
-      this.#deps.log("info", "peer_down", { peer, reason });
+    else if (reason !== "no_answer" && this.#peers.linkTo(node) === undefined)
+      this.#context.log("info", "peer_down", { peer, reason });
   }
 
   /** A member that is merely down is no fault of this node, so only a narrow path raises an alarm. */
   onSilence(link: LinkId, cause: Silence): void {
-    const { peers, roster, alarms, log } = this.#deps;
-    const node = peers.memberOf(link);
-    if (node === undefined || peers.linkTo(node) !== undefined) return;
+    const { roster, alarms, log } = this.#context;
+    const node = this.#peers.memberOf(link);
+    if (node === undefined || this.#peers.linkTo(node) !== undefined) return;
     const peer = roster.nameOf(node);
     if (this.#silences.get(peer) === cause) return;
     this.#silences.set(peer, cause);
@@ -89,22 +77,22 @@ export class Handshakes {
   }
 
   #admitClient(clusterId: Uint8Array): Admission {
-    if (clusterId.length > 0 && !equalBytes(clusterId, this.#deps.clusterId)) {
+    if (clusterId.length > 0 && !equalBytes(clusterId, this.#context.identity.clusterId)) {
       return refuse({ kind: "refused", code: "foreign", message: "this node belongs to another cluster" });
     }
     const reply = encodeWelcome({
       kind: "welcome",
-      clusterId: this.#deps.clusterId,
-      node: this.#deps.name,
-      timeMs: this.#deps.time.timeMs,
-      leader: this.#deps.head.leader,
-      members: this.#deps.roster.hints,
+      clusterId: this.#context.identity.clusterId,
+      node: this.#context.name,
+      timeMs: this.#home.time.timeMs,
+      leader: this.#home.head.leader,
+      members: this.#context.roster.hints,
     });
     return { kind: "accept", reply, replaces: [] };
   }
 
   #admitPeer(hello: PeerHello, remote: Remote): Admission {
-    const verdict = this.#deps.peers.judge(hello, remote);
+    const verdict = this.#peers.judge(hello, remote);
     switch (verdict.kind) {
       case "welcome":
         // Two members whose links are all taken by clients must still reach each other.
@@ -117,42 +105,42 @@ export class Handshakes {
       case "wait":
         return { kind: "ignore" };
       case "refused":
-        this.#onRefusal(this.#deps.roster.nameOf(hello.node), verdict);
+        this.#onRefusal(this.#context.roster.nameOf(hello.node), verdict);
         return refuse({ kind: "refused", code: verdict.code, message: verdict.message });
       case "amnesia":
-        return this.#deps.retire("forgotten", verdict.message);
+        return this.#context.retire("forgotten", verdict.message);
     }
   }
 
   /** A removed member is expected to try once more, so that is no alarm. */
   #onRefusal(peer: string, { code, message }: PeerRefusal & { readonly kind: "refused" }): void {
-    if (code === "removed") this.#deps.log("info", "removed_peer_refused", { peer });
-    else this.#deps.alarms.raise(peer, `refused: ${message}`);
+    if (code === "removed") this.#context.log("info", "removed_peer_refused", { peer });
+    else this.#context.alarms.raise(peer, `refused: ${message}`);
   }
 
   #onPeerUp(link: LinkId, hello: PeerHello, initiator: boolean): void {
-    const verdict = this.#deps.peers.onUp(link, hello, initiator);
+    const verdict = this.#peers.onUp(link, hello, initiator);
     if (verdict === undefined) {
-      this.#silences.delete(this.#deps.roster.nameOf(hello.node));
-      this.#deps.alarms.clear(this.#deps.roster.nameOf(hello.node));
-      this.#deps.log("info", "peer_up", {
-        peer: this.#deps.roster.nameOf(hello.node),
+      this.#silences.delete(this.#context.roster.nameOf(hello.node));
+      this.#context.alarms.clear(this.#context.roster.nameOf(hello.node));
+      this.#context.log("info", "peer_up", {
+        peer: this.#context.roster.nameOf(hello.node),
         start_count: hello.startCount,
       });
       return;
     }
-    if (verdict.kind === "amnesia") this.#deps.retire("forgotten", verdict.message);
+    if (verdict.kind === "amnesia") this.#context.retire("forgotten", verdict.message);
     if (verdict.kind === "refused")
-      this.#deps.alarms.raise(this.#deps.roster.nameOf(hello.node), verdict.message);
-    this.#deps.transport.close(link);
+      this.#context.alarms.raise(this.#context.roster.nameOf(hello.node), verdict.message);
+    this.#context.transport.close(link);
   }
 
   #onRefused(peer: string, detail: Uint8Array): void {
     const reply = decodeHelloReply(detail);
     if (typeof reply === "string" || reply.kind !== "refused") return;
     const text = `${peer} refused this node: ${reply.message}`;
-    if (isFinalRefusal(reply)) this.#deps.retire(reply.code === "removed" ? "removed" : "forgotten", text);
-    this.#deps.alarms.raise(peer, text);
+    if (isFinalRefusal(reply)) this.#context.retire(reply.code === "removed" ? "removed" : "forgotten", text);
+    this.#context.alarms.raise(peer, text);
   }
 }
 

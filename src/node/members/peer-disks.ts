@@ -3,13 +3,12 @@ import { equalBytes, toHex } from "../../base/bytes.ts";
 import { GROUP_ZERO, type GroupId, type NodeId } from "../../base/ids.ts";
 import type { ReplicaView } from "../../paxos/effects.ts";
 import type { Message } from "../../paxos/messages.ts";
-import type { Identity, PeerRecord } from "../../storage/storage.ts";
+import type { PeerRecord } from "../../storage/storage.ts";
 import type { Remote } from "../../transport/handshake/keyring.ts";
 import type { HelloReply, PeerHello, RefusalCode, Witness } from "../../wire/members/hello-messages.ts";
 import type { Received } from "../../wire/members/received.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
-import type { CommitQueue } from "../commit-queue.ts";
-import type { Roster } from "./roster.ts";
+import type { NodeContext } from "../node-context.ts";
 
 const REMOVED_ADVICE =
   "this node was removed from the cluster, and its id is never used again; to rejoin, add it as a new " +
@@ -36,19 +35,7 @@ interface PeerDisk {
   met: { readonly isCopy: boolean; readonly knowsBindings: boolean } | undefined;
 }
 
-export interface PeerDisksDeps {
-  readonly identity: Identity;
-  readonly roster: Roster;
-  /** 8 random bytes of this process. */
-  readonly nonce: Uint8Array;
-  /** Absent when links are plain: then members prove nothing. */
-  readonly pins?: PinnedKeys | undefined;
-  readonly commits: Pick<CommitQueue, "addPeer">;
-  /** Whether this process has started from a copy of its directory. */
-  readonly isCopy: boolean;
-  /** Whether home has begun to bind requests to their principals. */
-  readonly binds: () => boolean;
-}
+type Context = Pick<NodeContext, "identity" | "roster" | "commits" | "storage" | "marks" | "random">;
 
 /** Why a member is not let in. */
 export type PeerRefusal =
@@ -63,7 +50,15 @@ export type PeerRefusal =
  * what it promised, and is not let in. Members also tell each other what they saw of the other's disk.
  */
 export class PeerDisks {
-  readonly #deps: PeerDisksDeps;
+  readonly #context: Context;
+  /** Whether home has begun to bind requests to their principals. */
+  readonly #binds: () => boolean;
+  /** Absent when links are plain: then members prove nothing. */
+  readonly #pins: PinnedKeys | undefined;
+  /** Tells this process from any other that runs on the same disk. */
+  readonly #nonce: Uint8Array;
+  /** Whether this process has started from a copy of its directory. */
+  readonly #isCopy: boolean;
   readonly #disks = new Map<NodeId, PeerDisk>();
   /** The records of the members that were on disk at the start. */
   readonly #records: ReadonlyMap<NodeId, PeerRecord>;
@@ -71,9 +66,13 @@ export class PeerDisks {
   readonly #opened = new Map<GroupId, Pick<ReplicaView, "promised" | "acceptedMax" | "end">>();
   #savedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(deps: PeerDisksDeps, records: readonly PeerRecord[]) {
-    this.#deps = deps;
-    this.#records = new Map(records.map((record) => [record.node, record]));
+  constructor(context: Context, binds: () => boolean, pins: PinnedKeys | undefined) {
+    this.#context = context;
+    this.#binds = binds;
+    this.#pins = pins;
+    this.#nonce = context.random.bytes(8);
+    this.#isCopy = context.marks?.isCopy === true;
+    this.#records = new Map(context.storage.peers.map((record) => [record.node, record]));
   }
 
   /** Call before the group takes its first input. */
@@ -95,15 +94,16 @@ export class PeerDisks {
 
   /** Whether every member understands bindings. None goes back, since an earlier version refuses its directory. */
   get areAllUpgraded(): boolean {
-    const { roster, identity, binds } = this.#deps;
+    const { roster, identity } = this.#context;
     return (
-      binds() || roster.members.every(({ id }) => id === identity.node || this.#diskOf(id).met?.knowsBindings)
+      this.#binds() ||
+      roster.members.every(({ id }) => id === identity.node || this.#diskOf(id).met?.knowsBindings)
     );
   }
 
   /** The incarnation of a member's disk, also of this node's, as this node remembers it. */
   incarnationOf(node: NodeId): Uint8Array | undefined {
-    const { identity } = this.#deps;
+    const { identity } = this.#context;
     return node === identity.node ? identity.incarnation : this.#diskOf(node).record?.incarnation;
   }
 
@@ -117,7 +117,7 @@ export class PeerDisks {
    * the handshake has proven it. The gravest reason wins.
    */
   judge(hello: PeerHello, remote?: Remote): PeerRefusal | undefined {
-    const { identity } = this.#deps;
+    const { identity } = this.#context;
     if (!equalBytes(hello.clusterId, identity.clusterId)) {
       return refused(
         "foreign",
@@ -126,10 +126,10 @@ export class PeerDisks {
     }
     if (hello.node === identity.node)
       return refused("unknown_node", "both ends of the link claim the same node id");
-    if (this.#deps.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
+    if (this.#context.roster.isRemoved(hello.node)) return refused("removed", REMOVED_ADVICE);
     const stranger = this.#strangerReason(hello.node, remote);
     if (stranger !== undefined) return stranger;
-    if (!hello.knowsBindings && this.#deps.binds())
+    if (!hello.knowsBindings && this.#binds())
       return refused(
         "version",
         "all members run kvd 0.3.0 or later, so an earlier version cannot join: upgrade it",
@@ -142,7 +142,7 @@ export class PeerDisks {
     const amnesia = disk.met === undefined ? this.#amnesiaReason(hello) : undefined;
     if (amnesia !== undefined) return { kind: "amnesia", message: amnesia };
     this.forgetForeign(disk.id);
-    const lie = identityReason(disk, hello, this.#deps.roster.nameOf(disk.id));
+    const lie = identityReason(disk, hello, this.#context.roster.nameOf(disk.id));
     if (lie !== undefined) return lie;
     return this.#isRemembered(disk, hello) ? undefined : { kind: "wait" };
   }
@@ -206,13 +206,13 @@ export class PeerDisks {
       if (disk.record === undefined || !(disk.isUnsaved || isStopping)) continue;
       disk.isUnsaved = false;
       this.#savedMs = nowMs;
-      this.#deps.commits.addPeer(withHeard(disk.record, disk), isStopping);
+      this.#context.commits.addPeer(withHeard(disk.record, disk), isStopping);
     }
   }
 
   /** The hello of this node to a member. It says what this node has seen of the member's disk. */
   helloTo(node: NodeId): PeerHello {
-    const { identity, nonce, isCopy } = this.#deps;
+    const { identity } = this.#context;
     const { witnesses } = this.#diskOf(node);
     const home = witnesses.get(GROUP_ZERO);
     return {
@@ -221,19 +221,19 @@ export class PeerDisks {
       node: identity.node,
       incarnation: identity.incarnation,
       startCount: identity.startCount,
-      nonce,
+      nonce: this.#nonce,
       witnessPromised: home?.promised ?? 0,
       witnessAccepted: home?.accepted ?? 0,
       witnessEnd: home?.end ?? 0,
       groupWitnesses: [...witnesses.values()].filter((witness) => witness !== home),
       knowsBindings: true,
-      isCopy: isCopy && this.unmet.length > 0,
+      isCopy: this.#isCopy && this.unmet.length > 0,
     };
   }
 
   /** Refuses a disk that is not the one that the log names for the member, whatever this node remembers. */
   foreignReason({ node, incarnation }: PeerHello): PeerRefusal | undefined {
-    const { roster } = this.#deps;
+    const { roster } = this.#context;
     const disk = roster.diskOf(node);
     if (disk === undefined || equalBytes(disk, incarnation)) return undefined;
     return refused("amnesia", wipedReason(roster.nameOf(node), "when the cluster was founded"));
@@ -241,7 +241,7 @@ export class PeerDisks {
 
   /** Forgets a disk that was met, if the log names another one for the member. True: it did. */
   forgetForeign(node: NodeId): boolean {
-    const named = this.#deps.roster.diskOf(node);
+    const named = this.#context.roster.diskOf(node);
     const disk = this.#diskOf(node);
     const known = disk.pending ?? disk.record;
     if (named === undefined || known === undefined || equalBytes(named, known.incarnation)) return false;
@@ -253,8 +253,8 @@ export class PeerDisks {
   }
 
   #strangerReason(node: NodeId, remote: Remote | undefined): PeerRefusal | undefined {
-    const name = this.#deps.roster.nameOf(node);
-    const problem = this.#deps.pins?.problem(node, remote);
+    const name = this.#context.roster.nameOf(node);
+    const problem = this.#pins?.problem(node, remote);
     switch (problem) {
       case undefined:
         return undefined;
@@ -289,7 +289,7 @@ export class PeerDisks {
     if (![{ group: GROUP_ZERO, promised, accepted, end }, ...hello.groupWitnesses].some(isLost))
       return undefined;
     return (
-      `${this.#deps.roster.nameOf(hello.node)} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
+      `${this.#context.roster.nameOf(hello.node)} remembers a promise or vote of this node that is not on its disk: the data directory is an ` +
       "old copy or lost writes; put the right one back, or replace this node: kvadm member replace"
     );
   }
@@ -307,13 +307,13 @@ export class PeerDisks {
       );
       if (isFirstMeeting) disk.pending = record;
       else disk.record = record;
-      this.#deps.commits.addPeer(record);
+      this.#context.commits.addPeer(record);
     }
     return !isFirstMeeting;
   }
 
   #otherVoters(): readonly NodeId[] {
-    const { roster, identity } = this.#deps;
+    const { roster, identity } = this.#context;
     return roster.members
       .filter(({ id, role }) => role === "voter" && id !== identity.node)
       .map(({ id }) => id);

@@ -1,15 +1,14 @@
 import { equalBytes } from "../../base/bytes.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Message } from "../../paxos/messages.ts";
-import type { Identity } from "../../storage/storage.ts";
 import type { Credentials, Remote } from "../../transport/handshake/keyring.ts";
 import type { HostNames } from "../../transport/host-names.ts";
-import type { LinkId, TransportService } from "../../transport/service.ts";
+import type { LinkId } from "../../transport/service.ts";
 import { encodeHello } from "../../wire/members/hello-codec.ts";
 import type { PeerHello } from "../../wire/members/hello-messages.ts";
 import type { PinnedKeys } from "../access/pinned-keys.ts";
+import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks, PeerRefusal } from "./peer-disks.ts";
-import type { Roster } from "./roster.ts";
 
 /** Pause between two attempts to reach a member that does not answer. */
 const RECONNECT_MS = 200;
@@ -37,15 +36,7 @@ interface Peer {
   retiring: { readonly link: LinkId; readonly dialAtMs: number } | undefined;
 }
 
-export interface PeerLinksDeps {
-  readonly identity: Identity;
-  readonly roster: Roster;
-  readonly disks: PeerDisks;
-  readonly transport: TransportService;
-  readonly names: HostNames;
-  /** Absent when links are plain: then members prove nothing. */
-  readonly pins?: PinnedKeys | undefined;
-}
+type Context = Pick<NodeContext, "identity" | "roster" | "transport">;
 
 export type PeerVerdict =
   | { readonly kind: "welcome"; readonly reply: PeerHello; readonly replaces: readonly LinkId[] }
@@ -53,26 +44,33 @@ export type PeerVerdict =
 
 /** One link to each other member, kept up from both sides. */
 export class PeerLinks {
-  readonly #deps: PeerLinksDeps;
+  readonly #context: Context;
+  readonly #disks: PeerDisks;
+  readonly #names: HostNames;
+  /** Absent when links are plain: then members prove nothing. */
+  readonly #pins: PinnedKeys | undefined;
   readonly #peers = new Map<NodeId, Peer>();
   readonly #byLink = new Map<LinkId, Peer>();
   /** The roster's count of changes when links were adapted to it last. */
   #rosterChanges: number | undefined;
 
-  constructor(deps: PeerLinksDeps) {
-    this.#deps = deps;
+  constructor(context: Context, disks: PeerDisks, names: HostNames, pins: PinnedKeys | undefined) {
+    this.#context = context;
+    this.#disks = disks;
+    this.#names = names;
+    this.#pins = pins;
     this.followRoster();
   }
 
   /** After a change of the roster: cuts off members that were removed, and disks that are no member's. */
   followRoster(): void {
-    const { identity, roster, disks, pins } = this.#deps;
+    const { identity, roster } = this.#context;
     if (roster.changes === this.#rosterChanges) return;
     this.#rosterChanges = roster.changes;
-    pins?.follow(roster.members);
+    this.#pins?.follow(roster.members);
     for (const { id } of roster.members) if (id !== identity.node) this.#peerOf(id);
     for (const peer of this.#peers.values()) {
-      const isForeign = disks.forgetForeign(peer.id);
+      const isForeign = this.#disks.forgetForeign(peer.id);
       if (!isForeign && !roster.isRemoved(peer.id)) continue;
       for (const link of [peer.incoming, peer.outgoing, peer.dialing]) {
         if (link !== undefined) this.#close(link, peer);
@@ -84,7 +82,7 @@ export class PeerLinks {
   linkTo(node: NodeId): LinkId | undefined {
     const peer = this.#peers.get(node);
     if (peer === undefined) return undefined;
-    return this.#deps.identity.node < node
+    return this.#context.identity.node < node
       ? (peer.outgoing ?? peer.incoming)
       : (peer.incoming ?? peer.outgoing);
   }
@@ -92,14 +90,13 @@ export class PeerLinks {
   /** Which member speaks over this link; undefined for clients, and while its identity is being written down. */
   memberOf(link: LinkId): NodeId | undefined {
     const peer = this.#byLink.get(link);
-    return peer === undefined || this.#deps.disks.isPending(peer.id) ? undefined : peer.id;
+    return peer === undefined || this.#disks.isPending(peer.id) ? undefined : peer.id;
   }
 
   /** The same, if the member has proven itself by its key in the membership. */
   provenMemberOf(link: LinkId): NodeId | undefined {
-    const { pins } = this.#deps;
     const member = this.memberOf(link);
-    return member === undefined || pins?.has(member) === false ? undefined : member;
+    return member === undefined || this.#pins?.has(member) === false ? undefined : member;
   }
 
   /**
@@ -107,12 +104,12 @@ export class PeerLinks {
    * here yet: it may help to learn that entry, and takes part in nothing else.
    */
   hears(from: NodeId, { kind }: Message): boolean {
-    return LEARNING.has(kind) || this.#deps.pins?.has(from) !== false;
+    return LEARNING.has(kind) || this.#pins?.has(from) !== false;
   }
 
   /** Dials every member that no link reaches, and closes links that their other end has given up. */
   tick(nowMs: number): void {
-    const { roster, names, disks, transport } = this.#deps;
+    const { roster, transport } = this.#context;
     for (const { id, address } of roster.members) {
       const peer = this.#peers.get(id);
       if (peer === undefined) continue;
@@ -121,13 +118,13 @@ export class PeerLinks {
       const isRenewing = peer.retiring !== undefined && nowMs >= peer.retiring.dialAtMs;
       if (!isRenewing && this.linkTo(id) !== undefined) continue;
       if (peer.dialing !== undefined || nowMs < peer.redialAtMs) continue;
-      const at = names.at(address);
+      const at = this.#names.at(address);
       const credentials = this.#credentialsFor(id);
       if (at === undefined || credentials === "missing") {
         peer.redialAtMs = nowMs + UNREACHABLE_MS;
         continue;
       }
-      peer.dialing = transport.connect(at, encodeHello(disks.helloTo(id)), nowMs, credentials);
+      peer.dialing = transport.connect(at, encodeHello(this.#disks.helloTo(id)), nowMs, credentials);
       this.#byLink.set(peer.dialing, peer);
     }
   }
@@ -136,16 +133,18 @@ export class PeerLinks {
   renew(link: LinkId, nowMs: number): void {
     const peer = this.#byLink.get(link);
     if (peer === undefined) return;
-    peer.retiring ??= { link, dialAtMs: nowMs + (this.#deps.identity.node < peer.id ? 0 : RENEWAL_DELAY_MS) };
+    peer.retiring ??= {
+      link,
+      dialAtMs: nowMs + (this.#context.identity.node < peer.id ? 0 : RENEWAL_DELAY_MS),
+    };
   }
 
   /** Decides about the hello of a member. `remote`: who is at the other end, as far as the handshake has proven it. */
   judge(hello: PeerHello, remote?: Remote): PeerVerdict {
-    const { disks } = this.#deps;
-    const refusal = disks.judge(hello, remote);
+    const refusal = this.#disks.judge(hello, remote);
     if (refusal !== undefined) return refusal;
     const replaces = this.#staleLinks(this.#peerOf(hello.node), hello, false);
-    return { kind: "welcome", reply: disks.helloTo(hello.node), replaces };
+    return { kind: "welcome", reply: this.#disks.helloTo(hello.node), replaces };
   }
 
   /** A handshake is complete: by the peer's hello, or by its reply to the hello of this side. */
@@ -155,7 +154,8 @@ export class PeerLinks {
       const message = `member ${hello.node} answered, but another node was expected`;
       return { kind: "refused", code: "unknown_node", message };
     }
-    const { disks, transport } = this.#deps;
+    const { transport } = this.#context;
+    const disks = this.#disks;
     if (disks.isOfEarlierStart(hello)) return { kind: "wait" };
     // Since the peer was admitted, the log may have named the members' disks.
     const refusal = initiator ? disks.judge(hello, transport.remoteOf(link)) : disks.foreignReason(hello);
@@ -197,9 +197,9 @@ export class PeerLinks {
 
   /** Resolves the member's host name again, because its address may have changed. */
   #doubtAddress({ id }: Peer): void {
-    const { names, roster } = this.#deps;
+    const { roster } = this.#context;
     const member = roster.members.find((one) => one.id === id);
-    if (member !== undefined) names.doubt(member.address);
+    if (member !== undefined) this.#names.doubt(member.address);
   }
 
   #peerOf(id: NodeId): Peer {
@@ -221,7 +221,7 @@ export class PeerLinks {
 
   /** Undefined when links are plain. */
   #credentialsFor(node: NodeId): Credentials | "missing" | undefined {
-    const { pins } = this.#deps;
+    const pins = this.#pins;
     if (pins === undefined) return undefined;
     const key = pins.keyOf(node);
     return key === undefined ? "missing" : { kind: "node", key };
@@ -229,7 +229,8 @@ export class PeerLinks {
 
   /** Closes links that were opened with a key that is not valid any more. */
   #closeUnproven(peer: Peer): void {
-    const { pins, transport } = this.#deps;
+    const { transport } = this.#context;
+    const pins = this.#pins;
     if (pins === undefined) return;
     for (const link of [peer.incoming, peer.outgoing]) {
       if (link === undefined || pins.problem(peer.id, transport.remoteOf(link)) === undefined) continue;
@@ -247,7 +248,7 @@ export class PeerLinks {
 
   /** Both sides may have dialed at once: the higher id gives up its own link. */
   #closeSurplus(peer: Peer): void {
-    if (peer.incoming === undefined || this.#deps.identity.node < peer.id) return;
+    if (peer.incoming === undefined || this.#context.identity.node < peer.id) return;
     for (const surplus of [peer.outgoing, peer.dialing]) {
       if (surplus !== undefined) this.#close(surplus, peer);
     }
@@ -268,7 +269,7 @@ export class PeerLinks {
 
   #close(link: LinkId, peer: Peer): void {
     this.#detach(link, peer);
-    this.#deps.transport.close(link);
+    this.#context.transport.close(link);
   }
 
   #detach(link: LinkId, peer: Peer): void {

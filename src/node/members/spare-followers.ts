@@ -44,7 +44,7 @@ export class SpareFollowers {
     this.#post = post;
   }
 
-  /** Holds the encoded, or posts it behind those that were held. */
+  /** Holds the message, or posts it behind those that were held. */
   send(to: NodeId, encoded: EncodedMessage, nowMs: number): void {
     if (encoded.message.kind === "heartbeat") {
       this.#round = encoded.message.round;
@@ -100,7 +100,7 @@ export class SpareFollowers {
   }
 }
 
-/** False when the encoded must leave now. */
+/** False when the message must leave now. */
 function hold(follower: Follower, encoded: EncodedMessage): boolean {
   const { message, payload } = encoded;
   if (message.kind === "heartbeat" && follower.isSpareForReads) {

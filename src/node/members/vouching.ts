@@ -1,11 +1,11 @@
-import type { Alarms } from "../health/alarms.ts";
-import type { NodeDeps } from "../node-deps.ts";
+import type { NodeContext } from "../node-context.ts";
 import type { PeerDisks } from "./peer-disks.ts";
-import type { Roster } from "./roster.ts";
 
 /** A voter that runs and can be reached has met this node long before this. */
 const MEETING_MS = 2_000;
 const SUBJECT = "copy";
+
+type Context = Pick<NodeContext, "clock" | "log" | "marks" | "roster" | "alarms">;
 
 /**
  * A node that has started from a copy of its directory may have forgotten votes, and only the other voters can know.
@@ -13,25 +13,16 @@ const SUBJECT = "copy";
  * cluster that was moved to new disks could not start without every member.
  */
 export class Vouching {
-  readonly #node: Pick<NodeDeps, "clock" | "log" | "marks">;
+  readonly #context: Context;
   readonly #disks: PeerDisks;
-  readonly #roster: Roster;
-  readonly #alarms: Alarms;
   readonly #dueMs: number;
   #mayVote: boolean;
 
-  constructor(
-    node: Pick<NodeDeps, "clock" | "log" | "marks">,
-    disks: PeerDisks,
-    roster: Roster,
-    alarms: Alarms,
-  ) {
-    this.#node = node;
+  constructor(context: Context, disks: PeerDisks) {
+    this.#context = context;
     this.#disks = disks;
-    this.#roster = roster;
-    this.#alarms = alarms;
-    this.#dueMs = node.clock.nowMs() + MEETING_MS;
-    this.#mayVote = node.marks?.isCopy !== true;
+    this.#dueMs = context.clock.nowMs() + MEETING_MS;
+    this.#mayVote = context.marks?.isCopy !== true;
   }
 
   get mayVote(): boolean {
@@ -40,13 +31,14 @@ export class Vouching {
 
   tick(nowMs: number): void {
     if (this.#mayVote) return;
-    const unmet = this.#disks.unmet.map((id) => this.#roster.nameOf(id)).join(", ");
+    const { roster, alarms, marks, log } = this.#context;
+    const unmet = this.#disks.unmet.map((id) => roster.nameOf(id)).join(", ");
     if (unmet !== "" && nowMs < this.#dueMs) return;
-    if (unmet !== "" && !this.#disks.isAmongCopies) return this.#alarms.raise(SUBJECT, waitingText(unmet));
+    if (unmet !== "" && !this.#disks.isAmongCopies) return alarms.raise(SUBJECT, waitingText(unmet));
     this.#mayVote = true;
-    this.#alarms.clear(SUBJECT);
-    this.#node.marks?.acceptCopy();
-    this.#node.log("info", "copy_accepted", unmet === "" ? {} : { without: unmet });
+    alarms.clear(SUBJECT);
+    marks?.acceptCopy();
+    log("info", "copy_accepted", unmet === "" ? {} : { without: unmet });
   }
 }
 

@@ -1,12 +1,10 @@
 import { failure } from "../../base/errors.ts";
-import type { Clock } from "../../base/seams.ts";
-import type { LinkId, TransportService } from "../../transport/service.ts";
+import type { LinkId } from "../../transport/service.ts";
 import { encodeRequest } from "../../wire/client-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import type { Consensus } from "../consensus.ts";
-import type { PeerLinks } from "../members/peer-links.ts";
-import type { Origin, Replies } from "../replies.ts";
+import type { GroupContext } from "../group-context.ts";
+import type { Origin } from "../replies.ts";
 
 export type MutateRequest = Extract<Request, { kind: "mutate" }>;
 
@@ -19,27 +17,19 @@ interface Forward {
   readonly deadlineMs: number;
 }
 
-export interface ForwardsDeps {
-  readonly clock: Pick<Clock, "nowMs">;
-  readonly transport: Pick<TransportService, "sendMessage">;
-  readonly peers: Pick<PeerLinks, "linkTo">;
-  readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
-  readonly replies: Pick<Replies, "refuse" | "passOn">;
-}
-
 /** The requests that this node has sent on to the leader, until they are answered. */
 export class Forwards {
-  readonly #deps: ForwardsDeps;
+  readonly #context: GroupContext;
   readonly #byId = new Map<number, Forward>();
   #nextId = 1;
 
-  constructor(deps: ForwardsDeps) {
-    this.#deps = deps;
+  constructor(context: GroupContext) {
+    this.#context = context;
   }
 
   /** Forwards a command to the leader on behalf of `principal`, which is undefined for a sender with all rights. */
   send(origin: Origin, { timeoutMs, command }: MutateRequest, principal: string | undefined): void {
-    const { clock, transport, replies } = this.#deps;
+    const { clock, transport, replies } = this.#context;
     const leaderLink = this.#leaderLink();
     if (leaderLink === undefined) {
       const message = "no leader is known at this node; try again";
@@ -66,13 +56,13 @@ export class Forwards {
     const forward = this.#byId.get(reply.id);
     if (forward === undefined || forward.leaderLink !== link) return;
     this.#byId.delete(reply.id);
-    this.#deps.replies.passOn(forward.origin, reply);
+    this.#context.replies.passOn(forward.origin, reply);
   }
 
   /** Fails the requests that have timed out, or whose leader has changed or become unreachable. */
   tick(): void {
     if (this.#byId.size === 0) return;
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     const leaderNow = this.#leaderLink();
     const reason = failure(
       "timeout",
@@ -82,12 +72,12 @@ export class Forwards {
     for (const [id, { origin, leaderLink, deadlineMs }] of this.#byId) {
       if (deadlineMs > nowMs && leaderLink === leaderNow) continue;
       this.#byId.delete(id);
-      this.#deps.replies.refuse(origin, reason);
+      this.#context.replies.refuse(origin, reason);
     }
   }
 
   #leaderLink(): LinkId | undefined {
-    const { peers, consensus } = this.#deps;
+    const { peers, consensus } = this.#context;
     return peers.linkTo(consensus.view.leader);
   }
 }

@@ -1,15 +1,10 @@
 import type { Failure } from "../../base/errors.ts";
 import type { Slot } from "../../base/ids.ts";
-import type { Clock } from "../../base/seams.ts";
 import { movedAway, type OwnedShards } from "../../kv/shards/owned-shards.ts";
 import type { LinkId } from "../../transport/service.ts";
 import type { Request, WatchRequest } from "../../wire/request-messages.ts";
-import type { LinkRights } from "../access/link-rights.ts";
-import type { ClusterClock } from "../cluster-clock.ts";
-import type { Consensus } from "../consensus.ts";
-import type { Space } from "../health/space.ts";
-import type { Origin, Replies } from "../replies.ts";
-import type { State } from "../state/state.ts";
+import type { GroupContext } from "../group-context.ts";
+import type { Origin } from "../replies.ts";
 import { PastReads } from "./reads/past-reads.ts";
 import { invalidReadReason } from "./reads/read-answer.ts";
 import { Reads } from "./reads/reads.ts";
@@ -17,19 +12,9 @@ import { readRefusal, watchEnd } from "./reads/shard-reads.ts";
 import type { ReadRequest } from "./reads/waiting-reads.ts";
 import { Watches } from "./watches/watches.ts";
 
-export interface QueriesDeps {
-  readonly clock: Clock;
-  readonly consensus: Pick<Consensus, "view">;
-  readonly state: State;
-  readonly space: Pick<Space, "isExhausted">;
-  readonly time: Pick<ClusterClock, "timeMs">;
-  readonly replies: Pick<Replies, "answer" | "refuse">;
-  readonly rights: Pick<LinkRights, "refusal">;
-}
-
 /** The requests that read a group's state or wait for its changes, until they are answered. */
 export class Queries {
-  readonly #deps: QueriesDeps;
+  readonly #context: GroupContext;
   readonly #reads: Reads;
   readonly #pastReads: PastReads;
   readonly #watches: Watches;
@@ -38,16 +23,11 @@ export class Queries {
   /** The shards of the group when the waiting requests were checked last. */
   #held: OwnedShards["held"] | undefined;
 
-  constructor(deps: QueriesDeps) {
-    const { clock, consensus, state, time, replies } = deps;
-    this.#deps = deps;
-    this.#pastReads = new PastReads(replies);
-    this.#reads = new Reads({ clock, state, time, replies, pastReads: this.#pastReads });
-    const isStalled = (): boolean => {
-      const { role, needed } = consensus.view;
-      return role === "follower" && (needed !== undefined || deps.space.isExhausted);
-    };
-    this.#watches = new Watches({ state, replies, consensus, isStalled });
+  constructor(context: GroupContext) {
+    this.#context = context;
+    this.#pastReads = new PastReads(context.replies);
+    this.#reads = new Reads(context, this.#pastReads);
+    this.#watches = new Watches(context);
   }
 
   /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
@@ -65,7 +45,7 @@ export class Queries {
 
   /** Answers with changes from a revision on, as soon as there are any. With `from: 0` it tells the current revision. */
   watch(origin: Origin, request: WatchRequest): void {
-    const { state, replies, clock } = this.#deps;
+    const { state, replies, clock } = this.#context;
     const invalid = invalidReadReason(request) ?? state.refusal;
     if (invalid !== undefined) return replies.refuse(origin, invalid);
     if (request.from === 0) return this.read(origin, request);
@@ -89,14 +69,14 @@ export class Queries {
     return this.#reads.askFor();
   }
 
-  /** The question for a read index has an answer; undefined: no leader confirms one. */
+  /** The request `id` for a read index is answered. `index` is undefined if no leader confirms one. */
   onOutcome(id: number, index: Slot | undefined): void {
     this.#reads.onOutcome(id, index);
   }
 
   /** Call after each applied slot. Refuses the waiting requests that have lost their rights or their shard. */
   onApplied(): void {
-    const { principals, ownedShards } = this.#deps.state.machine;
+    const { principals, ownedShards } = this.#context.state.machine;
     if (principals.changes !== this.#principalChanges) this.refuseForbidden();
     if (ownedShards.held !== this.#held) this.#refuseMoved(ownedShards);
   }
@@ -106,20 +86,20 @@ export class Queries {
     this.#watches.fallBehind();
     this.#pastReads.refuseAll();
     this.refuseForbidden();
-    this.#refuseMoved(this.#deps.state.machine.ownedShards);
+    this.#refuseMoved(this.#context.state.machine.ownedShards);
   }
 
   /** At the end of a turn: answers what can be answered; true when there is more to do. */
   run(): boolean {
     this.#reads.answerReached();
-    const isBehind = this.#watches.run(this.#deps.clock.nowMs());
+    const isBehind = this.#watches.run(this.#context.clock.nowMs());
     const isSearching = this.#pastReads.run();
     return isBehind || isSearching;
   }
 
   /** Refuses the requests whose time is up. */
   expire(): void {
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     this.#reads.expire();
     this.#watches.expire(nowMs);
     this.#pastReads.expire(nowMs);
@@ -131,7 +111,7 @@ export class Queries {
 
   /** Refuses the waiting requests whose principal has lost the right to them. */
   refuseForbidden(): void {
-    const { state, rights } = this.#deps;
+    const { state, rights } = this.#context;
     this.#principalChanges = state.machine.principals.changes;
     this.#refuseWhere(({ origin, request }) => rights.refusal(origin.link, request));
   }

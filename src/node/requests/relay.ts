@@ -8,8 +8,8 @@ import type { LinkId } from "../../transport/service.ts";
 import { encodeRequest } from "../../wire/client-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
 import type { Request } from "../../wire/request-messages.ts";
-import type { SharedParts } from "../group.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
+import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
 import { Replies } from "../replies.ts";
 
@@ -38,7 +38,7 @@ interface Relayed {
 export class Relay {
   /** Answers for groups that are not here. */
   readonly replies: Replies;
-  readonly #shared: SharedParts;
+  readonly #context: NodeContext;
   readonly #groups: Groups;
   readonly #byId = new Map<number, Relayed>();
   /** The ids of the relayed watches, by their origins. */
@@ -50,18 +50,18 @@ export class Relay {
   readonly #failedMs = new Map<NodeId, number>();
   #nextId = FIRST_ID;
 
-  constructor(groups: Groups, shared: SharedParts) {
+  constructor(context: NodeContext, groups: Groups) {
     this.#groups = groups;
-    this.#shared = shared;
-    this.replies = new Replies(shared.replying, { applied: slot(0), revision: 0, leader: undefined });
+    this.#context = context;
+    this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
   }
 
   /** `leader` is given by a member of the group, which knows it. */
   send(origin: Origin, request: Request, leader?: NodeId): void {
-    const { node, members, transport } = this.#shared;
+    const { clock, peers, transport } = this.#context;
     const { group = GROUP_ZERO } = request;
     const to = leader ?? this.#memberOf(group);
-    const link = members.peers.linkTo(to);
+    const link = peers.linkTo(to);
     if (link === undefined) {
       const message = `this node cannot reach a leader of group ${group}; try again`;
       return this.replies.refuse(origin, failure("no_leader", "not_applied", message));
@@ -71,7 +71,7 @@ export class Relay {
       const message = `the send queue to group ${group} is full; try again later`;
       return this.replies.refuse(origin, failure("overloaded", "not_applied", message));
     }
-    const nowMs = node.clock.nowMs();
+    const nowMs = clock.nowMs();
     const dueMs = nowMs + (request.kind === "watch" ? request.waitMs : 0);
     const deadlineMs =
       nowMs + Math.min("timeoutMs" in request ? request.timeoutMs : SILENCE_MS, 2 * WATCH_WAIT_MS_MAX);
@@ -87,7 +87,7 @@ export class Relay {
     const relayed = this.#byId.get(id);
     if (relayed === undefined) return;
     this.#forget(id, relayed);
-    this.#shared.transport.sendMessage(
+    this.#context.transport.sendMessage(
       relayed.link,
       encodeRequest({ kind: "cancel", id, group: relayed.group }),
     );
@@ -97,9 +97,9 @@ export class Relay {
   onReply(link: LinkId, reply: Reply): void {
     const relayed = this.#byId.get(reply.id);
     if (relayed?.link !== link) return;
-    const { node, roster, rights } = this.#shared;
+    const { clock, roster, rights } = this.#context;
     const { origin, request, group, to } = relayed;
-    const nowMs = node.clock.nowMs();
+    const nowMs = clock.nowMs();
     const leader = reply.leader && roster.idNamed(reply.leader.name);
     this.#forget(reply.id, relayed);
     this.#heardMs.set(to, nowMs);
@@ -122,7 +122,7 @@ export class Relay {
       const isSilent = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0) >= SILENCE_MS;
       const isReplaced = isSilent && (this.#leaders.get(group) ?? to) !== to;
       if (isSilent) this.#doubt(relayed, nowMs);
-      if (nowMs < deadlineMs && !isReplaced && this.#shared.members.peers.linkTo(to) === link) continue;
+      if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;
       this.#forget(id, relayed);
       this.replies.refuse(
         origin,
@@ -147,10 +147,10 @@ export class Relay {
 
   /** NOBODY when none is reachable. A member that has not opened the group yet asks no other, so nothing goes in a circle. */
   #memberOf(group: GroupId): NodeId {
-    const { node, members } = this.#shared;
+    const { self, peers } = this.#context;
     const all = groupOf(this.#groups.map, group)?.members ?? [];
-    if (all.includes(node.storage.identity.node)) return NOBODY;
-    const linked = all.filter((id) => members.peers.linkTo(id) !== undefined);
+    if (all.includes(self)) return NOBODY;
+    const linked = all.filter((id) => peers.linkTo(id) !== undefined);
     const failedMs = (id: NodeId): number => this.#failedMs.get(id) ?? 0;
     return (
       linked.find((id) => id === this.#leaders.get(group)) ??

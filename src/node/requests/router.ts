@@ -5,31 +5,25 @@ import { narrowed, type Rights } from "../../kv/access/rights.ts";
 import { groupOf, type ShardGroup } from "../../kv/shards/map.ts";
 import { movedAway } from "../../kv/shards/owned-shards.ts";
 import { COPY_PAGE } from "../../kv/shards/page.ts";
-import type { LinkId, TransportService } from "../../transport/service.ts";
+import type { LinkId } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
 import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
 import type { Request, Routing } from "../../wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
 import { LastAdmin } from "../access/last-admin.ts";
+import { OWN_LINK } from "../access/link-rights.ts";
 import type { Group } from "../group.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
-import type { Counters } from "../health/counters.ts";
+import type { Status } from "../health/status.ts";
+import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
-import { type Origin, OWN_LINK } from "../replies.ts";
+import type { Origin } from "../replies.ts";
 import { Forwards, type MutateRequest } from "./forwards.ts";
-import { OperatorRequests, type OperatorRequestsDeps } from "./operator/operator-requests.ts";
+import { OperatorRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import type { Relay } from "./relay.ts";
 import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
-
-export interface RouterDeps extends Omit<OperatorRequestsDeps, "group"> {
-  readonly groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
-  readonly relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
-  readonly transport: Pick<TransportService, "sendMessage" | "measure">;
-  readonly counters: Pick<Counters, "add" | "addRequest">;
-  readonly members: { readonly vouching: { readonly mayVote: boolean } };
-}
 
 /** What all requests of one packet share. */
 export interface Arrival {
@@ -43,28 +37,37 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 
 /** Takes the requests that arrive: checks the rights of the asker, and hands each to the part that answers it. */
 export class Router {
-  readonly #deps: RouterDeps;
+  readonly #context: NodeContext;
+  readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
+  readonly #relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
+  readonly #status: Pick<Status, "measured">;
   readonly #forwards: Forwards;
   readonly #readVotes: ReadVotes;
   readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
   readonly #operators = new Map<GroupId, OperatorRequests>();
 
-  constructor(deps: RouterDeps) {
-    const { clock, transport, peers, groups } = deps;
-    const { consensus, replies } = groups.home;
-    this.#deps = deps;
-    this.#forwards = new Forwards({ clock, transport, peers, consensus, replies });
-    this.#readVotes = new ReadVotes(deps.identity.node, consensus);
+  constructor(
+    context: NodeContext,
+    groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">,
+    relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">,
+    status: Pick<Status, "measured">,
+  ) {
+    this.#context = context;
+    this.#groups = groups;
+    this.#relay = relay;
+    this.#status = status;
+    this.#forwards = new Forwards(groups.home.context);
+    this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
   }
 
   arrivalAt(link: LinkId): Arrival {
-    const { rights, clock } = this.#deps;
+    const { rights, clock } = this.#context;
     return { link, rights: rights.of(link), nowMs: clock.nowMs() };
   }
 
   onRequest(arrival: Arrival, payload: Uint8Array): void {
-    const { counters } = this.#deps;
+    const { counters } = this.#context;
     const request = decodeRequest(payload);
     if (typeof request === "string") return counters.add("request_malformed");
     counters.addRequest(request.kind);
@@ -83,16 +86,16 @@ export class Router {
   /** The leader has answered what was forwarded to it. */
   onReply(link: LinkId, payload: Uint8Array): void {
     const reply = decodeReply(payload);
-    if (typeof reply === "string") return this.#deps.counters.add("reply_malformed");
+    if (typeof reply === "string") return this.#context.counters.add("reply_malformed");
     this.#forwards.onReply(link, reply);
-    this.#deps.relay.onReply(link, reply);
+    this.#relay.onReply(link, reply);
   }
 
   /** Settles the requests that wait for other nodes, and refuses those whose time is up. */
   tick(): void {
-    const { relay, clock } = this.#deps;
+    const { clock } = this.#context;
     this.#forwards.tick();
-    relay.tick(clock.nowMs());
+    this.#relay.tick(clock.nowMs());
     for (const [id, operator] of this.#operators) {
       operator.tick();
       if (id !== GROUP_ZERO && !operator.isWaiting) this.#operators.delete(id);
@@ -100,7 +103,8 @@ export class Router {
   }
 
   #route(origin: Origin, request: Request, rights: Rights | undefined): void {
-    const { groups, roster } = this.#deps;
+    const { roster } = this.#context;
+    const groups = this.#groups;
     const { group: id = GROUP_ZERO } = request;
     if (id !== GROUP_ZERO && !groups.isCurrent) {
       // Home stamps no time after its last group is gone, and a client may still have a map with that group.
@@ -113,7 +117,7 @@ export class Router {
     if (named === undefined && id !== GROUP_ZERO)
       return this.#refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
-    if (group === undefined) return this.#relay(origin, request, rights);
+    if (group === undefined) return this.#passOn(origin, request, rights);
     switch (request.kind) {
       case "mutate":
         return this.#write(group, origin, request, rights);
@@ -145,16 +149,16 @@ export class Router {
     { wantsVote }: Extract<Request, { kind: "ping" }>,
     rights: Rights | undefined,
   ): ReplyBody {
-    // A standing says that this node has promised nothing higher, which an old copy cannot know.
-    const isGiven = wantsVote && this.#deps.members.vouching.mayVote;
-    const vote = isGiven && this.#readVotes.askedAt(link, this.#deps.clock.nowMs());
+    // A read vote says that this node has promised nothing higher, which an old copy cannot know.
+    const isGiven = wantsVote && this.#context.vouching.mayVote;
+    const vote = isGiven && this.#readVotes.askedAt(link, this.#context.clock.nowMs());
     if (vote) return { kind: "pong", vote };
     return rights?.prefix.length ? { kind: "pong", prefix: rights.prefix } : { kind: "pong" };
   }
 
   /** `linkRights`: those of the sender, which may be a member that forwards the command for a principal. */
   #write(group: Group, origin: Origin, request: MutateRequest, linkRights: Rights | undefined): void {
-    const { rights: known, relay } = this.#deps;
+    const { rights: known } = this.#context;
     const { forwarded, principal } = request;
     const { role, leader } = group.consensus.view;
     const isLeading = role === "leader";
@@ -177,13 +181,13 @@ export class Router {
         group.writes.admit(origin, { bytes: permitted.bytes, command: permitted.command, principal: sender });
     } else if (this.#mayPass(origin, request, rights)) {
       if (group.id === GROUP_ZERO) this.#forwards.send(origin, request, sender);
-      else relay.send(origin, { ...request, forwarded: true, principal: sender ?? "" }, leader);
+      else this.#relay.send(origin, { ...request, forwarded: true, principal: sender ?? "" }, leader);
     }
   }
 
   /** Refuses the revocation of an encrypted cluster's last admin. */
   #keepsAdmin({ state, time, replies }: Group, origin: Origin, { command }: EncodedCommand): boolean {
-    if (command.operation.kind !== "principal-revoke" || this.#deps.keyring === undefined) return true;
+    if (command.operation.kind !== "principal-revoke" || this.#context.keyring === undefined) return true;
     const leaving = { id: command.operation.id, untilMs: command.identity.deadlineMs };
     const refusal = this.#lastAdmin.admit(leaving, state.machine.principals, time.timeMs);
     if (refusal !== undefined) replies.refuse(origin, refusal);
@@ -192,25 +196,24 @@ export class Router {
 
   /** A lost group serves nothing but the copy of its shards, even if its members are back. */
   #askLost(origin: Origin, request: Request, group: ShardGroup): void {
-    const { groups, relay, identity } = this.#deps;
+    const { identity } = this.#context;
     const [survivor = identity.node] = group.members;
     if (request.kind === "copy-page" && survivor !== identity.node)
-      return relay.send(origin, request, survivor);
+      return this.#relay.send(origin, request, survivor);
     const page =
-      request.kind === "copy-page" ? groups.salvage(group, request.epoch, request.cursor) : undefined;
+      request.kind === "copy-page" ? this.#groups.salvage(group, request.epoch, request.cursor) : undefined;
     if (page !== undefined)
-      return relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
+      return this.#relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
     const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if it lasts`;
     this.#refuse(origin, request, failure("moved", "not_applied", message));
   }
 
   /** The request is for a group that is not at this node. */
-  #relay(origin: Origin, request: Request, rights: Rights | undefined): void {
-    const { relay } = this.#deps;
-    if (request.kind === "cancel") return relay.cancel(origin);
-    if (request.kind !== "mutate") return relay.send(origin, request);
-    const principal = this.#deps.rights.senderOf(rights, request.principal) ?? "";
-    if (this.#mayPass(origin, request, rights)) relay.send(origin, { ...request, principal });
+  #passOn(origin: Origin, request: Request, rights: Rights | undefined): void {
+    if (request.kind === "cancel") return this.#relay.cancel(origin);
+    if (request.kind !== "mutate") return this.#relay.send(origin, request);
+    const principal = this.#context.rights.senderOf(rights, request.principal) ?? "";
+    if (this.#mayPass(origin, request, rights)) this.#relay.send(origin, { ...request, principal });
   }
 
   /** Without limits to its rights, a command that goes on to another node need not be decoded here. */
@@ -219,15 +222,15 @@ export class Router {
   }
 
   #operatorOf(group: Group): OperatorRequests {
-    const operator = this.#operators.get(group.id) ?? new OperatorRequests({ ...this.#deps, group });
+    const operator = this.#operators.get(group.id) ?? new OperatorRequests(group, this.#groups, this.#status);
     this.#operators.set(group.id, operator);
     return operator;
   }
 
-  /** A client would take home's leader in the answer for that of another group. */
+  /** A refusal for another group names no leader: the client would mistake home's leader for that group's. */
   #refuse(origin: Origin, { group = GROUP_ZERO }: Routing, reason: Failure): void {
-    const { groups, relay } = this.#deps;
-    (group === GROUP_ZERO ? groups.home : relay).replies.refuse(origin, reason);
+    const relay = this.#relay;
+    (group === GROUP_ZERO ? this.#groups.home : relay).replies.refuse(origin, reason);
   }
 
   /** The command, restricted to what these rights allow; undefined when it was refused. */
@@ -255,7 +258,7 @@ export class Router {
     const { id, kind } = request;
     const isForwarded = kind === "mutate" && request.forwarded;
     if (isForwarded || !TIMED.has(kind)) return { link, id };
-    const onAnswer = this.#deps.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
+    const onAnswer = this.#context.recorder?.onRequest(request.group ?? GROUP_ZERO, link, request);
     return { link, id, timed: { kind, sinceMs: nowMs }, onAnswer };
   }
 }

@@ -9,7 +9,7 @@ const SLOTS_PER_TURN_MAX = 64;
 /** Longer than effects may stay in memory: all of them are due. */
 const STEP_MS = 60_000;
 
-export interface ReplayDeps {
+export interface ReplayJob {
   readonly group: GroupId;
   readonly state: StateStorage;
   /** The value of a slot from the state's watermark up to `end`; may throw, which ends the replay. */
@@ -26,42 +26,42 @@ export interface ReplayDeps {
 
 /** Applies given values to a state on disk, as a node does at its start, but without a cluster. */
 export class Replay {
-  readonly #deps: ReplayDeps;
+  readonly #job: ReplayJob;
   readonly #state: State;
   /** A virtual clock. It advances only while there is nothing to apply, so that slices are full. */
   #nowMs = 0;
   #isTurnDue = false;
   #isOver = false;
 
-  constructor(deps: ReplayDeps) {
-    const { state, end, crypto } = deps;
-    this.#deps = deps;
+  constructor(job: ReplayJob) {
+    const { state, end, crypto } = job;
+    this.#job = job;
     const log = {
-      read: (slot: Slot) => ({ slot, ballot: BALLOT_ZERO, value: deps.valueAt(slot), chosen: true }),
+      read: (slot: Slot) => ({ slot, ballot: BALLOT_ZERO, value: job.valueAt(slot), chosen: true }),
     };
-    this.#state = new State(deps.group, { storage: { state: () => state }, crypto, log }, end);
+    this.#state = new State(job.group, { storage: { state: () => state }, crypto, log }, end);
     this.#soon();
   }
 
   #soon(): void {
     if (this.#isTurnDue || this.#isOver) return;
     this.#isTurnDue = true;
-    this.#deps.timers.soon(() => {
+    this.#job.timers.soon(() => {
       this.#isTurnDue = false;
       try {
         this.#turn();
       } catch (error) {
         this.#isOver = true;
-        this.#deps.onEnd(error);
+        this.#job.onEnd(error);
       }
     });
   }
 
   #turn(): void {
     const state = this.#state;
-    if (state.durable === this.#deps.end) {
+    if (state.durable === this.#job.end) {
       this.#isOver = true;
-      this.#deps.onEnd();
+      this.#job.onEnd();
       return;
     }
     this.#apply();
@@ -77,7 +77,7 @@ export class Replay {
       if (value === undefined) return;
       const slot = this.#state.applied;
       this.#state.apply(value);
-      this.#deps.onApplied(slot, value);
+      this.#job.onApplied(slot, value);
     }
   }
 }

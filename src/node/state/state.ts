@@ -23,7 +23,7 @@ import { Flusher } from "./flusher.ts";
 import { SliceMarks } from "./slice-marks.ts";
 import { StateHashes } from "./state-hashes.ts";
 
-export interface StateDeps {
+export interface StateSources {
   readonly storage: Pick<Storage, "state">;
   readonly crypto: Pick<Crypto, "crc32">;
   /** Where values are read that were learned before the start. */
@@ -48,7 +48,7 @@ interface Loaded {
  */
 export class State {
   readonly #group: GroupId;
-  readonly #deps: StateDeps;
+  readonly #sources: StateSources;
   /** The hashes at recent watermarks, for comparison with other members. */
   readonly hashes: StateHashes;
   #loaded: Loaded;
@@ -59,10 +59,10 @@ export class State {
   #isReplaced = false;
 
   /** `learned`: the log on disk holds every chosen slot from the state's watermark to there. */
-  constructor(group: GroupId, deps: StateDeps, learned: Slot) {
+  constructor(group: GroupId, sources: StateSources, learned: Slot) {
     this.#group = group;
-    this.#deps = deps;
-    this.hashes = new StateHashes(deps.crypto);
+    this.#sources = sources;
+    this.hashes = new StateHashes(sources.crypto);
     this.#learnedDurable = learned;
     this.#loaded = this.#load(learned);
     this.#durable = this.#loaded.disk.recovered.watermark;
@@ -258,7 +258,7 @@ export class State {
   }
 
   #load(learned: Slot): Loaded {
-    const { storage, crypto, log } = this.#deps;
+    const { storage, crypto, log } = this.#sources;
     const disk = storage.state(this.#group);
     const { recovered } = disk;
     const { watermark, stateHash, meta } = recovered;

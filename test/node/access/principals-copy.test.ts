@@ -39,8 +39,8 @@ class Life {
       },
     };
     const file = principalsFile(directory, (_level, event) => void this.lines.push(event));
-    this.copy = new PrincipalsCopy({ principalsFile: file, clock: { nowMs: () => this.nowMs }, state });
-    this.known = new KnownPrincipals({ founder: FOUNDER, state, time: { timeMs: 0 }, copy: this.copy });
+    this.copy = new PrincipalsCopy(file, { nowMs: () => this.nowMs }, state);
+    this.known = new KnownPrincipals(FOUNDER, state, { timeMs: 0 }, this.copy);
   }
 
   /** A second later. */

@@ -10,13 +10,15 @@ function measured() {
     seen: undefined,
     freeBefore: () => undefined,
   };
-  const measures = new Measures({
-    clock: { nowMs: () => now.ms, wallMs: () => 1_700_000_000_000 },
+  const measures = new Measures(
+    {
+      clock: { nowMs: () => now.ms, wallMs: () => 1_700_000_000_000 },
+      machine: () => new Map([["process_rss_bytes", 3]]),
+    },
     space,
-    snapshots: { latest: { watermark: slot(7), bytes: 512 } },
-    machine: () => new Map([["process_rss_bytes", 3]]),
-    settings: new Map([["history.age", "1h"]]),
-  });
+    { latest: { watermark: slot(7), bytes: 512 } },
+    new Map([["history.age", "1h"]]),
+  );
   return { measures, now, space };
 }
 

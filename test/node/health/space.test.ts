@@ -11,11 +11,9 @@ function watched(limits: Partial<SpaceLimits>, totalBytes = 100_000 * MIB) {
   const now = { freeBytes: totalBytes, usedBytes: 0, logFileBytes: 0, stateFileBytes: 0, ms: 0 };
   const space = new Space(
     { reserveBytes: undefined, quotaBytes: undefined, ...limits },
-    {
-      alarms,
-      clock: { nowMs: () => now.ms, wallMs: () => 0 },
-      disk: () => ({ ...now, totalBytes }),
-    },
+    { nowMs: () => now.ms, wallMs: () => 0 },
+    alarms,
+    () => ({ ...now, totalBytes }),
   );
   const idle = { rewrittenBytes: 0, proposedBytes: 0, unflushedBytes: 0, snapshotBytes: 0 };
   const home: { -readonly [Name in keyof GroupSpace]?: GroupSpace[Name] } = {};

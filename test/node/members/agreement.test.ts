@@ -1,8 +1,9 @@
 import t from "tap";
-import { GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
+import { nodeId, slot } from "../../../src/base/ids.ts";
 import { Agreement } from "../../../src/node/members/agreement.ts";
 import type { StatePoint } from "../../../src/wire/members/received.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
 
 const SELF = nodeId(1);
 /** The hash of a correct state. */
@@ -13,25 +14,27 @@ const point = (at: number, hash = hashAt(at)): StatePoint => ({ at: slot(at), ha
 function member(voters: number, watermark: number, from = 1) {
   const alarms = new Map<string, string>();
   const fenced: string[] = [];
-  const agreement = new Agreement({
-    self: SELF,
-    group: GROUP_ZERO,
-    node: { log: () => undefined },
-    roster: { members: membershipOf(voters).members, nameOf: (node) => `n${node}` },
-    hashes: {
-      watermark: slot(watermark),
-      last: hashAt(watermark),
-      at: (at) => (at >= from && at <= watermark ? { hash: hashAt(at), keys: 0 } : undefined),
-    },
-    alarms: {
-      raise: (subject, text) => void alarms.set(subject, text),
-      clear: (subject) => void alarms.delete(subject),
-    },
-    fence: (reason) => {
-      fenced.push(reason);
-      throw new Error("fenced");
-    },
-  });
+  const agreement = new Agreement(
+    fakeContext({
+      self: SELF,
+      alarms: {
+        raise: (subject, text) => void alarms.set(subject, text),
+        clear: (subject) => void alarms.delete(subject),
+      },
+      fence: (reason) => {
+        fenced.push(reason);
+        throw new Error("fenced");
+      },
+      groupRoster: { members: membershipOf(voters).members, nameOf: (node) => `n${node}` },
+      state: {
+        hashes: {
+          watermark: slot(watermark),
+          last: hashAt(watermark),
+          at: (at) => (at >= from && at <= watermark ? { hash: hashAt(at), keys: 0 } : undefined),
+        },
+      },
+    }),
+  );
   return { agreement, alarms, fenced };
 }
 

@@ -7,6 +7,7 @@ import { withDisks } from "../../../src/paxos/membership/founding.ts";
 import type { Membership } from "../../../src/paxos/membership/membership.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import { entryFor, membershipOf, unfounded } from "../../paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
 import { FakeLeader } from "../requests/fake-leader.ts";
 
 const GENESIS = unfounded(membershipOf(3));
@@ -29,24 +30,26 @@ function world(met: readonly number[], joined?: Membership) {
     startCount: 1,
     genesis: GENESIS,
   };
-  const founding = new Founding({
-    identity: joined === undefined ? identity : { ...identity, joined },
-    clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
-    roster,
-    alarms,
-    log: (...line) => void logged.push(line),
-    retire: (_why, reason) => {
-      retired.push(reason);
-      throw new Error("ended");
-    },
-    peers: {
+  const founding = new Founding(
+    fakeContext({
+      identity: joined === undefined ? identity : { ...identity, joined },
+      clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
+      roster,
+      alarms,
+      log: (...line) => void logged.push(line),
+      retire: (_why, reason) => {
+        retired.push(reason);
+        throw new Error("ended");
+      },
+    }),
+    leader,
+    {
       linkTo: (node) => (linked.has(node) ? (node as number as LinkId) : undefined),
     },
-    disks: {
+    {
       incarnationOf: (node) => (node === 1 || met.includes(node) ? diskOf(node) : undefined),
     },
-    consensus: leader,
-  });
+  );
   return { leader, linked, founding, roster, alarms, logged, retired };
 }
 

@@ -13,6 +13,7 @@ import type { LinkId, TransportService } from "../../../src/transport/service.ts
 import type { PeerHello } from "../../../src/wire/members/hello-messages.ts";
 import { received } from "../../../src/wire/members/received.ts";
 import { joining, membershipOf, unfounded } from "../../paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
 
 const CLUSTER = new Uint8Array(32).fill(7);
 const DISK = new Uint8Array(16).fill(1);
@@ -74,15 +75,15 @@ function harness(records: readonly PeerRecord[] = []) {
   };
   const home = { binds: false };
   const disks = new PeerDisks(
-    {
+    fakeContext({
       identity,
       roster,
-      nonce: new Uint8Array(8).fill(9),
       commits: { addPeer: (record) => remembered.push(record) },
-      isCopy: false,
-      binds: () => home.binds,
-    },
-    records,
+      random: { bytes: () => new Uint8Array(8).fill(9) },
+      storage: { peers: records },
+    }),
+    () => home.binds,
+    undefined,
   );
   disks.onOpened(GROUP_ZERO, {
     promised: ballot(5, nodeId(1)),
@@ -90,7 +91,7 @@ function harness(records: readonly PeerRecord[] = []) {
     end: slot(9),
   });
   const witness = (message: Message): void => disks.witness(nodeId(1), received(GROUP_ZERO, message));
-  const links = new PeerLinks({ identity, roster, disks, transport, names: new HostNames() });
+  const links = new PeerLinks({ identity, roster, transport }, disks, new HostNames(), undefined);
   return { home, links, disks, witness, roster, remembered, dialed, closed };
 }
 

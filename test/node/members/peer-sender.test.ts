@@ -1,9 +1,10 @@
 import t from "tap";
-import { ballot, GROUP_ZERO, nodeId, slot } from "../../../src/base/ids.ts";
-import { type MailDeps, PeerSender } from "../../../src/node/members/peer-sender.ts";
+import { ballot, nodeId, slot } from "../../../src/base/ids.ts";
+import { PeerSender } from "../../../src/node/members/peer-sender.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
 
 const [N2, N3] = [nodeId(2), nodeId(3)];
 
@@ -11,20 +12,21 @@ t.test(
   "an accept can be withdrawn, a heartbeat is never repeated, and members without a link are skipped",
   async (t) => {
     const sent: unknown[] = [];
-    const peerSender = new PeerSender(GROUP_ZERO, {
-      transport: {
-        sendDatagram: (link: LinkId) => sent.push(["datagram", link]),
-        sendMessage: (link: LinkId, _payload: Uint8Array, about?: object) =>
-          sent.push(["message", link, about]),
-        withdraw: (link: LinkId, below: object) => sent.push(["withdraw", link, below]),
-      },
-      roster: new Roster({}, membershipOf(3)),
-      peers: { linkTo: (node: number) => (node === N2 ? 7 : undefined) },
-      agreement: { toTell: () => undefined },
-      vouching: { mayVote: true },
-      time: { toldMs: 5 },
-      clock: { nowMs: () => 0 },
-    } as unknown as MailDeps);
+    const peerSender = new PeerSender(
+      fakeContext({
+        transport: {
+          sendDatagram: (link: LinkId) => sent.push(["datagram", link]) > 0,
+          sendMessage: (link: LinkId, _payload: Uint8Array, about?: object) =>
+            sent.push(["message", link, about]) > 0,
+          withdraw: (link: LinkId, below: object) => sent.push(["withdraw", link, below]),
+        },
+        peers: { linkTo: (node: number) => (node === N2 ? (7 as LinkId) : undefined) },
+        time: { toldMs: 5 },
+        groupRoster: new Roster({}, membershipOf(3)),
+        homeRest: { onSent: () => false },
+      }),
+      { toTell: () => undefined, isSetAside: false },
+    );
     const at = ballot(1, nodeId(1));
     t.same(peerSender.linked, [N2]);
     const value = { kind: "noop", bytes: new Uint8Array() } as const;

@@ -3,17 +3,17 @@ import { MembershipUpkeep } from "../../../src/node/members/upkeep.ts";
 import type { Membership } from "../../../src/paxos/membership/membership.ts";
 import { withLearner } from "../../../src/paxos/membership/membership-step.ts";
 import { joining, membershipOf } from "../../paxos/fixtures.ts";
+import { fakeContext } from "../fake-context.ts";
 import { FakeLeader } from "../requests/fake-leader.ts";
 
 const JOINING = withLearner(membershipOf(3), joining(4), "joining");
 
 function harness(membership: Membership = JOINING) {
   const leader = new FakeLeader(membership);
-  const upkeep = new MembershipUpkeep({
-    clock: { nowMs: () => leader.nowMs },
-    roster: leader.roster,
-    consensus: leader,
-  });
+  const upkeep = new MembershipUpkeep(
+    fakeContext({ clock: { nowMs: () => leader.nowMs }, roster: leader.roster }),
+    leader,
+  );
   const run = (ms: number): void => {
     for (const endMs = leader.nowMs + ms; leader.nowMs < endMs; ) {
       leader.nowMs += 10;

@@ -5,6 +5,7 @@ import type { LinkId } from "../../../src/transport/service.ts";
 import { decodeRequest } from "../../../src/wire/client-codec.ts";
 import type { Reply } from "../../../src/wire/reply-messages.ts";
 import type { Request } from "../../../src/wire/request-messages.ts";
+import { fakeContext } from "../fake-context.ts";
 
 const [LEADER, OTHER, CLIENT] = [1 as LinkId, 2 as LinkId, 3 as LinkId];
 const ORIGIN = { link: CLIENT, id: 9 };
@@ -16,16 +17,18 @@ class Bench {
   hasRoom = true;
   readonly sent: Request[] = [];
   readonly told: string[] = [];
-  readonly forwards = new Forwards({
-    clock: { nowMs: () => this.nowMs },
-    transport: { sendMessage: (_link, payload) => this.hasRoom && this.#note(payload) },
-    peers: { linkTo: (node) => (node === 2 ? LEADER : node === 3 ? OTHER : undefined) },
-    consensus: { view: this },
-    replies: {
-      refuse: ({ id }, { code, outcome }) => this.told.push(`${id} ${code} ${outcome}`),
-      passOn: ({ id }, { body }) => this.told.push(`${id} ${body.kind}`),
-    },
-  });
+  readonly forwards = new Forwards(
+    fakeContext({
+      clock: { nowMs: () => this.nowMs },
+      transport: { sendMessage: (_link, payload) => this.hasRoom && this.#note(payload) },
+      peers: { linkTo: (node) => (node === 2 ? LEADER : node === 3 ? OTHER : undefined) },
+      consensus: { view: this },
+      replies: {
+        refuse: ({ id }, { code, outcome }) => this.told.push(`${id} ${code} ${outcome}`),
+        passOn: ({ id }, { body }) => this.told.push(`${id} ${body.kind}`),
+      },
+    }),
+  );
 
   ask(timeoutMs = 10): void {
     const command = new Uint8Array(1);

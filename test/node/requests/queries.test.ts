@@ -1,13 +1,13 @@
 import t from "tap";
 import type { Failure } from "../../../src/base/errors.ts";
 import { failure } from "../../../src/base/errors.ts";
-import type { Slot } from "../../../src/base/ids.ts";
-import { GROUP_ZERO } from "../../../src/base/ids.ts";
+import { GROUP_ZERO, nodeId, type Slot } from "../../../src/base/ids.ts";
 import { OwnedShards } from "../../../src/kv/shards/owned-shards.ts";
-import { Queries, type QueriesDeps } from "../../../src/node/requests/queries.ts";
+import { Queries } from "../../../src/node/requests/queries.ts";
 import type { LinkId } from "../../../src/transport/service.ts";
 import type { ReplyBody } from "../../../src/wire/reply-messages.ts";
 import { text } from "../../kv/test-state.ts";
+import { fakeContext } from "../fake-context.ts";
 import { EventLog } from "../health/event-log.ts";
 
 const [REVOKED, OTHER] = [1 as LinkId, 2 as LinkId];
@@ -30,17 +30,17 @@ function world() {
     reader: { get: () => undefined },
     prefetch: () => undefined,
   };
-  const queries = new Queries({
-    clock: { nowMs: () => 0, wallMs: () => 0 },
-    state,
-    time: { timeMs: 0 },
-    consensus: { view: { leader: 1 } },
-    replies: {
-      answer: ({ link, id }, body) => answers.set(`${link}:${id}`, body.kind),
-      refuse: ({ link, id }) => answers.set(`${link}:${id}`, "failure"),
-    },
-    rights: { refusal: (link) => (link === REVOKED ? refusal : undefined) },
-  } as Pick<QueriesDeps, "clock" | "replies" | "rights"> as QueriesDeps);
+  const queries = new Queries(
+    fakeContext({
+      state,
+      replies: {
+        answer: ({ link, id }, body) => answers.set(`${link}:${id}`, body.kind),
+        refuse: ({ link, id }) => answers.set(`${link}:${id}`, "failure"),
+      },
+      rights: { refusal: (link) => (link === REVOKED ? refusal : undefined) },
+      consensus: { view: { leader: nodeId(1) } },
+    }),
+  );
   const revoke = (): void => {
     refusal = FORBIDDEN;
     principals.changes++;

@@ -23,6 +23,7 @@ import type { NodeStatus } from "../../../src/wire/status-messages.ts";
 import { text } from "../../kv/test-state.ts";
 import { membershipOf } from "../../paxos/fixtures.ts";
 import { request as anyRequest } from "../../wire/arbitraries.ts";
+import { fakeContext } from "../fake-context.ts";
 
 const CLIENT = 1 as LinkId;
 const MEMBER = 2 as LinkId;
@@ -75,11 +76,10 @@ class Bench {
     const clock = { nowMs: () => this.nowMs, wallMs: () => 0 };
     const counters = new Counters();
     const log = (_level: string, event: string): void => void this.lines.push(event);
-    const refusals = new Refusals({ clock, counters, log });
+    const refusals = new Refusals(clock, counters, log);
     const head = { applied: slot(1), revision: 1, leader: undefined };
-    const measures = { answered: () => undefined };
-    const founding = { reason: undefined };
-    const replies = new Replies({ name: "n1", transport, counters, measures, refusals, founding }, head);
+
+    const replies = new Replies(fakeContext({ name: "n1", transport, counters, refusals }), head);
     const consensus = {
       get view() {
         const role = bench.isLeading ? "leader" : "follower";
@@ -119,19 +119,17 @@ class Bench {
       linkTo: () => LEADER,
       provenMemberOf: (link: LinkId) => (link === MEMBER ? nodeId(2) : undefined),
     };
-    this.rights = new LinkRights({
-      isEncrypted: true,
+    this.rights = new LinkRights(
       transport,
       peers,
-      principals: {
+      {
         get: (id) => this.principals.get(id),
         keysOf: (id) => (this.principals.has(id) ? [VERIFIER] : []),
       },
-      localPrincipal: { id: ".http" },
-    });
+      { pairs: [], localPrincipal: { id: ".http" } },
+    );
     const { rights } = this;
-    this.router = new Router({
-      members: { vouching: { mayVote: true } },
+    const context = fakeContext({
       identity,
       name: "n1",
       clock,
@@ -140,7 +138,15 @@ class Bench {
       roster,
       peers,
       rights,
-      groups: {
+      storage: { logReader: () => ({ read: () => undefined }) },
+      self: identity.node,
+      replies,
+      consensus: group.consensus,
+    });
+    Object.assign(group, { context });
+    this.router = new Router(
+      context,
+      {
         home: group,
         map: EMPTY_MAP,
         answering: [],
@@ -148,22 +154,20 @@ class Bench {
         salvage: () => undefined,
         wake: () => group,
       },
-      relay: {
+      {
         replies,
         send: note("relay"),
         cancel: () => undefined,
         onReply: () => undefined,
         tick: () => undefined,
       },
-      storage: { logReader: () => ({ read: () => undefined }) },
-      status: {
+      {
         measured() {
           note("status")();
           return {} as NodeStatus;
         },
       },
-      keyring: undefined,
-    });
+    );
   }
 
   remoteOf(link: LinkId): Remote {

@@ -1,19 +1,9 @@
 import { failure } from "../../../base/errors.ts";
 import { type Ballot, GROUP_ZERO, NOBODY } from "../../../base/ids.ts";
-import type { Clock } from "../../../base/seams.ts";
 import type { Request } from "../../../wire/request-messages.ts";
 import type { Group } from "../../group.ts";
-import type { Roster } from "../../members/roster.ts";
-import type { Origin, Replies } from "../../replies.ts";
-
-export interface HandOversDeps {
-  /** The name of this node. */
-  readonly name: string;
-  readonly clock: Pick<Clock, "nowMs">;
-  readonly roster: Roster;
-  readonly group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">;
-  readonly replies: Pick<Replies, "answer" | "refuse">;
-}
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
 
 /** An operator that waits for another leader. */
 interface Waiting {
@@ -27,11 +17,16 @@ interface Waiting {
 
 /** Requests of operators for another leader, answered once there is one. */
 export class HandOvers {
-  readonly #deps: HandOversDeps;
+  readonly #context: GroupContext;
+  readonly #group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">;
   #waiting: Waiting[] = [];
 
-  constructor(deps: HandOversDeps) {
-    this.#deps = deps;
+  constructor(
+    context: GroupContext,
+    group: Pick<Group, "id" | "voters" | "consensus" | "step" | "handOver">,
+  ) {
+    this.#context = context;
+    this.#group = group;
   }
 
   get isWaiting(): boolean {
@@ -40,7 +35,8 @@ export class HandOvers {
 
   /** This leader is to hand over, to a certain member or to the best follower. */
   begin(origin: Origin, { to, timeoutMs }: Extract<Request, { kind: "hand-over" }>): void {
-    const { name, group, roster, replies } = this.#deps;
+    const { name, roster, replies } = this.#context;
+    const group = this.#group;
     if (group.consensus.view.role !== "leader") {
       const message = "this node does not lead; ask the leader";
       return replies.refuse(origin, failure("not_leader", "not_applied", message));
@@ -58,19 +54,20 @@ export class HandOvers {
 
   /** This node is to lead, when no leader answers. */
   stand(origin: Origin, timeoutMs: number): void {
-    const { name, group, replies } = this.#deps;
-    if (group.consensus.view.serving) return replies.answer(origin, { kind: "handed-over", to: name });
-    if (!group.voters.includes(name)) return this.#refuse(origin, `${name} has no vote: it cannot lead`);
+    const { name, replies } = this.#context;
+    if (this.#group.consensus.view.serving) return replies.answer(origin, { kind: "handed-over", to: name });
+    if (!this.#group.voters.includes(name))
+      return this.#refuse(origin, `${name} has no vote: it cannot lead`);
     this.#await(origin, timeoutMs, true);
-    group.step({ kind: "stand" });
+    this.#group.step({ kind: "stand" });
   }
 
   /** Answers the requests that have their leader, or whose time is up. */
   tick(): void {
     if (this.#waiting.length === 0) return;
-    const { clock, roster, group, replies } = this.#deps;
+    const { clock, roster, replies } = this.#context;
     const nowMs = clock.nowMs();
-    const { view } = group.consensus;
+    const { view } = this.#group.consensus;
     const leadsSelf = view.role === "leader";
     const isLed = leadsSelf ? view.serving : view.leader !== NOBODY;
     this.#waiting = this.#waiting.filter(({ origin, deadlineMs, ballot, mayBeSelf }) => {
@@ -85,12 +82,12 @@ export class HandOvers {
   }
 
   #await(origin: Origin, timeoutMs: number, mayBeSelf: boolean): void {
-    const { clock, group } = this.#deps;
-    const { ballot } = group.consensus.view;
+    const { clock } = this.#context;
+    const { ballot } = this.#group.consensus.view;
     this.#waiting.push({ origin, deadlineMs: clock.nowMs() + timeoutMs, ballot, mayBeSelf });
   }
 
   #refuse(origin: Origin, message: string): void {
-    this.#deps.replies.refuse(origin, failure("bad_request", "not_applied", message));
+    this.#context.replies.refuse(origin, failure("bad_request", "not_applied", message));
   }
 }

@@ -2,42 +2,21 @@ import { unreachable } from "../../../base/assert.ts";
 import { type ErrorCode, type Failure, failure } from "../../../base/errors.ts";
 import type { NodeId } from "../../../base/ids.ts";
 import { NOBODY } from "../../../base/ids.ts";
-import type { Clock } from "../../../base/seams.ts";
 import type { ShardGroup, ShardMap } from "../../../kv/shards/map.ts";
 import { groupWithoutMajority } from "../../../kv/shards/placement.ts";
 import type { ChangeRefusal } from "../../../paxos/membership/change-refusal.ts";
 import type { Membership } from "../../../paxos/membership/membership.ts";
-import type { Identity } from "../../../storage/storage.ts";
 import type { ChangeMembersRequest, MemberStep } from "../../../wire/member-messages.ts";
 import type { ReplyBody } from "../../../wire/reply-messages.ts";
-import type { LinkRights } from "../../access/link-rights.ts";
-import type { NodeKeys } from "../../access/node-keys.ts";
-import type { Consensus } from "../../consensus.ts";
 import type { Group } from "../../group.ts";
+import type { GroupContext } from "../../group-context.ts";
 import { isAsWanted, nextMembership } from "../../members/next-membership.ts";
-import type { Roster } from "../../members/roster.ts";
-import type { Origin, Replies } from "../../replies.ts";
+import type { Origin } from "../../replies.ts";
 
 /** Requests that wait; beyond it the node refuses with `overloaded`. */
 const WAITING_MAX = 64;
 /** How long a change waits for a temporary obstacle, such as another change or a stalled voter. */
 const OBSTACLE_MS_MAX = 2_000;
-
-export interface MemberChangesDeps {
-  readonly identity: Pick<Identity, "clusterId" | "genesis" | "node">;
-  readonly clock: Clock;
-  readonly roster: Roster;
-  readonly groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
-  readonly group: Pick<Group, "step" | "handOver"> & {
-    readonly consensus: Pick<Consensus, "changeRefusal"> & {
-      readonly view: Pick<Consensus["view"], "role" | "serving">;
-    };
-  };
-  readonly replies: Pick<Replies, "answer" | "refuse">;
-  readonly rights: Pick<LinkRights, "refusal">;
-  /** Absent in a plain cluster. */
-  readonly keyring?: Pick<NodeKeys, "clusterKeys" | "memberKeys"> | undefined;
-}
 
 interface Waiting {
   readonly origin: Origin;
@@ -55,18 +34,26 @@ interface Waiting {
  * change that was already made is answered, not made again.
  */
 export class MemberChanges {
-  readonly #deps: MemberChangesDeps;
+  readonly #context: GroupContext;
+  readonly #group: Pick<Group, "step" | "handOver">;
+  readonly #groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] };
   #waiting: Waiting[] = [];
 
-  constructor(deps: MemberChangesDeps) {
-    this.#deps = deps;
+  constructor(
+    context: GroupContext,
+    group: Pick<Group, "step" | "handOver">,
+    groups: { readonly map: ShardMap; readonly answering: readonly NodeId[] },
+  ) {
+    this.#context = context;
+    this.#group = group;
+    this.#groups = groups;
   }
 
   /** Answers who is in the cluster, if this node leads it. */
   tell(origin: Origin): void {
     const refusal = this.#notLeading();
     if (refusal !== undefined) return this.#refuse(origin, refusal);
-    this.#deps.replies.answer(origin, this.#viewOf(this.#deps.roster.membership));
+    this.#context.replies.answer(origin, this.#viewOf(this.#context.roster.membership));
   }
 
   ask(origin: Origin, request: ChangeMembersRequest): void {
@@ -74,7 +61,7 @@ export class MemberChanges {
       const message = "too many membership changes are waiting; try again later";
       return this.#refuse(origin, failure("overloaded", "not_applied", message));
     }
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     const deadlineMs = nowMs + request.timeoutMs;
     const obstaclesUntilMs = nowMs + Math.min(OBSTACLE_MS_MAX, request.timeoutMs / 2);
     const waiting: Waiting = { origin, request, deadlineMs, obstaclesUntilMs, isBegun: false };
@@ -83,7 +70,7 @@ export class MemberChanges {
 
   tick(): void {
     if (this.#waiting.length === 0) return;
-    const nowMs = this.#deps.clock.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     this.#waiting = this.#waiting.filter((waiting) => !this.#settle(waiting, nowMs));
   }
 
@@ -91,14 +78,14 @@ export class MemberChanges {
   #settle(waiting: Waiting, nowMs: number): boolean {
     const body = this.#progress(waiting, nowMs) ?? this.#late(waiting, nowMs);
     if (body === undefined) return false;
-    this.#deps.replies.answer(waiting.origin, body);
+    this.#context.replies.answer(waiting.origin, body);
     return true;
   }
 
   /** Undefined: it has to wait. */
   #progress(waiting: Waiting, nowMs: number): ReplyBody | undefined {
     const { origin, request, isBegun } = waiting;
-    const { roster, rights } = this.#deps;
+    const { roster, rights } = this.#context;
     const refused = isBegun ? undefined : rights.refusal(origin.link, request);
     if (refused !== undefined) return asBody(refused, false);
     const { step, epoch } = request;
@@ -123,10 +110,8 @@ export class MemberChanges {
 
   /** A group that needs this member for a live majority. */
   #groupThatNeeds(name: string): ShardGroup | undefined {
-    const {
-      roster,
-      groups: { map, answering },
-    } = this.#deps;
+    const { roster } = this.#context;
+    const { map, answering } = this.#groups;
     const leaving = roster.idNamed(name) ?? NOBODY;
     const staying = roster.members
       .map(({ id }) => id)
@@ -144,8 +129,8 @@ export class MemberChanges {
 
   #begin(waiting: Waiting, next: Membership, nowMs: number): ReplyBody | undefined {
     const { request, isBegun, obstaclesUntilMs } = waiting;
-    const { group } = this.#deps;
-    const refusal = group.consensus.changeRefusal(next);
+    const { consensus } = this.#context;
+    const refusal = consensus.changeRefusal(next);
     if (refusal === "removes-leader") return this.#handOver(request, next);
     if (refusal !== undefined) {
       const isUnderWay = isBegun && (refusal === "busy" || refusal === "unsettled");
@@ -153,7 +138,7 @@ export class MemberChanges {
       return asBody(refusalOf(refusal, next, request), false);
     }
     if (request.dryRun) return this.#viewOf(next);
-    group.step({ kind: "change", membership: next });
+    this.#group.step({ kind: "change", membership: next });
     waiting.isBegun = true;
     return undefined;
   }
@@ -161,7 +146,7 @@ export class MemberChanges {
   /** A leader that is to be removed hands over first, and the next one makes the change. */
   #handOver({ dryRun, step }: ChangeMembersRequest, next: Membership): ReplyBody {
     if (dryRun) return this.#viewOf(next);
-    this.#deps.group.handOver();
+    this.#group.handOver();
     const message = `${step.name} is the leader, and must hand over before it is removed`;
     return asBody(failure("not_leader", "not_applied", message), false);
   }
@@ -175,7 +160,7 @@ export class MemberChanges {
   }
 
   #notLeading(): Failure | undefined {
-    const { role, serving } = this.#deps.group.consensus.view;
+    const { role, serving } = this.#context.consensus.view;
     if (role !== "leader") {
       return failure("not_leader", "not_applied", "this node does not lead; ask the leader");
     }
@@ -186,7 +171,7 @@ export class MemberChanges {
 
   /** The reply to a step. After `add` or `update` it includes the keys for making the node's data directory. */
   #viewFor(step: MemberStep, membership: Membership): ReplyBody {
-    const { keyring: keys } = this.#deps;
+    const { keyring: keys } = this.#context;
     const view = this.#viewOf(membership);
     if (keys === undefined || (step.kind !== "add" && step.kind !== "update")) return view;
     const members = membership.members.map((member) => {
@@ -198,14 +183,14 @@ export class MemberChanges {
   }
 
   #viewOf(membership: Membership): Extract<ReplyBody, { kind: "members" }> {
-    const { identity, roster } = this.#deps;
+    const { identity, roster } = this.#context;
     const { clusterId, genesis } = identity;
     const settled = roster.isSettled && membership === roster.membership;
     return { kind: "members", view: { clusterId, genesis, membership, settled } };
   }
 
   #refuse(origin: Origin, reason: Failure): void {
-    this.#deps.replies.refuse(origin, reason);
+    this.#context.replies.refuse(origin, reason);
   }
 }
 

@@ -1,17 +1,10 @@
 import { failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../base/ids.ts";
-import type { Clock } from "../../../base/seams.ts";
-import type { Identity, Storage } from "../../../storage/storage.ts";
-import type { TransportService } from "../../../transport/service.ts";
 import type { KeyChange, Request } from "../../../wire/request-messages.ts";
-import type { LinkRights } from "../../access/link-rights.ts";
-import type { NodeKeyring } from "../../access/node-keyring.ts";
 import type { Group } from "../../group.ts";
+import type { GroupContext } from "../../group-context.ts";
 import type { Groups } from "../../groups/groups.ts";
 import type { Status } from "../../health/status.ts";
-import type { PeerLinks } from "../../members/peer-links.ts";
-import type { Roster } from "../../members/roster.ts";
-import type { NodeRecorder } from "../../node-recorder.ts";
 import type { Origin } from "../../replies.ts";
 import { HandOvers } from "./hand-overs.ts";
 import { logPage } from "./log-page.ts";
@@ -36,49 +29,26 @@ type DataKind =
 /** Administrative requests. */
 export type OperatorRequest = Exclude<Request, { kind: DataKind }>;
 
-export interface OperatorRequestsDeps {
-  readonly identity: Identity;
-  /** The name of this node. */
-  readonly name: string;
-  readonly clock: Clock;
-  readonly transport: Pick<TransportService, "measure">;
-  readonly roster: Roster;
-  readonly peers: Pick<PeerLinks, "linkTo">;
-  readonly rights: LinkRights;
-  readonly group: Group;
-  readonly groups: Pick<Groups, "map" | "answering">;
-  readonly storage: Pick<Storage, "logReader">;
-  readonly status: Pick<Status, "measured">;
-  /** Absent, the node's links are plain. */
-  readonly keyring: NodeKeyring | undefined;
-  readonly recorder?: NodeRecorder | undefined;
-}
-
 /** Answers the requests of operators. */
 export class OperatorRequests {
-  readonly #deps: OperatorRequestsDeps;
+  readonly #context: GroupContext;
+  readonly #group: Group;
+  readonly #status: Pick<Status, "measured">;
   readonly #handOvers: HandOvers;
   readonly #memberChanges: MemberChanges;
 
-  constructor(deps: OperatorRequestsDeps) {
-    const { identity, name, clock, roster, group, groups, rights, keyring } = deps;
-    const { replies } = group;
-    this.#deps = deps;
-    this.#handOvers = new HandOvers({ name, clock, roster, group, replies });
-    this.#memberChanges = new MemberChanges({
-      identity,
-      clock,
-      roster,
-      groups,
-      group,
-      replies,
-      rights,
-      keyring,
-    });
+  constructor(group: Group, groups: Pick<Groups, "map" | "answering">, status: Pick<Status, "measured">) {
+    this.#context = group.context;
+    this.#group = group;
+    this.#status = status;
+    this.#handOvers = new HandOvers(group.context, group);
+    this.#memberChanges = new MemberChanges(group.context, group, groups);
   }
 
   begin(origin: Origin, request: OperatorRequest): void {
-    const { group, status, storage } = this.#deps;
+    const { storage } = this.#context;
+    const group = this.#group;
+    const status = this.#status;
     const { writes, consensus, replies } = group;
     if (group.id !== GROUP_ZERO && (request.kind === "members" || request.kind === "change-members"))
       return this.#refuse(origin, "only home changes its members; see kvadm group members");
@@ -132,16 +102,16 @@ export class OperatorRequests {
   }
 
   #measurePaths(origin: Origin): void {
-    const { roster, peers, transport, group } = this.#deps;
+    const { roster, peers, transport } = this.#context;
     for (const { id } of roster.members) {
       const link = peers.linkTo(id);
       if (link !== undefined) transport.measure(link, MEASURING_PACKETS);
     }
-    group.replies.answer(origin, { kind: "pong" });
+    this.#context.replies.answer(origin, { kind: "pong" });
   }
 
   #shortenLog(origin: Origin, keep: number): void {
-    const { group } = this.#deps;
+    const group = this.#group;
     const { chosen, firstKept } = group.consensus.view;
     group.step({ kind: "shorten-log", keep });
     group.snapshots.onShortening();
@@ -149,11 +119,11 @@ export class OperatorRequests {
   }
 
   #changeKeys(origin: Origin, change: KeyChange): void {
-    const { keyring, group } = this.#deps;
+    const { keyring } = this.#context;
     if (keyring === undefined)
       return this.#refuse(origin, "this node has no keys to rotate: its links are plain");
     try {
-      group.replies.answer(origin, { kind: "keys-changed", publicKey: keyring.change(change) });
+      this.#context.replies.answer(origin, { kind: "keys-changed", publicKey: keyring.change(change) });
     } catch (error) {
       // Only the errors of system calls name one. All others are faults of kvd.
       if (!(error instanceof Error && "syscall" in error)) throw error;
@@ -163,7 +133,7 @@ export class OperatorRequests {
   }
 
   #tellHash(origin: Origin, at: Slot): void {
-    const { replies, state } = this.#deps.group;
+    const { replies, state } = this.#group;
     const { hashes } = state;
     const { watermark } = hashes;
     const asked = at === 0 ? watermark : at;
@@ -172,18 +142,18 @@ export class OperatorRequests {
   }
 
   #serveSnapshot(origin: Origin, request: Extract<Request, { kind: "snapshot" | "chunk" }>): void {
-    const { clock, group } = this.#deps;
-    const moment = { nowMs: clock.nowMs(), timeMs: group.time.timeMs };
-    group.replies.answer(origin, group.snapshots.savers.answer(origin.link, request, moment));
+    const { clock } = this.#context;
+    const moment = { nowMs: clock.nowMs(), timeMs: this.#group.time.timeMs };
+    this.#context.replies.answer(origin, this.#group.snapshots.savers.answer(origin.link, request, moment));
   }
 
   #serveRecording(origin: Origin, page: number): void {
-    const { recorder, group } = this.#deps;
+    const { recorder } = this.#context;
     if (recorder === undefined) return this.#refuse(origin, "its recorder is turned off");
-    group.replies.answer(origin, { kind: "chunk", content: recorder.page(page) });
+    this.#context.replies.answer(origin, { kind: "chunk", content: recorder.page(page) });
   }
 
   #refuse(origin: Origin, message: string): void {
-    this.#deps.group.replies.refuse(origin, failure("bad_request", "not_applied", message));
+    this.#context.replies.refuse(origin, failure("bad_request", "not_applied", message));
   }
 }

@@ -1,11 +1,9 @@
 import { type Failure, failure } from "../../../base/errors.ts";
 import { GROUP_ZERO, type Slot } from "../../../base/ids.ts";
-import type { Clock } from "../../../base/seams.ts";
 import { SuspensionClock } from "../../../base/suspension-clock.ts";
 import type { Freshness } from "../../../wire/reply-messages.ts";
-import type { ClusterClock } from "../../cluster-clock.ts";
-import type { Origin, Replies } from "../../replies.ts";
-import type { State } from "../../state/state.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
 import { isPast, pastAnswer } from "./past-answer.ts";
 import type { PastReads } from "./past-reads.ts";
 import { invalidReadReason, readAnswer } from "./read-answer.ts";
@@ -15,34 +13,28 @@ import { type Floor, type ReadRequest, type WaitingRead, WaitingReads } from "./
 
 const LINEARIZABLE: Freshness = { level: "linearizable" };
 
-export interface ReadsDeps {
-  readonly clock: Clock;
-  readonly state: Pick<State, "applied" | "refusal" | "machine" | "reader" | "events" | "prefetch">;
-  readonly time: Pick<ClusterClock, "timeMs">;
-  readonly replies: Pick<Replies, "answer" | "refuse">;
-  /** Answers what is asked of the past, over several turns. */
-  readonly pastReads: Pick<PastReads, "add">;
-}
-
 /**
  * The reads that a node was asked for, until they are answered. A linearizable one gets a confirmed index and waits
  * until that is applied; a sequential one waits for what its session has seen; a stale one is answered from what is
  * here, unless that is older than it allows, or of an unknown age: then it gets an index as well.
  */
 export class Reads {
-  readonly #deps: ReadsDeps;
+  readonly #context: GroupContext;
+  /** Answers what is asked of the past, over several turns. */
+  readonly #pastReads: Pick<PastReads, "add">;
   readonly #waiting = new WaitingReads();
   readonly #staleness = new Staleness();
   /** The state goes on ageing while the machine is suspended. */
   readonly #ageClock: SuspensionClock;
 
-  constructor(deps: ReadsDeps) {
-    this.#deps = deps;
-    this.#ageClock = new SuspensionClock(deps.clock);
+  constructor(context: GroupContext, pastReads: Pick<PastReads, "add">) {
+    this.#context = context;
+    this.#pastReads = pastReads;
+    this.#ageClock = new SuspensionClock(context.clock);
   }
 
   begin(origin: Origin, request: ReadRequest): void {
-    const { clock, state, replies } = this.#deps;
+    const { clock, state, replies } = this.#context;
     if (this.#waiting.isFull) {
       const message = "too many reads wait at this node; try again later";
       return replies.refuse(origin, failure("overloaded", "not_applied", message));
@@ -64,7 +56,7 @@ export class Reads {
 
   /** The state includes every change that any node acknowledged more than this many ms ago. Undefined if unknown. */
   get ageMs(): number | undefined {
-    this.#staleness.onApplied(this.#deps.state.applied);
+    this.#staleness.onApplied(this.#context.state.applied);
     return this.#staleness.ageMs(this.#ageClock.nowMs());
   }
 
@@ -77,17 +69,17 @@ export class Reads {
     return this.#waiting.askFor(this.#ageClock.nowMs());
   }
 
-  /** The question `id` has an answer; `index` undefined: no leader confirms one. */
+  /** The request `id` for a read index is answered. `index` is undefined if no leader confirms one. */
   onOutcome(id: number, index: Slot | undefined): void {
     const question = this.#waiting.takeConfirmed(id);
     if (question === undefined) return;
     if (index === undefined) {
       const reason = failure("no_leader", "not_applied", "no leader is known to confirm the read; try again");
-      for (const { origin } of question.reads) this.#deps.replies.refuse(origin, reason);
+      for (const { origin } of question.reads) this.#context.replies.refuse(origin, reason);
       return;
     }
     this.#staleness.confirm(index, question.askedMs);
-    this.#deps.state.prefetch(() =>
+    this.#context.state.prefetch(() =>
       question.reads.flatMap(({ request }) => (request.kind === "get" ? [request.key] : [])),
     );
     for (const read of question.reads) {
@@ -98,7 +90,7 @@ export class Reads {
 
   /** Answers the reads that waited for what may have been applied since the last call. */
   answerReached(): void {
-    const { applied, machine } = this.#deps.state;
+    const { applied, machine } = this.#context.state;
     this.#staleness.onApplied(applied);
     for (const { read, isConfirmed } of this.#waiting.takeReached(applied, machine.revision))
       this.#answer(read, isConfirmed);
@@ -108,13 +100,13 @@ export class Reads {
   refuseWhere(refusal: (read: WaitingRead) => Failure | undefined): void {
     for (const read of this.#waiting.takeWhere((read) => refusal(read) !== undefined)) {
       const reason = refusal(read);
-      if (reason !== undefined) this.#deps.replies.refuse(read.origin, reason);
+      if (reason !== undefined) this.#context.replies.refuse(read.origin, reason);
     }
   }
 
   /** Refuses the reads whose time is up. */
   expire(): void {
-    for (const { read, confirmed } of this.#waiting.takeExpired(this.#deps.clock.nowMs())) {
+    for (const { read, confirmed } of this.#waiting.takeExpired(this.#context.clock.nowMs())) {
       const reason = confirmed
         ? failure(
             "behind",
@@ -122,16 +114,16 @@ export class Reads {
             "this replica is too far behind for the read; try again, or try another node",
           )
         : failure("timeout", "not_applied", "no quorum confirmed the read in time");
-      this.#deps.replies.refuse(read.origin, reason);
+      this.#context.replies.refuse(read.origin, reason);
     }
   }
 
   #await(floor: Floor, read: WaitingRead): void {
-    const { applied, machine } = this.#deps.state;
+    const { applied, machine } = this.#context.state;
     // A revision from the next owner may never be reached here.
     const refusal =
       floor.revision > machine.revision ? readRefusal(machine.ownedShards, read.request) : undefined;
-    if (refusal !== undefined) return this.#deps.replies.refuse(read.origin, refusal);
+    if (refusal !== undefined) return this.#context.replies.refuse(read.origin, refusal);
     if (floor.applied > applied || floor.revision > machine.revision)
       return this.#waiting.waitFor(floor, [read]);
     this.#staleness.onApplied(applied);
@@ -152,7 +144,7 @@ export class Reads {
 
   /** Answers from the state as it is now. */
   #tell({ origin, request, deadlineMs }: WaitingRead, freshness: Freshness): void {
-    const { state, time, replies, pastReads } = this.#deps;
+    const { state, time, replies } = this.#context;
     const { reader, events, machine } = state;
     const refusal = readRefusal(machine.ownedShards, request);
     if (refusal !== undefined) return replies.refuse(origin, refusal);
@@ -161,7 +153,7 @@ export class Reads {
         state: reader,
         events: changesSinceArrival(machine.ownedShards, request, events),
       });
-      return pastReads.add({ origin, request, deadlineMs, freshness, past });
+      return this.#pastReads.add({ origin, request, deadlineMs, freshness, past });
     }
     const source = { state: reader, revision: machine.revision, machine, time };
     replies.answer(origin, readAnswer(request, source), freshness);

@@ -18,7 +18,7 @@ export class Staleness {
   readonly #confirmed: Confirmed[] = [];
   #freshMs: number | undefined;
 
-  /** The question that was begun at `askedMs` got `index`. */
+  /** Notes the read index that this node asked for at `askedMs`. */
   confirm(index: Slot, askedMs: number): void {
     const last = this.#confirmed.at(-1);
     // An answer that was delayed tells less than the answer to a later question.

@@ -6,13 +6,11 @@ import type { ChangeRecord } from "../../../kv/history/change-record.ts";
 import { WorkBudget } from "../../../kv/history/work-budget.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
-import type { Machine } from "../../../kv/machine.ts";
 import { isInScope } from "../../../kv/shards/shard.ts";
 import type { LinkId } from "../../../transport/service.ts";
 import type { WatchRequest } from "../../../wire/request-messages.ts";
-import type { Consensus } from "../../consensus.ts";
-import type { Origin, Replies } from "../../replies.ts";
-import type { State } from "../../state/state.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
 import { watchEnd } from "../reads/shard-reads.ts";
 import { IntervalIndex } from "./interval-index.ts";
 import { type LateWatch, missedChanges, skipUntouched } from "./missed-events.ts";
@@ -27,14 +25,6 @@ const EVENTS_PER_WATCH_MAX = 500;
 /** The cost of fetching the value before a change, in events. */
 const PREVIOUS_COST = 4;
 
-export interface WatchesDeps {
-  readonly state: Pick<State, "events"> & { readonly machine: Pick<Machine, "ownedShards"> };
-  readonly replies: Pick<Replies, "answer" | "refuse">;
-  readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
-  /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
-  readonly isStalled?: () => boolean;
-}
-
 interface Watch extends LateWatch {
   readonly origin: Origin;
   readonly request: WatchRequest;
@@ -47,7 +37,7 @@ interface Watch extends LateWatch {
  * they go through the old events, a few in each turn.
  */
 export class Watches {
-  readonly #deps: WatchesDeps;
+  readonly #context: GroupContext;
   /** The watches that catch up, the next one to go on first. */
   readonly #behind = new Set<Watch>();
   /** The watches that have seen everything up to `#told`. */
@@ -60,9 +50,9 @@ export class Watches {
   /** No watch times out before this. */
   #nextDeadlineMs = Number.POSITIVE_INFINITY;
 
-  constructor(deps: WatchesDeps) {
-    this.#deps = deps;
-    this.#told = deps.state.events.revision;
+  constructor(context: GroupContext) {
+    this.#context = context;
+    this.#told = context.state.events.revision;
   }
 
   get count(): number {
@@ -73,7 +63,7 @@ export class Watches {
   add(origin: Origin, request: WatchRequest, nowMs: number): Failure | undefined {
     if (this.count >= WATCHES_MAX)
       return failure("overloaded", "not_applied", "too many watches wait at this node; try another node");
-    const { events, machine } = this.#deps.state;
+    const { events, machine } = this.#context.state;
     const until = watchEnd(machine.ownedShards, request);
     if (typeof until !== "number") return until;
     if (request.from <= events.compacted) return compacted(request.from, events.compacted + 1);
@@ -134,7 +124,7 @@ export class Watches {
       const reason = refusal(watch);
       if (reason === undefined) continue;
       this.#takeOut(watch);
-      this.#deps.replies.refuse(watch.origin, reason);
+      this.#context.replies.refuse(watch.origin, reason);
     }
   }
 
@@ -160,7 +150,7 @@ export class Watches {
   }
 
   #tellLive(): void {
-    const { events } = this.#deps.state;
+    const { events } = this.#context.state;
     const { revision } = events;
     if (revision === this.#told) return;
     if (this.#live.size > 0) {
@@ -173,7 +163,7 @@ export class Watches {
   #offerToLive(from: number, upTo: number): void {
     const reached = new Set<Watch>();
     const full = new Set<Watch>();
-    for (const event of this.#deps.state.events.events(from)) {
+    for (const event of this.#context.state.events.events(from)) {
       let found: { readonly previous: KeyRecord | undefined } | undefined;
       const previousOf = (): KeyRecord | undefined => {
         found ??= { previous: this.#previousOf(event) };
@@ -193,15 +183,15 @@ export class Watches {
 
   /** Refuses watches that miss events which were forgotten in the very turn in which they happened. */
   #refuseCompacted(): void {
-    if (this.#deps.state.events.compacted <= this.#told) return;
+    if (this.#context.state.events.compacted <= this.#told) return;
     for (const watch of this.#live) {
-      if (watch.page.revision <= this.#deps.state.events.compacted) this.#answerLive(watch, 0);
+      if (watch.page.revision <= this.#context.state.events.compacted) this.#answerLive(watch, 0);
     }
   }
 
   #catchUp(nowMs: number): void {
     let budget = EVENTS_PER_TURN_MAX;
-    if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#deps.state.events);
+    if (this.#behind.size > 1) budget -= skipUntouched(this.#behind, this.#context.state.events);
     const unfinished: Watch[] = [];
     for (const watch of this.#behind) {
       if (budget <= 0) break;
@@ -219,13 +209,13 @@ export class Watches {
     { nowMs, unfinished }: { readonly nowMs: number; readonly unfinished: Watch[] },
   ): number {
     const { page } = watch;
-    const { events } = this.#deps.state;
+    const { events } = this.#context.state;
     if (page.revision <= events.compacted) {
       this.#answer(watch);
       return 1;
     }
     const budget = new WorkBudget(EVENTS_PER_WATCH_MAX / 2);
-    const changes = missedChanges(watch, events, this.#deps.state.machine.ownedShards, budget);
+    const changes = missedChanges(watch, events, this.#context.state.machine.ownedShards, budget);
     if (changes === undefined) watch.key = undefined;
     watch.isTouched = false;
     const { end, cost } = this.#scan(watch, changes ?? events.events(page.revision));
@@ -271,13 +261,20 @@ export class Watches {
   }
 
   #previousOf({ key, revision, previousRevision }: ChangeRecord): KeyRecord | undefined {
-    const { events, machine } = this.#deps.state;
+    const { events, machine } = this.#context.state;
     if (
       previousRevision <= events.compacted ||
       machine.ownedShards.isBeforeArrival(key, previousRevision, revision)
     )
       return undefined;
     return events.at(key, previousRevision).record;
+  }
+
+  /** Whether this node cannot take the leader's entries for now, although it hears the leader. */
+  #isStalled(): boolean {
+    const { consensus, space } = this.#context;
+    const { role, needed } = consensus.view;
+    return role === "follower" && (needed !== undefined || space.isExhausted);
   }
 
   #goLive(watch: Watch): void {
@@ -310,12 +307,12 @@ export class Watches {
   #answer(watch: Watch): void {
     this.#takeOut(watch);
     const { origin, page } = watch;
-    const { state, replies, consensus } = this.#deps;
+    const { state, replies, consensus } = this.#context;
     const { compacted: forgotten } = state.events;
     if (!page.isEmpty) return replies.answer(origin, page.answer());
     if (page.revision <= forgotten) return replies.refuse(origin, compacted(page.revision, forgotten + 1));
     // A node that is stalled or cut off would answer for ever that nothing has changed.
-    if (this.#deps.isStalled?.() === true) {
+    if (this.#isStalled()) {
       const stalled = "this node waits for disk space or a snapshot, and may miss changes; try another node";
       return replies.refuse(origin, failure("behind", "not_applied", stalled));
     }

@@ -23,7 +23,7 @@ export interface StoreTime {
 }
 
 /**
- * Decides when a leader has old changes forgotten, and which. Every node remembers which revision the store had at which
+ * Decides when a leader compacts the history, and how far. Every node remembers which revision the store had at which
  * time, so that a new leader can go on. A restart loses that, and older changes are then forgotten later than they might.
  */
 export class Compaction {

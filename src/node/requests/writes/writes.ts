@@ -1,6 +1,6 @@
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { type Failure, failure } from "../../../base/errors.ts";
-import type { Slot } from "../../../base/ids.ts";
+import { GROUP_ZERO, type Slot } from "../../../base/ids.ts";
 import {
   COMMAND_BYTES_MAX,
   DEADLINE_AHEAD_MS_MAX,
@@ -8,7 +8,6 @@ import {
   HOME_STAMP_MS,
   PRINCIPALS_MAX,
 } from "../../../base/limits.ts";
-import type { Clock, Crypto, Random } from "../../../base/seams.ts";
 import type { Principal } from "../../../kv/access/principal.ts";
 import { tooLarge } from "../../../kv/arguments/invalid-reasons.ts";
 import type { Batch, Command, Operation } from "../../../kv/command.ts";
@@ -16,12 +15,8 @@ import { addsExpiries, invalidReason, needsSpace } from "../../../kv/command.ts"
 import { encodeBindings } from "../../../kv/exactly-once/bindings.ts";
 import { encodeBatch } from "../../../wire/commands/command-codec.ts";
 import type { NodeKeys } from "../../access/node-keys.ts";
-import type { GroupClock } from "../../cluster-clock.ts";
-import type { Consensus } from "../../consensus.ts";
-import type { Space } from "../../health/space.ts";
-import type { PeerDisks } from "../../members/peer-disks.ts";
-import type { Origin, Replies } from "../../replies.ts";
-import type { State } from "../../state/state.ts";
+import type { GroupContext } from "../../group-context.ts";
+import type { Origin } from "../../replies.ts";
 import type { Compaction } from "./compaction.ts";
 import { type EncodedCommand, OwnRequests } from "./encoded-command.ts";
 import type { Admitted, Proposals, ProposedBatch } from "./proposals.ts";
@@ -32,28 +27,12 @@ const EXECUTED_RECORDS_MAX = 2_000_000;
 /** The least time between two empty batches. */
 const EMPTY_BATCH_MS = 100;
 
-export interface WritesDeps {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly crypto: Pick<Crypto, "sha256Text">;
-  readonly disks: Pick<PeerDisks, "areAllUpgraded">;
-  readonly consensus: Consensus;
-  readonly state: State;
-  readonly time: GroupClock;
-  readonly replies: Replies;
-  readonly space: Pick<Space, "refusal" | "onAdmitted">;
-  /** Becomes the first admin of a new cluster. */
-  readonly founder: NodeKeys["founder"];
-  readonly proposals: Proposals;
-  readonly compaction: Compaction;
-}
-
 /**
  * The commands that this node has admitted as the leader of a group, until they are proposed. All that arrives
  * during a turn of the loop is proposed together at its end.
  */
 export class Writes {
-  readonly #deps: WritesDeps;
+  readonly #context: GroupContext;
   readonly #proposals: Proposals;
   readonly #emptyBatches = new EmptyBatchPacer();
   readonly #compaction: Compaction;
@@ -65,16 +44,16 @@ export class Writes {
   /** Cluster time at the first admission of this turn, which is exact enough for all of them. */
   #turnTimeMs: number | undefined;
 
-  constructor(deps: WritesDeps) {
-    this.#deps = deps;
-    this.#compaction = deps.compaction;
-    this.#proposals = deps.proposals;
-    this.#ownRequests = new OwnRequests(deps.random);
+  constructor(context: GroupContext) {
+    this.#context = context;
+    this.#compaction = context.compaction;
+    this.#proposals = context.proposals;
+    this.#ownRequests = new OwnRequests(context.random);
   }
 
   /** The last change that is surely this old, in cluster time; 0: none is known to be. */
   lastRevisionAt(ageMs: number): number {
-    return this.#compaction.lastBefore(this.#deps.time.timeMs - ageMs);
+    return this.#compaction.lastBefore(this.#context.time.timeMs - ageMs);
   }
 
   /** The size of the commands that are admitted and not applied yet. */
@@ -89,7 +68,7 @@ export class Writes {
 
   /** Admits a command, or answers why not. */
   admit(origin: Origin, { bytes, command, principal }: EncodedCommand): void {
-    const { state, time, space, replies } = this.#deps;
+    const { state, time, space, replies } = this.#context;
     const { machine } = state;
     this.#turnTimeMs ??= time.timeMs;
     const refusal = admissionRefusal(command, {
@@ -99,7 +78,7 @@ export class Writes {
       results: machine.tableSize,
       expiries: machine.expiries.size,
       principals: machine.principals.size,
-      noSpace: space.refusal(this.#deps.consensus.group),
+      noSpace: space.refusal(this.#context.group),
     });
     if (refusal !== undefined) return replies.refuse(origin, refusal);
     space.onAdmitted(bytes.length);
@@ -115,12 +94,12 @@ export class Writes {
   prepare(): void {
     this.#becomeReady();
     this.#turnTimeMs = undefined;
-    if (this.#deps.time.isLeading) this.#compact();
+    if (this.#context.time.isLeading) this.#compact();
   }
 
   /** The batch to propose now, if any. */
   next(): ProposedBatch | undefined {
-    if (!this.#deps.time.canStamp) return undefined;
+    if (!this.#context.time.canStamp) return undefined;
     if (this.#founding !== undefined) {
       const founding = this.#founding;
       this.#founding = undefined;
@@ -134,18 +113,18 @@ export class Writes {
   /** A batch that `next` gave was proposed in this slot. */
   onProposed(slot: Slot, proposed: ProposedBatch): void {
     this.#proposals.proposed(slot, proposed);
-    if (proposed.origins.length === 0) this.#emptyBatches.proposed(slot, this.#deps.clock.nowMs());
+    if (proposed.origins.length === 0) this.#emptyBatches.proposed(slot, this.#context.clock.nowMs());
   }
 
   /** Call when this node is a follower. If it led until now, refuses all waiting commands. */
   stopLeading(): void {
     this.#readyAt = undefined;
-    if (!this.#deps.time.isLeading && this.#proposals.isEmpty) return;
-    this.#deps.time.stopLeading();
+    if (!this.#context.time.isLeading && this.#proposals.isEmpty) return;
+    this.#context.time.stopLeading();
     this.#emptyBatches.forget();
     this.#founding = undefined;
     const { queued, proposed } = this.#proposals.abandon();
-    const { replies } = this.#deps;
+    const { replies } = this.#context;
     for (const origin of queued)
       replies.refuse(
         origin,
@@ -159,7 +138,8 @@ export class Writes {
   }
 
   #becomeReady(): void {
-    const { consensus, state, time, founder } = this.#deps;
+    const { consensus, state, time, group, keys } = this.#context;
+    const founder = group === GROUP_ZERO ? keys?.founder : undefined;
     const { role, ballot } = consensus.view;
     if (this.#readyAt === undefined || state.applied < this.#readyAt || role !== "leader") return;
     const isFounding = founder !== undefined && !state.hasBegun;
@@ -175,12 +155,12 @@ export class Writes {
 
   /** A command of the node itself, which awaits no answer. */
   #ownCommand(operation: Operation): Admitted {
-    return { origin: undefined, ...this.#ownRequests.make(operation, this.#deps.time.timeMs) };
+    return { origin: undefined, ...this.#ownRequests.make(operation, this.#context.time.timeMs) };
   }
 
   /** Queues a compaction of the changes that are older than the retained window. */
   #compact(): void {
-    const { clock, state, time } = this.#deps;
+    const { clock, state, time } = this.#context;
     const { revision, compacted, ownedShards } = state.machine;
     const { timeMs } = time;
     const upTo = this.#compaction.due(clock.nowMs(), { timeMs, revision }, compacted, ownedShards.transfers);
@@ -190,7 +170,7 @@ export class Writes {
 
   /** Whether an empty batch is needed to move cluster time, because something is to end. */
   #isTimeDue(): boolean {
-    const { clock, state, time } = this.#deps;
+    const { clock, state, time } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
     const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
     if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
@@ -199,7 +179,7 @@ export class Writes {
   }
 
   #batchOf(admitted: readonly Admitted[]): ProposedBatch | undefined {
-    const stamp = this.#deps.time.stamp();
+    const stamp = this.#context.time.stamp();
     if (stamp === undefined) return undefined;
     const origins: (Origin | undefined)[] = [];
     const commands: Command[] = [];
@@ -217,7 +197,7 @@ export class Writes {
   /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
   #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings" | "binds"> {
     if (admitted.length === 0) return {};
-    const { crypto, state, disks } = this.#deps;
+    const { crypto, state, disks } = this.#context;
     const bindings = encodeBindings(
       admitted.map(({ principal = "", command }) => ({
         principal,

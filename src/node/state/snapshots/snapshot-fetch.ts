@@ -2,10 +2,9 @@ import { unreachable } from "../../../base/assert.ts";
 import { equalBytes } from "../../../base/bytes.ts";
 import type { NodeId, Slot } from "../../../base/ids.ts";
 import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../base/limits.ts";
-import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "../../../storage/snapshot.ts";
+import type { SnapshotManifest, SnapshotReceiver } from "../../../storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
-import type { Consensus } from "../../consensus.ts";
-import type { Space } from "../../health/space.ts";
+import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
 
 /** A member that has not answered the question for a snapshot after this long is passed over. */
@@ -44,12 +43,8 @@ export type FetchNotice =
       readonly watermark: Slot;
     };
 
-export interface SnapshotFetchDeps {
-  readonly notices: { add(notice: FetchNotice): void };
-  readonly snapshots: SnapshotStorage;
-  readonly peerSender: Pick<PeerSender, "sendSnapshot" | "linked">;
-  readonly space: Pick<Space, "hasRoomFor">;
-  readonly consensus: { readonly view: Pick<Consensus["view"], "leader"> };
+export interface FetchNotices {
+  add(notice: FetchNotice): void;
 }
 
 /** A state that is on disk and verified, and waits to take the place of the present one. */
@@ -93,7 +88,9 @@ const IDLE: State = { kind: "idle", untilMs: 0 };
  * again as long as a member has the same snapshot, also after a restart of either side.
  */
 export class SnapshotFetch {
-  readonly #deps: SnapshotFetchDeps;
+  readonly #context: GroupContext;
+  readonly #peerSender: Pick<PeerSender, "sendSnapshot" | "linked">;
+  readonly #notices: FetchNotices;
   #state: State = IDLE;
   #least: Slot | undefined;
   /** The member that was asked last. */
@@ -106,8 +103,14 @@ export class SnapshotFetch {
   /** The snapshot that was offered last does not fit on the disk. */
   lacksRoom = false;
 
-  constructor(deps: SnapshotFetchDeps) {
-    this.#deps = deps;
+  constructor(
+    context: GroupContext,
+    peerSender: Pick<PeerSender, "sendSnapshot" | "linked">,
+    notices: FetchNotices,
+  ) {
+    this.#context = context;
+    this.#peerSender = peerSender;
+    this.#notices = notices;
   }
 
   get ready(): ReadyState | undefined {
@@ -126,7 +129,7 @@ export class SnapshotFetch {
   /** `least`: the least watermark that helps; undefined: nothing is needed any more. */
   tick(least: Slot | undefined, nowMs: number): void {
     if (this.#least === undefined && least !== undefined)
-      this.#deps.notices.add({ kind: "snapshot-needed", least });
+      this.#notices.add({ kind: "snapshot-needed", least });
     this.#least = least;
     if (least === undefined) this.lacksRoom = false;
     const state = this.#state;
@@ -164,10 +167,10 @@ export class SnapshotFetch {
       this.#state = { ...state, sentMs: nowMs, isMaking: true };
       return;
     }
-    const { snapshots } = this.#deps;
-    const manifest = offer.answer === "offered" ? snapshots.manifestOf(offer.manifest) : undefined;
+    const { snapshotStorage } = this.#context;
+    const manifest = offer.answer === "offered" ? snapshotStorage.manifestOf(offer.manifest) : undefined;
     if (manifest === undefined || manifest.watermark < this.#least) return this.#askNext(nowMs);
-    this.lacksRoom = !this.#deps.space.hasRoomFor(ROOM_FACTOR * manifest.bytes);
+    this.lacksRoom = !this.#context.space.hasRoomFor(ROOM_FACTOR * manifest.bytes);
     if (this.lacksRoom) {
       this.#state = { kind: "idle", untilMs: nowMs + NO_ROOM_MS };
       return;
@@ -176,7 +179,7 @@ export class SnapshotFetch {
     const receiving: Receiving = {
       kind: "receiving",
       source: from,
-      receiver: snapshots.receive(manifest),
+      receiver: snapshotStorage.receive(manifest),
       underWay: new Map(),
       next: 0,
       askMs: nowMs,
@@ -207,14 +210,14 @@ export class SnapshotFetch {
     } else if (++state.wrong >= WRONG_CHUNKS_MAX) {
       state.receiver.abandon();
       this.#askNext(nowMs);
-    } else this.#deps.peerSender.sendSnapshot(from, { kind: "chunk-ask", hash, index });
+    } else this.#peerSender.sendSnapshot(from, { kind: "chunk-ask", hash, index });
   }
 
   /** The state that was ready is in use now. */
   installed(): void {
     const { ready } = this;
     if (ready !== undefined)
-      this.#deps.notices.add({ kind: "snapshot-installed", watermark: ready.manifest.watermark });
+      this.#notices.add({ kind: "snapshot-installed", watermark: ready.manifest.watermark });
     this.#state = IDLE;
   }
 
@@ -269,13 +272,14 @@ export class SnapshotFetch {
       this.#state = { kind: "idle", untilMs: nowMs + ASK_AGAIN_MS };
       return;
     }
-    if (this.#deps.snapshots.receiving !== undefined) this.#asksForSame ??= sources.length;
+    if (this.#context.snapshotStorage.receiving !== undefined) this.#asksForSame ??= sources.length;
     this.#ask(source, nowMs);
   }
 
   /** The members that can be asked. The leader has the most to do and comes last. */
   #sources(): readonly NodeId[] {
-    const { peerSender, consensus } = this.#deps;
+    const { consensus } = this.#context;
+    const peerSender = this.#peerSender;
     const { leader } = consensus.view;
     const { linked } = peerSender;
     const others = linked.filter((node) => node !== leader);
@@ -285,7 +289,7 @@ export class SnapshotFetch {
   #ask(source: NodeId, nowMs: number): void {
     this.#asked = source;
     this.#state = { kind: "asking", source, sentMs: nowMs, isMaking: false };
-    const { receiving } = this.#deps.snapshots;
+    const { receiving } = this.#context.snapshotStorage;
     const isForSame = receiving !== undefined && (this.#asksForSame ?? 0) > 0;
     if (isForSame) this.#asksForSame = (this.#asksForSame ?? 0) - 1;
     this.#sendAsk(source, isForSame ? receiving.manifest.hash : undefined);
@@ -293,7 +297,7 @@ export class SnapshotFetch {
 
   #sendAsk(to: NodeId, hash: Uint8Array | undefined): void {
     if (this.#least !== undefined)
-      this.#deps.peerSender.sendSnapshot(to, { kind: "snapshot-ask", least: this.#least, hash });
+      this.#peerSender.sendSnapshot(to, { kind: "snapshot-ask", least: this.#least, hash });
   }
 
   #askChunks(state: Receiving, nowMs: number): void {
@@ -302,7 +306,7 @@ export class SnapshotFetch {
     if (nowMs >= state.progressMs) {
       state.progressMs = nowMs + PROGRESS_MS;
       const percent = Math.floor((100 * state.receiver.nextMissing(0)) / Math.max(1, chunks));
-      this.#deps.notices.add({ kind: "snapshot-fetching", source: state.source, bytes, percent });
+      this.#notices.add({ kind: "snapshot-fetching", source: state.source, bytes, percent });
     }
     while (state.underWay.size < CHUNKS_ASKED_MAX && nowMs >= state.askMs) {
       const index = state.receiver.nextMissing(state.next);
@@ -313,7 +317,7 @@ export class SnapshotFetch {
       const startMs = Math.max(state.askMs, nowMs - TICKS_BEHIND_MS);
       state.askMs = startMs + (bytes / chunks / SNAPSHOT_BYTES_PER_SECOND) * 1000;
       state.underWay.set(index, "asked");
-      this.#deps.peerSender.sendSnapshot(state.source, { kind: "chunk-ask", hash, index });
+      this.#peerSender.sendSnapshot(state.source, { kind: "chunk-ask", hash, index });
     }
     this.#buildIfWhole(state);
   }
@@ -324,11 +328,11 @@ export class SnapshotFetch {
     const building: State = { kind: "building", source: state.source, receiver, remindMs: 0 };
     this.#state = building;
     const { watermark } = receiver.manifest;
-    this.#deps.notices.add({ kind: "snapshot-building", watermark });
+    this.#notices.add({ kind: "snapshot-building", watermark });
     receiver.build((built) => {
       if (this.#state !== building) return;
       if (built.kind === "damaged") {
-        this.#deps.notices.add({ kind: "snapshot-damaged", watermark });
+        this.#notices.add({ kind: "snapshot-damaged", watermark });
         this.#state = IDLE;
       } else {
         const ready = { manifest: receiver.manifest, state: built.state };

@@ -1,9 +1,7 @@
 import type { Slot } from "../../../base/ids.ts";
 import { SNAPSHOT_PERIOD_BYTES, SNAPSHOT_PERIOD_SLOTS } from "../../../base/limits.ts";
-import type { SnapshotStorage } from "../../../storage/snapshot.ts";
-import type { Space } from "../../health/space.ts";
+import type { GroupContext } from "../../group-context.ts";
 import type { SnapshotPeriod } from "../../node-deps.ts";
-import type { State } from "../state.ts";
 
 export const SNAPSHOT_PERIOD: SnapshotPeriod = {
   slots: SNAPSHOT_PERIOD_SLOTS,
@@ -13,18 +11,12 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
 /** The average rate at which a member writes periodic snapshots that its log will not continue: 1 MiB a second. */
 const BYTES_PER_MS = (1024 * 1024) / 1000;
 
-export interface SnapshotMakerDeps {
-  readonly snapshots: SnapshotStorage;
-  readonly state: Pick<State, "durable" | "snapshotBytesMax">;
-  readonly space: Pick<Space, "hasRoomFor">;
-}
-
 /**
  * Makes snapshots of this node's state: from time to time, so that a restart finds one, and when a member or an
  * operator needs one that reaches further.
  */
 export class SnapshotMaker {
-  readonly #deps: SnapshotMakerDeps;
+  readonly #context: GroupContext;
   readonly #period: SnapshotPeriod;
   /** Bytes of values that were applied since the last snapshot was begun. */
   #bytes = 0;
@@ -38,8 +30,8 @@ export class SnapshotMaker {
   /** The last snapshot is old, and the next one waits on purpose. */
   isPaused = false;
 
-  constructor(deps: SnapshotMakerDeps, period: SnapshotPeriod) {
-    this.#deps = deps;
+  constructor(context: GroupContext, period: SnapshotPeriod) {
+    this.#context = context;
     this.#period = period;
   }
 
@@ -55,52 +47,54 @@ export class SnapshotMaker {
 
   /** Whether the disk has room for one more. A full disk ends the process. */
   get hasRoom(): boolean {
-    const { space, state } = this.#deps;
+    const { space, state } = this.#context;
     return space.hasRoomFor(state.snapshotBytesMax);
   }
 
   /** Whether much more was applied since the last snapshot than a new one takes, and as much again would fill the disk. */
   get savesRoom(): boolean {
-    const { space, state } = this.#deps;
+    const { space, state } = this.#context;
     return !space.hasRoomFor(this.#bytes) && this.#bytes > 2 * state.snapshotBytesMax;
   }
 
   /** Begins a snapshot if one is due. The log begins at `firstKept`. */
   tick(nowMs: number, firstKept: Slot): void {
-    const { snapshots } = this.#deps;
+    const { snapshotStorage } = this.#context;
     this.#beganMs ??= nowMs;
-    const isOld = !snapshots.isWriting && this.#isOld();
+    const isOld = !snapshotStorage.isWriting && this.#isOld();
     this.isPaused = isOld && nowMs < this.#endOfPause(this.#beganMs, firstKept);
-    const isDue = (isOld && !this.isPaused) || (!snapshots.isWriting && this.#isWanted());
+    const isDue = (isOld && !this.isPaused) || (!snapshotStorage.isWriting && this.#isWanted());
     this.lacksRoom = isDue && !this.hasRoom;
     if (!isDue || this.lacksRoom) return;
     this.#bytes = 0;
     this.#beganMs = nowMs;
     this.isPaused = false;
     this.#pausedUntilMs = undefined;
-    snapshots.write(() => undefined);
+    snapshotStorage.write(() => undefined);
   }
 
   /** The watermark of the last snapshot. Without one, the log has to reach back to its first slot. */
   #from(): number {
-    return this.#deps.snapshots.latest?.watermark ?? 1;
+    return this.#context.snapshotStorage.latest?.watermark ?? 1;
   }
 
   #isWanted(): boolean {
-    const { snapshots, state } = this.#deps;
+    const { snapshotStorage, state } = this.#context;
     if (this.#wanted === undefined) return false;
-    if (snapshots.latest === undefined || this.#from() < this.#wanted) return state.durable >= this.#wanted;
+    if (snapshotStorage.latest === undefined || this.#from() < this.#wanted)
+      return state.durable >= this.#wanted;
     this.#wanted = undefined;
     return false;
   }
 
   #isOld(): boolean {
-    const { snapshots, state } = this.#deps;
+    const { snapshotStorage, state } = this.#context;
     const { slots, bytes } = this.#period;
     const age = state.durable - this.#from();
     // A large state is not written anew for a few small values.
     return (
-      (age >= slots || (this.#bytes >= bytes && age > 0)) && this.#bytes * 2 >= (snapshots.latest?.bytes ?? 0)
+      (age >= slots || (this.#bytes >= bytes && age > 0)) &&
+      this.#bytes * 2 >= (snapshotStorage.latest?.bytes ?? 0)
     );
   }
 
@@ -111,7 +105,7 @@ export class SnapshotMaker {
    */
   #endOfPause(beganMs: number, firstKept: Slot): number {
     if (this.#from() >= firstKept) return beganMs;
-    this.#pausedUntilMs ??= beganMs + this.#deps.state.snapshotBytesMax / BYTES_PER_MS;
+    this.#pausedUntilMs ??= beganMs + this.#context.state.snapshotBytesMax / BYTES_PER_MS;
     return this.#pausedUntilMs;
   }
 }

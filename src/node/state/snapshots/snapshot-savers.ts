@@ -1,11 +1,10 @@
 import { equalBytes } from "../../../base/bytes.ts";
 import { failure } from "../../../base/errors.ts";
-import type { SnapshotManifest, SnapshotStorage } from "../../../storage/snapshot.ts";
+import type { SnapshotManifest } from "../../../storage/snapshot.ts";
 import type { LinkId } from "../../../transport/service.ts";
 import type { ReplyBody } from "../../../wire/reply-messages.ts";
 import type { Request, SnapshotRequest } from "../../../wire/request-messages.ts";
-import type { Consensus } from "../../consensus.ts";
-import type { State } from "../state.ts";
+import type { GroupContext } from "../../group-context.ts";
 import type { SnapshotMaker } from "./snapshot-maker.ts";
 
 /** An operator that has asked for nothing for this long is gone, and the snapshot may be replaced. */
@@ -21,24 +20,19 @@ export interface SaverMoment {
   readonly timeMs: number;
 }
 
-export interface SnapshotSaversDeps {
-  readonly snapshots: SnapshotStorage;
-  readonly maker: Pick<SnapshotMaker, "want" | "hasRoom">;
-  readonly state: Pick<State, "isLost">;
-  readonly consensus: { readonly view: Pick<Consensus["view"], "chosen"> };
-}
-
 /**
  * Serves this node's snapshot to operators that save it. While one does, the snapshot is not replaced. No log is kept
  * for them, since a cluster that is made of the snapshot does not continue this one.
  */
 export class SnapshotSavers {
-  readonly #deps: SnapshotSaversDeps;
+  readonly #context: GroupContext;
+  readonly #maker: Pick<SnapshotMaker, "want" | "hasRoom">;
   /** When an operator asked last over each link. */
   readonly #asked = new Map<LinkId, number>();
 
-  constructor(deps: SnapshotSaversDeps) {
-    this.#deps = deps;
+  constructor(context: GroupContext, maker: Pick<SnapshotMaker, "want" | "hasRoom">) {
+    this.#context = context;
+    this.#maker = maker;
   }
 
   answer(link: LinkId, request: SaverRequest, moment: SaverMoment): ReplyBody {
@@ -54,9 +48,9 @@ export class SnapshotSavers {
   }
 
   #offer(link: LinkId, request: SnapshotRequest, { nowMs, timeMs }: SaverMoment): ReplyBody {
-    const { snapshots, maker, state, consensus } = this.#deps;
+    const { snapshotStorage, state, consensus } = this.#context;
     const { least, maxAgeMs } = request;
-    const { latest } = snapshots;
+    const { latest } = snapshotStorage;
     if (latest !== undefined && (latest.watermark >= least || isYoung(latest, timeMs, maxAgeMs))) {
       this.#asked.set(link, nowMs);
       const { encoded: manifest, hash, chunks } = latest;
@@ -70,25 +64,25 @@ export class SnapshotSavers {
       );
       return { kind: "failure", failure: reason };
     }
-    if (!maker.hasRoom) {
+    if (!this.#maker.hasRoom) {
       const message =
         "the disk of this node has no room for a new snapshot: free space on it, ask another node, or accept an older snapshot";
       return { kind: "failure", failure: failure("no_space", "not_applied", message) };
     }
-    maker.want(least);
+    this.#maker.want(least);
     return { kind: "snapshot", offered: undefined };
   }
 
   #chunk(link: LinkId, { hash, index }: Extract<Request, { kind: "chunk" }>, nowMs: number): ReplyBody {
-    const { snapshots } = this.#deps;
-    const { latest } = snapshots;
+    const { snapshotStorage } = this.#context;
+    const { latest } = snapshotStorage;
     if (latest === undefined || !equalBytes(latest.hash, hash) || index >= latest.chunks) {
       return { kind: "chunk", content: undefined };
     }
     this.#asked.set(link, nowMs);
     // Nothing is asked for after the last one.
     if (index === latest.chunks - 1) this.#asked.delete(link);
-    return { kind: "chunk", content: snapshots.readChunk(index) };
+    return { kind: "chunk", content: snapshotStorage.readChunk(index) };
   }
 }
 

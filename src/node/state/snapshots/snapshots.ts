@@ -1,32 +1,16 @@
 import type { NodeId, Slot } from "../../../base/ids.ts";
 import { isOnlyVoter } from "../../../paxos/membership/membership-step.ts";
-import type { SnapshotStorage } from "../../../storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../wire/members/snapshot-codec.ts";
-import type { Consensus } from "../../consensus.ts";
-import type { Alarms } from "../../health/alarms.ts";
-import type { Space } from "../../health/space.ts";
+import type { GroupContext } from "../../group-context.ts";
 import type { PeerSender } from "../../members/peer-sender.ts";
-import type { SnapshotPeriod } from "../../node-deps.ts";
-import type { State } from "../state.ts";
-import { type ReadyState, SnapshotFetch, type SnapshotFetchDeps } from "./snapshot-fetch.ts";
+import { type FetchNotices, type ReadyState, SnapshotFetch } from "./snapshot-fetch.ts";
 import { SnapshotMaker } from "./snapshot-maker.ts";
 import { SnapshotSavers } from "./snapshot-savers.ts";
 import { SnapshotServer } from "./snapshot-server.ts";
 
-export interface SnapshotsDeps extends Pick<SnapshotFetchDeps, "notices"> {
-  readonly self: NodeId;
-  readonly snapshots: SnapshotStorage;
-  readonly period: SnapshotPeriod;
-  readonly consensus: Consensus;
-  readonly state: State;
-  readonly peerSender: PeerSender;
-  readonly alarms: Pick<Alarms, "raise" | "clear">;
-  readonly space: Pick<Space, "hasRoomFor" | "isLogShort" | "isLogInTheWay">;
-}
-
 /** The snapshots of one group at one node: those that it makes and serves, and the one that it needs itself. */
 export class Snapshots {
-  readonly #deps: SnapshotsDeps;
+  readonly #context: GroupContext;
   readonly #maker: SnapshotMaker;
   readonly #server: SnapshotServer;
   /** Serves operators that save a snapshot. */
@@ -37,14 +21,12 @@ export class Snapshots {
   /** An operator wants the state of the others in the place of the fenced one. */
   #isRefetching = false;
 
-  constructor(deps: SnapshotsDeps) {
-    const { snapshots, period, consensus, state, peerSender, space } = deps;
-    const maker = new SnapshotMaker({ snapshots, state, space }, period);
-    this.#deps = deps;
-    this.#maker = maker;
-    this.#server = new SnapshotServer({ snapshots, maker, state, consensus, peerSender });
-    this.savers = new SnapshotSavers({ snapshots, maker, state, consensus });
-    this.#fetch = new SnapshotFetch(deps);
+  constructor(context: GroupContext, peerSender: PeerSender, notices: FetchNotices) {
+    this.#context = context;
+    this.#maker = new SnapshotMaker(context, context.options.snapshotPeriod);
+    this.#server = new SnapshotServer(context, this.#maker, peerSender);
+    this.savers = new SnapshotSavers(context, this.#maker);
+    this.#fetch = new SnapshotFetch(context, peerSender, notices);
   }
 
   /** A fetched state that may replace the current one once its writes have ended. */
@@ -53,13 +35,15 @@ export class Snapshots {
   }
 
   get isWriting(): boolean {
-    return this.#deps.snapshots.isWriting;
+    return this.#context.snapshotStorage.isWriting;
   }
 
   /** The room that the snapshot being written may still take. */
   get unwrittenBytes(): number {
-    const { snapshots, state } = this.#deps;
-    return snapshots.isWriting ? Math.max(0, state.snapshotBytesMax - (snapshots.writtenBytes ?? 0)) : 0;
+    const { snapshotStorage, state } = this.#context;
+    return snapshotStorage.isWriting
+      ? Math.max(0, state.snapshotBytesMax - (snapshotStorage.writtenBytes ?? 0))
+      : 0;
   }
 
   /** Whether a periodic snapshot waits on purpose. */
@@ -71,8 +55,8 @@ export class Snapshots {
   logNeededFrom(nowMs: number): Slot | undefined {
     const asked = this.#server.neededFrom(nowMs);
     if (!this.#isAlone()) return asked;
-    const { snapshots, consensus, space } = this.#deps;
-    const own = snapshots.latest?.watermark ?? (1 as Slot);
+    const { snapshotStorage, consensus, space } = this.#context;
+    const own = snapshotStorage.latest?.watermark ?? (1 as Slot);
     // Without room for a snapshot the log would stop all writes for good. The alarm says that the snapshot is missing.
     if (this.#maker.lacksRoom && (own < consensus.view.firstKept || space.isLogInTheWay(consensus.group)))
       return asked;
@@ -81,7 +65,7 @@ export class Snapshots {
 
   /** The log is to be shortened. A node without others first makes a snapshot that reaches as far as the log does now. */
   onShortening(): void {
-    if (this.#isAlone()) this.#maker.want(this.#deps.consensus.view.chosen);
+    if (this.#isAlone()) this.#maker.want(this.#context.consensus.view.chosen);
   }
 
   /** Call with the size of each applied value. */
@@ -105,10 +89,10 @@ export class Snapshots {
   tick(nowMs: number): void {
     // The state that is being installed must stay until it is in place.
     if (this.#isInstalling) return;
-    const { consensus, state } = this.#deps;
+    const { consensus, state } = this.#context;
     this.#fetch.tick(this.#isFenced() ? undefined : consensus.view.needed, nowMs);
     if (state.isLost) this.#reportLost(nowMs);
-    if (this.#deps.space.isLogShort || this.#maker.savesRoom) this.#freeLog();
+    if (this.#context.space.isLogShort || this.#maker.savesRoom) this.#freeLog();
     // A snapshot that is being fetched is not replaced, and none is half written when another state is installed.
     const isServed = this.#server.isFetched(nowMs) || this.savers.isSaving(nowMs);
     if (this.ready === undefined && !isServed && !state.isLost)
@@ -126,35 +110,35 @@ export class Snapshots {
     this.#isInstalling = false;
     this.#isRefetching = false;
     this.#fetch.installed();
-    this.#deps.alarms.clear("state");
+    this.#context.alarms.clear("state");
   }
 
   /** Fetches a state from another member in the place of one that is fenced; false: it is not fenced. */
   refetch(): boolean {
-    if (this.#deps.state.fence === undefined) return false;
+    if (this.#context.state.fence === undefined) return false;
     this.#isRefetching = true;
     return true;
   }
 
   /** A node without others can truncate its log only behind a snapshot. Asks for one that the state on disk can give now. */
   #freeLog(): void {
-    const { state, consensus } = this.#deps;
+    const { state, consensus } = this.#context;
     if (this.#isAlone() && state.durable > consensus.view.firstKept) this.#maker.want(state.durable);
   }
 
   /** Whether no other member votes, so that none could replace a lost state. */
   #isAlone(): boolean {
-    return isOnlyVoter(this.#deps.consensus.membership, this.#deps.self);
+    return isOnlyVoter(this.#context.consensus.membership, this.#context.self);
   }
 
   /** A fenced node stays so until an operator has seen it. */
   #isFenced(): boolean {
-    return this.#deps.state.fence !== undefined && !this.#isRefetching;
+    return this.#context.state.fence !== undefined && !this.#isRefetching;
   }
 
   /** Tells an operator of a lost state, and whether waiting helps. */
   #reportLost(nowMs: number): void {
-    const { state, alarms } = this.#deps;
+    const { state, alarms } = this.#context;
     if (state.fence !== undefined && this.#isFenced()) {
       const how =
         "it votes, but answers no reads until 'kvadm refetch' replaces its state with that of another member";
@@ -168,7 +152,7 @@ export class Snapshots {
   }
 
   #reportRoom(): void {
-    const { alarms } = this.#deps;
+    const { alarms } = this.#context;
     if (this.#fetch.lacksRoom)
       alarms.raise("snapshot", "the disk has no room for the snapshot that this node needs: make room on it");
     else if (this.#maker.lacksRoom)

@@ -9,6 +9,7 @@ import { withLearner, without } from "../../../../src/paxos/membership/membershi
 import type { ChangeMembersRequest, MemberStep } from "../../../../src/wire/member-messages.ts";
 import type { ReplyBody } from "../../../../src/wire/reply-messages.ts";
 import { joining, membershipOf, n } from "../../../paxos/fixtures.ts";
+import { fakeContext } from "../../fake-context.ts";
 import { FakeLeader } from "../fake-leader.ts";
 
 const THREE = membershipOf(3);
@@ -20,18 +21,26 @@ function harness(membership: Membership = THREE, groups = { map: EMPTY_MAP, answ
   const leader = new FakeLeader(membership);
   const answers: ReplyBody[] = [];
   const world: { forbidden: Failure | undefined } = { forbidden: undefined };
-  const changes = new MemberChanges({
+  const changes = new MemberChanges(
+    fakeContext({
+      identity: { clusterId: new Uint8Array(32), genesis: THREE, node: leader.node },
+      clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
+      roster: leader.roster,
+      replies: {
+        answer: (_origin, body) => answers.push(body),
+        refuse: (_origin, reason) => answers.push({ kind: "failure", failure: reason }),
+      },
+      rights: { refusal: () => world.forbidden },
+      consensus: {
+        get view() {
+          return leader.view;
+        },
+        changeRefusal: () => leader.changeRefusal(),
+      },
+    }),
+    leader,
     groups,
-    identity: { clusterId: new Uint8Array(32), genesis: THREE, node: leader.node },
-    clock: { nowMs: () => leader.nowMs, wallMs: () => 0 },
-    roster: leader.roster,
-    group: leader,
-    replies: {
-      answer: (_origin, body) => answers.push(body),
-      refuse: (_origin, reason) => answers.push({ kind: "failure", failure: reason }),
-    },
-    rights: { refusal: () => world.forbidden },
-  });
+  );
   const ask = (step: MemberStep, fields: Partial<ChangeMembersRequest> = {}): void =>
     changes.ask(ORIGIN, {
       kind: "change-members",

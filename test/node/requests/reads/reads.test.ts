@@ -2,10 +2,12 @@ import t from "tap";
 import { type Failure, failure } from "../../../../src/base/errors.ts";
 import { GROUP_ZERO, type Slot, slot } from "../../../../src/base/ids.ts";
 import { OwnedShards } from "../../../../src/kv/shards/owned-shards.ts";
-import { Reads, type ReadsDeps } from "../../../../src/node/requests/reads/reads.ts";
+import { Reads } from "../../../../src/node/requests/reads/reads.ts";
+import type { State } from "../../../../src/node/state/state.ts";
 import type { LinkId } from "../../../../src/transport/service.ts";
 import type { Freshness } from "../../../../src/wire/reply-messages.ts";
 import type { Consistency } from "../../../../src/wire/request-messages.ts";
+import { fakeContext } from "../../fake-context.ts";
 
 type Told = Freshness | string;
 
@@ -18,19 +20,20 @@ class Bench {
   readonly told = new Map<number, Told>();
   /** The number of keys in each prefetch. */
   readonly prefetched: number[] = [];
-  readonly reads = new Reads({
-    clock: { nowMs: () => this.nowMs, wallMs: () => this.nowMs },
-    state: this.#state(),
-    time: { timeMs: 0 },
-    replies: {
-      answer: ({ id }, _body, freshness = { level: "stale" }) => void this.told.set(id, freshness),
-      refuse: ({ id }, { code }) => void this.told.set(id, code),
-    },
-    pastReads: { add: () => undefined },
-  });
+  readonly reads = new Reads(
+    fakeContext({
+      clock: { nowMs: () => this.nowMs, wallMs: () => this.nowMs },
+      state: this.#state(),
+      replies: {
+        answer: ({ id }, _body, freshness = { level: "stale" }) => void this.told.set(id, freshness),
+        refuse: ({ id }, { code }) => void this.told.set(id, code),
+      },
+    }),
+    { add: () => undefined },
+  );
   #id = 0;
 
-  #state(): ReadsDeps["state"] {
+  #state(): State {
     const bench = this;
     const state = {
       get applied() {
@@ -49,7 +52,7 @@ class Bench {
       reader: { get: () => undefined },
       prefetch: (keys: () => readonly Uint8Array[]) => bench.prefetched.push(keys().length),
     };
-    return state as unknown as ReadsDeps["state"];
+    return state as unknown as State;
   }
 
   /** Sends a read, and returns its immediate answer. */

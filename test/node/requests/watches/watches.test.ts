@@ -8,6 +8,7 @@ import type { LinkId } from "../../../../src/transport/service.ts";
 import type { ReplyBody } from "../../../../src/wire/reply-messages.ts";
 import type { WatchRequest } from "../../../../src/wire/request-messages.ts";
 import { text } from "../../../kv/test-state.ts";
+import { fakeContext } from "../../fake-context.ts";
 import { EventLog } from "../../health/event-log.ts";
 
 type Page = Extract<ReplyBody, { kind: "events" }>;
@@ -19,25 +20,27 @@ class Bench {
   readonly log = new EventLog();
   readonly answers = new Map<number, ReplyBody>();
   isLed = true;
-  isStalled = false;
+  readonly space = { isExhausted: false };
   readonly hub: Watches;
   #lastId = 0;
 
   constructor(log?: (log: EventLog) => void) {
     log?.(this.log);
-    this.hub = new Watches({
-      state: { machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) }, events: this.log },
-      replies: {
-        answer: ({ id }, body) => void this.answers.set(id, body),
-        refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
-      },
-      consensus: this,
-      isStalled: () => this.isStalled,
-    });
+    this.hub = new Watches(
+      fakeContext({
+        state: { machine: { ownedShards: new OwnedShards(GROUP_ZERO, undefined) }, events: this.log },
+        replies: {
+          answer: ({ id }, body) => void this.answers.set(id, body),
+          refuse: ({ id }, reason) => void this.answers.set(id, { kind: "failure", failure: reason }),
+        },
+        consensus: this,
+        space: this.space,
+      }),
+    );
   }
 
   get view() {
-    return { leader: this.isLed ? nodeId(1) : NOBODY };
+    return { role: "follower" as const, leader: this.isLed ? nodeId(1) : NOBODY };
   }
 
   watch(request: Partial<WatchRequest>, nowMs = 0, link = LINK) {
@@ -268,7 +271,7 @@ t.test("nor does a node that hears its leader, but cannot take its entries", asy
   const bench = new Bench();
   const { id } = bench.watch({});
   bench.hub.run(0);
-  bench.isStalled = true;
+  bench.space.isExhausted = true;
   bench.hub.expire(1000);
   t.equal(bench.told(id), "behind");
 });

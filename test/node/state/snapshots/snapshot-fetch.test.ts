@@ -4,6 +4,7 @@ import { CHUNKS_ASKED_MAX, SNAPSHOT_BYTES_PER_SECOND } from "../../../../src/bas
 import { type FetchNotice, SnapshotFetch } from "../../../../src/node/state/snapshots/snapshot-fetch.ts";
 import type { SnapshotManifest } from "../../../../src/storage/snapshot.ts";
 import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
+import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;
@@ -21,13 +22,15 @@ class Bench {
 
   constructor(snapshots = new FakeSnapshots(), sources: readonly NodeId[] = [N2, N3]) {
     this.snapshots = snapshots;
-    this.fetch = new SnapshotFetch({
-      notices: { add: (notice) => this.notices.push(notice) },
-      snapshots,
-      peerSender: { linked: sources, sendSnapshot: (to, message) => this.sent.push({ to, message }) },
-      consensus: { view: { leader: NOBODY } },
-      space: { hasRoomFor: (bytes) => bytes <= this.roomBytes },
-    });
+    this.fetch = new SnapshotFetch(
+      fakeContext({
+        consensus: { view: { leader: NOBODY } },
+        space: { hasRoomFor: (bytes) => bytes <= this.roomBytes },
+        snapshotStorage: snapshots,
+      }),
+      { linked: sources, sendSnapshot: (to, message) => this.sent.push({ to, message }) },
+      { add: (notice) => this.notices.push(notice) },
+    );
   }
 
   run(durationMs: number): void {

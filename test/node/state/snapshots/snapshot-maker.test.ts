@@ -2,6 +2,7 @@ import t from "tap";
 import type { Slot } from "../../../../src/base/ids.ts";
 import type { SnapshotPeriod } from "../../../../src/node/node-deps.ts";
 import { SnapshotMaker } from "../../../../src/node/state/snapshots/snapshot-maker.ts";
+import { fakeContext } from "../../fake-context.ts";
 import { FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;
@@ -9,7 +10,10 @@ const at = (value: number): Slot => value as Slot;
 /** `tick` runs the maker while every slot below a watermark is in the state on disk. */
 function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoom: true }) {
   const state = { durable: at(1), snapshotBytesMax: 1 };
-  const maker = new SnapshotMaker({ snapshots, state, space: { hasRoomFor: () => disk.hasRoom } }, period);
+  const maker = new SnapshotMaker(
+    fakeContext({ state, space: { hasRoomFor: () => disk.hasRoom }, snapshotStorage: snapshots }),
+    period,
+  );
   const tick = (durable: Slot, nowMs = 0, firstKept = at(1)): void => {
     state.durable = durable;
     maker.tick(nowMs, firstKept);

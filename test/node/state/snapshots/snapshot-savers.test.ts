@@ -3,6 +3,7 @@ import type { Slot } from "../../../../src/base/ids.ts";
 import { SnapshotSavers } from "../../../../src/node/state/snapshots/snapshot-savers.ts";
 import type { LinkId } from "../../../../src/transport/service.ts";
 import type { ReplyBody } from "../../../../src/wire/reply-messages.ts";
+import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;
@@ -15,12 +16,14 @@ function setUp(hasRoom = true) {
   const want = (least: number): void => {
     wanted.push(least);
   };
-  const savers = new SnapshotSavers({
-    snapshots,
-    maker: { want, hasRoom },
-    state: { isLost: false },
-    consensus: { view: { chosen: at(100) } },
-  });
+  const savers = new SnapshotSavers(
+    fakeContext({
+      state: { isLost: false },
+      consensus: { view: { chosen: at(100) } },
+      snapshotStorage: snapshots,
+    }),
+    { want, hasRoom },
+  );
   const ask = (least: number, maxAgeMs = 0): ReplyBody =>
     savers.answer(ANNA, { kind: "snapshot", id: 1, timeoutMs: 1, least: at(least), maxAgeMs }, NOW);
   const chunk = (link: LinkId, index: number, nowMs = 0, hash = snapshots.latest?.hash): ReplyBody => {

@@ -2,6 +2,7 @@ import t from "tap";
 import { nodeId, type Slot } from "../../../../src/base/ids.ts";
 import { SnapshotServer } from "../../../../src/node/state/snapshots/snapshot-server.ts";
 import type { SnapshotMessage } from "../../../../src/wire/members/snapshot-codec.ts";
+import { fakeContext } from "../../fake-context.ts";
 import { chunkOf, FakeSnapshots, manifestAt } from "./fake-snapshots.ts";
 
 const at = (value: number): Slot => value as Slot;
@@ -11,13 +12,15 @@ function setUp(firstKept: number, needed?: Slot) {
   const snapshots = new FakeSnapshots();
   const sent: SnapshotMessage[] = [];
   const wanted: number[] = [];
-  const server = new SnapshotServer({
-    snapshots,
-    maker: { want: (least) => wanted.push(least) },
-    state: { durable: at(90) },
-    consensus: { view: { firstKept: at(firstKept), chosen: at(100), needed } },
-    peerSender: { sendSnapshot: (_, message) => sent.push(message) },
-  });
+  const server = new SnapshotServer(
+    fakeContext({
+      state: { durable: at(90) },
+      consensus: { view: { firstKept: at(firstKept), chosen: at(100), needed } },
+      snapshotStorage: snapshots,
+    }),
+    { want: (least) => wanted.push(least) },
+    { sendSnapshot: (_, message) => sent.push(message) },
+  );
   const ask = (least: number, nowMs = 0, hash?: Uint8Array): SnapshotMessage | undefined => {
     server.onAsk(N2, { kind: "snapshot-ask", least: at(least), hash }, nowMs);
     return sent.pop();

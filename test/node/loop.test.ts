@@ -1,5 +1,5 @@
 import t from "tap";
-import { CROWD_DATAGRAMS, PASSES_MAX, TurnSchedule } from "../../src/node/turn-schedule.ts";
+import { CROWD_DATAGRAMS, PASSES_MAX, TurnSchedule } from "../../src/node/loop.ts";
 
 /** Runs passes of the loop with these numbers of requests. Returns the passes, from 1, at whose end a turn ended. */
 function turnsOf(requests: readonly number[]): number[] {
