@@ -127,7 +127,7 @@ t.test("what is dropped, made permanent or read differently by a shell is told",
   for (const [text, found, says] of [
     ['[{"Key":"a","Flags":7,"Value":"MQ=="}]', ["a=1"], /^entry 1: Consul's flags are not/],
     [
-      '[{"Key":"a","Flags":0,"Session":"4c-a1","Value":"MQ=="}]',
+      '[{"Key":"a","Flags":0,"Value":"MQ==","Session":"4c-a1"}]',
       ["a=1"],
       /session of Consul, and becomes permanent/,
     ],
