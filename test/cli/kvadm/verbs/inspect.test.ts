@@ -56,7 +56,15 @@ t.test("a directory's owner is shown while its node runs and afterwards", async 
       membership: { members: [{ name: "n1" }] },
     },
     snapshots: [],
-    files: [{}, { file: "log/data.mdb" }, { file: "log/journal" }, {}, { file: "state-1/data.mdb" }, {}],
+    files: [
+      { file: "inode" },
+      {},
+      { file: "log/data.mdb" },
+      { file: "log/journal" },
+      {},
+      { file: "state-1/data.mdb" },
+      {},
+    ],
   });
 });
 

@@ -28,7 +28,7 @@ t.test("a key is created, listed, rotated and revoked; its secret is shown once"
   const listed = await kvadm("key", "ls");
   t.match(
     listed.stdout,
-    /^ID +ROLE +PREFIX +GRACE\nk-[0-9a-f]+ +read-write +- +-\nweb +read-only +app\/ +-\n$/,
+    /^ID +ROLE +PREFIX +GRACE +FORMAT\nk-[0-9a-f]+ +read-write +- +- +2\nweb +read-only +app\/ +- +2\n$/,
   );
   t.notMatch(listed.stdout, created.stdout.trim().split(".")[1] ?? "");
   const rotated = await kvadm("key", "rotate", "web", "--grace", "1h", "-o", "value");
