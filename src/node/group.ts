@@ -100,9 +100,11 @@ export class Group {
     if (message.kind === "heartbeat" && message.ballot >= this.consensus.view.promised)
       this.time.hear(timeMs, message.ballot);
     this.step({ kind: "received", from, message });
-    // Another hash proves a wrong state only if the logs are equal, and their digests are compared at the leader's watermark.
-    const isBehind = message.kind === "heartbeat" && message.chosen > this.consensus.view.chosen;
-    if (state === undefined || isBehind || this.isSetAside) return;
+    if (state === undefined || this.isSetAside) return;
+    // Another hash proves a wrong state only if the logs are equal. The protocol does not compare them for a heartbeat
+    // with an old ballot, or at a watermark whose digest this node lacks.
+    const { chosen, digest } = this.consensus.view;
+    if (message.kind === "heartbeat" && (message.chosen !== chosen || message.digest !== digest)) return;
     if (this.#agreement.onHeard(from, message.kind, state, this.context.clock.nowMs())) this.handOver();
   }
 

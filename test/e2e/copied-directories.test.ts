@@ -72,6 +72,11 @@ t.test(
       rmSync(join(leader.dir, "inode"));
       cluster.start(leader.id);
       for (const key of ["a", "b", "c"]) await client.put(key, "other", LONG_TIMEOUT);
+      // The copy is refused as soon as the holder is back, so the third node must know by then what was chosen.
+      await until(
+        "the third one has applied them",
+        async () => ((await statusOf(lagging))?.revision ?? 0) >= revision + 2,
+      );
       cluster.resume(holder.id);
       await until("a member is set aside", async () => {
         const found = await Promise.all([holder, lagging].map((node) => hasAlarm(node, /neither votes/)));
