@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import t from "tap";
@@ -7,6 +7,7 @@ import { GROUP_ZERO } from "../../src/base/ids.ts";
 import type { Address } from "../../src/base/seams.ts";
 import { KVADM } from "../../src/cli/kvadm.ts";
 import { KVLAB } from "../../src/cli/kvlab.ts";
+import { FAULT_FILES } from "../../src/cli/shared/capture/fault-file.ts";
 import { openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { SystemCrypto } from "../../src/io/system-crypto.ts";
@@ -76,10 +77,13 @@ t.test(
       );
     await until("n3 ends", isGone);
     await until("its process is gone", async () => cluster.list()[2]?.pid === undefined);
-    const recording = await runAt(cluster, KVLAB, ["trace", join(dir, "n3", "fault-at-start.capture")]);
+    // The name depends on how long the process has run.
+    const left = Object.values(FAULT_FILES).find((name) => existsSync(join(dir, "n3", name)));
+    const capture = present(left, "n3 has left a capture");
+    const recording = await runAt(cluster, KVLAB, ["trace", join(dir, "n3", capture)]);
     t.match(recording.stdout, /■ fatal/, "it has left its recording");
     const bundle = await kvadm("bundle", join(dir, "bundle.tar.gz"), "--data-dir", dir, "-o", "json");
-    t.match(bundle.stdout, /"faults\/[^"]*n3-fault-at-start.capture"/, "a bundle takes it along");
+    t.match(bundle.stdout, new RegExp(`"faults/[^"]*n3-${capture}"`), "a bundle takes it along");
 
     await cluster.restart("n3");
     const status = await client.status(address);
