@@ -180,6 +180,22 @@ export function snapshotContract(t: Test, make: MakeStorage): void {
     await source.dispose();
   });
 
+  t.test("a snapshot without chunks is installed, and survives a restart", async (t) => {
+    const { source, storage, manifest } = await snapshotAt(t, make, 5, 0);
+    const target = await make(t);
+    const copy = await target.open();
+    t.equal(manifest.chunks, 0);
+    await installFrom(storage, copy, manifest);
+    await copy.close();
+    const again = await target.open();
+    t.equal(contentOf(again.state(GROUP_ZERO)), contentOf(storage.state(GROUP_ZERO)));
+    t.equal(again.recoverLog(GROUP_ZERO).firstKept, 5);
+    await again.close();
+    await target.dispose();
+    await storage.close();
+    await source.dispose();
+  });
+
   t.test("an install never lowers what is learned, only the log begins later", async (t) => {
     const { source, storage, manifest } = await snapshotAt(t, make, 50);
     const target = await make(t);

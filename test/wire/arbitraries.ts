@@ -499,7 +499,7 @@ const body: fc.Arbitrary<ReplyBody> = fc.oneof(
       shape({
         manifest: bytes({ minLength: 1, maxLength: 40 }),
         hash: bytes({ minLength: 32, maxLength: 32 }),
-        chunks: fc.integer({ min: 1, max: 2 ** 32 - 1 }),
+        chunks: fc.integer({ min: 0, max: 2 ** 32 - 1 }),
       }),
       { nil: undefined },
     ),

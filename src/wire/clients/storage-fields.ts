@@ -136,7 +136,7 @@ export function snapshotField(body: kvd.SnapshotReply): AnswerOf<"snapshot"> {
   if (body.making) return { kind: "snapshot", offered: undefined };
   if (body.manifest.length === 0) malformed("a snapshot without a manifest");
   const hash = sizedField(body.hash, SNAPSHOT_HASH_BYTES, "hash");
-  const chunks = positiveField(body.chunks, "chunks");
+  const chunks = countField(body.chunks, "chunks");
   return { kind: "snapshot", offered: { manifest: body.manifest, hash, chunks } };
 }
 

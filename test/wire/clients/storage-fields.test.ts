@@ -67,6 +67,5 @@ t.test("a missing manifest, an invalid hash and an oversized chunk are refused",
   const [hash, manifest] = [new Uint8Array(3), new Uint8Array(0)];
   t.match(passed({ kind: "snapshot", offered: { ...offered, hash } }), /hash has 3 bytes/);
   t.match(passed({ kind: "snapshot", offered: { ...offered, manifest } }), /without a manifest/);
-  t.match(passed({ kind: "snapshot", offered: { ...offered, chunks: 0 } }), /chunks 0/);
   t.match(passed({ kind: "chunk", content: new Uint8Array(CHUNK_BYTES_MAX + 1) }), /a chunk of/);
 });

@@ -51,11 +51,26 @@ async function signalled(signal: "SIGINT" | "SIGKILL", target: string): Promise<
   return ended;
 }
 
+t.test("a cluster that has never stored a key is saved, inspected and restored", async (t) => {
+  const empty = join(dir, "empty.snap");
+  t.match(await kvadm("snapshot", "save", empty, "-o", "json"), {
+    status: 0,
+    stdout: /"keys":0,"chunks":0,/,
+  });
+  for (const verb of ["verify", "inspect"])
+    t.match(await kvadm("snapshot", verb, empty), { status: 0 }, verb);
+  const fresh = join(dir, "fresh-empty");
+  t.match(await kvadm("snapshot", "restore", empty, "--single", "--data-dir", fresh), { status: 0 });
+  const storage = await openDataDirectory(fresh, deps);
+  t.same([...storage.state(GROUP_ZERO).range(new Uint8Array(0), undefined)], []);
+  await storage.close();
+});
+
 /** 4 MiB: more chunks than are asked for at once. */
 const LARGE = "x".repeat(256 * 1024);
-for (let at = 0; at < 16; at++) await client.put(`large-${at}`, LARGE);
 
 t.test("a snapshot saved under load has all acknowledged writes, and founds a new cluster", async (t) => {
+  for (let at = 0; at < 16; at++) await client.put(`large-${at}`, LARGE);
   let isOver = false;
   const load = (async () => {
     for (let at = 0; !isOver; at++) await client.put("load", `${at}`);
