@@ -27,6 +27,7 @@ const schema = z.strictObject({
         ({ length }) => length === VERIFIER_BYTES,
         `${VERIFIER_BYTES} bytes are needed`,
       ),
+      serial: z.number().exactOptional(),
     }),
   ),
 });
@@ -59,8 +60,8 @@ export function principalsFile(directory: string, log: Log): PrincipalsFile {
 
 /** The content of the file that keeps a copy of the principals. */
 function formatPrincipals(principals: CopiedPrincipals): string {
-  const rows = [...principals].map(([id, { role, prefix, verifier }]) => {
-    return { id, role, prefix: toHex(prefix), verifier: toHex(verifier) };
+  const rows = [...principals].map(([id, { role, prefix, verifier, serial }]) => {
+    return { id, role, prefix: toHex(prefix), verifier: toHex(verifier), serial };
   });
   return `${JSON.stringify({ format: FORMAT, principals: rows })}\n`;
 }

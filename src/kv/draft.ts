@@ -45,6 +45,8 @@ export interface DraftStart {
   readonly leaderLeaseMs: number;
   /** Whether the log says that all members run 0.3.0 or later. */
   readonly isUpgraded?: boolean;
+  /** The serial of a principal that this slot creates. */
+  readonly serial?: number | undefined;
   /** Cluster time of the slot, ms. */
   readonly timeMs: number;
   /** Changed along with the keys. */
@@ -75,6 +77,7 @@ export class Draft {
   readonly inheritResults: DraftStart["inheritResults"];
   readonly timeMs: number;
   readonly isUpgraded: boolean;
+  readonly serial: number | undefined;
   leaderLeaseMs: number;
   #revision: number;
   #keyCount: number;
@@ -94,6 +97,7 @@ export class Draft {
     this.#compacted = start.compacted;
     this.timeMs = start.timeMs;
     this.isUpgraded = start.isUpgraded === true;
+    this.serial = start.serial;
     this.expiries = start.expiries;
     this.principals = start.principals;
     this.ownedShards = start.ownedShards;

@@ -157,6 +157,7 @@ export class Machine {
 
   /** Executes a batch; slots come ascending, without a gap (I14). */
   apply(slot: Slot, batch: Batch): AppliedSlot {
+    const { hasBegun } = this;
     this.#advance(slot);
     this.#stamp(batch);
     const start: DraftStart = {
@@ -170,6 +171,9 @@ export class Machine {
       principals: this.#principals,
       ownedShards: this.ownedShards,
       isUpgraded: this.#binds,
+      // The first admin may write before the first batch creates it, so its name must not change then. The time is
+      // added because a restored cluster keeps its principals, but counts its slots anew.
+      serial: this.#binds && hasBegun ? slot + this.#timeMs : undefined,
       inheritResults: (records) => this.#inherit(slot, records),
     };
     const draft = new Draft(this.#reader, start, batch.commands.length);

@@ -144,10 +144,11 @@ export class StateHash {
 
   #principal(principal: Principal | undefined): void {
     if (principal === undefined) return this.#word(0);
-    const { role, prefix, verifier, former } = principal;
+    const { role, prefix, verifier, former, serial } = principal;
     this.#word(1 + ROLES.indexOf(role));
     this.#bytes(prefix);
     this.#bytes(verifier);
+    if (serial !== undefined) this.#double(serial);
     if (former === undefined) return this.#word(0);
     this.#bytes(former.verifier);
     this.#double(former.untilMs);

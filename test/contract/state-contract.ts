@@ -313,7 +313,13 @@ function countsOf(leaseCount: number, expiryCount: number): MachineMeta {
 }
 
 function principalOf(seed: number): Principal {
-  return { role: "read-write", prefix: pattern(seed, seed), verifier: pattern(32, seed), former: undefined };
+  const keys = { verifier: pattern(32, seed), former: undefined };
+  return {
+    role: "read-write",
+    prefix: pattern(seed, seed),
+    ...keys,
+    ...(seed % 2 === 1 && { serial: seed }),
+  };
 }
 
 function conflicts(): Conflict[] {

@@ -1,11 +1,49 @@
-import t from "tap";
+import t, { type Test } from "tap";
 import { present } from "../../src/base/assert.ts";
 import type { Client } from "../../src/client/client.ts";
 import { openClient, parseRequestId } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
-import { formatToken, newToken, verifierOf } from "../../src/io/principal-token.ts";
+import { formatToken, newToken, type Token, verifierOf } from "../../src/io/principal-token.ts";
 import { runProgram } from "./programs.ts";
 import { withDirectory } from "./with-cluster.ts";
+
+/** Sends the same requests to every node: as a principal, after a rotation of its key, and as its successor. */
+async function checkSuccessor(t: Test, cluster: DevCluster, admin: Client): Promise<void> {
+  const identity = { client: new Uint8Array(16).fill(7), repeatableMs: 600_000 };
+  const keys = ["home/job", "s/job"];
+  const send = async (token: Token): Promise<{ library: number; http: number }> => {
+    const executed = { library: 0, http: 0 };
+    for (const [at, address] of cluster.addresses().entries()) {
+      const access = { endpoints: [address], onlyEndpoints: true, key: formatToken(token) };
+      const client = await openClient({ ...access, timeoutMs: 60_000 });
+      try {
+        // A node refuses a key that it has not learned yet, and this read waits until it has.
+        await admin.principals({ endpoint: address, consistency: "sequential" });
+        for (const [index, key] of keys.entries()) {
+          const { repeated } = await client.put(key, "v", { identity: { ...identity, sequence: index + 1 } });
+          if (!repeated) executed.library++;
+          const headers = { Authorization: `Bearer ${access.key}`, "Idempotency-Key": key };
+          const url = `${cluster.urls()[at]}/v1/kv/${key}?timeout=60s`;
+          const reply = await fetch(url, { method: "PUT", body: "v", headers });
+          t.ok(reply.ok, await reply.text());
+          if (!reply.headers.has("idempotency-replayed")) executed.http++;
+        }
+      } finally {
+        client.close();
+      }
+    }
+    return executed;
+  };
+  const [first, rotated, successor] = [newToken("web"), newToken("web"), newToken("web")];
+  const once = { library: keys.length, http: keys.length };
+  await admin.createPrincipal("web", { role: "read-write", verifier: verifierOf(first) });
+  t.same(await send(first), once);
+  await admin.rotatePrincipal("web", { verifier: verifierOf(rotated), graceMs: 0 });
+  t.same(await send(rotated), { library: 0, http: 0 }, "a rotation keeps the request ids");
+  await admin.revokePrincipal("web");
+  await admin.createPrincipal("web", { role: "read-write", verifier: verifierOf(successor) });
+  t.same(await send(successor), once, "a new principal with the same id starts afresh");
+}
 
 t.test(
   "a request id belongs to its principal, at every node and in every group",
@@ -53,6 +91,7 @@ t.test(
             t.match(again, { repeated: true, version: 2 }, `${key}: the library repeats what came by HTTP`);
           }
         }
+        await checkSuccessor(t, cluster, admin);
       } finally {
         for (const client of clients) client.close();
         await cluster.down();

@@ -102,6 +102,12 @@ t.test("the same effects give the same hash, whatever was hashed before by the s
   t.equal(first, 1130548177140160, "the hash is the same on every machine and in every later version");
 });
 
+t.test("a principal's serial shows in the hash", async (t) => {
+  const hashOf = (serial: number): number =>
+    of(0, slotOf({ table: "principals", id: "ada", principal: { ...PRINCIPAL, former: undefined, serial } }));
+  t.not(hashOf(7), hashOf(8));
+});
+
 t.test("a difference stays", async (t) => {
   const hash = new StateHash(crypto);
   let [left, right] = [1, 2];

@@ -2,7 +2,7 @@ import { KvdError } from "../../base/errors.ts";
 import type { GroupId } from "../../base/ids.ts";
 import { DEADLINE_AHEAD_MS_MAX } from "../../base/limits.ts";
 import type { Clock } from "../../base/seams.ts";
-import { narrowed, type Rights } from "../../kv/access/rights.ts";
+import { narrowed, type Rights, senderName } from "../../kv/access/rights.ts";
 import type { Operation, Result } from "../../kv/command.ts";
 import { invalidReason } from "../../kv/command.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
@@ -19,8 +19,8 @@ import { executorOf } from "./target.ts";
 import type { Writer } from "./writer.ts";
 
 const TIMEOUT_MS = 5_000;
-/** A node would drop a request with a longer id, which no principal has. */
-const ID_CHARACTERS_MAX = 64;
+/** A node would drop a request with a much longer name. No principal's id and serial need so many. */
+const NAME_CHARACTERS_MAX = 96;
 /** Leaves a margin, because this client's estimate of cluster time may be ahead. */
 const REPEATABLE_MS_MAX = DEADLINE_AHEAD_MS_MAX - 60_000;
 /** Clocks drift, so an older sample of cluster time is refreshed before a deadline is computed from it. */
@@ -52,7 +52,7 @@ export class Caller {
     this.#exchangeDeps = {
       dispatcher,
       writer,
-      principal: session.rights?.id.slice(0, ID_CHARACTERS_MAX),
+      principal: session.rights && senderName(session.rights).slice(0, NAME_CHARACTERS_MAX),
       timeoutMs: this.timeoutMs,
       refreshTime: () => this.#refreshTime(),
     };

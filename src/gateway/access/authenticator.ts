@@ -69,8 +69,8 @@ export class Authenticator {
     if (stored === undefined || !isGood(stored, verifier, table.timeMs)) return refused(401, UNKNOWN);
     if (this.#verifiers.size >= VERIFIERS_MAX) this.#verifiers.clear();
     this.#verifiers.set(digest, verifier);
-    const { role, prefix } = stored;
-    return { kind: "admitted", principal: this.#principal({ id, role, prefix }, verifier) };
+    const { role, prefix, serial } = stored;
+    return { kind: "admitted", principal: this.#principal({ id, role, prefix, serial }, verifier) };
   };
 
   close(): void {

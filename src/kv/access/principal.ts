@@ -13,6 +13,11 @@ export interface Principal {
   readonly verifier: Uint8Array;
   /** The verifier before the last rotation. It is valid while cluster time is below `untilMs`. */
   readonly former: { readonly verifier: Uint8Array; readonly untilMs: number } | undefined;
+  /**
+   * Tells this principal from earlier ones with its id. A rotation keeps it. The first admin has none, and neither has a
+   * principal that was created before all members ran 0.3.0.
+   */
+  readonly serial?: number;
 }
 
 /** The principals as of one node's last applied slot. */

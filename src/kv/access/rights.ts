@@ -13,6 +13,13 @@ export interface Rights {
   readonly role: Role | undefined;
   /** All keys that it may touch start with this; empty: any. */
   readonly prefix: Uint8Array;
+  /** Tells the principal from earlier ones with its id. */
+  readonly serial?: number | undefined;
+}
+
+/** The name to which a principal's writes are bound: `ID` or `ID.SERIAL`. No id contains a dot. */
+export function senderName({ id, serial }: Pick<Rights, "id" | "serial">): string {
+  return serial === undefined ? id : `${id}.${serial}`;
 }
 
 /** The refusal for a principal that no longer exists; undefined while it does. */

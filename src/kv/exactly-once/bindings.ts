@@ -3,7 +3,7 @@ import { concatBytes, EMPTY_BYTES, hasBytesAt } from "../../base/bytes.ts";
 import type { RequestIdentity } from "../command.ts";
 
 // A client chooses its own id, so the leader adds to a batch who sent each command, and a strong hash of its payload.
-// Layout for each command: the fingerprint, the length of the principal's id in one byte, and that id.
+// Layout for each command: the fingerprint, the length of its `senderName` in one byte, and that name.
 
 /** A fingerprint is this much of a SHA-256: enough that nobody can find two payloads with the same. */
 export const FINGERPRINT_BYTES = 16;
@@ -16,7 +16,7 @@ export interface Binding {
   readonly fingerprint: string;
 }
 
-/** A client's id followed by its principal's. No principal can name the requests of another. */
+/** A client's id followed by its principal's name. No principal can name the requests of another. */
 export function boundClient(client: Uint8Array, principal: Uint8Array): Uint8Array {
   return principal.length === 0 ? client : concatBytes([client, principal]);
 }

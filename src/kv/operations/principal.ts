@@ -26,7 +26,7 @@ export const principalCreate = operation({
   access: () => "admin",
   needsSpace: () => true,
   apply({ id, role, prefix, verifier }, draft) {
-    const { principals, revision } = draft;
+    const { principals, revision, serial } = draft;
     if (principals.get(id) !== undefined) return { kind: "failure", failure: exists(id) };
     // Members before 0.3.0 would not do this, and diverge.
     if (draft.isUpgraded) disownLeases(id, draft);
@@ -35,6 +35,7 @@ export const principalCreate = operation({
       prefix: ownedBytes(prefix),
       verifier: ownedBytes(verifier),
       former: undefined,
+      ...(serial !== undefined && { serial }),
     });
     return { kind: "result", result: { kind: "principal-create", revision } };
   },

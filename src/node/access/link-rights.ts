@@ -1,7 +1,7 @@
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import type { Failure } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
-import type { Rights } from "../../kv/access/rights.ts";
+import { type Rights, senderName } from "../../kv/access/rights.ts";
 import type { LinkId, TransportService } from "../../transport/service.ts";
 import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenRequest } from "../../wire/request-rights.ts";
@@ -44,7 +44,7 @@ export class LinkRights {
       if (remote.id === this.#keyring.localPrincipal?.id) return undefined;
       // The link may be older than a rotation of the secret.
       const isKnown = this.#principals.keysOf(remote.id)?.some((key) => equalBytes(key, remote.secret));
-      return isKnown ? this.named(remote.id) : { id: remote.id, role: undefined, prefix: EMPTY_BYTES };
+      return isKnown ? this.#current(remote.id) : { id: remote.id, role: undefined, prefix: EMPTY_BYTES };
     }
     // Whoever holds this node's own key can act as a member anyway. This is the way back when all admins' keys are lost.
     const own = this.#keyring.pairs[0]?.publicKey;
@@ -52,18 +52,25 @@ export class LinkRights {
     return this.isMember(link) ? undefined : { id: "", role: undefined, prefix: EMPTY_BYTES };
   }
 
-  /** The rights of a principal for which a member forwards a request. */
-  named(id: string): Rights {
+  /** The rights of the `senderName` for which a member forwards a request. An earlier principal with its id has none. */
+  named(name: string): Rights {
+    const [id = ""] = name.split(".");
+    const rights = this.#current(id);
+    return senderName(rights) === name ? rights : { id, role: undefined, prefix: EMPTY_BYTES };
+  }
+
+  #current(id: string): Rights {
     const principal = this.#principals.get(id);
-    return { id, role: principal?.role, prefix: principal?.prefix ?? EMPTY_BYTES };
+    return { id, role: principal?.role, prefix: principal?.prefix ?? EMPTY_BYTES, serial: principal?.serial };
   }
 
   /**
-   * The principal to whom a write belongs; undefined: none. Only a link with all rights, which is a member's or the
+   * The `senderName` of a write; undefined: none. Only a link with all rights, which is a member's or the
    * gateway's, may name one.
    */
   senderOf(link: Rights | undefined, named: string | undefined): string | undefined {
-    return link?.id ?? (this.#keyring === undefined ? undefined : named);
+    if (link !== undefined) return senderName(link);
+    return this.#keyring === undefined ? undefined : named;
   }
 
   /** Whether a member is at the other end, which may speak for others. */

@@ -105,10 +105,11 @@ export function decodeTombstone(body: Uint8Array): number {
 }
 
 /** The body of a principal's record; a role is stored as its index in ROLES. */
-export function encodePrincipal({ role, prefix, verifier, former }: Principal): Uint8Array {
+export function encodePrincipal({ role, prefix, verifier, former, serial }: Principal): Uint8Array {
   const writer = new FieldWriter().u8(ROLES.indexOf(role)).bytes(prefix).bytes(verifier);
   writer.u8(former === undefined ? 0 : 1);
   if (former !== undefined) writer.bytes(former.verifier).double(former.untilMs);
+  if (serial !== undefined) writer.double(serial);
   return writer.finish();
 }
 
@@ -119,6 +120,7 @@ export function decodePrincipal(body: Uint8Array): Principal {
   const [prefix, verifier] = [copyBytes(reader.bytes()), copyBytes(reader.bytes())];
   const hasFormer = reader.u8() === 1;
   const former = hasFormer ? { verifier: copyBytes(reader.bytes()), untilMs: reader.double() } : undefined;
+  const principal = { role, prefix, verifier, former, ...(!reader.isAtEnd && { serial: reader.double() }) };
   reader.finish();
-  return { role, prefix, verifier, former };
+  return principal;
 }

@@ -5,8 +5,8 @@ import { getU32, joinHalves, LayoutError, putU32 } from "../../base/layout.ts";
 /**
  * Raise this with any change of tables, keys or record bodies. A directory with a higher version is refused.
  * Version 13 added public keys of members, 14 groups and shards, 15 references to large values, 16 the journal,
- * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, and
- * witnesses in the records of peers. Older records are read as they are.
+ * 17 undo rows, 18 references to small values, and 19 request ids that belong to a principal, serials of
+ * principals, and witnesses in the records of peers. Older records are read as they are.
  */
 export const FORMAT_VERSION = 19;
 /** From this version on the log has a row for its journal. */

@@ -11,6 +11,7 @@ const WEB = {
   role: "read-write",
   prefix: Uint8Array.of(0, 255),
   verifier: new Uint8Array(32).fill(2),
+  serial: 7,
 } as const;
 const FOUNDER = { id: "founder", verifier: new Uint8Array(32).fill(3) };
 

@@ -295,6 +295,9 @@ t.test("only members forward, and the leader checks the principal again", async 
   t.equal(bench.change(put("b"), "web", MEMBER), "forbidden");
   t.equal(bench.change(put("app/b"), "web", MEMBER), "done");
   t.equal(bench.change(put("b"), undefined, MEMBER), "done", "for itself");
+  bench.principals.set("web", { ...principal("read-write", "app/"), serial: 9 });
+  t.equal(bench.change(put("app/b"), "web.9", MEMBER), "done");
+  t.equal(bench.change(put("app/b"), "web.8", MEMBER), "forbidden", "an earlier principal with its id");
   t.equal(bench.change(put("app/b"), "gone", MEMBER), "forbidden");
   const command = new Uint8Array(1);
   const posed: Request = { kind: "mutate", id: 1, timeoutMs: 1, command, forwarded: true, principal: "root" };

@@ -221,6 +221,7 @@ export class Model {
   }
 
   #applyBatch(slot: Slot, batch: Batch): Ended | undefined {
+    const isFirst = this.#store.stampBallot === 0;
     const isStale = batch.stampBallot < this.#store.stampBallot;
     if (!isStale && batch.stampMs > this.#store.timeMs) this.#store.timeMs = batch.stampMs;
     this.#store.stampBallot = Math.max(this.#store.stampBallot, batch.stampBallot);
@@ -231,6 +232,7 @@ export class Model {
     this.#goOn(slot, rest);
     this.#binds ||= batch.binds === true;
     this.#store.isUpgraded = this.#binds;
+    this.#store.serial = this.#binds && !isFirst ? slot + this.#store.timeMs : undefined;
     if (!this.#binds)
       for (const command of batch.commands) this.#perform(slot, command, command.identity.client);
     else if (batch.bindings !== undefined)

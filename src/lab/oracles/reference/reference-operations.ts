@@ -268,7 +268,8 @@ function setPrincipal(
     for (const [leaseId, { owner, ...unowned }] of [...store.leases])
       if (store.isUpgraded && owner === id && unowned.expiresMs > store.timeMs)
         store.setLease(leaseId, unowned);
-    return store.setPrincipal(id, { role, prefix, verifier, former: undefined });
+    const serial = store.serial === undefined ? {} : { serial: store.serial };
+    return store.setPrincipal(id, { role, prefix, verifier, former: undefined, ...serial });
   }
   if (present === undefined) throw new Refused("principal_not_found");
   if (operation.kind === "principal-revoke") return store.setPrincipal(id, undefined);

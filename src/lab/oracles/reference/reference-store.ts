@@ -53,6 +53,8 @@ export class ReferenceStore {
   leaderLeaseMs: number;
   /** Whether a batch has said that all members run 0.3.0 or later. */
   isUpgraded: boolean;
+  /** The serial of a principal that the current slot creates. */
+  serial: number | undefined;
 
   /** A copy, as if its last change had been at `revision`. */
   constructor(from?: ReferenceStore, revision = from?.revision ?? 0) {
@@ -66,6 +68,7 @@ export class ReferenceStore {
     this.stampBallot = from?.stampBallot ?? 0;
     this.lastLeaseId = from?.lastLeaseId ?? 0;
     this.isUpgraded = from?.isUpgraded ?? false;
+    this.serial = from?.serial;
     this.compacted = from?.compacted ?? 0;
     this.leaderLeaseMs = from?.leaderLeaseMs ?? 0;
   }
