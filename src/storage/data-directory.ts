@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "../base/assert.ts";
 import type { GroupId } from "../base/ids.ts";
@@ -9,7 +9,6 @@ import {
   DataDirectoryError,
   diskFull,
   fileSystemError,
-  isOutOfRoom,
   unwritable,
 } from "./directory/data-directory-error.ts";
 import {
@@ -19,7 +18,7 @@ import {
   listDirectory,
 } from "./directory/directory-contents.ts";
 import { DirectoryLock } from "./directory/directory-lock.ts";
-import { syncPath } from "./directory/files.ts";
+import { isDiskFull, isRoomy, syncPath } from "./directory/files.ts";
 import { writeSecrets } from "./directory/text-files.ts";
 import { encodeIdentity, type FoundingIdentity } from "./format/identity-record.ts";
 import { RECORD_TYPE } from "./format/record.ts";
@@ -32,7 +31,7 @@ import {
   LOG_TABLES,
   START_COUNT_KEY,
 } from "./format/schema.ts";
-import { GroupDirectory, removeOtherGroups } from "./group-directory.ts";
+import { GroupDirectory, groupPaths, removeOtherGroups } from "./group-directory.ts";
 import { commitOrFail, HangGuard } from "./lmdb/hang-guard.ts";
 import { COMMIT_FAILED, commitNew, LmdbEnvironment } from "./lmdb/lmdb-environment.ts";
 import { LmdbStorage } from "./lmdb-storage.ts";
@@ -50,6 +49,7 @@ import {
 } from "./log/log-directory.ts";
 import { recoveredLog } from "./log/log-group.ts";
 import type { StateMark } from "./snapshot.ts";
+import { removeUnfinishedSnapshots } from "./snapshots/snapshot-directory.ts";
 import { SnapshotFileError } from "./snapshots/snapshot-file.ts";
 import { emptyState, type FoundingState } from "./state/founding-state.ts";
 import { createStateDirectory } from "./state/state-directory.ts";
@@ -57,11 +57,6 @@ import type { Identity, Storage } from "./storage.ts";
 
 const CLUSTER_ID_BYTES = 32;
 const INCARNATION_BYTES = 16;
-/** A disk that does not take a file of this size counts as full. */
-const PROBE_BYTES = 256 * 1024;
-const PROBE_FILE = "room-probe";
-/** With this much room the probe is skipped. */
-const ROOMY_BYTES = 64 * 1024 * 1024;
 
 /** The content of a new data directory, besides its identity. */
 export interface InitialContent {
@@ -187,9 +182,11 @@ export async function openStorage(
   const path = resolve(directory);
   const deps = { ...given, fatal: namingFullDisk(path, given.fatal) };
   checkDataDirectory(path);
-  const lock = await DirectoryLock.take(path).catch((error: unknown) => {
-    throw fileSystemError(path, error);
-  });
+  const lock = await freeRoom(path)
+    .then(() => DirectoryLock.take(path))
+    .catch((error: unknown) => {
+      throw fileSystemError(path, error);
+    });
   try {
     // LMDB maps its lock file, and on a full disk a write to such a page ends the process by a signal.
     if (isDiskFull(path)) throw diskFull(path, undefined);
@@ -241,20 +238,14 @@ function namingFullDisk(path: string, fatal: Fatal): Fatal {
     );
 }
 
-/** Tries a write, because some users may write to a disk that reports no room. */
-function isDiskFull(path: string): boolean {
-  const probe = join(path, PROBE_FILE);
+/** Makes room for the start's own commits, which come before the snapshots are opened. */
+async function freeRoom(path: string): Promise<void> {
+  if (isRoomy(path)) return;
+  const lock = await DirectoryLock.takeUnwritten(path);
   try {
-    const { bavail, bsize } = statfsSync(path);
-    if (bavail * bsize >= ROOMY_BYTES) return false;
-    try {
-      writeFileSync(probe, new Uint8Array(PROBE_BYTES));
-    } finally {
-      rmSync(probe, { force: true });
-    }
-    return false;
-  } catch (error) {
-    return isOutOfRoom(error);
+    for (const directory of groupPaths(path)) removeUnfinishedSnapshots(directory);
+  } finally {
+    await lock.release();
   }
 }
 

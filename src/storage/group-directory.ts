@@ -34,6 +34,17 @@ export function groupPath(root: string, group: GroupId): string {
   return group === GROUP_ZERO ? root : join(root, GROUPS_DIRECTORY, String(group));
 }
 
+/** The directories of home and of all other groups that have one. */
+export function groupPaths(root: string): string[] {
+  return [GROUP_ZERO, ...groupsOnDisk(root)].map((group) => groupPath(root, group));
+}
+
+function groupsOnDisk(root: string): GroupId[] {
+  const parent = join(root, GROUPS_DIRECTORY);
+  const names = existsSync(parent) ? readdirSync(parent) : [];
+  return names.filter((name) => /^[1-9][0-9]*$/.test(name)).map((name) => Number(name) as GroupId);
+}
+
 /** The state and the snapshots of one group. Each group has its own, so that a snapshot replaces only that state. */
 export class GroupDirectory {
   readonly snapshots: LmdbSnapshots;
@@ -122,11 +133,8 @@ export async function makeGroupPath(root: string, group: GroupId): Promise<strin
 
 /** Removes the directories of groups without a log. A crash leaves one while a group is added or removed. */
 export function removeOtherGroups(root: string, groups: readonly GroupId[]): void {
-  const parent = join(root, GROUPS_DIRECTORY);
-  for (const name of existsSync(parent) ? readdirSync(parent) : []) {
-    if (/^[0-9]+$/.test(name) && !groups.includes(Number(name) as GroupId))
-      rmSync(join(parent, name), { recursive: true, force: true });
-  }
+  for (const group of groupsOnDisk(root))
+    if (!groups.includes(group)) rmSync(groupPath(root, group), { recursive: true, force: true });
 }
 
 /** Removes the snapshot that was made from a state that must not be used, so that no other member gets it. */

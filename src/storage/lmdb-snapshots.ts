@@ -4,7 +4,7 @@ import type { GroupDeps } from "./deps.ts";
 import { chunkKey, type SealedChunk } from "./format/snapshot-chunks.ts";
 import { manifestOf } from "./format/snapshot-manifest.ts";
 import { failStop } from "./lmdb/lmdb-environment.ts";
-import type { SnapshotManifest, SnapshotReceiver, SnapshotStorage } from "./snapshot.ts";
+import type { SnapshotManifest, SnapshotReceiver, SnapshotRoom, SnapshotStorage } from "./snapshot.ts";
 import { type ReceivedChunks, ReceivedSnapshot, type UnusedState } from "./snapshots/received-snapshot.ts";
 import { type FoundSnapshots, SnapshotDirectory } from "./snapshots/snapshot-directory.ts";
 import { SnapshotWriter } from "./snapshots/snapshot-writer.ts";
@@ -16,6 +16,9 @@ interface Whole {
   readonly manifest: SnapshotManifest;
 }
 
+/** A state's pages take up to twice the size of its rows. */
+const BUILT_FACTOR = 2;
+
 /** The snapshots of one group, in the environments `snapshot-N`. */
 export class LmdbSnapshots implements SnapshotStorage {
   writtenBytes = 0;
@@ -24,6 +27,7 @@ export class LmdbSnapshots implements SnapshotStorage {
   #whole: Whole | undefined;
   #writing: { readonly directory: SnapshotDirectory; readonly writer: SnapshotWriter } | undefined;
   #received: ReceivedSnapshot | undefined;
+  #receivedRoom: SnapshotRoom | undefined;
   #newState: NewStateDirectory | undefined;
   #lastNumber: number;
   #lastState: number;
@@ -57,17 +61,26 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#writing !== undefined;
   }
 
-  write(done: (manifest: SnapshotManifest) => void): void {
+  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void {
     assert(this.#writing === undefined, "one snapshot at a time");
     const { crypto, timers, log } = this.#deps;
     const state = this.#state();
     const directory = this.#create();
     this.writtenBytes = 0;
-    const write = (chunks: readonly SealedChunk[], written: () => void): void =>
+    const drop = (): void => {
+      state.writer = undefined;
+      this.#dropWriting();
+      room?.onDropped();
+    };
+    directory.onFull = drop;
+    const write = (chunks: readonly SealedChunk[], written: () => void): void => {
+      const bytes = bytesOf(chunks.map(({ chunk }) => chunk));
+      if (room?.fits(bytes) === false) return drop();
       directory.commit(chunks.map(chunkOperation), () => {
-        for (const { chunk } of chunks) this.writtenBytes += chunk.length;
+        this.writtenBytes += bytes;
         written();
       });
+    };
     const writer = new SnapshotWriter({
       crypto,
       timers,
@@ -103,7 +116,8 @@ export class LmdbSnapshots implements SnapshotStorage {
     return this.#received?.isOver === false ? this.#received : undefined;
   }
 
-  receive(manifest: SnapshotManifest): SnapshotReceiver {
+  receive(manifest: SnapshotManifest, room?: SnapshotRoom): SnapshotReceiver {
+    this.#receivedRoom = room;
     const known = this.#received;
     if (known !== undefined && !known.isOver) {
       if (equalBytes(known.manifest.hash, manifest.hash)) return known;
@@ -121,10 +135,7 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   /** Call when the install is durable. */
   onInstalled(): void {
-    const writing = this.#writing;
-    this.#writing = undefined;
-    writing?.writer.drop();
-    if (writing !== undefined) this.#remove(writing.directory);
+    this.#dropWriting();
     this.#received?.onInstalled();
     this.#received = undefined;
     this.#newState = undefined;
@@ -138,6 +149,19 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.#received?.stop();
     await Promise.all([...this.#directories].map((directory) => directory.close()));
     await Promise.all(this.#removals);
+  }
+
+  #dropWriting(): void {
+    const writing = this.#writing;
+    this.#writing = undefined;
+    writing?.writer.drop();
+    if (writing !== undefined) this.#remove(writing.directory);
+  }
+
+  /** Drops the snapshot that is being received, for lack of room. */
+  #dropReceived(): void {
+    this.#received?.abandon();
+    this.#receivedRoom?.onDropped();
   }
 
   #create(): SnapshotDirectory {
@@ -177,11 +201,19 @@ export class LmdbSnapshots implements SnapshotStorage {
 
   #chunks(manifest: SnapshotManifest, directory: SnapshotDirectory): ReceivedChunks {
     const wanted = directory.manifestOperation("wanted", manifest);
+    directory.onFull = () => this.#dropReceived();
     return {
       indexes: [...directory.indexes()],
-      write: (chunks, done) => directory.commit([wanted, ...chunks.map(chunkOperation)], done),
+      write: (chunks, done) => {
+        if (this.#receivedRoom?.fits(bytesOf(chunks.map(({ chunk }) => chunk))) === false)
+          this.#dropReceived();
+        else directory.commit([wanted, ...chunks.map(chunkOperation)], done);
+      },
       read: (index) => directory.chunk(index),
-      keep: () => directory.commitWhole(manifest, () => this.#become({ directory, manifest })),
+      keep: () => {
+        directory.onFull = () => this.#remove(directory);
+        directory.commitWhole(manifest, () => this.#become({ directory, manifest }));
+      },
       remove: () => this.#remove(directory),
     };
   }
@@ -190,15 +222,23 @@ export class LmdbSnapshots implements SnapshotStorage {
     this.#lastState++;
     const made = new NewStateDirectory(this.#lastState, this.#deps);
     this.#newState = made;
+    made.onFull = () => this.#dropReceived();
     return {
       number: made.number,
       passes: made.passes,
       stepChunks: () => made.stepChunks(),
-      write: (step, done) => made.write(step, done),
+      write: (step, done) => {
+        if (this.#receivedRoom?.fits(BUILT_FACTOR * bytesOf(step.chunks)) === false) this.#dropReceived();
+        else made.write(step, done);
+      },
       finish: (manifest, done) => made.finish(manifest, done),
       remove: () => this.#await(made.remove()),
     };
   }
+}
+
+function bytesOf(chunks: readonly Uint8Array[]): number {
+  return chunks.reduce((bytes, { length }) => bytes + length, 0);
 }
 
 function chunkOperation({ index, chunk }: SealedChunk) {

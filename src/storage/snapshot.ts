@@ -41,6 +41,14 @@ export interface SnapshotManifest extends StateMark {
   readonly hash: Uint8Array;
 }
 
+/** Lets a snapshot give way to the log and the state when the disk fills. */
+export interface SnapshotRoom {
+  /** Asked before each commit. */
+  fits(bytes: number): boolean;
+  /** The snapshot was dropped, because a commit did not fit or found the disk full. */
+  onDropped(): void;
+}
+
 /** One group's snapshots on this node's disk. Work on them does not hold up the flushes of the state. */
 export interface SnapshotStorage {
   /** The last complete snapshot. Its chunks can be read until another one replaces it. */
@@ -52,7 +60,7 @@ export interface SnapshotStorage {
    * Writes a snapshot of the state as it is when the writing ends. One at a time, and not during an install.
    * `done` runs in a turn of its own, once the snapshot is the latest.
    */
-  write(done: (manifest: SnapshotManifest) => void): void;
+  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void;
   /**
    * Chunk `index` of the latest snapshot, as it is to be sent. Undefined when it is damaged; then there is no
    * latest snapshot any more.
@@ -63,7 +71,7 @@ export interface SnapshotStorage {
   /** The snapshot that is being received, or that was when the previous process ended. */
   readonly receiving: SnapshotReceiver | undefined;
   /** Begins to receive a snapshot, or continues when it is the one being received. Drops any other. */
-  receive(manifest: SnapshotManifest): SnapshotReceiver;
+  receive(manifest: SnapshotManifest, room?: SnapshotRoom): SnapshotReceiver;
 }
 
 /** Collects the chunks of a peer's snapshot, and builds a state from them. The chunks survive a restart. */

@@ -6,8 +6,9 @@ import { type Bench, lastLine } from "./bench.ts";
 import { Deviation, type Fault } from "./fault.ts";
 
 const MIB = 2 ** 20;
-const DISK = "160m";
-const RESERVE = "32MiB";
+const WITH_RESERVE: DiskShape = { size: "160m", flags: ["--disk-reserve", "32MiB"] };
+/** The store fills this one quickly, and the node chooses its reserve. */
+const TINY: DiskShape = { size: "24m", flags: [] };
 /**
  * How many bytes are left free: less than the reserve, and more than the quarter of it below which nothing is
  * accepted.
@@ -21,7 +22,7 @@ export const FULL_FAULTS: readonly Fault[] = [
     name: "a disk that is nearly full, then freed",
     promised: "alarm, no_space, reads and deletes go on; ends by itself",
     run: (bench) =>
-      onSmallDisk(bench, async ({ name, ballast }) => {
+      onSmallDisk(bench, WITH_RESERVE, async ({ name, ballast }) => {
         await bench.handOverTo(name);
         ballast.fill(LOW_BYTES);
         await bench.until("the alarm", async () => /are free on the disk/.test(await alarmsOf(bench, name)));
@@ -42,24 +43,27 @@ export const FULL_FAULTS: readonly Fault[] = [
     name: "a disk that the store fills, then deletes",
     promised: "no_space in time; writes come back after a compaction",
     run: (bench) =>
-      onSmallDisk(bench, async ({ name }) => {
+      onSmallDisk(bench, TINY, async ({ name }) => {
         const { client } = bench;
         const options = { timeoutMs: 60_000 };
-        const isTaken = (key: string): Promise<boolean> =>
-          client.put(key, new Uint8Array(MIB / 4), { timeoutMs: 15_000 }).then(
-            () => true,
+        const put = async (key: string): Promise<string> => {
+          const daemon = bench.daemon(name);
+          if (!daemon.isRunning) throw new Deviation(`it ended: ${lastLine(daemon.text)}`);
+          // Only a leader refuses writes, and on a busy machine the leadership may move.
+          await bench.handOverTo(name);
+          // The client repeats a refused put until its time is up, so the time is short.
+          return client.put(key, new Uint8Array(MIB / 4), { timeoutMs: 3000 }).then(
+            () => "taken",
             (error: unknown) => {
-              if (error instanceof KvdError && error.failure.code === "no_space") return false;
+              if (error instanceof KvdError) return error.failure.code;
               throw error;
             },
           );
-        await bench.handOverTo(name);
+        };
         let count = 0;
-        while (await isTaken(`filler/${count}`))
-          if (++count > 1000 || !bench.daemon(name).isRunning)
-            throw new Deviation("no put was refused in time");
+        await bench.until("a put is refused", async () => (await put(`filler/${count++}`)) === "no_space");
         await client.compact((await client.deleteRange({ prefix: "filler/", ...options })).revision, options);
-        await bench.until("a put is taken again", () => isTaken("filler/last"));
+        await bench.until("a put is taken again", async () => (await put("filler/last")) === "taken");
         return `refused after ${count / 4} MiB; came back; ${await bench.returns(name)}`;
       }),
   },
@@ -67,7 +71,7 @@ export const FULL_FAULTS: readonly Fault[] = [
     name: "a full disk, then freed",
     promised: "goes on or ends with why, the others go on; after it equal",
     run: (bench) =>
-      onSmallDisk(bench, async ({ name, start, ballast }) => {
+      onSmallDisk(bench, WITH_RESERVE, async ({ name, start, ballast }) => {
         ballast.fill(0);
         await bench.load.further(10 * WRITES);
         const daemon = bench.daemon(name);
@@ -89,6 +93,12 @@ export const FULL_FAULTS: readonly Fault[] = [
   },
 ];
 
+interface DiskShape {
+  readonly size: string;
+  /** For `kvd start`. */
+  readonly flags: readonly string[];
+}
+
 interface SmallDisk {
   readonly name: string;
   readonly start: () => ReturnType<Bench["start"]>;
@@ -96,14 +106,18 @@ interface SmallDisk {
 }
 
 /** Runs a follower on a small disk while `use` lasts. */
-async function onSmallDisk(bench: Bench, use: (disk: SmallDisk) => Promise<string>): Promise<string> {
+async function onSmallDisk(
+  bench: Bench,
+  { size, flags }: DiskShape,
+  use: (disk: SmallDisk) => Promise<string>,
+): Promise<string> {
   const mount = join(bench.directory, "small-disk");
   mkdirSync(mount, { recursive: true });
-  execFileSync("mount", ["-t", "tmpfs", "-o", `size=${DISK}`, "tmpfs", mount]);
+  execFileSync("mount", ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", mount]);
   const { name, dir } = await bench.victim();
   const data = join(mount, "data");
   const ballast = new Ballast(mount);
-  const start = () => bench.start(name, { dir: data, extra: ["--disk-reserve", RESERVE] });
+  const start = () => bench.start(name, { dir: data, extra: flags });
   try {
     bench.copy(dir, data);
     start();

@@ -195,3 +195,31 @@ t.test("a state whose file is lost is made again of a large snapshot", async (t)
   t.ok(isFull(third), "for good");
   await third.close();
 });
+
+const PRIVATE = ["--map-root-user", "--mount"];
+const canMount = spawnSync("unshare", [...PRIVATE, "mount", "-t", "tmpfs", "tmpfs", "/mnt"]).status === 0;
+
+t.test(
+  "a snapshot that runs out of room is dropped, and a start on a full disk removes an unfinished one",
+  { skip: !canMount && "needs the right to mount" },
+  async (t) => {
+    const [source, target] = [await filled(t), await initialised(t)];
+    const disk = join(target, "../disk");
+    mkdirSync(disk);
+    const child = [process.execPath, join(import.meta.dirname, "full-disk-child.js"), source, target, disk];
+    const script = ["sh", "-c", 'mount -t tmpfs -o size=32m tmpfs "$5" && exec "$@"', "sh", ...child];
+    const run = spawnSync("unshare", [...PRIVATE, ...script], { encoding: "utf8", timeout: 120_000 });
+    const expected = [
+      "made, told to stop: dropped",
+      "made, disk full: dropped",
+      "made: done",
+      "received, told to stop: dropped",
+      "received, disk full: dropped",
+      "built, disk full: dropped",
+      "received: done",
+      "refuses with 1 snapshots",
+      "starts with 0 snapshots",
+    ];
+    t.same(run.stdout.trim().split("\n"), expected, { stderr: run.stderr });
+  },
+);

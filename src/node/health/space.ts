@@ -134,6 +134,16 @@ export class Space {
     return bytes <= Math.max(this.#unusedBytes - this.#reserveBytes(), this.#unusedBytes * EXHAUSTED_PART);
   }
 
+  /** Whether a snapshot may write so many bytes now, and still leave room for the pending writes. Asks the disk. */
+  canSpare(bytes: number): boolean {
+    const pendingBytes = sum(this.#groups(), ({ proposedBytes, unflushedBytes, spareBytes }) => {
+      const stateBytes = PAGE_FACTOR * (proposedBytes + unflushedBytes) - spareBytes;
+      return PAGE_FACTOR * proposedBytes + Math.max(0, stateBytes);
+    });
+    const leftBytes = this.#disk().freeBytes - pendingBytes;
+    return bytes <= Math.max(leftBytes - this.#reserveBytes() * EXHAUSTED_PART, leftBytes * EXHAUSTED_PART);
+  }
+
   /** Whether the log will soon have no room, unless it is truncated. */
   get isLogShort(): boolean {
     return this.#unusedBytes + this.#logSpareBytes < 2 * this.#reserveBytes() && this.#seen !== undefined;

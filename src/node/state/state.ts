@@ -118,6 +118,11 @@ export class State {
     return this.#loaded.disk.snapshotBytesMax();
   }
 
+  /** What the unflushed slots add to a snapshot: it takes in every flush until it ends, and stores a value twice. */
+  get snapshotGrowthBytes(): number {
+    return 2 * this.#loaded.overlay.bytes;
+  }
+
   /** There is no state to be used: nothing is applied, and nothing is read. */
   get isLost(): boolean {
     return this.#loaded.disk.isLost;

@@ -1,5 +1,34 @@
-import { closeSync, fsyncSync, openSync } from "node:fs";
+import { closeSync, fsyncSync, openSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { isOutOfRoom } from "./data-directory-error.ts";
+
+/** A disk that does not take a file of this size counts as full. */
+const PROBE_BYTES = 256 * 1024;
+const PROBE_FILE = "room-probe";
+/** With this much room the probe is skipped. */
+const ROOMY_BYTES = 64 * 1024 * 1024;
+
+export function isRoomy(path: string): boolean {
+  const { bavail, bsize } = statfsSync(path);
+  return bavail * bsize >= ROOMY_BYTES;
+}
+
+/** Tries a write, because some users may write to a disk that reports no room. */
+export function isDiskFull(path: string): boolean {
+  const probe = join(path, PROBE_FILE);
+  try {
+    if (isRoomy(path)) return false;
+    try {
+      writeFileSync(probe, new Uint8Array(PROBE_BYTES));
+    } finally {
+      rmSync(probe, { force: true });
+    }
+    return false;
+  } catch (error) {
+    return isOutOfRoom(error);
+  }
+}
 
 /** Deletes a directory and its content in another thread. Succeeds when there is no such directory. */
 export function removeInBackground(path: string): Promise<void> {

@@ -4,6 +4,7 @@ import { DataDirectoryError, fileSystemError, hasCode } from "../directory/data-
 import { DATA_FILE } from "../format/schema.ts";
 import {
   findTreeDamage,
+  hasKey,
   type RowCheck,
   readTreeRecord,
   type TreeFile,
@@ -51,6 +52,23 @@ export function checkLmdbFile(directory: string, isSound?: RowCheck): void {
     }
   } catch (error) {
     throw unreadable(path, error);
+  }
+}
+
+/** Whether a table of one page surely lacks a key. Reads the file without LMDB, which needs room on the disk to open it. */
+export function lacksKey(directory: string, table: string, key: Uint8Array): boolean {
+  const path = join(directory, DATA_FILE);
+  try {
+    const file = openSync(path, "r");
+    try {
+      const { treeFile, trees } = readTrees(path, file);
+      return !hasKey(treeFile, trees[1], table, key);
+    } finally {
+      closeSync(file);
+    }
+  } catch {
+    // Whoever opens the environment deals with a damaged or unreadable file.
+    return false;
   }
 }
 

@@ -3,7 +3,8 @@ import { type Database, open, type PutOptions, type RootDatabase } from "lmdb";
 import { present } from "../../base/assert.ts";
 import { newCopy } from "../../base/new-bytes.ts";
 import type { Fatal } from "../../base/seams.ts";
-import { unwritable } from "../directory/data-directory-error.ts";
+import { isOutOfRoom, unwritable } from "../directory/data-directory-error.ts";
+import { isDiskFull } from "../directory/files.ts";
 import type { RowOperation } from "../format/record.ts";
 import { GROUPS_DIRECTORY } from "../format/schema.ts";
 import { groupMapBytes, mapBytes } from "./map-bytes.ts";
@@ -356,6 +357,13 @@ export const COMMIT_FAILED = "a commit failed";
 export function failStop(what: string, fatal: Fatal, error: unknown): never {
   commitErrorOf(error)?.catch(() => undefined);
   return fatal(`${what}: ${COMMIT_FAILED}: ${error instanceof Error ? error.message : String(error)}`, error);
+}
+
+/** Whether work in this data directory failed because its disk is full. If so, handles both promises of the commit. */
+export function failedForRoom(dataDirectory: string, error: unknown): boolean {
+  if (!isOutOfRoom(error) && !isDiskFull(dataDirectory)) return false;
+  commitErrorOf(error)?.catch(ignore);
+  return true;
 }
 
 /**

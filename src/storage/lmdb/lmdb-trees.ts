@@ -112,6 +112,13 @@ export function readFirstPages(file: TreeFile, main: TreeRecord, rows: FirstRows
   return tree === undefined ? 0 : walk.readFirstPages(tree, keyText(rows.end), rows.pagesMax);
 }
 
+/** Whether a table that fits on one page has this key. Throws on damage. */
+export function hasKey(file: TreeFile, main: TreeRecord, table: string, key: Uint8Array): boolean {
+  const walk = new TreeWalk(file);
+  const tree = walk.findTable(main, table);
+  return tree !== undefined && walk.findValue(tree, keyText(key)) !== undefined;
+}
+
 /** What the walk of one tree has found so far. */
 interface Found {
   branches: number;
@@ -162,10 +169,16 @@ class TreeWalk {
 
   /** The main tree of a state has a single page, so this looks no further. */
   findTable(main: TreeRecord, name: string): TreeRecord | undefined {
-    for (const page of this.#read(rootOf(main).pages, LEAF)) {
-      // lmdb ends the name with a zero.
-      const node = nodesOf(page, false, 0).find((one) => boundOf(page, one) === `${name}\0`);
-      if (node !== undefined) return readTreeRecord(page.view, dataOf(page, node));
+    // lmdb ends the name with a zero.
+    const found = this.findValue(main, `${name}\0`);
+    return found && readTreeRecord(found.view, found.offset);
+  }
+
+  /** Where the value of a key begins, in a tree of a single page. */
+  findValue(tree: TreeRecord, key: string): { view: DataView; offset: number } | undefined {
+    for (const page of this.#read(rootOf(tree).pages, LEAF)) {
+      const node = nodesOf(page, false, 0).find((one) => boundOf(page, one) === key);
+      if (node !== undefined) return { view: page.view, offset: dataOf(page, node) };
     }
     return undefined;
   }

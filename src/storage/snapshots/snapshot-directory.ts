@@ -18,8 +18,8 @@ import {
 } from "../format/schema.ts";
 import { chunkKey, openChunk } from "../format/snapshot-chunks.ts";
 import { decodeManifest } from "../format/snapshot-manifest.ts";
-import { checkLmdbFile } from "../lmdb/lmdb-check.ts";
-import { createEnvironment, failStop, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import { checkLmdbFile, lacksKey } from "../lmdb/lmdb-check.ts";
+import { createEnvironment, failedForRoom, failStop, LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 
 const EVERY_CHUNK = { start: chunkKey(0), end: chunkKey(2 ** 32) };
@@ -40,26 +40,30 @@ export class SnapshotDirectory {
   /** The commit that was begun last. */
   #committed: Promise<unknown>;
   #isClosed = false;
+  /** Called when a commit finds the disk full. The snapshot can then only be removed. */
+  onFull: (() => void) | undefined;
 
   private constructor(path: string, number: number, deps: GroupDeps, opening: Promise<LmdbEnvironment>) {
     this.number = number;
     this.#path = path;
     this.#deps = deps;
     this.#opening = opening;
-    this.#committed = opening;
-    opening.then(
+    this.#committed = opening.then(
       (environment) => {
         this.#environment = environment;
       },
-      (error: unknown) => failStop("snapshot", deps.fatal, error),
+      (error: unknown) => this.#onFailed(error),
     );
   }
 
   /** Makes an empty snapshot. It is not on disk before the first commit. */
   static create(dataDirectory: string, number: number, deps: GroupDeps): SnapshotDirectory {
     const path = join(dataDirectory, snapshotDirectoryName(number));
-    mkdirSync(path, { mode: 0o700 });
-    return new SnapshotDirectory(path, number, deps, createEnvironment(path, SNAPSHOT_TABLES));
+    const create = async (): Promise<LmdbEnvironment> => {
+      mkdirSync(path, { mode: 0o700 });
+      return createEnvironment(path, SNAPSHOT_TABLES);
+    };
+    return new SnapshotDirectory(path, number, deps, create());
   }
 
   /** Throws when the environment is not sound. */
@@ -107,16 +111,18 @@ export class SnapshotDirectory {
 
   /** Makes one durable commit. `done` does not run once the snapshot is closed. */
   commit(operations: readonly RowOperation[], done: () => void): void {
-    const { guard, fatal } = this.#deps;
+    const { guard } = this.#deps;
     guard.begin();
     const committed = this.#opening.then((environment) => environment.commit(operations));
-    this.#committed = committed;
-    committed.then(
+    this.#committed = committed.then(
       () => {
         guard.end();
         if (!this.#isClosed) done();
       },
-      (error: unknown) => failStop("snapshot", fatal, error),
+      (error: unknown) => {
+        guard.end();
+        this.#onFailed(error);
+      },
     );
   }
 
@@ -127,12 +133,11 @@ export class SnapshotDirectory {
   commitWhole(manifest: SnapshotManifest, done: () => void): void {
     const rows = [this.manifestOperation("wanted", undefined), this.manifestOperation("whole", manifest)];
     this.commit(rows, () => {
-      this.#committed = this.#syncNames();
-      this.#committed.then(
+      this.#committed = this.#syncNames().then(
         () => {
           if (!this.#isClosed) done();
         },
-        (error: unknown) => failStop("snapshot", this.#deps.fatal, error),
+        (error: unknown) => this.#onFailed(error),
       );
     });
   }
@@ -141,9 +146,15 @@ export class SnapshotDirectory {
     if (this.#isClosed) return;
     this.#isClosed = true;
     await this.#committed;
-    const environment = await this.#opening;
+    const environment = this.#environment;
     this.#environment = undefined;
-    await environment.close();
+    await environment?.close();
+  }
+
+  #onFailed(error: unknown): void {
+    const { dataDirectory, fatal } = this.#deps;
+    if (!failedForRoom(dataDirectory, error)) failStop("snapshot", fatal, error);
+    if (!this.#isClosed) this.onFull?.();
   }
 
   async #syncNames(): Promise<void> {
@@ -199,6 +210,14 @@ export async function openSnapshots(
     await unused?.remove();
   }
   return { latest, receiving, lastNumber: numbers.at(-1) ?? 0 };
+}
+
+/** Removes the snapshots that were being written or received. Works on a full disk. */
+export function removeUnfinishedSnapshots(dataDirectory: string): void {
+  for (const number of snapshotNumbers(dataDirectory)) {
+    const path = join(dataDirectory, snapshotDirectoryName(number));
+    if (lacksKey(path, "meta", MANIFEST_KEY)) rmSync(path, { recursive: true, force: true });
+  }
 }
 
 /** Ascending. A later snapshot has a higher watermark. */

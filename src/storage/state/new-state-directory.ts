@@ -6,7 +6,12 @@ import { makeRecord, RECORD_TYPE } from "../format/record.ts";
 import { IDENTITY_KEY, STATE_TABLES, stateDirectoryName } from "../format/schema.ts";
 import { CHUNK_BYTES, type StreamProgress } from "../format/snapshot-chunks.ts";
 import { encodeStateMark, rowCounts } from "../format/state-mark.ts";
-import { createEnvironment, failStop, type LmdbEnvironment } from "../lmdb/lmdb-environment.ts";
+import {
+  createEnvironment,
+  failedForRoom,
+  failStop,
+  type LmdbEnvironment,
+} from "../lmdb/lmdb-environment.ts";
 import type { SnapshotManifest } from "../snapshot.ts";
 import type { BuildStep, NewState } from "../snapshots/state-build.ts";
 import { BUILD_PASSES, writeChunks } from "./built-rows.ts";
@@ -26,6 +31,8 @@ export class NewStateDirectory implements NewState {
   #thread: LazyThread | undefined;
   #committed: Promise<unknown>;
   #isRemoved = false;
+  /** Called when a commit finds the disk full; the state can then only be removed. Without it, the process ends. */
+  onFull: (() => void) | undefined;
 
   /** Nothing of it is on disk before the first rows. Removes anything that is in its place. */
   constructor(number: number, deps: GroupDeps) {
@@ -33,8 +40,7 @@ export class NewStateDirectory implements NewState {
     this.path = join(deps.dataDirectory, stateDirectoryName(number));
     this.#deps = deps;
     this.#opening = this.#create();
-    this.#committed = this.#opening;
-    this.#opening.catch((error: unknown) => failStop("state", deps.fatal, error));
+    this.#committed = this.#opening.catch((error: unknown) => this.#onFailed(error));
   }
 
   stepChunks(): number {
@@ -69,7 +75,7 @@ export class NewStateDirectory implements NewState {
       () => {
         this.#syncNames().then(
           () => this.#check(manifest, done),
-          (error: unknown) => failStop("state", this.#deps.fatal, error),
+          (error: unknown) => this.#onFailed(error),
         );
       },
     );
@@ -78,9 +84,9 @@ export class NewStateDirectory implements NewState {
   async remove(): Promise<void> {
     this.#isRemoved = true;
     await this.#committed;
-    const environment = await this.#opening;
+    const environment = await this.#opening.catch(() => undefined);
     await this.#thread?.close();
-    await environment.close();
+    await environment?.close();
     await removeInBackground(this.path);
   }
 
@@ -100,17 +106,25 @@ export class NewStateDirectory implements NewState {
     commit: (environment: LmdbEnvironment) => Promise<Result>,
     done: (result: Result) => void,
   ): void {
-    const { guard, fatal } = this.#deps;
+    const { guard } = this.#deps;
     guard.begin();
     const committed = this.#opening.then(commit);
-    this.#committed = committed;
-    committed.then(
+    this.#committed = committed.then(
       (result) => {
         guard.end();
         if (!this.#isRemoved) done(result);
       },
-      (error: unknown) => failStop("state", fatal, error),
+      (error: unknown) => {
+        guard.end();
+        this.#onFailed(error);
+      },
     );
+  }
+
+  #onFailed(error: unknown): void {
+    const { dataDirectory, fatal } = this.#deps;
+    if (this.onFull === undefined || !failedForRoom(dataDirectory, error)) failStop("state", fatal, error);
+    if (!this.#isRemoved) this.onFull();
   }
 
   /** Syncs the names of the files, and of the directory. */

@@ -167,19 +167,19 @@ export class SnapshotFetch {
       this.#state = { ...state, sentMs: nowMs, isMaking: true };
       return;
     }
-    const { snapshotStorage } = this.#context;
+    const { snapshotStorage, space, clock } = this.#context;
     const manifest = offer.answer === "offered" ? snapshotStorage.manifestOf(offer.manifest) : undefined;
     if (manifest === undefined || manifest.watermark < this.#least) return this.#askNext(nowMs);
-    this.lacksRoom = !this.#context.space.hasRoomFor(ROOM_FACTOR * manifest.bytes);
-    if (this.lacksRoom) {
-      this.#state = { kind: "idle", untilMs: nowMs + NO_ROOM_MS };
-      return;
-    }
+    if (!space.hasRoomFor(ROOM_FACTOR * manifest.bytes)) return this.#waitForRoom(nowMs);
+    this.lacksRoom = false;
     this.#asksForSame = undefined;
     const receiving: Receiving = {
       kind: "receiving",
       source: from,
-      receiver: snapshotStorage.receive(manifest),
+      receiver: snapshotStorage.receive(manifest, {
+        fits: (bytes) => space.canSpare(bytes),
+        onDropped: () => this.#waitForRoom(clock.nowMs()),
+      }),
       underWay: new Map(),
       next: 0,
       askMs: nowMs,
@@ -206,7 +206,7 @@ export class SnapshotFetch {
     };
     if (state.receiver.add(index, content, onDisk)) {
       state.underWay.set(index, "writing");
-      this.#askChunks(state, nowMs);
+      if (this.#state === state) this.#askChunks(state, nowMs);
     } else if (++state.wrong >= WRONG_CHUNKS_MAX) {
       state.receiver.abandon();
       this.#askNext(nowMs);
@@ -219,6 +219,11 @@ export class SnapshotFetch {
     if (ready !== undefined)
       this.#notices.add({ kind: "snapshot-installed", watermark: ready.manifest.watermark });
     this.#state = IDLE;
+  }
+
+  #waitForRoom(nowMs: number): void {
+    this.lacksRoom = true;
+    this.#state = { kind: "idle", untilMs: nowMs + NO_ROOM_MS };
   }
 
   #isUseless(state: State): boolean {

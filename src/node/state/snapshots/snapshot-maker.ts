@@ -10,6 +10,8 @@ export const SNAPSHOT_PERIOD: SnapshotPeriod = {
 
 /** The average rate at which a member writes periodic snapshots that its log will not continue: 1 MiB a second. */
 const BYTES_PER_MS = (1024 * 1024) / 1000;
+/** Pause after a snapshot was dropped for lack of room. */
+const NO_ROOM_MS = 10_000;
 
 /**
  * Makes snapshots of this node's state: from time to time, so that a restart finds one, and when a member or an
@@ -25,6 +27,8 @@ export class SnapshotMaker {
   #beganMs: number | undefined;
   /** The snapshot that is due waits until then. */
   #pausedUntilMs: number | undefined;
+  /** When the last snapshot was dropped for lack of room, until the pause after it is over. */
+  #droppedMs: number | undefined;
   /** A snapshot is due, and the disk has no room for it. */
   lacksRoom = false;
   /** The last snapshot is old, and the next one waits on purpose. */
@@ -45,32 +49,44 @@ export class SnapshotMaker {
     if (this.#wanted === undefined || least > this.#wanted) this.#wanted = least;
   }
 
-  /** Whether the disk has room for one more. A full disk ends the process. */
+  /** The size of a snapshot of all that is applied. */
+  get bytesMax(): number {
+    const { state } = this.#context;
+    return state.snapshotBytesMax + state.snapshotGrowthBytes;
+  }
+
+  /** Whether the disk has room for one more. */
   get hasRoom(): boolean {
-    const { space, state } = this.#context;
-    return space.hasRoomFor(state.snapshotBytesMax);
+    return this.#droppedMs === undefined && this.#context.space.hasRoomFor(this.bytesMax);
   }
 
   /** Whether much more was applied since the last snapshot than a new one takes, and as much again would fill the disk. */
   get savesRoom(): boolean {
-    const { space, state } = this.#context;
-    return !space.hasRoomFor(this.#bytes) && this.#bytes > 2 * state.snapshotBytesMax;
+    return !this.#context.space.hasRoomFor(this.#bytes) && this.#bytes > 2 * this.bytesMax;
   }
 
   /** Begins a snapshot if one is due. The log begins at `firstKept`. */
   tick(nowMs: number, firstKept: Slot): void {
-    const { snapshotStorage } = this.#context;
+    const { snapshotStorage, space, clock } = this.#context;
     this.#beganMs ??= nowMs;
+    if (this.#droppedMs !== undefined && nowMs - this.#droppedMs >= NO_ROOM_MS) this.#droppedMs = undefined;
     const isOld = !snapshotStorage.isWriting && this.#isOld();
     this.isPaused = isOld && nowMs < this.#endOfPause(this.#beganMs, firstKept);
     const isDue = (isOld && !this.isPaused) || (!snapshotStorage.isWriting && this.#isWanted());
     this.lacksRoom = isDue && !this.hasRoom;
     if (!isDue || this.lacksRoom) return;
+    const bytes = this.#bytes;
     this.#bytes = 0;
     this.#beganMs = nowMs;
     this.isPaused = false;
     this.#pausedUntilMs = undefined;
-    snapshotStorage.write(() => undefined);
+    snapshotStorage.write(() => undefined, {
+      fits: (chunkBytes) => space.canSpare(chunkBytes),
+      onDropped: () => {
+        this.#bytes += bytes;
+        this.#droppedMs = clock.nowMs();
+      },
+    });
   }
 
   /** The watermark of the last snapshot. Without one, the log has to reach back to its first slot. */

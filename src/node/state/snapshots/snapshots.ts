@@ -40,9 +40,9 @@ export class Snapshots {
 
   /** The room that the snapshot being written may still take. */
   get unwrittenBytes(): number {
-    const { snapshotStorage, state } = this.#context;
+    const { snapshotStorage } = this.#context;
     return snapshotStorage.isWriting
-      ? Math.max(0, state.snapshotBytesMax - (snapshotStorage.writtenBytes ?? 0))
+      ? Math.max(0, this.#maker.bytesMax - (snapshotStorage.writtenBytes ?? 0))
       : 0;
   }
 

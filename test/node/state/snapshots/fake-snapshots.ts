@@ -5,6 +5,7 @@ import type {
   BuiltState,
   SnapshotManifest,
   SnapshotReceiver,
+  SnapshotRoom,
   SnapshotStorage,
 } from "../../../../src/storage/snapshot.ts";
 
@@ -76,6 +77,7 @@ export class FakeSnapshots implements SnapshotStorage {
   latest: SnapshotManifest | undefined;
   isWriting = false;
   writes = 0;
+  room: SnapshotRoom | undefined;
   receiver: FakeReceiver | undefined;
   #onWritten: ((manifest: SnapshotManifest) => void) | undefined;
 
@@ -83,7 +85,8 @@ export class FakeSnapshots implements SnapshotStorage {
     return this.receiver?.isAbandoned === false ? this.receiver : undefined;
   }
 
-  write(done: (manifest: SnapshotManifest) => void): void {
+  write(done: (manifest: SnapshotManifest) => void, room?: SnapshotRoom): void {
+    this.room = room;
     this.isWriting = true;
     this.writes++;
     this.#onWritten = done;

@@ -9,7 +9,7 @@ const at = (value: number): Slot => value as Slot;
 
 /** `tick` runs the maker while every slot below a watermark is in the state on disk. */
 function setUp(snapshots: FakeSnapshots, period: SnapshotPeriod, disk = { hasRoom: true }) {
-  const state = { durable: at(1), snapshotBytesMax: 1 };
+  const state = { durable: at(1), snapshotBytesMax: 1, snapshotGrowthBytes: 0 };
   const maker = new SnapshotMaker(
     fakeContext({ state, space: { hasRoomFor: () => disk.hasRoom }, snapshotStorage: snapshots }),
     period,
@@ -128,4 +128,23 @@ t.test("none is begun without room for it, and it is made once there is", async 
   tick(at(7));
   t.equal(snapshots.writes, 1);
   t.notOk(maker.lacksRoom);
+});
+
+t.test("unflushed slots count as part of a snapshot, and a dropped one is tried again later", async (t) => {
+  const snapshots = new FakeSnapshots();
+  const state = { durable: at(200), snapshotBytesMax: 1, snapshotGrowthBytes: 1000 };
+  const space = { hasRoomFor: (bytes: number) => bytes <= 1000 };
+  const context = fakeContext({ state, space, clock: { nowMs: () => 0 }, snapshotStorage: snapshots });
+  const maker = new SnapshotMaker(context, { slots: 100, bytes: 5000 });
+  const tick = (nowMs: number) => {
+    maker.tick(nowMs, at(1));
+    return [snapshots.writes, maker.lacksRoom];
+  };
+  t.same(tick(0), [0, true]);
+  state.snapshotGrowthBytes = 0;
+  t.same(tick(0), [1, false]);
+  snapshots.isWriting = false;
+  snapshots.room?.onDropped();
+  t.same(tick(9999), [1, true]);
+  t.same(tick(10_000), [2, false]);
 });
