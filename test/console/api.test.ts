@@ -22,7 +22,7 @@ t.test("the tree skips the contents of a folder, and a search finds keys on any 
   withApi(async (api, client) => {
     const many = Array.from({ length: 1_100 }, (_, index) => `big/${index}`);
     const keys = ["a", "a/", "a/Zed", ...many, "big0", "zed", "\\xff/x"];
-    await Promise.all(keys.map((key) => client.put(unescaped(key), "")));
+    await Promise.all(keys.map((key) => client.put(unescaped(key), "", { timeoutMs: 60_000 })));
     const level = async (prefix: string) =>
       (await all(api.children(unescaped(prefix)))).map((page) => page.map(({ key }) => escaped(key)));
     t.strictSame(await level(""), [

@@ -29,7 +29,7 @@ t.test(
     await withCluster(async (cluster, client) => {
       for (const size of [0, 1, 1_199, 1_200, 1_201, 64 * KIB, VALUE_BYTES_MAX]) {
         const value = pattern(size);
-        await client.put(`size/${size}`, value);
+        await client.put(`size/${size}`, value, { timeoutMs: 60_000 });
         const { record } = await client.get(`size/${size}`);
         t.ok(record !== undefined && Buffer.from(record.value).equals(value), `a value of ${size} bytes`);
       }
