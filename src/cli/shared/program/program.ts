@@ -14,6 +14,7 @@ import {
 } from "./command.ts";
 import { reportError } from "./error-report.ts";
 import { EXIT_CODES, type ExitCode } from "./exit-codes.ts";
+import { type Call, fastCall } from "./fast-call.ts";
 import { placesBehindFlags, withNormalizedFlags } from "./flag-words.ts";
 import { printResult } from "./output.ts";
 import { ProgramError, usageError } from "./program-error.ts";
@@ -80,6 +81,10 @@ async function parseAndRun(
 ): Promise<ExitCode> {
   const shielded = new ShieldedWords(argv, literal);
   const words = withNormalizedFlags(program, withLowercaseVerbs(program.commands, shielded.words));
+  const runCall = ({ run, values }: Call): Promise<ExitCode> =>
+    runVerb(run, { ...around, args: new Arguments(values, (word) => shielded.reveal(word)), argv });
+  const fast = fastCall(program.commands, program.options, words);
+  if (fast !== undefined) return runCall(fast);
   const { default: yargs } = await import("yargs");
   // Describing a command to the parser takes time, so it learns only of the one that is called.
   const named = commandOf(program.commands, words[0] ?? "");
@@ -99,10 +104,7 @@ async function parseAndRun(
       output = text;
     });
   } catch (error) {
-    if (error instanceof Parsed) {
-      const args = new Arguments(error.values, (word) => shielded.reveal(word));
-      return runVerb(error.run, { ...around, args, argv });
-    }
+    if (error instanceof Parsed) return runCall(error);
     if (ambiguous.size === 0) throw error;
     return parseAndRun(program, argv, { ...around, literal: ambiguous });
   }
@@ -139,7 +141,7 @@ type Verb = NonNullable<Command["run"]>;
  * Thrown to leave yargs once the command line is valid. After a handler that returns, yargs always lays out the
  * command's help, which takes twenty times as long as parsing.
  */
-class Parsed {
+class Parsed implements Call {
   readonly run: Verb;
   readonly values: Record<string, unknown>;
 

@@ -1,0 +1,61 @@
+import type { Options, PositionalOptions } from "yargs";
+import { type Command, commandOf } from "./command.ts";
+
+type Declared = NonNullable<Command["options"]>;
+type Values = Record<string, unknown>;
+
+/** A verb with the values of its arguments and options. */
+export interface Call {
+  readonly run: NonNullable<Command["run"]>;
+  readonly values: Values;
+}
+
+const SIMPLE_PROPERTIES = ["type", "describe", "alias", "choices"];
+/** yargs gives these words a meaning of their own. */
+const SPECIAL_WORD = /^(?:[-"']|(?:help|true|false|)$)/;
+
+/**
+ * Reads the commonest command lines: a verb, its arguments, and options as `--name value` or `--flag`. These lines skip
+ * yargs, which takes longer for a line of a script than the cluster takes for its put. Returns undefined for every other line, valid or not.
+ */
+export function fastCall(
+  commands: readonly Command[],
+  global: Declared,
+  words: readonly string[],
+): Call | undefined {
+  const [verb = "", ...rest] = words;
+  const command = commandOf(commands, verb);
+  if (command?.run === undefined || command.commands !== undefined) return undefined;
+  const options = { ...global, ...command.options };
+  if (![...Object.values(options), ...Object.values(command.positionals ?? {})].every(isSimple))
+    return undefined;
+  const places = command.usage.split(" ").slice(1);
+  if (places.some((place) => place.includes(".."))) return undefined;
+  const values: Values = {};
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const isOption = word.startsWith("-");
+    const name = (isOption ? optionName(options, word) : places.shift()?.slice(1, -1)) ?? "";
+    const declared = (isOption ? options : command.positionals)?.[name];
+    if (declared === undefined || name in values) return undefined;
+    values[name] = declared.type === "boolean" || literalText(declared, isOption ? rest.shift() : word);
+    if (values[name] === undefined) return undefined;
+  }
+  return places.some((place) => place.startsWith("<")) ? undefined : { run: command.run, values };
+}
+
+function isSimple(declared: Options | PositionalOptions): boolean {
+  return Object.keys(declared).every((property) => SIMPLE_PROPERTIES.includes(property));
+}
+
+function optionName(options: Declared, word: string): string | undefined {
+  const isShort = word.length === 2;
+  return Object.keys(options).find((name) =>
+    isShort ? options[name]?.alias === word[1] : word === `--${name}`,
+  );
+}
+
+function literalText({ type, choices }: Options | PositionalOptions, word = ""): string | undefined {
+  return type === "string" && !SPECIAL_WORD.test(word) && choices?.includes(word) !== false
+    ? word
+    : undefined;
+}
