@@ -39,3 +39,11 @@ t.test("damaged requests and replies are refused, not thrown over", async (t) =>
   survivesDamage(t, decodeRequest, fc.sample(request, { numRuns: 300, seed: 3 }).map(encodeRequest));
   survivesDamage(t, decodeReply, fc.sample(reply, { numRuns: 300, seed: 4 }).map(encodeReply));
 });
+
+t.test("a write may name no principal that is too long for its binding", async (t) => {
+  const write = { kind: "mutate", id: 1, timeoutMs: 1, command: Uint8Array.of(1), forwarded: false } as const;
+  const decoded = (length: number) =>
+    decodeRequest(encodeRequest({ ...write, principal: "p".repeat(length) }));
+  t.match(decoded(255), { principal: "p".repeat(255) });
+  t.type(decoded(256), "string");
+});

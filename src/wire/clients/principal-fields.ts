@@ -19,8 +19,8 @@ import { consistencyBody, consistencyField, type FreshnessBody } from "./read-fi
 
 // Lists of principals, and changes of a node's own keys.
 
-/** Longer than any valid id, so that validation can explain the real limit later. */
-const ID_CHARACTERS_MAX = 256;
+/** Longer than any valid id, so that validation can explain the real limit later. A binding stores the length in a byte. */
+const ID_CHARACTERS_MAX = 255;
 
 const KEY_CHANGES: readonly KeyChange["kind"][] = [
   "new-pair",
