@@ -49,7 +49,7 @@ export const lockCommand: Command = {
     ["$0 lock backup --wait 0 -- ./backup.sh", "exit with status 1 at once if the lock is taken"],
     [
       `$0 lock job -- sh -c 'kvcli put job/state done --fence "$KVD_LOCK:$KVD_FENCE"'`,
-      "a write that is refused once the lock is lost",
+      "--fence makes the cluster refuse the write once the lock is lost",
     ],
     ["$0 lock backup", "prints the fencing token, and holds the lock until Ctrl-D or Ctrl-C"],
     ["$0 lock backup --show", "show the holder and the number of waiters"],
