@@ -52,3 +52,9 @@ t.test("a change of the members is not logged or counted as an election", async 
   await ended(client.put("key", "value"));
   t.same(counts(), before);
 });
+
+t.test("a cluster of upgraded members shuts earlier versions out without waiting for a write", async (t) => {
+  const { cluster, leader } = virtualCluster(3);
+  await cluster.runFor(3000);
+  t.equal(leader().groups[0]?.state.machine.binds, true);
+});

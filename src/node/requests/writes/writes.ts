@@ -107,7 +107,7 @@ export class Writes {
     }
     if (this.#proposals.queued > 0) return this.#batchOf(this.#proposals.takeBatch());
     // Other batches usually advance time, but they may be rare, or too full to expire everything that is due.
-    return this.#isTimeDue() ? this.#batchOf([]) : undefined;
+    return this.#isEmptyBatchDue() ? this.#batchOf([]) : undefined;
   }
 
   /** A batch that `next` gave was proposed in this slot. */
@@ -168,10 +168,12 @@ export class Writes {
     this.#proposals.enqueue(this.#ownCommand({ kind: "compact", revision: upTo }));
   }
 
-  /** Whether an empty batch is needed to move cluster time, because something is to end. */
-  #isTimeDue(): boolean {
-    const { clock, state, time } = this.#context;
+  /** Whether an empty batch is needed: to move cluster time because something is to end, or to finish an upgrade. */
+  #isEmptyBatchDue(): boolean {
+    const { clock, state, time, group } = this.#context;
     if (!this.#emptyBatches.isTime(clock.nowMs(), state.applied)) return false;
+    // Only home's log keeps members of earlier versions out, so it must not wait for a write.
+    if (group === GROUP_ZERO && this.#beginsToBind()) return true;
     const { ownedShards, timeMs: stampedMs, dueMs } = state.machine;
     if (ownedShards.map.groups.length > 0 && time.timeMs >= stampedMs + HOME_STAMP_MS) return true;
     // A new cluster's time begins with its first leader: until then clients take any node's wall clock for it.
@@ -196,15 +198,20 @@ export class Writes {
 
   /** Every batch has its bindings, because an earlier slot that is not applied yet may make them count. */
   #bindingsOf(admitted: readonly Admitted[]): Pick<Batch, "bindings" | "binds"> {
-    if (admitted.length === 0) return {};
-    const { crypto, state, disks } = this.#context;
+    if (admitted.length === 0) return this.#beginsToBind() ? { binds: true } : {};
+    const { crypto } = this.#context;
     const bindings = encodeBindings(
       admitted.map(({ principal = "", command }) => ({
         principal,
         hash: crypto.sha256Text(command.payload),
       })),
     );
-    return !state.machine.binds && disks.areAllUpgraded ? { bindings, binds: true } : { bindings };
+    return this.#beginsToBind() ? { bindings, binds: true } : { bindings };
+  }
+
+  #beginsToBind(): boolean {
+    const { state, disks } = this.#context;
+    return !state.machine.binds && disks.areAllUpgraded;
   }
 }
 
