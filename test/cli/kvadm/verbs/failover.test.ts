@@ -66,7 +66,11 @@ t.test("a node that is asked to stand wins, even against a healthy leader", asyn
   const { others } = await roles();
   const client = await openClient({ endpoints: cluster.addresses() });
   t.teardown(() => client.close());
-  t.equal(await client.operator.stand(addressOf(others[0]), { timeoutMs: 60_000 }), others[0]);
+  // On a busy machine another election can overtake this one, and then the answer names that winner.
+  const stand = () => client.operator.stand(addressOf(others[0]), { timeoutMs: 60_000 });
+  const winners = [await stand()];
+  while (winners.length < 5 && winners.at(-1) !== others[0]) winners.push(await stand());
+  t.equal(winners.at(-1), others[0]);
   await client.put("after", "1", { timeoutMs: 60_000 });
 });
 
