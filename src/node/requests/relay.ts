@@ -1,5 +1,5 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { failure } from "../../base/errors.ts";
+import { type Failure, failure } from "../../base/errors.ts";
 import type { GroupId, NodeId } from "../../base/ids.ts";
 import { GROUP_ZERO, NOBODY, slot } from "../../base/ids.ts";
 import { WATCH_WAIT_MS_MAX } from "../../base/limits.ts";
@@ -7,7 +7,7 @@ import { groupOf } from "../../kv/shards/map.ts";
 import type { LinkId } from "../../transport/service.ts";
 import { encodeRequest } from "../../wire/client-codec.ts";
 import type { Reply } from "../../wire/reply-messages.ts";
-import type { Request } from "../../wire/request-messages.ts";
+import type { Request, Routing } from "../../wire/request-messages.ts";
 import { type Groups, HOME_IS_AWAY } from "../groups/groups.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { Origin } from "../replies.ts";
@@ -17,8 +17,6 @@ import { Replies } from "../replies.ts";
 const RELAYED_MAX = 65_536;
 /** A member that owes an answer and has given none for this long is not the first choice any more. */
 const SILENCE_MS = 400;
-/** Above the ids of the writes that are forwarded in home. */
-const FIRST_ID = 2 ** 32;
 
 interface Relayed {
   readonly origin: Origin;
@@ -32,14 +30,14 @@ interface Relayed {
 }
 
 /**
- * Sends requests for a group besides home on to the member that can answer them, so that any node serves any key. Their
- * rights were checked here.
+ * Forwards a write to its group's leader, and any request for a group that is not here to a member of that group. So
+ * any node serves any key. The rights of the sender were checked here.
  */
 export class Relay {
   /** Answers for groups that are not here. */
   readonly replies: Replies;
   readonly #context: NodeContext;
-  readonly #groups: Groups;
+  readonly #groups: Pick<Groups, "home" | "map" | "isCurrent">;
   readonly #byId = new Map<number, Relayed>();
   /** The ids of the relayed watches, by their origins. */
   readonly #watches = new Map<string, number>();
@@ -48,9 +46,9 @@ export class Relay {
   readonly #heardMs = new Map<NodeId, number>();
   /** When each node was last found silent or unable to answer. */
   readonly #failedMs = new Map<NodeId, number>();
-  #nextId = FIRST_ID;
+  #nextId = 1;
 
-  constructor(context: NodeContext, groups: Groups) {
+  constructor(context: NodeContext, groups: Pick<Groups, "home" | "map" | "isCurrent">) {
     this.#groups = groups;
     this.#context = context;
     this.replies = new Replies(context, { applied: slot(0), revision: 0, leader: undefined });
@@ -63,13 +61,13 @@ export class Relay {
     const to = leader ?? this.#memberOf(group);
     const link = peers.linkTo(to);
     if (link === undefined) {
-      const message = `this node cannot reach a leader of group ${group}; try again`;
-      return this.replies.refuse(origin, failure("no_leader", "not_applied", message));
+      const message = `no ${leaderText(group)} is known at this node; try again`;
+      return this.refuse(origin, request, failure("no_leader", "not_applied", message));
     }
     const id = this.#nextId++;
     if (this.#byId.size >= RELAYED_MAX || !transport.sendMessage(link, encodeRequest({ ...request, id }))) {
-      const message = `the send queue to group ${group} is full; try again later`;
-      return this.replies.refuse(origin, failure("overloaded", "not_applied", message));
+      const message = `too many requests wait for the ${leaderText(group)}; try again later`;
+      return this.refuse(origin, request, failure("overloaded", "not_applied", message));
     }
     const nowMs = clock.nowMs();
     const dueMs = nowMs + (request.kind === "watch" ? request.waitMs : 0);
@@ -79,6 +77,11 @@ export class Relay {
     const kept: Request = request.kind === "mutate" ? { ...request, command: EMPTY_BYTES } : request;
     this.#byId.set(id, { origin, request: kept, group, to, link, dueMs, deadlineMs });
     if (request.kind === "watch") this.#watches.set(originText(origin), id);
+  }
+
+  /** A refusal for another group names no leader: the client would mistake home's leader for that group's. */
+  refuse(origin: Origin, { group = GROUP_ZERO }: Routing, reason: Failure): void {
+    (group === GROUP_ZERO ? this.#groups.home : this).replies.refuse(origin, reason);
   }
 
   /** The watch that was asked for under this origin is not wanted any more. */
@@ -115,23 +118,21 @@ export class Relay {
     else this.replies.refuse(origin, refusal);
   }
 
-  /** Fails the requests that have timed out, lost their link, or wait for a silent node that no longer leads. */
+  /** Fails the requests that have timed out, lost their link, or wait for a node that no longer leads. */
   tick(nowMs: number): void {
     for (const [id, relayed] of this.#byId) {
-      const { origin, group, to, link, dueMs, deadlineMs } = relayed;
+      const { origin, request, group, to, link, dueMs, deadlineMs } = relayed;
       const isSilent = nowMs - Math.max(dueMs, this.#heardMs.get(to) ?? 0) >= SILENCE_MS;
-      const isReplaced = isSilent && (this.#leaders.get(group) ?? to) !== to;
+      // This node knows home's leader first hand. Of another group it knows only what the last answer said.
+      const isReplaced =
+        group === GROUP_ZERO
+          ? this.#groups.home.consensus.view.leader !== to
+          : isSilent && (this.#leaders.get(group) ?? to) !== to;
       if (isSilent) this.#doubt(relayed, nowMs);
       if (nowMs < deadlineMs && !isReplaced && this.#context.peers.linkTo(to) === link) continue;
       this.#forget(id, relayed);
-      this.replies.refuse(
-        origin,
-        failure(
-          "timeout",
-          "unknown",
-          `the request was forwarded to a member of group ${group}, which has not answered`,
-        ),
-      );
+      const message = `the request was forwarded to the ${leaderText(group)}, which has not answered`;
+      this.refuse(origin, request, failure("timeout", "unknown", message));
     }
   }
 
@@ -158,6 +159,10 @@ export class Relay {
       NOBODY
     );
   }
+}
+
+function leaderText(group: GroupId): string {
+  return group === GROUP_ZERO ? "leader" : `leader of group ${group}`;
 }
 
 function originText({ link, id }: Origin): string {

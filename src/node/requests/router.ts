@@ -1,4 +1,4 @@
-import { type Failure, failure } from "../../base/errors.ts";
+import { failure } from "../../base/errors.ts";
 import { GROUP_ZERO, type GroupId } from "../../base/ids.ts";
 import { encodeShape } from "../../base/shape.ts";
 import { narrowed, type Rights } from "../../kv/access/rights.ts";
@@ -9,7 +9,7 @@ import type { LinkId } from "../../transport/service.ts";
 import { decodeReply, decodeRequest } from "../../wire/client-codec.ts";
 import { decodeCommand } from "../../wire/commands/command-codec.ts";
 import type { ReplyBody } from "../../wire/reply-messages.ts";
-import type { Request, Routing } from "../../wire/request-messages.ts";
+import type { Request } from "../../wire/request-messages.ts";
 import { forbiddenChange, forbiddenRequest } from "../../wire/request-rights.ts";
 import { LastAdmin } from "../access/last-admin.ts";
 import { OWN_LINK } from "../access/link-rights.ts";
@@ -19,11 +19,12 @@ import type { Status } from "../health/status.ts";
 import type { NodeContext } from "../node-context.ts";
 import type { AnswerObserver } from "../node-recorder.ts";
 import type { Origin } from "../replies.ts";
-import { Forwards, type MutateRequest } from "./forwards.ts";
 import { OperatorRequests } from "./operator/operator-requests.ts";
 import { ReadVotes } from "./reads/read-votes.ts";
 import type { Relay } from "./relay.ts";
 import { type EncodedCommand, encodedCommand } from "./writes/encoded-command.ts";
+
+type MutateRequest = Extract<Request, { kind: "mutate" }>;
 
 /** What all requests of one packet share. */
 export interface Arrival {
@@ -39,9 +40,8 @@ const TIMED = new Set<Request["kind"]>(["mutate", "get", "range", "leases", "his
 export class Router {
   readonly #context: NodeContext;
   readonly #groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">;
-  readonly #relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">;
+  readonly #relay: Relay;
   readonly #status: Pick<Status, "measured">;
-  readonly #forwards: Forwards;
   readonly #readVotes: ReadVotes;
   readonly #lastAdmin = new LastAdmin();
   /** For each group that an operator has asked about. */
@@ -50,14 +50,13 @@ export class Router {
   constructor(
     context: NodeContext,
     groups: Pick<Groups, "home" | "answering" | "map" | "isCurrent" | "wake" | "salvage">,
-    relay: Pick<Relay, "replies" | "send" | "cancel" | "onReply" | "tick">,
+    relay: Relay,
     status: Pick<Status, "measured">,
   ) {
     this.#context = context;
     this.#groups = groups;
     this.#relay = relay;
     this.#status = status;
-    this.#forwards = new Forwards(groups.home.context);
     this.#readVotes = new ReadVotes(context.self, groups.home.consensus);
   }
 
@@ -75,7 +74,7 @@ export class Router {
     const { rights } = arrival;
     const forbidden = rights && forbiddenRequest(rights, request);
     if (forbidden === undefined) this.#route(origin, request, rights);
-    else this.#refuse(origin, request, forbidden);
+    else this.#relay.refuse(origin, request, forbidden);
   }
 
   /** Makes a request of this node itself, which has all rights. */
@@ -87,14 +86,12 @@ export class Router {
   onReply(link: LinkId, payload: Uint8Array): void {
     const reply = decodeReply(payload);
     if (typeof reply === "string") return this.#context.counters.add("reply_malformed");
-    this.#forwards.onReply(link, reply);
     this.#relay.onReply(link, reply);
   }
 
   /** Settles the requests that wait for other nodes, and refuses those whose time is up. */
   tick(): void {
     const { clock } = this.#context;
-    this.#forwards.tick();
     this.#relay.tick(clock.nowMs());
     for (const [id, operator] of this.#operators) {
       operator.tick();
@@ -109,13 +106,13 @@ export class Router {
     if (id !== GROUP_ZERO && !groups.isCurrent) {
       // Home stamps no time after its last group is gone, and a client may still have a map with that group.
       const isKnown = groupOf(groups.map, id) !== undefined;
-      return this.#refuse(origin, request, isKnown ? HOME_IS_AWAY : movedAway({ group: id }));
+      return this.#relay.refuse(origin, request, isKnown ? HOME_IS_AWAY : movedAway({ group: id }));
     }
     const named = id === GROUP_ZERO ? undefined : groupOf(groups.map, id);
     if (named?.isLost) return this.#askLost(origin, request, named);
     // A node may still hold a group that the map has dropped as lost.
     if (named === undefined && id !== GROUP_ZERO)
-      return this.#refuse(origin, request, movedAway({ group: id }));
+      return this.#relay.refuse(origin, request, movedAway({ group: id }));
     const group = groups.wake(id);
     if (group === undefined) return this.#passOn(origin, request, rights);
     switch (request.kind) {
@@ -179,10 +176,8 @@ export class Router {
       if (origin.link !== OWN_LINK) group.requests++;
       if (permitted !== undefined && this.#keepsAdmin(group, origin, permitted))
         group.writes.admit(origin, { bytes: permitted.bytes, command: permitted.command, principal: sender });
-    } else if (this.#mayPass(origin, request, rights)) {
-      if (group.id === GROUP_ZERO) this.#forwards.send(origin, request, sender);
-      else this.#relay.send(origin, { ...request, forwarded: true, principal: sender ?? "" }, leader);
-    }
+    } else if (this.#mayPass(origin, request, rights))
+      this.#relay.send(origin, { ...request, forwarded: true, principal: sender ?? "" }, leader);
   }
 
   /** Refuses the revocation of an encrypted cluster's last admin. */
@@ -205,7 +200,7 @@ export class Router {
     if (page !== undefined)
       return this.#relay.replies.answer(origin, { kind: "shards", content: encodeShape(COPY_PAGE, page) });
     const message = `group ${group.id} was declared lost, and its shards are on their way to another group; try again, and see kvadm shard ls if it lasts`;
-    this.#refuse(origin, request, failure("moved", "not_applied", message));
+    this.#relay.refuse(origin, request, failure("moved", "not_applied", message));
   }
 
   /** The request is for a group that is not at this node. */
@@ -227,26 +222,20 @@ export class Router {
     return operator;
   }
 
-  /** A refusal for another group names no leader: the client would mistake home's leader for that group's. */
-  #refuse(origin: Origin, { group = GROUP_ZERO }: Routing, reason: Failure): void {
-    const relay = this.#relay;
-    (group === GROUP_ZERO ? this.#groups.home : relay).replies.refuse(origin, reason);
-  }
-
   /** The command, restricted to what these rights allow; undefined when it was refused. */
   #permitted(origin: Origin, request: MutateRequest, rights: Rights | undefined): EncodedCommand | undefined {
     const bytes = request.command;
     const command = decodeCommand(bytes);
     if (typeof command === "string") {
       const message = `the command is malformed: ${command}`;
-      this.#refuse(origin, request, failure("bad_request", "not_applied", message));
+      this.#relay.refuse(origin, request, failure("bad_request", "not_applied", message));
       return undefined;
     }
     if (rights === undefined) return { bytes, command };
     const { identity, operation } = command;
     const forbidden = forbiddenChange(rights, operation);
     if (forbidden !== undefined) {
-      this.#refuse(origin, request, forbidden);
+      this.#relay.refuse(origin, request, forbidden);
       return undefined;
     }
     const allowed = narrowed(rights, operation);

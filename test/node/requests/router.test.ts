@@ -10,6 +10,7 @@ import type { Group } from "../../../src/node/group.ts";
 import { Counters } from "../../../src/node/health/counters.ts";
 import { Roster } from "../../../src/node/members/roster.ts";
 import { Replies } from "../../../src/node/replies.ts";
+import { Relay } from "../../../src/node/requests/relay.ts";
 import { Router } from "../../../src/node/requests/router.ts";
 import type { EncodedCommand } from "../../../src/node/requests/writes/encoded-command.ts";
 import type { Remote } from "../../../src/transport/handshake/keyring.ts";
@@ -139,35 +140,25 @@ class Bench {
       peers,
       rights,
       storage: { logReader: () => ({ read: () => undefined }) },
+      refusals,
       self: identity.node,
       replies,
       consensus: group.consensus,
     });
-    Object.assign(group, { context });
-    this.router = new Router(
-      context,
-      {
-        home: group,
-        map: EMPTY_MAP,
-        answering: [],
-        isCurrent: false,
-        salvage: () => undefined,
-        wake: () => group,
+    const groups = {
+      home: group,
+      map: EMPTY_MAP,
+      answering: [],
+      isCurrent: false,
+      salvage: () => undefined,
+      wake: () => group,
+    };
+    this.router = new Router(context, groups, new Relay(context, groups), {
+      measured() {
+        note("status")();
+        return {} as NodeStatus;
       },
-      {
-        replies,
-        send: note("relay"),
-        cancel: () => undefined,
-        onReply: () => undefined,
-        tick: () => undefined,
-      },
-      {
-        measured() {
-          note("status")();
-          return {} as NodeStatus;
-        },
-      },
-    );
+    });
   }
 
   remoteOf(link: LinkId): Remote {
