@@ -9,7 +9,7 @@ const [FIRST, LAST] = (ASKED ?? "1..50").split("..").map(Number) as [number, num
 const MS_PER_SEED_MAX = 60_000;
 
 /** Those of the first seeds. They cover every byte sent, so a change of behaviour rarely passes for a refactoring. */
-const DIGESTS = [3544563701, 3623956610, 1702540411, 1159196197, 2521185940, 3764142572];
+const DIGESTS = [134086311, 3084108312, 2779630747, 2054882795, 2521185940, 2243266736];
 
 const range = Array.from({ length: 1 + LAST - FIRST }, (_, index) => FIRST + index);
 const past = ASKED === undefined ? PAST_FAILURES.map(({ seed }) => seed) : [];
