@@ -3,13 +3,14 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 
 export const TESTS = new URL("../../build/test/", import.meta.url);
 /** Clusters of real processes that are killed, filled and restarted, and searches over many seeds. */
-const LONG = /^(?:compat|e2e|lab\/(?:explore|swarm)|runbook)\b/;
+const LONG = /^(?:compat|e2e|lab\/(?:explore|swarm)|cli\/kvlab\/verbs\/(?:blame|replay|run)|runbook)\b/;
 /** Tests of verbs that start daemons. */
 const VERBS = /^cli\/(?:kv(?:adm|cli)\/verbs|kvd)\//;
 /** Average seconds for a file on two cores, used until the file has run in this clone. */
 const USUAL_SECONDS = [
   [/^lab\/swarm\./, 300],
-  [/^(?:runbook|e2e\/(?:package|prompt|snapshots|torture))/, 70],
+  [/^(?:runbook|lab\/explore\/(?:faults|search)|cli\/kvlab\/verbs\/(?:blame|replay|run))/, 70],
+  [/^e2e\/(?:package|shard-verbs|snapshots|torture)/, 70],
   [LONG, 20],
   [/\/verbs\/|^(?:cli\/kvd|contract|hosts)\//, 8],
   [/./, 0.7],

@@ -1,11 +1,27 @@
 // Each test process has a temporary directory of its own. Daemons leave their process group, so Ctrl-C does
 // not reach them; but they inherit that directory as TMPDIR, or have their data in it, which identifies them.
-import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+const MEMORY = "/dev/shm";
+const MEMORY_FREE_BYTES_MIN = 8 * 2 ** 30;
+
+/**
+ * On a disk, one test that writes much stalls the syncs of all others, and their clusters elect new leaders. So the
+ * tests keep their files in memory if there is room, programs may run from there, and TMPDIR names no other place.
+ */
+function scratchParent() {
+  if (process.env.TMPDIR !== undefined || !existsSync("/proc/mounts")) return tmpdir();
+  const mounts = readFileSync("/proc/mounts", "utf8").split("\n");
+  const mount = mounts.findLast((line) => line.includes(` ${MEMORY} tmpfs rw`));
+  if (mount === undefined || mount.includes("noexec")) return tmpdir();
+  const { bavail, bsize } = statfsSync(MEMORY);
+  return bavail * bsize >= MEMORY_FREE_BYTES_MIN ? MEMORY : tmpdir();
+}
+
 export function makeScratch() {
-  const directory = mkdtempSync(join(tmpdir(), "kvd-t-"));
+  const directory = mkdtempSync(join(scratchParent(), "kvd-t-"));
   // Some tests run programs as another user.
   chmodSync(directory, 0o1777);
   return directory;
