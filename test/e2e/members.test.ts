@@ -6,8 +6,8 @@ import { type Client, openClient } from "../../src/client/open.ts";
 import { DevCluster } from "../../src/dev/cluster.ts";
 import { runAt } from "../cli/run-at.ts";
 import { servingLeader } from "../torture/failover.ts";
-import { Increments } from "../torture/increments.ts";
 import { until } from "../until.ts";
+import { Increments } from "./increments.ts";
 import { runProgram } from "./programs.ts";
 import { withCluster, withDirectory } from "./with-cluster.ts";
 

@@ -1,6 +1,6 @@
 import { unreachable } from "../../../base/assert.ts";
 import { byteLines, utf8Pieces } from "../../shared/files/byte-lines.ts";
-import { textIn } from "../../shared/files/text-file.ts";
+import { joinedUpTo, textIn } from "../../shared/files/text-file.ts";
 import type { Run } from "../../shared/program/command.ts";
 import { usageError } from "../../shared/program/program-error.ts";
 import { printable } from "../../shared/syntax/key-text.ts";
@@ -104,14 +104,8 @@ async function* lineEntries(
 }
 
 async function textOf(pieces: AsyncIterable<Uint8Array>): Promise<string> {
-  const parts: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const piece of pieces) {
-    bytes += piece.length;
-    if (bytes > DOCUMENT_BYTES_MAX) throw tooLarge(`${DOCUMENT_BYTES_MAX} bytes`);
-    parts.push(piece);
-  }
-  return textIn(Buffer.concat(parts), "the text");
+  const bytes = await joinedUpTo(pieces, DOCUMENT_BYTES_MAX, () => tooLarge(`${DOCUMENT_BYTES_MAX} bytes`));
+  return textIn(bytes, "the text");
 }
 
 /** Counts the separators outside double quotes. */

@@ -33,12 +33,12 @@ export async function* filePieces(
 
 /** A file's bytes. Rejects like `filePieces`, and as soon as it has read more than the limit. */
 export function readBytes(path: string, kind: InputKind): Promise<Uint8Array> {
-  return joined(filePieces(path, kind.advice), `'${path}'`, kind);
+  return readWhole(filePieces(path, kind.advice), `'${path}'`, kind);
 }
 
 /** The same for standard input. */
 export function readInput(terminal: Pick<Terminal, "input">, kind: InputKind): Promise<Uint8Array> {
-  return joined(terminal.input(), "standard input", kind);
+  return readWhole(terminal.input(), "standard input", kind);
 }
 
 /** Reads and decodes a text file. Rejects like `readBytes`, and for an unsupported encoding. */
@@ -65,20 +65,23 @@ export function textIn(bytes: Uint8Array, name: string): string {
   }
 }
 
-async function joined(
-  pieces: AsyncIterable<Uint8Array>,
-  source: string,
-  kind: InputKind,
-): Promise<Uint8Array> {
+function readWhole(pieces: AsyncIterable<Uint8Array>, source: string, kind: InputKind): Promise<Uint8Array> {
   const { name, bytesMax, exitCode = EXIT_CODES.usage } = kind;
+  const message = `${source} is too large: the limit for ${name} is ${bytesMax} bytes`;
+  return joinedUpTo(pieces, bytesMax, () => new ProgramError(message, { exitCode, code: "too_large" }));
+}
+
+/** Joins the pieces. Rejects with `tooLarge` as soon as they have more than `bytesMax`. */
+export async function joinedUpTo(
+  pieces: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+  tooLarge: () => Error,
+): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
   let bytes = 0;
   for await (const piece of pieces) {
     bytes += piece.length;
-    if (bytes > bytesMax) {
-      const message = `${source} is too large: the limit for ${name} is ${bytesMax} bytes`;
-      throw new ProgramError(message, { exitCode, code: "too_large" });
-    }
+    if (bytes > bytesMax) throw tooLarge();
     parts.push(piece);
   }
   return Buffer.concat(parts);
