@@ -44,6 +44,7 @@ import type {
   Bytes,
   CampaignOptions,
   ChangeOptions,
+  ChangesOptions,
   ClaimOptions,
   ClientOptions,
   CreatePrincipalOptions,
@@ -71,6 +72,7 @@ import { Ranges } from "./ranges/ranges.ts";
 import { SpreadDelete } from "./ranges/spread-delete.ts";
 import type {
   Answered,
+  ChangesPage,
   Claim,
   CompactReply,
   DeleteRangeReply,
@@ -95,6 +97,7 @@ import type {
   TxnReply,
 } from "./replies.ts";
 import { Shards } from "./shards.ts";
+import { changesPage } from "./watches/changes.ts";
 import { walkHistory } from "./watches/history.ts";
 import type { Watch } from "./watches/watch.ts";
 import { Watches } from "./watches/watches.ts";
@@ -387,6 +390,14 @@ export class Client {
    */
   watch(options: WatchOptions): Watch {
     return this.#watches.begin(options);
+  }
+
+  /**
+   * Reads one page of the changes of a range, for a caller that keeps its own position. Rejects with `compacted` like
+   * `watch`, and with `cross_shard` if the range reaches into a sharded prefix.
+   */
+  changes(options: ChangesOptions = {}): Promise<ChangesPage> {
+    return changesPage(this.#caller, options);
   }
 
   /** A key's changes in the retained window, newest first. */

@@ -215,6 +215,17 @@ export interface WatchOptions extends IntervalOptions {
   readonly onOutage?: (error: KvdError) => void;
 }
 
+export interface ChangesOptions extends RequestOptions, IntervalOptions {
+  /** The first revision to report. Without it the page is empty, and `next` follows the cluster's current revision. */
+  readonly from?: number;
+  /** How many changes of the revision `from` the pages before have reported. */
+  readonly skip?: number;
+  /** Includes the previous record in each change. */
+  readonly previous?: boolean;
+  /** How long to wait for a first change, in addition to `timeoutMs`; 0 by default, and at most a minute. */
+  readonly waitMs?: number;
+}
+
 export type ObserveOptions = Pick<WatchOptions, "signal" | "onOutage">;
 
 export interface HistoryOptions extends ReadOptions {

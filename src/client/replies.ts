@@ -101,6 +101,15 @@ export type WatchEvent =
   /** All changes up to and including `revision` have been reported. */
   | { readonly kind: "progress"; readonly revision: number };
 
+export interface ChangesPage {
+  /** In order. The page may be empty although later pages have changes. */
+  readonly changes: readonly Exclude<WatchEvent, { kind: "progress" }>[];
+  /** The next page starts at this revision. All changes below it have been reported. */
+  readonly next: number;
+  /** The next page starts after this many changes of the revision `next`. */
+  readonly skip: number;
+}
+
 export interface RangePage extends Answered, FreshAnswer {
   /** Ascending by key; may be empty. */
   readonly items: readonly RangeItem[];

@@ -2,6 +2,7 @@ import { declarationOf, type Operation } from "../../kv/command.ts";
 import type {
   CampaignOptions,
   ChangeOptions,
+  ChangesOptions,
   ChosenIdentity,
   ClaimOptions,
   ClientOptions,
@@ -81,6 +82,14 @@ const WATCH: Names<WatchOptions> = {
   progress: "flag",
   onOutage: "function",
 };
+const CHANGES: Names<ChangesOptions> = {
+  ...REQUEST,
+  ...INTERVAL,
+  from: true,
+  skip: true,
+  previous: "flag",
+  waitMs: "wait",
+};
 /** Options of `deleteRange`, whose steps are separate changes. */
 export const DELETE_RANGE_NAMES: Names<DeleteRangeOptions> = {
   ...FENCED,
@@ -116,6 +125,7 @@ export const READ_NAMES = {
   leases: LEASES,
   principals: PRINCIPALS,
   watch: WATCH,
+  changes: CHANGES,
 } as const;
 
 /** Changes that have options of their own. */

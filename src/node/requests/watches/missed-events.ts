@@ -1,8 +1,8 @@
 import type { ChangeRecord, EventReader } from "../../../kv/history/change-record.ts";
 import type { WorkBudget } from "../../../kv/history/work-budget.ts";
+import { IntervalIndex, type TextInterval } from "../../../kv/interval-index.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import type { OwnedShards } from "../../../kv/shards/owned-shards.ts";
-import { IntervalIndex, type TextInterval } from "./interval-index.ts";
 import type { WatchPage } from "./watch-page.ts";
 
 // A watch that asks again has missed the events of a round trip. If each of thousands read all of those, none would catch up.

@@ -4,6 +4,7 @@ import { NOBODY } from "../../../base/ids.ts";
 import { EVENTS_PAGE_BYTES_MAX, EVENTS_PAGE_MAX, WATCH_WAIT_MS_MAX } from "../../../base/limits.ts";
 import type { ChangeRecord } from "../../../kv/history/change-record.ts";
 import { WorkBudget } from "../../../kv/history/work-budget.ts";
+import { IntervalIndex } from "../../../kv/interval-index.ts";
 import type { KeyRecord } from "../../../kv/key-record.ts";
 import { keyText } from "../../../kv/key-text.ts";
 import { isInScope } from "../../../kv/shards/shard.ts";
@@ -12,7 +13,6 @@ import type { WatchRequest } from "../../../wire/request-messages.ts";
 import type { GroupContext } from "../../group-context.ts";
 import type { Origin } from "../../replies.ts";
 import { watchEnd } from "../reads/shard-reads.ts";
-import { IntervalIndex } from "./interval-index.ts";
 import { type LateWatch, missedChanges, skipUntouched } from "./missed-events.ts";
 import { WatchPage } from "./watch-page.ts";
 
