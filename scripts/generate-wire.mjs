@@ -1,8 +1,10 @@
 // Makes src/wire/schema.generated.{js,d.ts} from src/wire/kvd.proto, unless they are newer than it.
+// It also makes the messages of the etcd door.
 import { spawnSync } from "node:child_process";
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
+import "./generate-etcd.mjs";
 
 const wire = fileURLToPath(new URL("../src/wire/", import.meta.url));
 const schema = `${wire}kvd.proto`;

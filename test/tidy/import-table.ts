@@ -130,6 +130,17 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "node:stream",
     ],
   },
+  etcd: {
+    rooms: ["protocol", "services", "server"],
+    folders: ["base", "kv", "client"],
+    // The types of the client's replies.
+    files: ["src/wire/reply-messages.ts", "src/wire/status-messages.ts"],
+    exceptions: {
+      "src/etcd/protocol/": { folders: [], outside: ["protobufjs/*", "node:*"] },
+      // The door authenticates callers as the gateway does.
+      "src/etcd/server/": { folders: ["io", "gateway"], outside: ["node:*"] },
+    },
+  },
   lab: {
     folders: ["base", "paxos", "kv", "transport", "wire", "storage", "node", "recorder", "client", "view"],
   },
@@ -169,6 +180,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "recorder",
       "client",
       "gateway",
+      "etcd",
     ],
     // The settings, the errors of a program, and the survey that the console shares with kvadm.
     files: ["src/cli/shared/", "src/cli/version.ts", "src/console/reports.ts"],
@@ -189,6 +201,7 @@ export const IMPORT_TABLE: Readonly<Record<string, Row>> = {
       "recorder",
       "dev",
       "gateway",
+      "etcd",
     ],
     files: ["src/console/reports.ts"],
     outside: ["papaparse", "yargs", "yargs/*", "yaml", "zod", "node:*"],
